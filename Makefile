@@ -136,8 +136,8 @@ test-console: console tools
 	@echo 'pictures of all pages: $(TARGET)/screenshots/index.html'
 
 # Replaces the pictures in the README by those of today's console.
-PICTURES := overview-healthy-light overview-healthy-dark overview-healthy-phone welcome-key-light \
-            sessions-list-light sign_in-empty-dark
+PICTURES := overview-healthy-light overview-healthy-phone welcome-key-light pages-policies-light \
+            happened-readers-dark happened-audit-dark
 pictures: test-console
 	mkdir -p docs/pictures
 	cp $(PICTURES:%=$(TARGET)/screenshots/%.png) docs/pictures/

@@ -4,6 +4,7 @@
 //! others what the policy of a bucket lets them do.
 
 mod decision;
+mod entries;
 mod explain;
 
 use std::sync::Arc;
@@ -127,19 +128,44 @@ impl Headers for () {
 impl Access {
     /// Decides whether `principal` may perform `action` on the resource that `input` names. `sent`
     /// is the origin of the request, `headers` what else it says. Returns the proof that
-    /// [`Store`](crate::Store) requires.
+    /// [`Store`](crate::Store) requires. A refusal is counted for the audit.
     pub fn authorize<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        principal: &Principal,
+        from: (&Sent, &dyn Headers),
+        action: A,
+        input: T,
+    ) -> Result<Authorized<A, T>, Denied> {
+        if let Err(denied) = self.decide_on(principal, from, action, &input) {
+            let resource = input.resource();
+            self.count_refusal(principal, from.0, name_on(action, resource), resource, denied);
+            return Err(denied);
+        }
+        Ok(Authorized { action, principal: principal.clone(), sent: from.0.clone(), input })
+    }
+
+    /// The same for what an answer has only for some. Nobody asked for it, so nothing is counted.
+    pub fn if_allowed<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        principal: &Principal,
+        from: (&Sent, &dyn Headers),
+        action: A,
+        input: T,
+    ) -> Result<Authorized<A, T>, Denied> {
+        self.decide_on(principal, from, action, &input)?;
+        Ok(Authorized { action, principal: principal.clone(), sent: from.0.clone(), input })
+    }
+
+    fn decide_on<A: Action, T: Subject<Of = A::Of>>(
         &self,
         principal: &Principal,
         (sent, headers): (&Sent, &dyn Headers),
         action: A,
-        input: T,
-    ) -> Result<Authorized<A, T>, Denied> {
+        input: &T,
+    ) -> Result<(), Denied> {
         let resource = input.resource();
-        let name = if resource.names_version() { action.name_of_version() } else { action.name() };
         let facts = Facts { sent, headers, details: input.details(), version: None };
-        self.decide(principal, name, resource, facts)?;
-        Ok(Authorized { action, principal: principal.clone(), sent: *sent, input })
+        self.decide(principal, name_on(action, resource), resource, facts)
     }
 
     /// Decides whether `principal` may do anything at all to a resource. This can run before the
@@ -198,6 +224,11 @@ impl Access {
 
 /// In place of an action: any of them.
 const ANYTHING: &str = "*";
+
+/// What policies call an action on this resource.
+fn name_on(action: impl Action, resource: Resource<'_>) -> &'static str {
+    if resource.names_version() { action.name_of_version() } else { action.name() }
+}
 
 /// Every user may change the own password, unless a statement denies it.
 fn is_own_password(principal: &Principal, action: &str, resource: Resource<'_>) -> bool {

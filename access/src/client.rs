@@ -3,7 +3,7 @@
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 
-use coffer_types::{RequestId, Timestamp};
+use coffer_types::{RequestId, SessionId, Timestamp};
 
 /// The client that sent a request, not a trusted proxy in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +38,7 @@ impl fmt::Display for Client {
 }
 
 /// What is known about a request besides who signed it. Decisions may depend on it.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Sent {
     /// The id of the request, which is in its response and in the logs.
     pub id: RequestId,
@@ -46,4 +46,6 @@ pub struct Sent {
     pub client: Client,
     /// When it was received.
     pub time: Timestamp,
+    /// The session that it belongs to, if it comes from the console.
+    pub session: Option<SessionId>,
 }

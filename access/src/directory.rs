@@ -25,6 +25,7 @@ use crate::record::{
 };
 use crate::resource::Resource;
 use crate::rules::{AllRules, BucketRules};
+use crate::tally::Tally;
 use crate::{AccessError, Principal};
 
 /// All accounts, and who gets in. Shared by all protocol crates.
@@ -34,6 +35,8 @@ pub struct Access {
     /// The day, counted from 1970, so that noting the use of a key reads no clock. It is 0 until
     /// [`People`](crate::People) set it.
     today: AtomicU32,
+    /// Entries of the audit that are not written yet.
+    pub(crate) tally: Tally,
 }
 
 /// A snapshot. Each map has its own `Arc`, so that a change copies only the one that it changes.
@@ -57,13 +60,13 @@ impl Access {
     /// Reads everything.
     pub fn load(store: &impl DocumentStore) -> Result<Self, AccessError> {
         let directory = ArcSwap::from_pointee(Directory::read(store)?);
-        Ok(Self { directory, today: AtomicU32::default() })
+        Ok(Self { directory, today: AtomicU32::default(), tally: Tally::default() })
     }
 
     /// Nobody is known, and no bucket has rules.
     #[cfg(test)]
     pub(crate) fn empty() -> Self {
-        Self { directory: ArcSwap::default(), today: AtomicU32::default() }
+        Self { directory: ArcSwap::default(), today: AtomicU32::default(), tally: Tally::default() }
     }
 
     /// Reads everything again. Only a start does so: later, each change replaces what it changed.
@@ -260,6 +263,16 @@ impl Directory {
     pub(crate) fn user_in(&self, account: AccountId, name: &UserName) -> Option<&Arc<User>> {
         let named = self.user_named(name.as_str());
         named.filter(|user| user.name == *name && user.account.id == account)
+    }
+
+    /// The name of the user that somebody is, or whose key it is.
+    pub(crate) fn name_of(&self, principal: &Principal) -> Option<UserName> {
+        let user = match principal {
+            Principal::Anonymous => return None,
+            Principal::User(user) => user,
+            Principal::Holder(key) => self.users.get(key.user.as_ref()?)?,
+        };
+        Some(user.name.clone())
     }
 
     /// The access key of this id, if it and its user get in now.

@@ -4,17 +4,23 @@ use std::fmt::Display;
 use std::future::Future;
 
 use coffer_storage_engine::Engine;
+use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_storage_engine::engine::Asker;
 use zeroize::Zeroizing;
 
-use crate::record::{ACCESS_KEY, USER};
+use crate::entry::Entry;
+use crate::record::{self, ACCESS_KEY, USER};
 
 /// A store for documents. In production it is the [`Engine`].
 pub trait DocumentStore: Clone + Send + Sync + 'static {
     /// The same store, whose log names `asker` with each change.
     #[must_use]
     fn asked_by(&self, asker: Asker) -> Self;
+
+    /// The same store, for one change that is committed together with this entry of the audit.
+    #[must_use]
+    fn audited(&self, entry: AuditEntry) -> Self;
 
     /// All documents of a kind, by name.
     fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError>;
@@ -32,11 +38,32 @@ pub trait DocumentStore: Clone + Send + Sync + 'static {
     ) -> impl Future<Output = Result<(), DocumentError>> + Send {
         self.put_documents(vec![put])
     }
+
+    /// Writes and removes documents, and appends the entry that says so to the audit: all of that,
+    /// or nothing.
+    fn commit(
+        &self,
+        puts: Vec<PutDocument>,
+        entry: &Entry,
+    ) -> impl Future<Output = Result<(), DocumentError>> + Send {
+        async move {
+            self.audited(record::encode_entry(entry)).put_documents(puts).await?;
+            // A start tells what it does in words of its own.
+            if entry.request.is_some() {
+                entry.log();
+            }
+            Ok(())
+        }
+    }
 }
 
 impl DocumentStore for Engine {
     fn asked_by(&self, asker: Asker) -> Self {
         Self::asked_by(self, asker)
+    }
+
+    fn audited(&self, entry: AuditEntry) -> Self {
+        Self::audited(self, entry)
     }
 
     fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {

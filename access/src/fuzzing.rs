@@ -1,9 +1,13 @@
-//! Entry points for fuzz targets: this crate's parsers of persisted bytes and of cookies. Not part
-//! of its public API.
+//! Entry points for fuzz targets: this crate's parsers of persisted bytes, cookies and policies.
+//! Not part of its public API.
 
 use coffer_types::AccountId;
 
 use crate::people::Cookie;
+use crate::policy::{
+    self, ActionName, Area, Caller, Context, Facts, Key, Kind, Policies, Policy, Request, Target,
+    Value,
+};
 use crate::record;
 
 /// Decodes bytes as each kind of record; none may panic.
@@ -13,6 +17,11 @@ pub fn records(bytes: &[u8]) {
     let _ = record::decode_user(bytes);
     let _ = record::decode_session("0123456789abcdef0123456789abcdef", bytes);
     let _ = record::decode_link(bytes);
+    let _ = record::decode_group(bytes);
+    let _ = record::decode_policy(bytes);
+    let _ = record::decode_rules(bytes);
+    let _ = record::decode_entry(bytes);
+    let _ = record::decode_settings(bytes);
 }
 
 /// Looks for a session in a `Cookie` header. What is found is a whole value of that header, and a
@@ -26,6 +35,30 @@ pub fn cookies(header: &str) {
         let set = cookie.set("ours", false, tls);
         let ours = set.split(';').next().unwrap_or_default();
         assert_eq!(cookie.find(&format!("{header}; {ours}"), tls), Some("ours"));
+    }
+}
+
+/// Compiles a policy and asks it about an object. A mistake lies within the text, and what is allowed
+/// was not ruled out beforehand.
+pub fn policies(text: &str, key: &str) {
+    struct NoFacts;
+    impl Facts for NoFacts {
+        fn value(&self, _key: Key, _tag: &str) -> Value<'_> {
+            Value::Absent
+        }
+    }
+    for kind in [Kind::Identity, Kind::Bucket("photos")] {
+        match Policy::parse(text, kind) {
+            Err(error) => assert!((1..=text.split('\n').count()).contains(&error.line)),
+            Ok(policy) => {
+                let all = Policies::<Policy> { identity: &[], key: None, bucket: Some(&policy) };
+                let context = Context { caller: Caller::Anonymous, owner: None, facts: &NoFacts };
+                let action = ActionName::find("s3:GetObject").expect("an action");
+                let request = Request { action, target: Target::Object("photos", key), context };
+                let is_allowed = policy::decide(&all, &request).is_allowed();
+                assert!(policy::may_any(&all, &context, Area::Bucket("photos")) || !is_allowed);
+            }
+        }
     }
 }
 

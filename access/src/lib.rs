@@ -15,12 +15,14 @@
 
 mod account;
 pub mod action;
+mod audit;
 mod authorize;
 mod client;
 mod credentials;
 mod directory;
 mod documents;
 mod ensure;
+mod entry;
 #[doc(hidden)]
 pub mod fuzzing;
 mod grant;
@@ -33,20 +35,23 @@ mod resource;
 mod rules;
 mod secret;
 mod store;
+mod tally;
 
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
+pub use audit::{Audit, AuditFilter, ListedEntry};
 pub use authorize::{Authorized, Decided, Denied, Explanation, Headers, Place};
 pub use client::{Client, Sent};
 pub use credentials::{Credentials, RefusedCredentials};
 pub use directory::Access;
 pub use documents::DocumentStore;
 pub use ensure::{BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};
+pub use entry::{Actor, Entry, Properties};
 pub use grant::Grant;
 pub use pace::one_by_one;
 pub use people::{
     Attached, Group, GroupOf, KeyInfo, KeyOf, Link, ListKeys, ListUsers, Missing, NewKey, NewUser,
-    People, PeopleError, PeopleOf, PolicyInfo, PolicyOf, RefusedPassword, RulesError, Server,
-    SessionInfo, SessionOf, SignInError, SignedIn, User, UserInfo, UserOf, Visit,
+    People, PeopleError, PeopleOf, PolicyInfo, PolicyOf, RefusedPassword, RulesError, SeenPolicy,
+    Server, SessionInfo, SessionOf, SignInError, SignedIn, User, UserInfo, UserOf, Visit,
 };
 pub use principal::Principal;
 pub use record::RecordError;

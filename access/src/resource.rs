@@ -68,6 +68,20 @@ impl<'a> Resource<'a> {
         }
     }
 
+    /// What the audit calls it.
+    pub(crate) fn target(self) -> String {
+        match self {
+            Self::Service | Self::Server => "server".to_owned(),
+            Self::BucketsOf(_) | Self::Identity(_, Identity::All | Identity::Account) => {
+                "account".to_owned()
+            }
+            Self::Identity(_, identity) => identity.text().into_owned(),
+            Self::NewBucket(name, _) => format!("bucket/{name}"),
+            Self::Bucket(bucket) | Self::ObjectsOf(bucket) => format!("bucket/{}", bucket.name()),
+            Self::Object(bucket, key, _) => format!("bucket/{}/{}", bucket.name(), key.as_str()),
+        }
+    }
+
     /// Whether it is a named version of an object.
     pub(crate) fn names_version(self) -> bool {
         matches!(self, Self::Object(_, _, Some(_)))

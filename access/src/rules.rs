@@ -3,14 +3,16 @@
 //! Nobody else can be given access to a new bucket by mistake: it blocks public policies until its
 //! owner says otherwise.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_types::BucketId;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
-use crate::policy::{Kind, Policy, PolicyError};
+use crate::entry::{Properties, properties};
+use crate::policy::{Effect, Kind, Policy, PolicyError, Statement};
 
 /// The rules of all buckets that have other ones than a new bucket.
 pub(crate) type AllRules = HashMap<BucketId, Arc<BucketRules>>;
@@ -66,6 +68,32 @@ impl BucketRules {
     pub(crate) fn reaches_outsiders(&self) -> bool {
         let is_public = self.policy.as_ref().is_some_and(|policy| policy.is_public);
         !is_public || !self.is_restricted()
+    }
+
+    /// Equal for equal policies. An editor sends it back, so that it overwrites nothing unseen.
+    pub fn policy_tag(&self) -> Option<String> {
+        let digest = Sha256::digest(self.policy.as_ref()?.text.as_bytes());
+        Some(format!("\"{}\"", base64_simd::URL_SAFE_NO_PAD.encode_to_string(&digest[..15])))
+    }
+
+    /// Whom its policy allows something: accounts by their numbers or ids, users as `NUMBER/NAME`.
+    pub fn shared_with(&self) -> BTreeSet<String> {
+        let statements = self.policy.iter().flat_map(|policy| policy.compiled.statements());
+        let allowing = statements.filter(|statement| statement.effect() == Effect::Allow);
+        allowing.flat_map(Statement::principals).map(ToString::to_string).collect()
+    }
+
+    /// What the audit says about them.
+    pub(crate) fn properties(&self) -> Properties {
+        let block = self.block.unwrap_or_default();
+        let switches = [
+            ("BlockPublicAcls", block.acls),
+            ("IgnorePublicAcls", block.ignore_acls),
+            ("BlockPublicPolicy", block.policy),
+            ("RestrictPublicBuckets", block.restrict),
+        ];
+        let policy = self.policy.iter().map(|policy| ("policy", policy.text.to_string()));
+        properties(policy.chain(switches.map(|(name, is_on)| (name, is_on.to_string()))))
     }
 
     fn is_restricted(&self) -> bool {

@@ -157,7 +157,7 @@ impl Stand {
             let config = GatewayConfig::new(rand, runtime, clock);
             let access = Arc::new(access);
             let people = People::new(engine.clone(), Arc::clone(&access), again);
-            S3Gateway::new(config, Store::new(engine), access, people)
+            S3Gateway::new(config, Store::new(engine, Arc::clone(&access)), access, people)
         });
         let time = now();
         let mut key = format!("AWS4{SECRET}").into_bytes();

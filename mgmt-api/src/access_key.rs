@@ -82,6 +82,9 @@ pub struct CreateAccessKey {
     /// What it is limited to, in the language of AWS IAM.
     #[serde(default)]
     pub policy: Option<String>,
+    /// Keys that are deleted in the same commit: either the old ones work, or the new one.
+    #[serde(default)]
+    pub replaces: Vec<AccessKeyId>,
 }
 
 /// A new access key. Its secret is never shown again.

@@ -40,11 +40,16 @@ pub struct Bucket {
 }
 
 /// Who may use a bucket besides its account.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BucketAccess {
     /// How far its policy lets others in.
     pub reach: Reach,
+    /// Whom its policy allows something: users of the account by name, other accounts by number,
+    /// `*` for everybody. Empty for whoever may not read the policy.
+    pub shared_with: Vec<String>,
+    /// Whether it has a policy, which may also only deny.
+    pub has_policy: bool,
     /// Whether a policy that makes it public is refused.
     pub blocks_public: bool,
 }
@@ -53,7 +58,7 @@ pub struct BucketAccess {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Reach {
-    /// It has no policy: its account alone.
+    /// It has no policy that allows anything: its account alone.
     Private,
     /// Whoever its policy names.
     Shared,

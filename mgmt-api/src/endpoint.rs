@@ -15,10 +15,12 @@ use crate::access_key::{
     AccessKey, AccessKeys, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, ListAccessKeys,
     NewAccessKey,
 };
+use crate::audit::{AuditEntries, ListAuditEntries};
 use crate::bucket::{
     Bucket, Buckets, CreateBucket, DeleteBucket, Emptied, EmptyBucket, GetBucket, ListBuckets,
     ListSweeps, SetVersioning, Sweeps,
 };
+use crate::metrics::{ListMetrics, Metrics};
 use crate::object::{
     DeleteObjects, Deleted, ListObjects, ListParts, ListUploads, ListVersions, Objects, Parts,
     RestoreVersion, Uploads, Version, Versions,
@@ -26,12 +28,13 @@ use crate::object::{
 use crate::overview::{GetOverview, Overview};
 use crate::policy::{
     Actions, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DeletePolicy, GetPolicy,
-    ListActions, ListPolicies, Policies, Policy, TriedAccess, TryAccess,
+    ListActions, ListPolicies, ListReaders, Policies, Policy, Readers, TriedAccess, TryAccess,
 };
 use crate::session::{
     CreateSignInLink, GetMe, ListSessions, Me, RevokeSession, Sessions, SignIn, SignInByLink,
     SignInLink, SignOut,
 };
+use crate::setting::{ListSettings, Settings};
 use crate::user::{
     ChangeGroup, ChangePassword, ChangeUser, CreateGroup, CreateUser, DeleteGroup, DeleteUser,
     GetUser, Group, Groups, ListGroups, ListUsers, SetPassword, User, Users,
@@ -216,6 +219,12 @@ endpoints! {
         Needs::Sender, "Who is asking, and what they may do";
     GetOverview: Get "/api/v1/overview", () => 200 Overview,
         Needs::Action("coffer:GetOverview"), "Health, capacity, traffic, and what needs somebody";
+    ListMetrics: Get "/api/v1/metrics", () => 200 Metrics,
+        Needs::Action("coffer:ListMetrics"), "S3 requests of the last hour, day or month";
+    ListSettings: Get "/api/v1/settings", () => 200 Settings,
+        Needs::Action("coffer:ListSettings"), "Every setting, with its value and its source";
+    ListAuditEntries: Get "/api/v1/audit", () => 200 AuditEntries,
+        Needs::Action("coffer:ListAuditEntries"), "Who did what in the account, the newest first";
     ListSessions: Get "/api/v1/sessions", () => 200 Sessions,
         Needs::Action("coffer:ListSessions"), "The sessions of the account, the last used first";
     RevokeSession: Delete "/api/v1/sessions/{session}", SessionId => 204 (),
@@ -286,6 +295,8 @@ endpoints! {
         Needs::Action("s3:ListBucket"), "Folders and objects below a prefix";
     ListVersions: Get "/api/v1/buckets/{bucket}/versions", BucketName => 200 Versions,
         Needs::Action("s3:ListBucketVersions"), "The versions of one object, the newest first";
+    ListReaders: Get "/api/v1/buckets/{bucket}/readers", BucketName => 200 Readers,
+        Needs::Action("iam:SimulatePrincipalPolicy"), "Who may read an object, and why";
     RestoreVersion: Post "/api/v1/buckets/{bucket}/restore", BucketName => 200 Version,
         Needs::Action("s3:PutObject"), "Makes an old version of an object the newest again";
     DeleteObjects: Post "/api/v1/buckets/{bucket}/delete", BucketName => 200 Deleted,

@@ -13,14 +13,17 @@
 //! may have fields that a client does not know.
 
 mod access_key;
+mod audit;
 mod bucket;
 mod endpoint;
 mod hidden;
+mod metrics;
 mod object;
 mod overview;
 mod policy;
 mod problem;
 mod session;
+mod setting;
 #[cfg(feature = "signature")]
 pub mod signature;
 mod user;
@@ -29,12 +32,14 @@ pub use access_key::{
     AccessKey, AccessKeys, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, KeySource,
     ListAccessKeys, NewAccessKey,
 };
+pub use audit::{AuditEntries, AuditEntry, ListAuditEntries, Property};
 pub use bucket::{
     Bucket, BucketAccess, Buckets, Content, CreateBucket, DeleteBucket, Emptied, EmptyBucket,
     GetBucket, ListBuckets, ListSweeps, Reach, SetVersioning, Sweep, Sweeps, Versioning,
 };
 pub use endpoint::{At, ENDPOINTS, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
 pub use hidden::Hidden;
+pub use metrics::{ListMetrics, Metrics, Period, TimeRange};
 pub use object::{
     DeleteObjects, Deleted, Doomed, Entry, ListObjects, ListParts, ListUploads, ListVersions,
     NotDeleted, Object, Objects, Part, Parts, RestoreVersion, Upload, Uploads, Version, Versions,
@@ -44,14 +49,15 @@ pub use overview::{
 };
 pub use policy::{
     Actions, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DecidingStatement,
-    DeletePolicy, GetPolicy, ListActions, ListPolicies, Mistake, Policies, Policy, PolicyLine,
-    PolicyPlace, TriedAccess, TryAccess,
+    DeletePolicy, GetPolicy, ListActions, ListPolicies, ListReaders, Mistake, Policies, Policy,
+    PolicyLine, PolicyPlace, Reader, Readers, TriedAccess, TryAccess,
 };
 pub use problem::{ALREADY_YOURS, PROBLEM_KIND, PROBLEM_TYPE, Problem};
 pub use session::{
     CreateSignInLink, GetMe, ListSessions, Me, PersonKind, Place, RevokeSession, Session, Sessions,
     SignIn, SignInByLink, SignInLink, SignOut,
 };
+pub use setting::{ListSettings, Setting, Settings};
 pub use user::{
     AttachedPolicy, ChangeGroup, ChangePassword, ChangeUser, CreateGroup, CreateUser, DeleteGroup,
     DeleteUser, GetUser, Group, Groups, ListGroups, ListUsers, SetPassword, User, Users,

@@ -1,6 +1,6 @@
 //! Policies of an account, and what they decide.
 
-use coffer_types::{GroupName, PolicyName, Timestamp, UserName};
+use coffer_types::{GroupName, ObjectKey, PolicyName, Timestamp, UserName};
 use serde::{Deserialize, Serialize};
 
 /// Lists the policies that can be attached.
@@ -174,4 +174,33 @@ pub enum PolicyPlace {
     AccessKey,
     /// The bucket.
     Bucket,
+}
+
+/// Asks who may read an object of the bucket in the path.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ListReaders {
+    /// The key of the object.
+    pub key: ObjectKey,
+}
+
+/// Who may read an object, besides the keys of the account itself. Conditions are decided as for a
+/// request from whoever asks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Readers {
+    /// The first 20.
+    pub readers: Vec<Reader>,
+    /// How many more there are.
+    pub more: u64,
+}
+
+/// Somebody who may read an object.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Reader {
+    /// A user, or the number of another account; `None` for everybody, without signing in.
+    pub name: Option<String>,
+    /// The statement that allows it.
+    pub statement: Option<DecidingStatement>,
 }

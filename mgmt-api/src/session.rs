@@ -82,9 +82,9 @@ pub struct Me {
 }
 
 impl Me {
-    /// Whether a call of this endpoint may succeed, so that it is worth offering.
-    pub fn may<E: crate::Endpoint>(&self) -> bool {
-        match E::LINE.needs {
+    /// Whether a call that needs this may succeed, so that it is worth offering.
+    pub fn meets(&self, needs: crate::Needs) -> bool {
+        match needs {
             crate::Needs::Action(action) => self.may.iter().any(|may| may == action),
             crate::Needs::Nothing | crate::Needs::Sender => true,
         }

@@ -2,14 +2,24 @@
 
 use std::sync::Arc;
 
-use coffer_access::{Access, Authorized, People, Server, Store, action};
-use coffer_mgmt_api::{Overview, Place};
+use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
+use coffer_mgmt_api::{ListMetrics, Metrics, Overview, Place, Settings};
 use coffer_types::Clock;
 
 /// What only the process knows. The server implements it.
 pub trait Process: Send + Sync + 'static {
     /// The state in figures; the handler adds `NotEncrypted` and `KeysUnused`.
     fn overview(&self, allowed: &Authorized<action::GetOverview, Server>) -> Overview;
+
+    /// S3 requests over time.
+    fn metrics(
+        &self,
+        allowed: &Authorized<action::ListMetrics, Server>,
+        list: &ListMetrics,
+    ) -> Metrics;
+
+    /// The settings in effect.
+    fn settings(&self, allowed: &Authorized<action::ListSettings, Server>) -> Settings;
 }
 
 /// What the API works with.
@@ -20,6 +30,8 @@ pub struct Api {
     pub access: Arc<Access>,
     /// Users and sessions.
     pub people: People,
+    /// Who did what.
+    pub audit: Arc<Audit>,
     /// Says when a request was received.
     pub clock: Arc<dyn Clock>,
     /// The process as a whole.

@@ -12,10 +12,10 @@
 
 use axum::body::Body;
 use bytes::Bytes;
-use coffer_access::{Access, Principal, Secret, Visit};
+use coffer_access::{Access, Principal, Secret, Sent, Visit};
 use coffer_mgmt_api::signature::{Claim, Head, Refused};
 use coffer_mgmt_api::{CONSOLE_HEADER, CONSOLE_POLLS, Needs};
-use coffer_types::{SessionId, Timestamp};
+use coffer_types::SessionId;
 use hyper::header::{self, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{HeaderMap, Method};
@@ -87,7 +87,7 @@ pub(crate) async fn identify(
 ) -> Result<(Sender, Bytes), Failure> {
     let sender = match Way::of(needs, &head.headers)? {
         Way::Signature => {
-            let (principal, body) = verify(head, body, &api.access, visit.sent.time).await?;
+            let (principal, body) = verify(head, body, &api.access, &visit.sent).await?;
             return Ok((Sender { principal, session: None }, body));
         }
         Way::Session { acts } => {
@@ -111,15 +111,19 @@ async fn verify(
     head: &Parts,
     body: Body,
     access: &Access,
-    now: Timestamp,
+    sent: &Sent,
 ) -> Result<(Principal, Bytes), Failure> {
-    let head = text_of(head);
+    let (head, now) = (text_of(head), sent.time);
     let claim = Claim::read(&head, now)?;
     let found = access.key(claim.access_key());
-    believe(&claim, found.as_ref().map(|key| &key.secret))?;
+    let count = |_: &Failure| {
+        let why = "the signature is wrong, or the access key does not get in";
+        access.count_failed_authentication(sent, claim.access_key(), why);
+    };
+    believe(&claim, found.as_ref().map(|key| &key.secret)).inspect_err(count)?;
     // It may be locked, or have expired, also while the body was on its way.
     let principal = || access.principal(claim.access_key(), now).ok_or_else(Failure::wrong_key);
-    principal()?;
+    principal().inspect_err(count)?;
     let body = body::read(body).await?;
     let principal = principal()?;
     if claim.covers_body(&body) { Ok((principal, body)) } else { Err(Failure::other_body()) }
@@ -148,6 +152,7 @@ fn text_of(head: &Parts) -> Head<'_> {
 #[cfg(test)]
 mod tests {
     use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Unsigned, sign};
+    use coffer_types::Timestamp;
     use hyper::Request;
 
     use super::*;

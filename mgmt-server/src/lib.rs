@@ -17,7 +17,6 @@
 
 mod answer;
 mod api;
-mod audit;
 mod auth;
 mod body;
 mod failure;
@@ -41,11 +40,12 @@ use coffer_mgmt_api::{
     CreateAccessKey, CreateBucket, CreateGroup, CreatePolicy, CreateSignInLink, CreateUser,
     DeleteAccessKey, DeleteBucket, DeleteGroup, DeleteObjects, DeletePolicy, DeleteUser, ENDPOINTS,
     EmptyBucket, GetBucket, GetMe, GetOverview, GetPolicy, GetUser, Hidden, Line, ListAccessKeys,
-    ListActions, ListBuckets, ListGroups, ListObjects, ListParts, ListPolicies, ListSessions,
-    ListSweeps, ListUploads, ListUsers, ListVersions, Method, RestoreVersion, RevokeSession,
-    SetPassword, SetVersioning, SignIn, SignInByLink, SignOut, TryAccess,
+    ListActions, ListAuditEntries, ListBuckets, ListGroups, ListMetrics, ListObjects, ListParts,
+    ListPolicies, ListReaders, ListSessions, ListSettings, ListSweeps, ListUploads, ListUsers,
+    ListVersions, Method, RestoreVersion, RevokeSession, SetPassword, SetVersioning, SignIn,
+    SignInByLink, SignOut, TryAccess,
 };
-use coffer_types::RequestId;
+use coffer_types::{RequestId, SessionId};
 use hyper::{Request, StatusCode, Uri, header};
 use tower_service::Service;
 
@@ -72,13 +72,13 @@ impl ManagementApi {
         request: &Request<B>,
         id: RequestId,
         client: Client,
-    ) -> Result<Principal, Box<Response>> {
-        let sent = Sent { id, client, time: self.api.clock.wall() };
+    ) -> Result<(Principal, SessionId), Box<Response>> {
+        let sent = Sent { id, client, time: self.api.clock.wall(), session: None };
         let cookies = route::text_of(request.headers(), &header::COOKIE);
         let acts = auth::check_bytes(request.method(), request.headers());
         let resumed = acts.map(|acts| self.api.people.resume(&cookies, &sent, acts));
         let visitor = resumed.and_then(|resumed| resumed.ok_or_else(Failure::signed_out));
-        visitor.map(|(principal, _)| principal).map_err(|failure| Box::new(failure.answer(id)))
+        visitor.map_err(|failure| Box::new(failure.answer(id)))
     }
 
     /// Answers one request of a client. A failure is returned as a problem in the response.
@@ -92,7 +92,12 @@ impl ManagementApi {
         B: hyper::body::Body<Data = Bytes> + Send + 'static,
         B::Error: Into<BoxError>,
     {
-        request.extensions_mut().insert(Sent { id, client, time: self.api.clock.wall() });
+        request.extensions_mut().insert(Sent {
+            id,
+            client,
+            time: self.api.clock.wall(),
+            session: None,
+        });
         let answered: Result<Response, Infallible> = self.router.clone().call(request).await;
         answered.unwrap_or_else(|never| match never {})
     }
@@ -107,6 +112,9 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
     let router = mount::<SignOut>(&mut lines, router);
     let router = mount::<GetMe>(&mut lines, router);
     let router = mount::<GetOverview>(&mut lines, router);
+    let router = mount::<ListMetrics>(&mut lines, router);
+    let router = mount::<ListSettings>(&mut lines, router);
+    let router = mount::<ListAuditEntries>(&mut lines, router);
     let router = mount::<ListSessions>(&mut lines, router);
     let router = mount::<RevokeSession>(&mut lines, router);
     let router = mount::<CreateSignInLink>(&mut lines, router);
@@ -120,6 +128,7 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
     let router = mount::<ListSweeps>(&mut lines, router);
     let router = mount::<ListObjects>(&mut lines, router);
     let router = mount::<ListVersions>(&mut lines, router);
+    let router = mount::<ListReaders>(&mut lines, router);
     let router = mount::<RestoreVersion>(&mut lines, router);
     let router = mount::<DeleteObjects>(&mut lines, router);
     let router = mount::<ListUploads>(&mut lines, router);

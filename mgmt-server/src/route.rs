@@ -13,7 +13,7 @@ use coffer_access::action::Action;
 use coffer_access::{Access, Authorized, Denied, Headers, Principal, Sent, Subject, Visit};
 use coffer_mgmt_api::signature::Refused;
 use coffer_mgmt_api::{At, Endpoint, Needs};
-use coffer_types::{AccessKeyId, AccountId, SessionId};
+use coffer_types::AccountId;
 use hyper::HeaderMap;
 use hyper::header::{self, HeaderName, HeaderValue};
 
@@ -36,8 +36,6 @@ pub(crate) trait Handled: Endpoint {
 pub(crate) struct Asked<E: Endpoint> {
     /// Who sent it.
     pub(crate) principal: Principal,
-    /// The session that it belongs to, if it belongs to one.
-    pub(crate) session: Option<SessionId>,
     /// Decides who may do what.
     pub(crate) access: Arc<Access>,
     /// Where it comes from.
@@ -66,27 +64,18 @@ impl<E: Endpoint> Asked<E> {
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, Failure> {
-        let bucket = input.resource().bucket().map(|bucket| bucket.name().clone());
-        let sent = &self.visit.sent;
-        self.allowed(action, input).map_err(|denied| {
-            let access_key = self.principal.access_key().map(AccessKeyId::as_str);
-            let bucket = bucket.as_ref().map(tracing::field::display);
-            tracing::info!(
-                request_id = %sent.id, client = %sent.client, access_key, bucket, ?action,
-                "refused: {denied}"
-            );
-            denied.into()
-        })
+        let agent = self.agent();
+        Ok(self.access.authorize(&self.principal, (&self.visit.sent, &agent), action, input)?)
     }
 
-    /// The same for what an answer has only for some: nothing is logged.
+    /// The same for what an answer has only for some: a refusal is not counted.
     pub(crate) fn allowed<A: Action, T: Subject<Of = A::Of>>(
         &self,
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, Denied> {
         let agent = self.agent();
-        self.access.authorize(&self.principal, (&self.visit.sent, &agent), action, input)
+        self.access.if_allowed(&self.principal, (&self.visit.sent, &agent), action, input)
     }
 
     /// What policies may ask of its headers.
@@ -144,9 +133,10 @@ pub(crate) async fn run<E: Handled>(
         let first = all.iter().next();
         first.map_or_else(String::new, |(_, value)| value.to_owned())
     });
+    let id = sent.id;
     match carry_out::<E>(&api, placeholder, request, sent).await {
-        Ok(response) => answer::finished(response, sent.id),
-        Err(failure) => failure.answer(sent.id),
+        Ok(response) => answer::finished(response, id),
+        Err(failure) => failure.answer(id),
     }
 }
 
@@ -160,7 +150,7 @@ async fn carry_out<E: Handled>(
     if head.uri.query().is_some() && !body::takes_query::<E>() {
         return Err(Failure::query());
     }
-    let visit = Visit {
+    let mut visit = Visit {
         sent,
         agent: text_of(&head.headers, &header::USER_AGENT),
         cookies: text_of(&head.headers, &header::COOKIE),
@@ -171,8 +161,9 @@ async fn carry_out<E: Handled>(
     let at = at.map_err(|why| Failure::path(E::At::INVALID, why))?;
     let what = body::fields::<E>(head.uri.query().unwrap_or_default(), &body)?;
     let Sender { principal, session } = sender;
+    visit.sent.session = session;
     let access = Arc::clone(&api.access);
-    let reply = E::handle(api, Asked { principal, session, access, visit, at, what }).await?;
+    let reply = E::handle(api, Asked { principal, access, visit, at, what }).await?;
     let mut response = answer::success::<E>(&reply.answer, &head.headers);
     if let Some(cookie) = reply.cookie {
         response.headers_mut().insert(header::SET_COOKIE, cookie);

@@ -5,7 +5,9 @@ use coffer_mgmt_api::{
     CONSOLE_ACTS, CONSOLE_HEADER, CONSOLE_POLLS, Endpoint, JSON_TYPE, Method, Problem, body,
     has_fields, target,
 };
+use futures::future::LocalBoxFuture;
 use gloo_net::http::RequestBuilder;
+use serde::de::DeserializeOwned;
 
 use crate::text;
 
@@ -56,8 +58,12 @@ impl Failed {
 
 /// Calls an endpoint for a person.
 pub(crate) async fn call<E: Endpoint>(at: &E::At, request: &E) -> Result<E::Answer, Failed> {
-    let answer = ask(Question::of(at, request), CONSOLE_ACTS, None).await?;
-    read::<E>(&answer.ok_or(Failed::Away)?.0)
+    read::<E>(&text_of(Question::of(at, request)).await?)
+}
+
+/// The same, for the answer as the server wrote it. Boxed, so that callers share one copy.
+pub(crate) fn text_of(question: Question) -> LocalBoxFuture<'static, Result<String, Failed>> {
+    Box::pin(async { Ok(ask(question, CONSOLE_ACTS, None).await?.ok_or(Failed::Away)?.0) })
 }
 
 /// Asks for what a page shows. `tag` identifies what it shows already; the answer is `None` if that
@@ -74,7 +80,12 @@ pub(crate) async fn poll(
 /// The answer of an endpoint from its text.
 pub(crate) fn read<E: Endpoint>(text: &str) -> Result<E::Answer, Failed> {
     let text = if has_fields::<E::Answer>() { text } else { "null" };
-    serde_json::from_str(text).map_err(|_| Failed::Away)
+    parse(text).ok_or(Failed::Away)
+}
+
+/// A value from its JSON.
+pub(crate) fn parse<T: DeserializeOwned>(json: &str) -> Option<T> {
+    serde_wasm_bindgen::from_value(js_sys::JSON::parse(json).ok()?).ok()
 }
 
 /// A request without its type, so that all endpoints share the code that sends it.
@@ -128,5 +139,5 @@ async fn ask(
     if is_good {
         return Ok(Some((text, tag)));
     }
-    Err(serde_json::from_str(&text).map_or(Failed::Away, Failed::Problem))
+    Err(parse(&text).map_or(Failed::Away, Failed::Problem))
 }

@@ -3,19 +3,39 @@
 use coffer_mgmt_api::GetOverview;
 use leptos::mount::mount_to_body;
 use leptos::prelude::*;
-use leptos_router::NavigateOptions;
-use leptos_router::components::{FlatRoutes, Route, Router};
-use leptos_router::hooks::{use_location, use_navigate};
-use leptos_router::path;
 
+use crate::address::{self, Address};
 use crate::live::Pulse;
 use crate::pages::{
-    bucket, buckets, connect, first, gallery, keys, not_found, overview, people, policies,
-    sessions, shell, sign_in, welcome,
+    audit, bucket, buckets, connect, first, gallery, keys, metrics, not_found, overview, people,
+    policies, sessions, settings, shell, sign_in, welcome,
 };
-use crate::parts::{coming, gone};
+use crate::parts::{anew, coming, gone};
 use crate::session::Session;
 use crate::uploads::{Uploads, tray};
+
+type Route = (&'static str, fn() -> AnyView);
+
+/// All pages. A path that ends with `:name` stands for any one segment there.
+const ROUTES: [Route; 15] = [
+    ("/", home),
+    ("/buckets", buckets::page),
+    ("/buckets/:bucket", bucket::page),
+    ("/signin", sign_in::page),
+    ("/welcome", welcome::page),
+    ("/connect", connect::page),
+    ("/people", people::page),
+    ("/keys", keys::page),
+    ("/policies", policies::page),
+    ("/policies/:policy", policies::one::page),
+    ("/sessions", sessions::page),
+    ("/traffic", metrics::page),
+    ("/audit", audit::page),
+    ("/settings", settings::page),
+    ("/gallery", gallery::page),
+];
+/// Those that need no session.
+const OPEN: [&str; 2] = ["/signin", "/gallery"];
 
 /// Begins the console on the page that the server sent.
 pub(crate) fn begin() {
@@ -32,16 +52,13 @@ pub(crate) fn begin() {
 fn console() -> AnyView {
     let session = Session::new();
     provide_context(session);
-    view! { <Router>{frame(session)}</Router> }.into_any()
-}
-
-fn frame(session: Session) -> AnyView {
+    provide_context(Address::begin());
     let pulse = Pulse::begin(session);
     provide_context(pulse);
     let uploads = Uploads::new(session, pulse);
     provide_context(uploads);
     go(session);
-    let path = use_location().pathname;
+    let path = Address::get().path;
     let bare = Memo::new(move |_| matches!(path.get().as_str(), "/signin" | "/welcome"));
     Effect::new(move |_| {
         document().set_title(&format!("{} · Coffer", shell::name_of(&path.get())));
@@ -53,26 +70,18 @@ fn frame(session: Session) -> AnyView {
         (false, true) => "shell",
         (false, false) => "shell early",
     };
+    let route = Memo::new(move |_| path.with(|path| route_of(path)));
+    let page = move || match route.get().map(|at| ROUTES[at]) {
+        None => not_found::page(),
+        Some((path, page)) if OPEN.contains(&path) || known.get() => untrack(page),
+        // Until it is known who is signed in, a page shows its shape.
+        Some(_) => coming(),
+    };
     view! {
         {gone(session)}
         <div class=frame>
             {move || if bare.get() { ().into_any() } else { shell::page(session) }}
-            <main>
-                <FlatRoutes fallback=not_found::page>
-                    <Route path=path!("/") view=signed_in(home) />
-                    <Route path=path!("/buckets") view=signed_in(buckets::page) />
-                    <Route path=path!("/buckets/:bucket") view=signed_in(bucket::page) />
-                    <Route path=path!("/signin") view=sign_in::page />
-                    <Route path=path!("/welcome") view=signed_in(welcome::page) />
-                    <Route path=path!("/connect") view=signed_in(connect::page) />
-                    <Route path=path!("/people") view=signed_in(people::page) />
-                    <Route path=path!("/keys") view=signed_in(keys::page) />
-                    <Route path=path!("/policies") view=signed_in(policies::page) />
-                    <Route path=path!("/policies/:policy") view=signed_in(policies::one::page) />
-                    <Route path=path!("/sessions") view=signed_in(sessions::page) />
-                    <Route path=path!("/gallery") view=gallery::page />
-                </FlatRoutes>
-            </main>
+            <main>{anew(page)}</main>
             {tray(uploads)}
         </div>
     }
@@ -81,21 +90,20 @@ fn frame(session: Session) -> AnyView {
 
 /// Goes wherever [`Session::next`] says.
 fn go(session: Session) {
-    let navigate = use_navigate();
+    let navigate = address::navigator();
     Effect::new(move |_| {
         if let Some(to) = session.next.get() {
-            navigate(&to, NavigateOptions { replace: true, ..NavigateOptions::default() });
+            navigate(&to, true);
         }
     });
 }
 
-/// A page for people who are signed in. Until it is known who that is, it shows its shape.
-fn signed_in(page: fn() -> AnyView) -> impl Fn() -> AnyView + Clone + Send + 'static {
-    move || {
-        let session = Session::get();
-        let known = Memo::new(move |_| session.me.with(Option::is_some));
-        (move || if known.get() { untrack(page) } else { coming() }).into_any()
-    }
+/// The position of the page that has this path.
+fn route_of(path: &str) -> Option<usize> {
+    ROUTES.iter().position(|(route, _)| match route.split_once(':') {
+        Some((above, _)) => path.strip_prefix(above).is_some_and(|name| !name.contains('/')),
+        None => route.trim_end_matches('/') == path.trim_end_matches('/'),
+    })
 }
 
 /// The first page: for some the state of the server, for others what they may use.

@@ -6,6 +6,7 @@ use js_sys::Promise;
 use js_sys::futures::JsFuture;
 use leptos::prelude::*;
 use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{Blob, Element, HtmlElement, Url};
 
 const THEME: &str = "theme";
 
@@ -25,6 +26,22 @@ pub(crate) fn date(http: &str) -> String {
     let iso = String::from(date.to_iso_string());
     let seconds = iso.split('.').next().unwrap_or(&iso);
     format!("{} UTC", seconds.replace('T', " "))
+}
+
+/// A time as `2026-12-24 13:57:42`, in the zone of this machine.
+pub(crate) fn local(time: Timestamp) -> String {
+    #[allow(clippy::cast_precision_loss)] // exact for the next 280,000 years
+    let date = js_sys::Date::new(&JsValue::from_f64(time.as_millis() as f64));
+    let (year, month, day) = (date.get_full_year(), date.get_month() + 1, date.get_date());
+    let (hour, minute, second) = (date.get_hours(), date.get_minutes(), date.get_seconds());
+    format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
+}
+
+/// The time that a field for date and time has; `None` if it has none.
+pub(crate) fn time_in(field: &str) -> Option<Timestamp> {
+    let millis = js_sys::Date::parse(field);
+    #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)] // before 1970 is 1970
+    (!millis.is_nan()).then(|| Timestamp::from_millis(millis as u64))
 }
 
 /// The path and query in the address bar.
@@ -65,19 +82,45 @@ pub(crate) fn change_theme() {
     let system = if system.is_some_and(|query| query.matches()) { "dark" } else { "light" };
     let shown = root.get_attribute("data-theme").unwrap_or_else(|| system.to_owned());
     let next = if shown == "dark" { "light" } else { "dark" };
-    let kept = window().local_storage().ok().flatten();
-    if next == system {
-        let _ = root.remove_attribute("data-theme");
-        let _ = kept.map(|kept| kept.remove_item(THEME));
-    } else {
-        let _ = root.set_attribute("data-theme", next);
-        let _ = kept.map(|kept| kept.set_item(THEME, next));
+    prefer(&root, THEME, Some(next).filter(|next| *next != system));
+}
+
+/// Changes between usual and compact rows.
+pub(crate) fn change_density() {
+    if let Some(root) = document().document_element() {
+        prefer(&root, "density", (!root.has_attribute("data-density")).then_some("compact"));
     }
+}
+
+/// Sets or removes a preference, for the stylesheet and for the next visit.
+fn prefer(root: &Element, name: &str, value: Option<&str>) {
+    let (attribute, kept) = (format!("data-{name}"), window().local_storage().ok().flatten());
+    let _ = match value {
+        None => (root.remove_attribute(&attribute), kept.map(|kept| kept.remove_item(name))),
+        Some(value) => {
+            (root.set_attribute(&attribute, value), kept.map(|kept| kept.set_item(name, value)))
+        }
+    };
+}
+
+/// The first element of the page that a selector matches.
+pub(crate) fn find(selector: &str) -> Option<HtmlElement> {
+    Some(document().query_selector(selector).ok()??.unchecked_into())
+}
+
+/// Saves texts, one after the other, as a file of this name.
+pub(crate) fn save(name: &str, texts: &js_sys::Array) -> Result<(), JsValue> {
+    let url = Url::create_object_url_with_blob(&Blob::new_with_str_sequence(texts)?)?;
+    let link = document().create_element("a")?;
+    link.set_attribute("href", &url)?;
+    link.set_attribute("download", name)?;
+    link.unchecked_into::<HtmlElement>().click();
+    Url::revoke_object_url(&url)
 }
 
 /// Copies the text of an element. Without TLS there is no clipboard for pages; then the text is
 /// selected and copied as by hand. Returns whether it worked.
-pub(crate) async fn copy(element: &web_sys::Element) -> bool {
+pub(crate) async fn copy(element: &Element) -> bool {
     let text = element.text_content().unwrap_or_default();
     if window().is_secure_context() {
         let written = window().navigator().clipboard().write_text(&text);

@@ -23,6 +23,10 @@ pub(crate) const KEY: &str =
     r#"<circle cx="5" cy="10.5" r="2.7"/><path d="m7 8.6 6-6M11 4.6l1.7 1.7"/>"#;
 pub(crate) const POLICY: &str = r#"<path d="M8 1.8 13 3.6v4c0 3.2-2 5.4-5 6.6-3-1.2-5-3.4-5-6.6v-4z"/>
     <path d="m5.8 8 1.6 1.6 2.9-3.1"/>"#;
+pub(crate) const CHART: &str = r#"<path d="M2.5 2.5v11h11M5 10l2.5-3.5 2.3 2L13.3 4"/>"#;
+pub(crate) const CLOCK: &str = r#"<circle cx="8" cy="8" r="6"/><path d="M8 4.5V8l2.3 1.5"/>"#;
+pub(crate) const SLIDERS: &str = r#"<path d="M2.5 5h11M2.5 11h11M6 3v4M10 9v4"/>"#;
+pub(crate) const PLUS: &str = r#"<path d="M8 3v10M3 8h10"/>"#;
 pub(crate) const THEME: &str =
     r#"<path d="M12.8 9.8A5.5 5.5 0 0 1 6.2 3.2a5.5 5.5 0 1 0 6.6 6.6z"/>"#;
 pub(crate) const LEAVE: &str = r#"<path d="M6.5 2.5h-4v11h4M10 5l3 3-3 3M13 8H6"/>"#;

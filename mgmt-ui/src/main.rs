@@ -13,6 +13,7 @@ mod app;
 #[cfg(target_arch = "wasm32")]
 mod browser;
 mod format;
+mod fuzzy;
 #[cfg(target_arch = "wasm32")]
 mod icon;
 mod kind;
@@ -23,6 +24,7 @@ mod pages;
 #[cfg(target_arch = "wasm32")]
 mod parts;
 mod plan;
+mod plot;
 mod policy;
 #[cfg(target_arch = "wasm32")]
 mod s3;

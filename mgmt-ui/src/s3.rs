@@ -9,7 +9,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{ProgressEvent, XmlHttpRequest};
 
-use crate::api::Failed;
+use crate::api::{self, Failed};
 use crate::browser::encode;
 use crate::{s3_error, text};
 
@@ -85,7 +85,7 @@ pub(crate) fn whole(size: f64) -> u64 {
 
 /// An error of the gateway, of the management port, or of a proxy before them.
 fn failure(status: u16, body: &str) -> Failed {
-    if let Ok(problem) = serde_json::from_str(body) {
+    if let Some(problem) = api::parse(body) {
         return Failed::Problem(problem);
     }
     let element = |name| s3_error::element(body, name);

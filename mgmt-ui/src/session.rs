@@ -1,7 +1,7 @@
 //! Who is signed in, whether the server answers, and where to go next. There is one for the whole
 //! console, and every view finds it.
 
-use coffer_mgmt_api::{Endpoint, Me};
+use coffer_mgmt_api::{Endpoint, Me, Needs};
 use leptos::prelude::*;
 
 use crate::api::Failed;
@@ -39,7 +39,12 @@ impl Session {
 
     /// Whether it is worth offering what this endpoint does.
     pub(crate) fn may<E: Endpoint>(self) -> bool {
-        self.me.with(|me| me.as_ref().is_some_and(Me::may::<E>))
+        self.meets(E::LINE.needs)
+    }
+
+    /// The same for what an endpoint needs.
+    pub(crate) fn meets(self, needs: Needs) -> bool {
+        self.me.with(|me| me.as_ref().is_some_and(|me| me.meets(needs)))
     }
 
     /// Begins or ends signing in. Between the two nothing is asked: the server ends the old session

@@ -371,6 +371,86 @@ texts! {
     end_this_session = "End this session?";
     end_session_why = "Whoever uses it has to sign in again at once.";
 
+    // Who may read an object.
+    with(names) = "with {names}";
+    who_reads = "Who can read this?";
+    everybody = "Everybody, without signing in";
+    own_keys_read = "The account's own keys can, unless the bucket's policy denies it.";
+
+    // Metrics.
+    server = "Server";
+    metrics = "Metrics";
+    metrics_why = "S3 requests, kept over restarts. Times are those of this browser.";
+    range = "Range";
+    last_hour = "Last hour";
+    last_day = "Last day";
+    last_month = "Last 30 days";
+    operation = "Operation";
+    all = "All";
+    show_as = "Show as";
+    charts = "Charts";
+    table = "Table";
+    errors = "Errors";
+    client_errors = "Client (4xx)";
+    server_errors = "Server (5xx)";
+    throughput = "Throughput";
+    sent = "Sent";
+    received = "Received";
+    latency = "Answer time";
+    p50 = "p50";
+    p99 = "p99";
+    is_now(name, value) = "{name}: {value}";
+    started = "started";
+    seconds = "Seconds";
+    period(seconds, time) = "Figures of {seconds} s from {time}";
+    not_measured(time) = "Nothing was measured at {time}";
+    no_periods = "The first figures come ten seconds after the start.";
+
+    // The audit.
+    audit = "Audit";
+    audit_why = "Who changed what in this account, who signed in, and what was refused.";
+    download_lines = "Download as JSON lines";
+    not_saved = "the browser could not save the file: use `coffer audit --json`";
+    topic = "Topic";
+    identity = "People, keys, policies";
+    refusals = "Refusals";
+    action = "Action";
+    target = "Target";
+    since = "From";
+    until = "Until";
+    time = "Time";
+    session = "Session";
+    request = "Request";
+    refused = "Refused";
+    refused_times(count) = "Refused {count} times";
+    details_of(action, target) = "{action} on {target}: details";
+    anonymous = "Not signed in";
+    the_server = "The server, at its start";
+    before = "Before";
+    after = "After";
+    nothing_found = "Nothing matches.";
+    nothing_so_far = "Nothing matches so far. The next page searches older entries.";
+
+    // Settings.
+    settings = "Settings";
+    settings_why = "What this server was started with. They cannot be changed here.";
+    find_setting = "Find a setting";
+    value = "Value";
+    to_change = "To change it";
+    not_set = "Not set";
+    the_default = "The default";
+    set_by(source) = "From {source}";
+    set_instead(source, default) = "From {source}, instead of {default}";
+
+    // The keyboard.
+    go_to = "Go to (Ctrl K)";
+    go_to_what = "A page, a bucket, a user or an action";
+    keyboard = "Keyboard";
+    key_find = "Find in this list";
+    key_rows = "Move between rows, select one";
+    key_delete = "Delete what is selected";
+    density = "Compact or roomy rows";
+
     // Times.
     just_now = "just now";
     today = "today";

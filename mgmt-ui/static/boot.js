@@ -3,6 +3,7 @@
   try {
     const theme = localStorage.getItem("theme");
     if (theme === "light" || theme === "dark") document.documentElement.dataset.theme = theme;
+    if (localStorage.getItem("density") === "compact") document.documentElement.dataset.density = "compact";
   } catch {
     // The browser keeps nothing for this page: the system's theme it is.
   }

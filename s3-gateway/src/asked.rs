@@ -4,17 +4,19 @@ use std::sync::Arc;
 
 use coffer_access::Headers;
 use coffer_access::action::{Action, GetObject, ListBucket};
-use coffer_access::{Access, Authorized, Client, People, Principal, Sent, Store, Subject};
+use coffer_access::{
+    Access, Authorized, Client, People, Principal, SeenPolicy, Sent, Store, Subject,
+};
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::object::copy::CopySource;
 use coffer_types::{AccountId, BucketName, Clock};
-use hyper::header::{HeaderMap, HeaderName, HeaderValue};
+use hyper::header::{HeaderMap, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH};
 use hyper::http::Extensions;
 use s3s::S3Request;
 
 use crate::config::{DEFAULT_REGION, Region};
 use crate::error::{Code, Failure};
-use crate::request::RequestState;
+use crate::request::{RequestState, Visitor};
 
 /// What operations work with.
 pub(crate) struct Api {
@@ -75,19 +77,20 @@ impl Api {
     /// Finds out who sent a request.
     pub(crate) fn asked<T>(&self, request: &S3Request<T>) -> Result<Asked, Failure> {
         let state = RequestState::of(&request.extensions);
+        let sent = self.sent(&state, &request.extensions);
         let verified = || state.verified().and_then(|verified| verified.access_key.as_ref());
         let key = request.credentials.as_ref().map(|it| &it.access_key).or_else(verified);
         let principal = match (&state.visitor, key) {
-            (Some(visitor), _) => visitor.clone(),
+            (Some(Visitor(visitor, _)), _) => visitor.clone(),
             (None, None) => Principal::Anonymous,
-            (None, Some(key)) => {
-                let principal = self.access.principal(key, self.clock.wall());
-                principal.ok_or_else(key_is_out)?
-            }
+            (None, Some(key)) => self.access.principal(key, sent.time).ok_or_else(|| {
+                let why = "the access key or its user is locked, or the key has expired";
+                self.access.count_failed_authentication(&sent, key, why);
+                Failure::of(Code::InvalidAccessKeyId)
+            })?,
         };
         let [expected_owner, expected_source_owner] = [EXPECTED_OWNER, EXPECTED_SOURCE_OWNER]
             .map(|header| ExpectedOwner { named: request.headers.get(&header).cloned(), header });
-        let sent = self.sent(&state, &request.extensions);
         let access = Arc::clone(&self.access);
         let headers = Asking::of(&access, &principal, &request.headers);
         Ok(Asked { state, sent, access, headers, principal, expected_owner, expected_source_owner })
@@ -96,8 +99,18 @@ impl Api {
     /// The origin of a request. The client is unknown if the request's extensions contain no
     /// [`Client`].
     pub(crate) fn sent(&self, state: &RequestState, extensions: &Extensions) -> Sent {
-        let client = extensions.get().copied().unwrap_or(Client::UNKNOWN);
-        Sent { id: state.id, client, time: self.clock.wall() }
+        self.sent_by(state, extensions.get().copied())
+    }
+
+    /// The same, if the extensions are gone.
+    pub(crate) fn sent_by(&self, state: &RequestState, client: Option<Client>) -> Sent {
+        let session = state.visitor.as_ref().map(|Visitor(_, session)| session.clone());
+        Sent {
+            id: state.id,
+            client: client.unwrap_or(Client::UNKNOWN),
+            time: self.clock.wall(),
+            session,
+        }
     }
 
     /// The bucket of this name.
@@ -125,6 +138,26 @@ impl Asked {
         input: T,
     ) -> Result<Authorized<A, T>, Failure> {
         self.decide(action, input, &self.expected_owner)
+    }
+
+    /// The same for what the sender did not ask for: a refusal is not counted.
+    pub(crate) fn if_allowed<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        action: A,
+        input: T,
+    ) -> Option<Authorized<A, T>> {
+        self.access.if_allowed(&self.principal, (&self.sent, &self.headers), action, input).ok()
+    }
+
+    /// The policy that the console's editor has read. S3 has no conditions on policies, so those of
+    /// other clients are ignored.
+    pub(crate) fn seen_policy(&self, headers: &HeaderMap) -> SeenPolicy {
+        let tag = headers.get(IF_MATCH).map(|tag| tag.to_str().unwrap_or_default());
+        if self.state.visitor.is_none() || (tag.is_none() && !headers.contains_key(IF_NONE_MATCH)) {
+            return SeenPolicy::Any;
+        }
+        // A proxy that compresses answers marks their tags as weak.
+        SeenPolicy::Tagged(tag.map(|tag| tag.trim_start_matches("W/").to_owned()))
     }
 
     /// Decides whether the sender may read the source of a copy.
@@ -155,7 +188,7 @@ impl Asked {
     /// status code 403").
     pub(crate) fn without_listing(&self, bucket: &BucketInfo, failure: Failure) -> Failure {
         let hidden = failure.code == Code::NoSuchKey
-            && self.may(ListBucket, BucketRef::from(bucket)).is_err();
+            && self.if_allowed(ListBucket, BucketRef::from(bucket)).is_none();
         if hidden { Failure::of(Code::AccessDenied) } else { failure }
     }
 
@@ -188,10 +221,4 @@ impl ExpectedOwner {
             }
         }
     }
-}
-
-/// The error for an access key that does not get in although its signature was verified: it was
-/// locked or removed, or has expired.
-fn key_is_out() -> Failure {
-    Failure::of(Code::InvalidAccessKeyId)
 }

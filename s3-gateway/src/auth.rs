@@ -81,7 +81,11 @@ pub(crate) fn admit_stranger(
     let bucket = bucket.map(|name| api.bucket(name)).transpose()?;
     let bucket = bucket.as_ref().map(BucketRef::from);
     let resource = bucket.as_ref().map_or(Resource::Service, Resource::Bucket);
-    Ok(api.access.admit(&Principal::Anonymous, (sent, headers), resource)?)
+    api.access.admit(&Principal::Anonymous, (sent, headers), resource).map_err(|denied| {
+        let action = format!("s3:{operation}");
+        api.access.count_refusal(&Principal::Anonymous, sent, &action, resource, denied);
+        denied.into()
+    })
 }
 
 fn note(operation: &str, state: &RequestState) -> Result<usize, Failure> {

@@ -47,6 +47,7 @@ pub use config::{
     BaseDomain, GatewayConfig, InvalidBaseDomain, InvalidRegion, Region, UPLOAD_BUDGET,
 };
 pub use operation::OperationName;
+pub use request::Visitor;
 /// The body of an answer.
 pub use s3s::Body as ResponseBody;
-pub use service::{S3Gateway, Visitor};
+pub use service::S3Gateway;

@@ -8,12 +8,18 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
 use coffer_access::Principal;
-use coffer_types::RequestId;
+use coffer_types::{RequestId, SessionId};
 use hyper::http::Extensions;
 
 use crate::budget::{Budget, Claim};
 use crate::error::BodyFailure;
 use crate::operation::{OPERATIONS, Support};
+
+/// Somebody who is signed in to the console, in the extensions of a request. The server has checked
+/// the session. Their uploads may have parts of any size, because a proxy may limit what a browser
+/// can send at once.
+#[derive(Clone, Debug)]
+pub struct Visitor(pub Principal, pub SessionId);
 
 /// One request.
 #[derive(Debug)]
@@ -23,7 +29,7 @@ pub(crate) struct RequestState {
     /// The budget in which its body claims room.
     pub(crate) budget: Arc<Budget>,
     /// Who sent it, if that is known without a signature.
-    pub(crate) visitor: Option<Principal>,
+    pub(crate) visitor: Option<Visitor>,
     operation: OnceLock<usize>,
     verified: OnceLock<Verified>,
     /// Whether some of the body is still to be read.
@@ -65,7 +71,7 @@ impl RequestState {
         id: RequestId,
         has_body: bool,
         budget: Arc<Budget>,
-        visitor: Option<Principal>,
+        visitor: Option<Visitor>,
     ) -> Arc<Self> {
         let (operation, verified, inner) = (OnceLock::new(), OnceLock::new(), Mutex::default());
         let body_left = AtomicBool::new(has_body);

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use coffer_access::{Access, People, Principal, Store};
+use coffer_access::{Access, Client, People, Store};
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{RequestId, telemetry};
 use hyper::header::{CONNECTION, CONTENT_TYPE, HOST, HeaderMap, HeaderValue, ORIGIN};
-use hyper::{Method, Request, Response, Uri};
+use hyper::{Method, Request, Response, StatusCode, Uri};
 use s3s::config::{S3Config, StaticConfigProvider};
 use s3s::service::{S3Service, S3ServiceBuilder};
 use s3s::validation::NameValidation;
@@ -24,7 +24,7 @@ use crate::config::{GatewayConfig, Region};
 use crate::error::{Code, Failure};
 use crate::host::Hosts;
 use crate::operation::{OPERATIONS, OperationName};
-use crate::request::RequestState;
+use crate::request::{RequestState, Visitor};
 use crate::route::ReadRoute;
 use crate::workarounds::chunks::CHUNK_MAX;
 use crate::workarounds::lent::Lent;
@@ -46,13 +46,8 @@ pub struct S3Gateway {
     shared: Arc<Shared>,
 }
 
-/// Somebody who is signed in to the console, in the extensions of a request. The server has checked
-/// the session. Their uploads may have parts of any size, because a proxy may limit what a browser
-/// can send at once.
-#[derive(Clone, Debug)]
-pub struct Visitor(pub Principal);
-
 struct Shared {
+    api: Arc<Api>,
     budget: Arc<Budget>,
     runtime: Arc<dyn Runtime>,
     region: Option<Region>,
@@ -72,6 +67,7 @@ impl S3Gateway {
         let s3 = verifying(&config, &api, &hosts, &[]);
         let completed = verifying(&config, &api, &hosts, &signature::ADDED);
         let shared = Shared {
+            api,
             budget: Budget::new(config.upload_budget),
             runtime: config.runtime,
             region: config.region,
@@ -85,7 +81,7 @@ impl S3Gateway {
 
     /// Answers a request. The body of the response may end in an error, which must abort the
     /// connection. The extensions of the request can contain a [`RequestId`], to be used in the
-    /// response and in the log, a [`coffer_access::Client`], which says where it comes from, and a
+    /// response and in the log, a [`Client`], which says where it comes from, and a
     /// [`Visitor`], who needs no signature. Those of the response contain an [`OperationName`] if
     /// the operation is known.
     pub async fn call<B>(&self, mut request: Request<B>) -> Response<Body>
@@ -95,7 +91,7 @@ impl S3Gateway {
     {
         let id = request.extensions().get().copied().unwrap_or_else(|| self.shared.next_id());
         let budget = Arc::clone(&self.shared.budget);
-        let visitor = request.extensions_mut().remove().map(|Visitor(principal)| principal);
+        let visitor = request.extensions_mut().remove::<Visitor>();
         let state = RequestState::new(id, !request.body().is_end_stream(), budget, visitor);
         let mut response = self.answer(request, &state).await;
         if let Some(operation) = state.operation() {
@@ -124,6 +120,7 @@ impl S3Gateway {
             path: uri.path(),
         };
         let signed = Signed::of(request.headers());
+        let client = request.extensions().get::<Client>().copied();
         let is_service = uri.path() == "/" && !self.host_names_bucket(request.headers());
         let admitted = admit(&about, &uri, request.headers(), &signed);
         let prepared = admitted.and_then(|()| self.shared.prepare(request, state, &signed));
@@ -139,6 +136,16 @@ impl S3Gateway {
                         is_service,
                         home: self.shared.region.as_ref(),
                     };
+                    // The operation is noted only after the signature was accepted.
+                    if refused.status == StatusCode::FORBIDDEN && state.operation().is_none() {
+                        let (api, key) = (&self.shared.api, signed.claimed_key(uri.query()));
+                        let why = "the signature is wrong or has expired";
+                        api.access.count_failed_authentication(
+                            &api.sent_by(state, client),
+                            &key.unwrap_or_default(),
+                            why,
+                        );
+                    }
                     finish(&about, response, &refused)
                 }
                 Err(error) => {

@@ -10,6 +10,7 @@ use hyper::{Method, Request, Response, StatusCode, Uri};
 
 use crate::body::{Ending, Progress};
 use crate::metrics::Metrics;
+use crate::traffic::Ended;
 
 /// The target of these lines, for `log.level = "info,access=debug"`.
 pub(crate) const TARGET: &str = "access";
@@ -106,8 +107,9 @@ impl Ending for Exchange {
 impl Drop for Exchange {
     fn drop(&mut self) {
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
-        self.metrics.request(self.op, status, self.begun.elapsed());
-        self.metrics.bytes(self.progress.received(), self.sent);
+        let (took, received) = (self.begun.elapsed(), self.progress.received());
+        let ended = Ended { operation: self.op, status, took, received, sent: self.sent };
+        self.metrics.requests().count(ended);
         self.write_line();
     }
 }

@@ -6,12 +6,13 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
+use coffer_mgmt_api::Setting;
 
 use crate::config::{self, CA_VARIABLE, Flags, Loaded, Problem};
 use crate::failure::Failure;
 use crate::outlet::{LAST_WORDS, Outlet};
 use crate::output::print;
-use crate::remote::{ApiArgs, EmptyArgs};
+use crate::remote::{ApiArgs, AuditArgs, EmptyArgs};
 use crate::{offline, open_files, remote, serve, shell, telemetry};
 
 /// The folder that `check`, `rebuild-index` and `env` use if none is named or configured.
@@ -54,6 +55,8 @@ enum Command {
     /// Print shell commands that set up aws-cli and SDKs for this store, for use as
     /// eval "$(coffer env ./data)"
     Env(DriveArgs),
+    /// List who did what on a running server, the newest first
+    Audit(Box<AuditArgs>),
     /// Call any endpoint of the management API of a running server; without arguments, list them
     Api(Box<ApiArgs>),
     /// Print a link that opens the console of the running server and signs you in, once
@@ -201,6 +204,7 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
             let (loaded, drive) = load_for_drive(drive, log)?;
             print(&shell::exports(&loaded.settings, &drive)?)
         }
+        Command::Audit(args) => remote::audit(*args),
         Command::Api(args) => remote::api(&args),
         Command::Signin { drive, ca } => {
             let (loaded, drive) = load_for_drive(drive, log)?;
@@ -247,7 +251,8 @@ fn config_check(flags: &Flags) -> Result<(), Failure> {
         None => "There is no configuration file. The settings in effect, and where they come from:"
             .to_owned(),
     }];
-    lines.extend(loaded.shown.iter().map(|(key, value, origin)| {
+    lines.extend(loaded.settings.shown.iter().map(|Setting { key, value, source, .. }| {
+        let origin = source.as_deref().unwrap_or("default");
         let value = if value.is_empty() { "(not set)" } else { value };
         format!("  {key:<24} {value:<28} {origin}")
     }));

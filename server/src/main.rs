@@ -22,7 +22,7 @@ mod outlet;
 mod output;
 mod overview;
 mod page;
-mod recent;
+mod process;
 mod remote;
 mod s3_door;
 mod seats;
@@ -33,6 +33,7 @@ mod shutdown;
 mod telemetry;
 mod timed_io;
 mod tls;
+mod traffic;
 mod visit;
 mod wire_up;
 

@@ -115,10 +115,10 @@ impl<F: Front> Management<F> {
         };
         match visitor {
             Err(refusal) => refusal.map(|body| body.map_err(BoxError::from).boxed_unsync()),
-            Ok(visitor) => {
+            Ok((visitor, session)) => {
                 // Without a body there is nothing to guard, and the console reads the headers.
                 let reads_headers = request.method() == Method::HEAD;
-                let request = visit::inside(request, Visitor(visitor));
+                let request = visit::inside(request, Visitor(visitor, session));
                 let mut response = self.s3.serve(request, client).await;
                 if !reads_headers {
                     visit::guard(response.headers_mut());

@@ -2,28 +2,29 @@
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use coffer_storage_engine::engine::EngineStatus;
 use hyper::{Response, StatusCode};
 use prometheus_client::collector::Collector;
-use prometheus_client::encoding::{DescriptorEncoder, EncodeLabelSet, EncodeMetric, text};
+use prometheus_client::encoding::{
+    DescriptorEncoder, EncodeLabelSet, EncodeMetric, NoLabelSet, text,
+};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::counter::{ConstCounter, Counter};
-use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
-use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::Registry;
 
 use crate::answer;
 use crate::body::ResponseBody;
 use crate::health::Life;
-use crate::recent::Recent;
+use crate::traffic::{Counters, Totals};
 
-/// Upper bounds of the latency classes in seconds: 0.1 ms to 25 s.
-const LATENCY_CLASSES: [f64; 14] =
-    [0.0001, 0.000_25, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 5.0, 25.0];
+/// Upper bounds of the latency classes in microseconds: 0.1 ms to 25 s.
+const LATENCY_CLASSES: [u64; 14] = [
+    100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000,
+    5_000_000, 25_000_000,
+];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Operation {
@@ -35,8 +36,6 @@ struct Outcome {
     op: &'static str,
     status: u16,
 }
-
-type Latency = Family<Operation, Histogram, fn() -> Histogram>;
 
 /// How many connections to a port are open, and how many had to give way to others.
 #[derive(Clone, Debug, Default)]
@@ -84,41 +83,22 @@ impl Drop for Connected {
 /// All figures of the process.
 pub(crate) struct Metrics {
     registry: Registry,
-    requests: Family<Outcome, Counter>,
-    latency: Latency,
-    received: Counter<u64, AtomicU64>,
-    sent: Counter<u64, AtomicU64>,
+    requests: Arc<Counters>,
     s3_connections: Connections,
     management_connections: Connections,
-    recent: Arc<Recent>,
 }
 
 impl Metrics {
     /// Figures that begin at zero; the engine's are read from `life` at each scrape.
     pub(crate) fn new(life: Arc<Life>) -> Self {
         let mut registry = Registry::with_prefix("coffer");
-        let requests = Family::default();
-        let latency = Latency::new_with_constructor(|| Histogram::new(LATENCY_CLASSES));
-        let (received, sent) = (Counter::default(), Counter::default());
-        registry.register("s3_requests", "S3 requests by operation and status", requests.clone());
-        let about = "Time from a request's header to the last byte of its response";
-        registry.register("s3_request_seconds", about, latency.clone());
-        registry.register("s3_received_bytes", "Bytes of request bodies", received.clone());
-        registry.register("s3_sent_bytes", "Bytes of response bodies", sent.clone());
+        let requests = Arc::default();
+        registry.register_collector(Box::new(RequestFigures(Arc::clone(&requests))));
         let (s3_connections, management_connections) = <(Connections, Connections)>::default();
         s3_connections.register(&mut registry, "s3");
         management_connections.register(&mut registry, "management");
         registry.register_collector(Box::new(EngineFigures(life)));
-        Self {
-            registry,
-            requests,
-            latency,
-            received,
-            sent,
-            s3_connections,
-            management_connections,
-            recent: Arc::new(Recent::begin()),
-        }
+        Self { registry, requests, s3_connections, management_connections }
     }
 
     /// Adds the number of log lines that were dropped because they were not read.
@@ -129,9 +109,9 @@ impl Metrics {
         self
     }
 
-    /// The requests of the last minute, for the console.
-    pub(crate) fn recent(&self) -> Arc<Recent> {
-        Arc::clone(&self.recent)
+    /// Counts S3 requests.
+    pub(crate) fn requests(&self) -> &Arc<Counters> {
+        &self.requests
     }
 
     /// The connections to the S3 port, for its listener.
@@ -142,19 +122,6 @@ impl Metrics {
     /// The connections to the management port, for its listener.
     pub(crate) fn management_connections(&self) -> Connections {
         self.management_connections.clone()
-    }
-
-    /// Counts one request that is over.
-    pub(crate) fn request(&self, op: &'static str, status: u16, took: Duration) {
-        self.requests.get_or_create(&Outcome { op, status }).inc();
-        self.latency.get_or_create(&Operation { op }).observe(took.as_secs_f64());
-        self.recent.count(status, took);
-    }
-
-    /// Counts the bytes of bodies.
-    pub(crate) fn bytes(&self, received: u64, sent: u64) {
-        self.received.inc_by(received);
-        self.sent.inc_by(sent);
     }
 
     /// The answer to a scrape.
@@ -170,6 +137,22 @@ impl Metrics {
                 answer::text(StatusCode::INTERNAL_SERVER_ERROR, "the metrics cannot be written\n")
             }
         }
+    }
+}
+
+/// Reads the counters of requests at each scrape.
+#[derive(Debug)]
+struct RequestFigures(Arc<Counters>);
+
+impl Collector for RequestFigures {
+    fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
+        let (totals, mut put) = (self.0.totals(), Put { encoder: &mut encoder });
+        put.statuses(&totals)?;
+        put.latencies(&totals)?;
+        let received = totals.values().map(|total| total.received).sum();
+        put.counter("s3_received_bytes", "Bytes of request bodies", received)?;
+        let sent = totals.values().map(|total| total.sent).sum();
+        put.counter("s3_sent_bytes", "Bytes of response bodies", sent)
     }
 }
 
@@ -202,6 +185,38 @@ struct Put<'a, 'e> {
 }
 
 impl Put<'_, '_> {
+    fn statuses(&mut self, totals: &Totals) -> Result<(), fmt::Error> {
+        let (name, about) = ("s3_requests", "S3 requests by operation and status");
+        let mut family = self.encoder.encode_descriptor(name, about, None, MetricType::Counter)?;
+        for (op, total) in totals {
+            for (&status, &count) in &total.statuses {
+                ConstCounter::new(count).encode(family.encode_family(&Outcome { op, status })?)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn latencies(&mut self, totals: &Totals) -> Result<(), fmt::Error> {
+        let (name, kind) = ("s3_request_seconds", MetricType::Histogram);
+        let about = "Time from a request's header to the last byte of its response";
+        let mut family = self.encoder.encode_descriptor(name, about, None, kind)?;
+        let bounds =
+            LATENCY_CLASSES.map(|micros| (Duration::from_micros(micros).as_secs_f64(), micros));
+        for (op, total) in totals {
+            let (mut classes, mut count) = (Vec::new(), 0);
+            for (seconds, micros) in bounds.into_iter().chain([(f64::MAX, u64::MAX)]) {
+                let within = total.latency.within(micros);
+                classes.push((seconds, within - count));
+                count = within;
+            }
+            let (labels, sum) = (Operation { op }, total.took.as_secs_f64());
+            family
+                .encode_family(&labels)?
+                .encode_histogram::<NoLabelSet>(sum, count, &classes, None)?;
+        }
+        Ok(())
+    }
+
     fn engine(&mut self, status: &EngineStatus) -> Result<(), fmt::Error> {
         let refused = u64::from(status.write_refusal.is_some());
         for (name, about, value) in [
@@ -245,12 +260,13 @@ impl Put<'_, '_> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::Ordering;
+    use std::sync::atomic::{AtomicU64, Ordering};
 
     use http_body_util::BodyExt;
 
     use super::*;
     use crate::health::tests::vitals;
+    use crate::traffic::Ended;
 
     async fn scrape(metrics: &Metrics) -> String {
         let response = metrics.answer();
@@ -269,8 +285,8 @@ mod tests {
         let mut status = EngineStatus { log_flushes: 9, ..EngineStatus::default() };
         status.totals.objects = 3;
         life.serving(vitals(status, &[]));
-        metrics.request("PutObject", 200, Duration::from_millis(2));
-        metrics.bytes(4_096, 0);
+        let (operation, took) = ("PutObject", Duration::from_millis(2));
+        metrics.requests().count(Ended { operation, status: 200, took, received: 4_096, sent: 0 });
         let text = scrape(&metrics).await;
         for line in [
             "coffer_ready 1\n",
@@ -278,6 +294,8 @@ mod tests {
             "coffer_log_flushes_total 9\n",
             "coffer_s3_requests_total{op=\"PutObject\",status=\"200\"} 1\n",
             "coffer_s3_request_seconds_bucket{le=\"0.0025\",op=\"PutObject\"} 1\n",
+            "coffer_s3_request_seconds_bucket{le=\"0.001\",op=\"PutObject\"} 0\n",
+            "coffer_s3_request_seconds_bucket{le=\"+Inf\",op=\"PutObject\"} 1\n",
             "coffer_s3_received_bytes_total 4096\n",
         ] {
             assert!(text.contains(line), "{line} in {text}");

@@ -1,27 +1,17 @@
 //! The state of the server in figures, for the first page of the console.
 //!
-//! Most of it is read for each request. The sizes of all buckets are kept for a while, and when the
-//! drive will be full is reckoned from samples that are taken every hour.
+//! Most of it is read for each request. The sizes of all buckets are kept for a while.
 
-use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use coffer_access::{Authorized, Server, action};
-use coffer_mgmt_api::{BucketSize, Drive, Forecast, Need, Overview, Start, State, Stored};
-use coffer_mgmt_server::Process;
+use coffer_mgmt_api::{BucketSize, Drive, Forecast, Need, Overview, Start, State, Stored, Traffic};
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::{BucketError, ListBuckets};
 use coffer_types::{AccountId, Clock, Timestamp};
-use tokio::time::MissedTickBehavior;
 
 use crate::health::{self, Health, Life, StoreHealth};
-use crate::recent::{Recent, SAMPLE_EVERY};
 
-/// Samples of [`Recent`] in an hour.
-const SAMPLES_IN_AN_HOUR: u32 = 360;
-/// Hourly samples that are kept: those of 30 days.
-const HOURS_KEPT: usize = 30 * 24;
 /// Before a day has passed, its pace says nothing.
 const DAY: Duration = Duration::from_hours(24);
 /// Forecasts beyond this are not told.
@@ -44,10 +34,7 @@ pub(crate) struct Overviews {
     /// Only users of the root account see all this, so it is the account that asks.
     root: AccountId,
     life: Arc<Life>,
-    recent: Arc<Recent>,
     began: Timestamp,
-    /// Stored bytes each hour, the oldest first.
-    growth: Mutex<VecDeque<(Instant, u64)>>,
     largest: Mutex<Option<Largest>>,
 }
 
@@ -59,56 +46,37 @@ struct Largest {
 
 impl Overviews {
     /// For an open engine.
-    pub(crate) fn new(
-        engine: Engine,
-        root: AccountId,
-        life: Arc<Life>,
-        recent: Arc<Recent>,
-        clock: &dyn Clock,
-    ) -> Self {
+    pub(crate) fn new(engine: Engine, root: AccountId, life: Arc<Life>, clock: &dyn Clock) -> Self {
         let uptime = u64::try_from(life.uptime().as_millis()).unwrap_or(u64::MAX);
         let began = Timestamp::from_millis(clock.wall().as_millis().saturating_sub(uptime));
-        let (growth, largest) = (Mutex::default(), Mutex::default());
-        Self { engine, root, life, recent, began, growth, largest }
+        Self { engine, root, life, began, largest: Mutex::default() }
     }
 
-    /// Takes all samples, for as long as the process runs.
-    pub(crate) async fn watch(self: Arc<Self>) {
-        let mut ticks = tokio::time::interval(SAMPLE_EVERY);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        // The first one comes at once.
-        ticks.tick().await;
-        loop {
-            self.sample_growth();
-            for _ in 0..SAMPLES_IN_AN_HOUR {
-                ticks.tick().await;
-                self.recent.sample();
-            }
-        }
-    }
-
-    fn sample_growth(&self) {
-        let (Some(status), _) = self.life.figures() else { return };
-        let mut growth = self.growth.lock().unwrap_or_else(PoisonError::into_inner);
-        growth.push_back((Instant::now(), status.live_bytes));
-        while growth.len() > HOURS_KEPT {
-            growth.pop_front();
-        }
-    }
-
-    fn drive(&self, store: &StoreHealth) -> Option<Drive> {
-        let growth = self.growth.lock().unwrap_or_else(PoisonError::into_inner);
-        let full = match (growth.front(), growth.back()) {
-            (Some(first), Some(last)) => forecast(*first, *last, store.drive_available),
-            _ => Forecast::Unknown,
-        };
+    /// The state now. `growth` is the stored bytes at two times, as far apart as they are known.
+    pub(crate) fn read(&self, traffic: Traffic, growth: Option<[(Timestamp, u64); 2]>) -> Overview {
+        let health = self.life.health();
+        let store = health.store.as_ref();
         // A drive without a size is one whose size could not be read.
-        (store.drive_total > 0).then_some(Drive {
+        let drive = store.filter(|store| store.drive_total > 0).map(|store| Drive {
             total: store.drive_total,
             available: store.drive_available,
             stored: store.live_bytes,
-            full,
-        })
+            full: growth.map_or(Forecast::Unknown, |[first, last]| {
+                forecast(first, last, store.drive_available)
+            }),
+        });
+        Overview {
+            state: state(health.state),
+            began: self.began,
+            start: health.start.as_ref().map(|start| Start {
+                milliseconds: start.milliseconds,
+                replayed: start.replayed_commands,
+            }),
+            drive,
+            traffic,
+            stored: store.and_then(|store| self.stored(store)),
+            needs: needs(&health),
+        }
     }
 
     fn stored(&self, store: &StoreHealth) -> Option<Stored> {
@@ -132,25 +100,6 @@ impl Overviews {
         let read_again = begun + begun.elapsed() * REST;
         *kept = Some(Largest { buckets: buckets.clone(), read_again });
         Ok(buckets)
-    }
-}
-
-impl Process for Overviews {
-    fn overview(&self, _allowed: &Authorized<action::GetOverview, Server>) -> Overview {
-        let health = self.life.health();
-        let store = health.store.as_ref();
-        Overview {
-            state: state(health.state),
-            began: self.began,
-            start: health.start.as_ref().map(|start| Start {
-                milliseconds: start.milliseconds,
-                replayed: start.replayed_commands,
-            }),
-            drive: store.and_then(|store| self.drive(store)),
-            traffic: self.recent.traffic(),
-            stored: store.and_then(|store| self.stored(store)),
-            needs: needs(&health),
-        }
     }
 }
 
@@ -221,8 +170,8 @@ fn nearly_full(store: &StoreHealth) -> Option<u8> {
 
 /// When the available bytes will be used up, if the stored bytes go on growing as they did between
 /// two samples.
-fn forecast(first: (Instant, u64), last: (Instant, u64), available: u64) -> Forecast {
-    let watched = last.0.duration_since(first.0);
+fn forecast(first: (Timestamp, u64), last: (Timestamp, u64), available: u64) -> Forecast {
+    let watched = Duration::from_secs(last.0.as_secs().saturating_sub(first.0.as_secs()));
     if watched < DAY {
         return Forecast::Unknown;
     }
@@ -246,8 +195,9 @@ mod tests {
 
     #[test]
     fn a_forecast_needs_a_day_and_growth() {
-        let start = Instant::now();
-        let after = |hours: u64, stored: u64| (start + Duration::from_hours(hours), stored * GIB);
+        let start = Timestamp::default();
+        let after =
+            |hours: u64, stored: u64| (start.plus(Duration::from_hours(hours)), stored * GIB);
         let forecast = |last| forecast(after(0, 100), last, 500 * GIB);
         assert_eq!(forecast(after(23, 200)), Forecast::Unknown);
         assert_eq!(forecast(after(24, 105)), Forecast::Within { days: 100 });

@@ -125,18 +125,14 @@ async fn serve(
     let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
     let life = Arc::new(Life::begin());
     let metrics = Arc::new(Metrics::new(Arc::clone(&life)).counting_dropped(log.dropped()));
-    let (recent, s3_connections) = (metrics.recent(), metrics.s3_connections());
+    let (requests, s3_connections) = (Arc::clone(metrics.requests()), metrics.s3_connections());
     let management_connections = metrics.management_connections();
     let senders = senders(settings, tls.is_some());
     let door = door_config(settings, &senders);
     let door = Arc::new(S3Door::new(door, Arc::clone(&life), Arc::clone(&metrics)));
-    let api = Arc::new(Management::new(
-        Arc::clone(&door),
-        Arc::clone(&life),
-        metrics,
-        addresses(&endpoints),
-        management_config(settings, &senders),
-    ));
+    let (addresses, config) = (addresses(&endpoints), management_config(settings, &senders));
+    let api = Management::new(Arc::clone(&door), Arc::clone(&life), metrics, addresses, config);
+    let api = Arc::new(api);
     let management =
         ports.management.serve(Arc::clone(&api), management_connections, stopping_management);
     let management = tokio::spawn(management);
@@ -145,7 +141,8 @@ async fn serve(
     let opened = wire_up::open(settings, drive).await?;
     stop.in_order_from_now();
     let published = publish(&endpoints, drive);
-    api.open(opened.management(&endpoints, &life, recent));
+    let (handlers, upkeep) = opened.management(&endpoints, &life, requests, drive);
+    api.open(handlers);
     let vitals = opened.vitals();
     let Store { engine, gateway, people, root, report, took, .. } = opened;
     door.open(gateway);
@@ -165,6 +162,7 @@ async fn serve(
     life.stop();
     drain(&stop_s3, s3, limits.shutdown_grace).await;
     drop(door);
+    upkeep.finish().await;
     // Remove it while the drive is still locked: later, it could be the file of the next server.
     if let Some(published) = published {
         published.remove();

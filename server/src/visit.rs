@@ -89,7 +89,8 @@ mod tests {
             .header("x-coffer-console", "1")
             .header("if-match", "*");
         let request = request.body(()).expect("a request");
-        let inside = inside(request, Visitor(Principal::Anonymous));
+        let session = coffer_types::SessionId::parse(&"0".repeat(32)).expect("valid");
+        let inside = inside(request, Visitor(Principal::Anonymous, session));
         assert_eq!(inside.uri(), "/photos/a%2Fb?partNumber=1");
         assert_eq!(inside.headers().keys().collect::<Vec<_>>(), ["if-match"]);
         assert!(inside.extensions().get::<Visitor>().is_some());

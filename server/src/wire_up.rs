@@ -9,8 +9,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use coffer_access::{Access, KeyChange, People};
-use coffer_mgmt_api::Place;
+use coffer_access::{Access, Audit, KeyChange, People};
+use coffer_mgmt_api::{Place, Setting};
 use coffer_mgmt_server::{Api, ManagementApi};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway};
@@ -30,8 +30,9 @@ use crate::failure::Failure;
 use crate::health::{Life, Vitals};
 use crate::open_files;
 use crate::overview::Overviews;
-use crate::recent::Recent;
+use crate::process::{ThisProcess, Upkeep};
 use crate::s3_door::Front;
+use crate::traffic::Counters;
 
 /// A store that serves.
 pub(crate) struct Store {
@@ -41,6 +42,10 @@ pub(crate) struct Store {
     pub(crate) gateway: Gateway,
     /// Accounts and access keys.
     access: Arc<Access>,
+    /// Who did what.
+    audit: Arc<Audit>,
+    /// The settings as the console shows them.
+    settings: Vec<Setting>,
     /// Signs people in.
     pub(crate) people: People,
     /// The root account.
@@ -58,14 +63,32 @@ pub(crate) async fn open(settings: &Settings, drive: &Path) -> Result<Store, Fai
         .await
         .map_err(|error| Failure::from_error(&error))?;
     let access = accounts(settings, drive, &engine, &report).await?;
-    let door = coffer_access::Store::new(engine.clone());
+    let door = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
     people.block_new_buckets(settings.block_public_access);
     let root = access.root().expect("`accounts` ensures that there is one").id;
     let gateway =
         S3Gateway::new(gateway_config(settings)?, door, Arc::clone(&access), people.clone());
     let gateway = Gateway(gateway);
-    Ok(Store { engine, gateway, access, people, root, report, took: begun.elapsed() })
+    let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
+    let settings = settings.shown.clone();
+    let set = settings.iter().filter(|setting| setting.source.is_some());
+    let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
+    // A full drive has to start all the same.
+    if let Err(error) = audit.note_settings(root, set).await {
+        tracing::info!(%error, "the settings have changed; a later start writes that to the audit");
+    }
+    Ok(Store {
+        engine,
+        gateway,
+        access,
+        audit,
+        settings,
+        people,
+        root,
+        report,
+        took: begun.elapsed(),
+    })
 }
 
 /// How the engine is opened, by the server and by the offline commands.
@@ -171,21 +194,25 @@ impl Front for Gateway {
 
 impl Store {
     /// What answers requests of the management API of a server with these addresses. Call it inside
-    /// the tokio runtime to use: a task begins to watch the store.
+    /// the tokio runtime to use: the upkeep begins.
     pub(crate) fn management(
         &self,
         endpoints: &Endpoints,
         life: &Arc<Life>,
-        recent: Arc<Recent>,
-    ) -> ManagementApi {
+        requests: Arc<Counters>,
+        drive: &Path,
+    ) -> (ManagementApi, Upkeep) {
         let (clock, engine) = (Arc::new(SystemClock::new()), self.engine.clone());
-        let process = Overviews::new(engine, self.root, Arc::clone(life), recent, &*clock);
+        let overviews = Overviews::new(engine, self.root, Arc::clone(life), &*clock);
+        let process =
+            ThisProcess::new(overviews, self.settings.clone(), Arc::clone(life), requests);
         let process = Arc::new(process);
-        tokio::spawn(Arc::clone(&process).watch());
-        ManagementApi::new(Api {
-            store: coffer_access::Store::new(self.engine.clone()),
+        let upkeep = Upkeep::begin(Arc::clone(&process), Arc::clone(&self.audit), drive.to_owned());
+        let api = ManagementApi::new(Api {
+            store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
             access: Arc::clone(&self.access),
             people: self.people.clone(),
+            audit: Arc::clone(&self.audit),
             clock,
             process,
             place: Place {
@@ -194,7 +221,8 @@ impl Store {
                 region: endpoints.region.clone(),
             },
             console: endpoints.management.clone(),
-        })
+        });
+        (api, upkeep)
     }
 
     /// What health and metrics read.

@@ -108,13 +108,17 @@ pub enum Place {
     Copy,
     /// A client drops a prefix, up to the end of the sweep.
     DropPrefix,
+    /// A client writes several documents with their entry of the audit, up to its answer.
+    WriteBatch,
+    /// The audit is trimmed.
+    TrimAudit,
     /// A start after a cut.
     Recovery,
 }
 
 impl Place {
     /// Every place, the widest last.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 15] = [
         Self::FirstStart,
         Self::Segment,
         Self::Recycling,
@@ -126,6 +130,8 @@ impl Place {
         Self::UploadComplete,
         Self::Copy,
         Self::DropPrefix,
+        Self::WriteBatch,
+        Self::TrimAudit,
         Self::Recovery,
         Self::Anywhere,
     ];
@@ -145,6 +151,8 @@ impl Place {
             Self::UploadComplete => "upload-complete",
             Self::Copy => "copy",
             Self::DropPrefix => "drop-prefix",
+            Self::WriteBatch => "write-batch",
+            Self::TrimAudit => "trim-audit",
             Self::Recovery => "recovery",
         }
     }
@@ -152,6 +160,11 @@ impl Place {
     /// Whether only runs with uploads, copies and drops reach this place.
     pub(crate) fn needs_parts(self) -> bool {
         matches!(self, Self::UploadComplete | Self::Copy | Self::DropPrefix)
+    }
+
+    /// Whether only runs with documents reach this place.
+    pub(crate) fn needs_documents(self) -> bool {
+        matches!(self, Self::WriteBatch | Self::TrimAudit)
     }
 
     /// Whether an operation happens at this place.
@@ -166,6 +179,8 @@ impl Place {
             Self::UploadComplete => serving && moment.is_during(Activity::UploadComplete),
             Self::Copy => serving && moment.is_during(Activity::Copy),
             Self::DropPrefix => serving && moment.is_during(Activity::DropPrefix),
+            Self::WriteBatch => serving && moment.is_during(Activity::WriteBatch),
+            Self::TrimAudit => serving && moment.is_during(Activity::TrimAudit),
             Self::Segment => {
                 let made = !matches!(op.kind, OpKind::Write | OpKind::Sync);
                 let begins =

@@ -13,7 +13,7 @@ pub const SEEDS_MAX: u64 = 200;
 const TRIALS: u64 = 5;
 
 /// Every bug that can be planted.
-pub const BUGS: [PlantedBug; 11] = [
+pub const BUGS: [PlantedBug; 12] = [
     PlantedBug::SkippedFlush,
     PlantedBug::UnsyncedSegmentHeader,
     PlantedBug::TailPageRewritten,
@@ -25,6 +25,7 @@ pub const BUGS: [PlantedBug; 11] = [
     PlantedBug::CopyWithoutReference,
     PlantedBug::SweepBeyondDrop,
     PlantedBug::DropBeyondMoment,
+    PlantedBug::EntryWithoutChange,
 ];
 
 /// How a bug was found.

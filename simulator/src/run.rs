@@ -239,6 +239,8 @@ impl Run {
             Kind::Plain
         } else if options.places.iter().any(|place| place.needs_parts()) {
             Kind::Parts
+        } else if options.places.iter().any(|place| place.needs_documents()) {
+            Kind::Documents
         } else {
             Kind::Any
         };

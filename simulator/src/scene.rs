@@ -29,6 +29,10 @@ pub(crate) enum Activity {
     Copy,
     /// Dropping a prefix, up to the end of the sweep if the client waits for it.
     DropPrefix,
+    /// Writing several documents with their entry of the audit, up to the answer.
+    WriteBatch,
+    /// Trimming the audit, up to the answer.
+    TrimAudit,
 }
 
 /// State that executor, disk and workload share.
@@ -41,7 +45,7 @@ struct State {
     phase: Phase,
     task: &'static str,
     note: &'static str,
-    under_way: [usize; 4],
+    under_way: [usize; 6],
     hash: u64,
     events: u64,
     printing: bool,
@@ -61,7 +65,7 @@ pub(crate) struct Moment {
     pub(crate) phase: Phase,
     pub(crate) task: &'static str,
     pub(crate) note: &'static str,
-    under_way: [usize; 4],
+    under_way: [usize; 6],
 }
 
 impl Moment {
@@ -158,7 +162,7 @@ impl Scene {
         state.over = false;
         state.task = "";
         state.note = "";
-        state.under_way = [0; 4];
+        state.under_way = Default::default();
     }
 
     pub(crate) fn move_wall_clock(&self, millis: i64) {

@@ -5,6 +5,7 @@ use std::pin::Pin;
 
 use coffer_types::{AccountId, BucketName, GroupId, UploadId};
 
+use crate::audit::{AuditCursor, AuditEntry, Retention, StoredEntry, Trail};
 use crate::bucket::{
     BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
     ListBuckets, SweepProgress, Versioning,
@@ -25,7 +26,7 @@ use crate::object::put::{PutDone, PutObject};
 use crate::object::{ObjectError, VersionInfo};
 use crate::ports::World;
 use crate::store::Store;
-use crate::{bucket, documents, feed, multipart, object};
+use crate::{audit, bucket, documents, feed, multipart, object};
 
 pub use crate::error::OpenError;
 pub use crate::model::Asker;
@@ -54,6 +55,28 @@ impl Engine {
     #[must_use]
     pub fn asked_by(&self, asker: Asker) -> Self {
         Self { store: self.store.asked_by(asker) }
+    }
+
+    /// The same engine, for one call that changes a bucket or documents. The entry is committed
+    /// with the change: after any crash there are both, or neither.
+    #[must_use]
+    pub fn audited(&self, entry: AuditEntry) -> Self {
+        Self { store: self.store.audited(entry) }
+    }
+
+    /// The newest `limit` entries of these trails that are older than `before`, the newest first.
+    pub fn audit(
+        &self,
+        trails: &[Trail],
+        before: Option<AuditCursor>,
+        limit: usize,
+    ) -> Result<Vec<StoredEntry>, MetadataError> {
+        audit::read(&self.store, trails, before, limit)
+    }
+
+    /// Removes the entries that are too old or too many from every trail of the audit.
+    pub async fn trim_audit(&self, keep: Retention) -> Result<(), MetadataError> {
+        audit::trim(&self.store, keep).await
     }
 
     /// Stops the engine: it refuses new writes, answers the commands that were proposed,

@@ -12,14 +12,14 @@ use crate::metadata::command::{
     Command, Completion, CopyVersion, DropUpTo, NewPart, NewUpload, Write,
 };
 use crate::metadata::rows::{
-    BucketRow, CompletionDueRow, CompletionRow, DocumentRow, EventRow, ExtentRow, FeedRow,
-    FeedsRow, GcRow, LoadRow, NameRow, NullRow, ObjectRow, PartRow, RefRow, Row, StatsRow,
-    SweepRow, UploadRow, VersionRow,
+    AuditRow, BucketRow, CompletionDueRow, CompletionRow, DocumentRow, EventRow, ExtentRow,
+    FeedRow, FeedsRow, GcRow, LoadRow, NameRow, NullRow, ObjectRow, PartRow, RefRow, Row, StatsRow,
+    SweepRow, TrailRow, UploadRow, VersionRow,
 };
 use crate::metadata::tables;
 
 /// Kinds of rows that [`row`] knows.
-pub const ROW_KINDS: u8 = 19;
+pub const ROW_KINDS: u8 = 21;
 
 /// A command.
 pub fn command(bytes: &[u8]) -> Option<Vec<u8>> {
@@ -43,7 +43,12 @@ pub enum Touched {
 
 /// What a logged command changes. `bytes` is its body, without the header.
 pub fn touched(bytes: &[u8]) -> Option<Touched> {
-    Some(match Command::decode(bytes).ok()? {
+    Command::decode(bytes).ok().map(touched_by)
+}
+
+fn touched_by(command: Command) -> Touched {
+    match command {
+        Command::Audited(_, command) => touched_by(*command),
         Command::OpenBucket { bucket }
         | Command::SealBucket { bucket }
         | Command::DropBucket { bucket }
@@ -65,6 +70,7 @@ pub fn touched(bytes: &[u8]) -> Option<Touched> {
         Command::Collected { .. }
         | Command::ForgetCompletions { .. }
         | Command::Sweep { .. }
+        | Command::TrimAudit { .. }
         | Command::OpenFeed { .. }
         | Command::AdvanceFeed { .. }
         | Command::CloseFeed { .. } => Touched::Nothing,
@@ -73,7 +79,7 @@ pub fn touched(bytes: &[u8]) -> Option<Touched> {
             let named = |Write::Document(document)| (document.kind, document.name);
             Touched::Documents(writes.into_iter().map(named).collect())
         }
-    })
+    }
 }
 
 /// A row of a group's index. `kind` selects its type, from 0 to [`ROW_KINDS`] - 1.
@@ -101,6 +107,8 @@ pub fn row(kind: u8, bytes: &[u8]) -> Option<Vec<u8>> {
         16 => again::<FeedsRow>(bytes),
         17 => again::<FeedRow>(bytes),
         18 => again::<EventRow>(bytes),
+        19 => again::<TrailRow>(bytes),
+        20 => again::<AuditRow>(bytes),
         _ => None,
     }
 }

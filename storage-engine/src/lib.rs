@@ -9,6 +9,7 @@
 //! get_object ─► IndexView ─► drive index ─► read, verify ─► bytes
 //! ```
 
+pub mod audit;
 mod background;
 pub mod bucket;
 mod check;

@@ -28,6 +28,8 @@ pub enum PlantedBug {
     SweepBeyondDrop,
     /// A drop also deletes what was written after the moment that it names.
     DropBeyondMoment,
+    /// The entry of the audit is stored although its command was refused.
+    EntryWithoutChange,
 }
 
 /// Which bug is planted, if any.

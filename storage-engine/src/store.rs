@@ -15,7 +15,7 @@ use crate::index::{Index, IndexView};
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
 use crate::metadata::{Command, MetadataError, MetadataLog, Outcome};
-use crate::model::{Asker, all_groups};
+use crate::model::{Asker, AuditEntry, all_groups};
 use crate::ports::{Drive, FileLock, SmallShard, World, WriteClass};
 use crate::read_gate::ReadGate;
 use crate::tasks::Tasks;
@@ -26,6 +26,8 @@ pub(crate) struct Store {
     shared: Arc<Shared>,
     /// On whose behalf it writes; empty for the store's own work.
     asker: Asker,
+    /// What [`Self::commit`] stores with a change.
+    entry: Option<Arc<AuditEntry>>,
 }
 
 /// Created once at startup, and shared by all clones of the store.
@@ -63,12 +65,17 @@ pub(crate) struct Local {
 
 impl Store {
     pub(crate) fn new(shared: Shared) -> Self {
-        Self { shared: Arc::new(shared), asker: Asker::default() }
+        Self { shared: Arc::new(shared), asker: Asker::default(), entry: None }
     }
 
     /// The same store, used on behalf of `asker`: the log records the asker with every command.
     pub(crate) fn asked_by(&self, asker: Asker) -> Self {
-        Self { shared: Arc::clone(&self.shared), asker }
+        Self { shared: Arc::clone(&self.shared), asker, entry: self.entry.clone() }
+    }
+
+    /// The same store, for one change that this entry of the audit describes.
+    pub(crate) fn audited(&self, entry: AuditEntry) -> Self {
+        Self { entry: Some(Arc::new(entry)), ..self.clone() }
     }
 
     pub(crate) fn limits(&self) -> &Limits {
@@ -188,6 +195,19 @@ impl Store {
     pub(crate) fn next_bucket_id(&self) -> BucketId {
         let counter = self.shared.next_bucket.fetch_add(1, Ordering::Relaxed);
         BucketId { epoch: self.shared.epoch, counter }
+    }
+
+    /// Proposes the command that is the commit point of a change, with the change's entry of the
+    /// audit if it has one.
+    pub(crate) async fn commit(
+        &self,
+        group: GroupId,
+        mut command: Command,
+    ) -> Result<Outcome, MetadataError> {
+        if let Some(entry) = self.entry.as_deref() {
+            command = Command::Audited(entry.clone(), Box::new(command));
+        }
+        self.propose(group, command).await
     }
 
     /// Logs a command and waits until it is durable and applied.

@@ -9,7 +9,7 @@ import { createRequire } from "node:module";
 import { delimiter, dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, test } from "node:test";
-import { promisify } from "node:util";
+import { isDeepStrictEqual, promisify } from "node:util";
 
 // The packages are installed outside the sources, where `import` does not look.
 const require = createRequire(join(process.env.CLIENT, "package.json"));
@@ -132,6 +132,16 @@ export async function until(what, isTrue, limit = PATIENCE) {
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
   return performance.now() - begun;
+}
+
+/** Waits until what is read equals what is expected. Reading it once would race with the page. */
+export async function becomes(read, expected) {
+  let last;
+  const isThere = async () => isDeepStrictEqual((last = await read()), expected);
+  await until("what is expected", isThere).catch((error) => {
+    assert.deepEqual(last, expected);
+    throw error;
+  });
 }
 
 /** Calls the management API with the cookies of a page. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, call, expect, heading, look, signIn, until, walk } from "./browser.mjs";
+import { ANNA, becomes, call, expect, heading, look, signIn, until, walk } from "./browser.mjs";
 
 /** Signs in, and goes to a page. */
 async function at(open, path) {
@@ -80,9 +80,10 @@ walk("a bucket is made, filled, emptied and deleted", async (open) => {
   await details.getByRole("button", { name: "Save" }).click();
   await details.locator("pre", { hasText: "second" }).first().waitFor();
   const versions = details.getByRole("region", { name: "Versions" });
+  await becomes(() => versions.getByRole("listitem").count(), 3);
   await versions.getByRole("button", { name: "Restore" }).last().click();
   await details.locator("pre", { hasText: "first" }).first().waitFor();
-  assert.equal(await versions.getByRole("listitem").count(), 4);
+  await becomes(() => versions.getByRole("listitem").count(), 4);
 
   // Pictures and sounds of a bucket can be part of a page, although they are sent as attachments.
   await put("dot.png", Buffer.from(DOT, "base64"), "image/png");

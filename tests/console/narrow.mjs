@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, call, expect, heading, look, signIn, until, walk } from "./browser.mjs";
+import { ANNA, becomes, call, expect, heading, look, signIn, until, walk } from "./browser.mjs";
 
 const BERT = { name: "bert", password: "four blue lamps tonight" };
 
@@ -47,8 +47,11 @@ walk("somebody with one folder lands there, and works there", async (open) => {
 
   // All that is offered beside that. The two without a text of their own choose files.
   const main = page.getByRole("main");
-  const offered = await main.getByRole("button").allInnerTexts();
-  assert.deepEqual(offered.map((name) => name.trim()).sort(), ["", "", "Copy", "Delete", "Edit"]);
+  // The preview is read again after saving, and has no button meanwhile.
+  await becomes(
+    async () => (await main.getByRole("button").allInnerTexts()).map((name) => name.trim()).sort(),
+    ["", "", "Copy", "Delete", "Edit"],
+  );
   await details.getByRole("button", { name: "Delete" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
   await page.getByRole("link", { name: "notes.txt" }).waitFor({ state: "detached" });

@@ -1,7 +1,7 @@
 // Every page in light, dark and on a phone, as `target/screenshots/index.html` shows them.
 
 import assert from "node:assert/strict";
-import { readdir, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { ANNA, ROOT, expect, heading, look, signIn, walk } from "./browser.mjs";
@@ -56,11 +56,8 @@ walk("whoever has a bucket gets another access key for it", async (open) => {
 // A page that is not in the list would have no picture, and nobody would notice.
 walk("the list of pages is whole", async () => {
   const known = new Set([...ROUTES.map(([, path]) => path), "/signin"]);
-  const files = await readdir(SOURCES, { recursive: true });
-  const sources = files.filter((file) => file.endsWith(".rs"));
-  const texts = await Promise.all(sources.map((file) => readFile(join(SOURCES, file), "utf8")));
-  const routes = texts.flatMap((text) => [...text.matchAll(/path!\("([^"]*)"\)/g)]);
-  const paths = routes.map(([, path]) => (path.startsWith("/") ? path : `/${path}`));
+  const table = await readFile(join(SOURCES, "app.rs"), "utf8");
+  const paths = [...table.matchAll(/^ +\("(\/[^"]*)", /gm)].map(([, path]) => path);
   assert.ok(paths.length >= 4, `only ${paths.length} routes were found in mgmt-ui`);
   // `/buckets/:bucket` is shown with a bucket of the store.
   const isKnown = (path) => {

@@ -115,5 +115,15 @@ walk("2,000 files of a folder keep their paths, and the page its speed", async (
     await page.getByRole("link", { name: "Next page" }).click();
     await page.getByRole("link", { name: "First page" }).waitFor();
     assert.ok((await page.getByRole("row").count()) <= 201);
+    await page.getByRole("row").nth(200).waitFor();
+    await page.evaluate(async () => {
+      await new Promise(requestAnimationFrame);
+      globalThis.worst = 0;
+      for (let step = 0; step < 60; step += 1) {
+        scrollBy(0, 100);
+        await new Promise(requestAnimationFrame);
+      }
+    });
+    console.log(`# scrolling: worst frame ${await page.evaluate(() => globalThis.worst.toFixed(0))} ms`);
   });
 });

@@ -36,4 +36,4 @@ pub use python::{
 };
 pub use server::{Keys, Launch, Server, free_port, plain_get};
 pub use sign::{ChunkSigner, Request, Signer};
-pub use visitor::{Visitor, assert_problem, manage, try_manage};
+pub use visitor::{Visitor, assert_problem, audit, manage, remote, try_manage};

@@ -109,7 +109,39 @@ pub fn manage(server: &Server, keys: &Keys, method: &str, path: &str, body: &str
     try_manage(server.management, keys, method, path, body).expect("an answer")
 }
 
-/// The same for a server that may end meanwhile.
+impl Keys {
+    /// A new access key, which the root account makes with this request.
+    pub fn made(server: &Server, request: &serde_json::Value) -> Self {
+        let made =
+            manage(server, &server.keys, "POST", "/api/v1/access-keys", &request.to_string());
+        assert_eq!(made.status, 201, "{}", made.text());
+        Self::in_answer(&made)
+    }
+
+    /// The key in the answer that has created it.
+    pub fn in_answer(made: &Response) -> Self {
+        let text = |name: &str| made.json()[name].as_str().expect(name).to_owned();
+        Self { access: text("accessKey"), secret: text("secretKey") }
+    }
+}
+
+/// Runs a command of `coffer` that talks to the server. It has to succeed; returns what it printed.
+pub fn remote(server: &Server, keys: &Keys, arguments: &[&str]) -> String {
+    let mut command = crate::coffer();
+    command.env("COFFER_ENDPOINT", format!("http://{}", server.management));
+    command.env("COFFER_ACCESS_KEY", &keys.access).env("COFFER_SECRET_KEY", &keys.secret);
+    let output = command.args(arguments).output().expect("the binary runs");
+    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).expect("text")
+}
+
+/// The entries of the root account's audit that `coffer audit` lists with these filters.
+pub fn audit(server: &Server, filters: &[&str]) -> Vec<serde_json::Value> {
+    let lines = remote(server, &server.keys, &[&["audit", "--json"], filters].concat());
+    lines.lines().map(|line| serde_json::from_str(line).expect("a line of JSON")).collect()
+}
+
+/// As [`manage`], for a server that may end meanwhile.
 pub fn try_manage(
     address: SocketAddr,
     keys: &Keys,

@@ -1,13 +1,14 @@
 //! People with narrow policies at every door, and changes of people under `kill -9`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
 use coffer_tests::{
-    Keys, Launch, Request, Response, Server, Signer, Visitor, assert_problem, manage, try_manage,
+    Keys, Launch, Request, Response, Server, Signer, Visitor, assert_problem, audit, manage,
+    try_manage,
 };
 use serde_json::{Value, json};
 
@@ -26,11 +27,6 @@ fn create(server: &Server, path: &str, body: &Value) -> Value {
     made.json()
 }
 
-fn keys_in(made: &Value) -> Keys {
-    let text = |name: &str| made[name].as_str().expect(name).to_owned();
-    Keys { access: text("accessKey"), secret: text("secretKey") }
-}
-
 /// The buckets `shared` and `other`, and anna, who has only her home. Returns a key of hers.
 fn with_anna(folder: &Path) -> (Server, Keys) {
     let server = Launch::on(&folder.join("drive")).start();
@@ -39,8 +35,8 @@ fn with_anna(folder: &Path) -> (Server, Keys) {
     create(&server, "/api/v1/policies", &json!({ "name": "home", "text": HOME }));
     let anna = json!({ "name": "anna", "password": PASSWORD, "policies": ["home"] });
     create(&server, "/api/v1/users", &anna);
-    let key = create(&server, "/api/v1/access-keys", &json!({ "user": "anna" }));
-    (server, keys_in(&key))
+    let key = Keys::made(&server, &json!({ "user": "anna" }));
+    (server, key)
 }
 
 /// Sends a request to S3 with a key.
@@ -158,8 +154,41 @@ fn no_change_of_people_is_lost_or_made_by_halves_under_kill_nine() {
         assert!(exists || made.doomed, "{name} is lost");
         assert!(!(exists && made.deleted), "{name} is back");
     }
+    assert_audit_tells_what_is_there(&server, &ledger.0);
     println!("kill -9 after {} changes of people, {} users", ledger.1, ledger.0.len());
     server.stop();
+}
+
+/// No change lacks its entry, and no entry its change: also among those that got no answer.
+fn assert_audit_tells_what_is_there(server: &Server, acknowledged: &BTreeMap<String, Made>) {
+    let text = |value: &Value| value.as_str().expect("a text").to_owned();
+    let (mut told, mut ever) = (BTreeSet::new(), BTreeSet::new());
+    for entry in audit(server, &["--action", "iam:"]).iter().rev() {
+        let target = text(&entry["target"]);
+        if entry["action"] == "iam:DeleteUser" {
+            let properties = entry["properties"].as_array().expect("a list");
+            let keys = properties.iter().find(|it| it["name"] == "keys").expect("it had one");
+            assert!(told.remove(&target) && told.remove(&format!("key/{}", text(&keys["before"]))));
+        } else {
+            assert!(told.insert(target.clone()) && ever.insert(target), "twice: {entry}");
+        }
+    }
+    for (name, made) in acknowledged {
+        assert!(ever.contains(&format!("user/{name}")), "{name}");
+        assert!(ever.contains(&format!("key/{}", made.key.access)), "{name}");
+    }
+    let mut there = BTreeSet::new();
+    for (path, kind, name) in [("users", "user", "name"), ("access-keys", "key", "id")] {
+        let mut query = Some(String::new());
+        while let Some(after) = query {
+            let page =
+                manage(server, &server.keys, "GET", &format!("/api/v1/{path}{after}"), "").json();
+            let listed = page[format!("{kind}s")].as_array().expect("a list");
+            there.extend(listed.iter().map(|one| format!("{kind}/{}", text(&one[name]))));
+            query = page["next"].as_str().map(|next| format!("?after={next}"));
+        }
+    }
+    assert_eq!(told, there);
 }
 
 /// Creates a user with a key, and deletes every third one. `None` when the server is gone.
@@ -174,7 +203,7 @@ fn change(
         ledger.1 += 1;
     };
     ask("POST", "/api/v1/users", &json!({ "name": name, "policies": ["readonly"] }))?;
-    let key = keys_in(&ask("POST", "/api/v1/access-keys", &json!({ "user": name }))?.json());
+    let key = Keys::in_answer(&ask("POST", "/api/v1/access-keys", &json!({ "user": name }))?);
     let doomed = name.ends_with(['0', '3', '6', '9']);
     note(&|users| {
         let made = Made { key: key.clone(), doomed, deleted: false };
@@ -185,4 +214,16 @@ fn change(
         note(&|users| users.get_mut(name).expect("noted").deleted = true);
     }
     Some(())
+}
+
+#[test]
+fn whoever_may_only_create_buckets_is_told_that_it_worked() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut server = Launch::on(&folder.path().join("drive")).start();
+    let only =
+        json!({ "Statement": { "Effect": "Allow", "Action": "s3:CreateBucket", "Resource": "*" } });
+    let key = Keys::made(&server, &json!({ "policy": only.to_string() }));
+    assert_eq!(s3(&server, &key, &Request::new("PUT", "/one").length(0), "").status, 200);
+    assert_eq!(manage(&server, &key, "POST", "/api/v1/buckets", r#"{"name": "two"}"#).status, 201);
+    server.stop();
 }

@@ -5,6 +5,7 @@
 
 mod access_key;
 mod account;
+mod audit;
 mod checksum;
 mod clock;
 mod id;
@@ -17,6 +18,7 @@ mod user;
 
 pub use access_key::{AccessKeyId, InvalidAccessKeyId};
 pub use account::{AccountId, AccountName, InvalidAccount};
+pub use audit::AuditTopic;
 pub use checksum::{ChecksumAlgorithm, ChecksumValue, InvalidChecksum};
 pub use clock::{Clock, Timestamp};
 pub use id::{

@@ -84,6 +84,9 @@ actions! {
     ListMultipartUploadParts(Object): "s3:ListMultipartUploadParts";
     // Reads the state of the server as a whole.
     GetOverview(Service): "coffer:GetOverview";
+    ListMetrics(Service): "coffer:ListMetrics";
+    ListSettings(Service): "coffer:ListSettings";
+    ListAuditEntries(Service): "coffer:ListAuditEntries";
     ListSessions(Service): "coffer:ListSessions";
     RevokeSession(Service): "coffer:RevokeSession";
     // Makes a link that signs in whoever asked for it.

@@ -17,8 +17,12 @@ use crate::{Client, PeopleOf, Secret, Server, action};
 
 const ADA: AccountId = AccountId::from_bytes([1; 32]);
 const EVE: AccountId = AccountId::from_bytes([2; 32]);
-const SENT: Sent =
-    Sent { id: RequestId(7), client: Client::UNKNOWN, time: Timestamp::from_millis(1) };
+const SENT: Sent = Sent {
+    id: RequestId(7),
+    client: Client::UNKNOWN,
+    time: Timestamp::from_millis(1),
+    session: None,
+};
 
 const FROM: (&Sent, &dyn Headers) = (&SENT, &());
 

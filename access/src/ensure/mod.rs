@@ -1,16 +1,19 @@
 //! Every start ensures that the root account, its key, and the accounts that the configuration
 //! names exist. Every step can be repeated, and if a crash interrupts one start, the next one
-//! completes it: accounts are written before their keys, and new keys before old ones are removed.
+//! completes it: accounts are written before their keys, and one command replaces a key.
 
 use std::sync::Arc;
 
-use coffer_types::{AccessKeyId, AccountId, AccountName, Rand};
+use coffer_storage_engine::documents::PutDocument;
+use coffer_types::{AccessKeyId, AccountId, AccountName, AuditTopic, Rand};
 
 use crate::AccessError;
 use crate::account::{AccessKey, Account, KeyOrigin};
+use crate::action::{Action, CreateAccessKey, DeleteAccessKey};
 use crate::credentials::{Credentials, RefusedCredentials};
 use crate::directory::Access;
 use crate::documents::{self, DocumentStore};
+use crate::entry::{Entry, properties};
 use crate::people::Who;
 use crate::record::{self, ACCESS_KEY, ACCOUNT, LINK, SESSION};
 use crate::secret::Secret;
@@ -136,7 +139,7 @@ impl Access {
             .values()
             .filter(|key| key.origin == KeyOrigin::Bootstrap && !named.contains(&key.account.id));
         for key in stale {
-            self.remove_key(store, key.id).await?;
+            store.commit(self.removal(key.id), &entry(DeleteAccessKey, key)).await?;
         }
         self.reload(store)
     }
@@ -157,7 +160,12 @@ impl Access {
         account: Account,
     ) -> Result<Arc<Account>, AccessError> {
         let put = documents::write(ACCOUNT, account.id, record::encode_account(&account));
-        store.put_document(put).await?;
+        let mut entry =
+            Entry::new(account.id, AuditTopic::Identity, "coffer:PutAccount", "account".to_owned());
+        entry.before =
+            properties(self.account(account.id).map(|old| ("name", old.name.to_string())));
+        entry.after = properties([("name", account.name.to_string())]);
+        store.commit(vec![put], &entry).await?;
         self.reload(store)?;
         Ok(Arc::new(account))
     }
@@ -176,15 +184,12 @@ impl Access {
         let present = self.key(&access_key);
         let unchanged = present.is_some_and(|present| present.secret == secret);
         let key = AccessKey::new(id, secret, account, origin);
-        if !unchanged {
-            self.end_sessions(store, id).await?;
-            let put = documents::write(ACCESS_KEY, key.id, record::encode_access_key(&key));
-            store.put_document(put).await?;
-        }
-        for old in self.keys_of(key.account.id, origin) {
-            if old.id != key.id {
-                self.remove_key(store, old.id).await?;
-            }
+        let old = self.keys_of(key.account.id, origin);
+        if !unchanged || old.len() > 1 {
+            let mut puts: Vec<_> = old.iter().flat_map(|old| self.removal(old.id)).collect();
+            puts.push(documents::write(ACCESS_KEY, key.id, record::encode_access_key(&key)));
+            let after = properties(old.iter().map(|old| ("replaces", old.id.to_string())));
+            store.commit(puts, &Entry { after, ..entry(CreateAccessKey, &key) }).await?;
         }
         self.reload(store)?;
         let change = if unchanged { KeyChange::Unchanged } else { KeyChange::Stored };
@@ -206,37 +211,26 @@ impl Access {
         }
     }
 
-    async fn remove_key(
-        &self,
-        store: &impl DocumentStore,
-        id: AccessKeyId,
-    ) -> Result<(), AccessError> {
-        self.end_sessions(store, id).await?;
-        store.put_document(documents::remove(ACCESS_KEY, id)).await?;
-        Ok(())
-    }
-
-    /// Removes the sessions and links of a key that is removed or gets another secret. Otherwise
-    /// they would be valid for a later key with the same id.
-    async fn end_sessions(
-        &self,
-        store: &impl DocumentStore,
-        key: AccessKeyId,
-    ) -> Result<(), AccessError> {
+    /// What removes a key with its sessions and links. They would otherwise be valid for a later key
+    /// with the same id.
+    fn removal(&self, key: AccessKeyId) -> Vec<PutDocument> {
         let (who, directory) = (Who::Key(key), self.snapshot());
-        for session in directory.sessions.values().filter(|session| session.who == who) {
-            store.put_document(documents::remove(SESSION, &session.id)).await?;
-        }
-        for (id, _) in directory.links.iter().filter(|(_, link)| link.who == who) {
-            store.put_document(documents::remove(LINK, id)).await?;
-        }
-        Ok(())
+        let sessions = directory.sessions.values().filter(|session| session.who == who);
+        let links = directory.links.iter().filter(|(_, link)| link.who == who);
+        let sessions = sessions.map(|session| documents::remove(SESSION, &session.id));
+        let links = links.map(|(id, _)| documents::remove(LINK, id));
+        sessions.chain(links).chain([documents::remove(ACCESS_KEY, key)]).collect()
     }
 
     fn keys_of(&self, account: AccountId, origin: KeyOrigin) -> Vec<Arc<AccessKey>> {
         let of_account = |key: &&Arc<AccessKey>| key.account.id == account && key.origin == origin;
         self.snapshot().keys.values().filter(of_account).cloned().collect()
     }
+}
+
+/// The entry of the audit for what a start does to a key.
+fn entry(action: impl Action, key: &AccessKey) -> Entry {
+    Entry::new(key.account.id, AuditTopic::Identity, action.name(), format!("key/{}", key.id))
 }
 
 fn root_account(id: AccountId) -> Account {

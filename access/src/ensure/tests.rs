@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU8, Ordering};
 
+use coffer_storage_engine::audit::AuditEntry;
 use coffer_storage_engine::documents::{Document, DocumentError, PutDocument};
 use coffer_storage_engine::engine::Asker;
 
@@ -32,6 +33,10 @@ impl Memory {
 
 impl DocumentStore for Memory {
     fn asked_by(&self, _asker: Asker) -> Self {
+        self.clone()
+    }
+
+    fn audited(&self, _entry: AuditEntry) -> Self {
         self.clone()
     }
 

@@ -6,15 +6,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::PutDocument;
-use coffer_types::{AccountId, SessionId, Timestamp, UserId};
+use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp, UserId};
 
+use super::target::Target;
 use super::{Group, Inner, NamedPolicy, PeopleError, User, Who};
-use crate::action::Action;
+use crate::action::{Action, ChangePassword};
 use crate::directory::Directory;
 use crate::grant::Grant;
 use crate::policy::{ActionName, Policy, ready};
 use crate::record::{self, ACCESS_KEY, GROUP, LINK, POLICY, SESSION, USER};
-use crate::{AccessKey, Authorized, DocumentStore, documents};
+use crate::{AccessKey, Authorized, DocumentStore, Subject, documents};
 
 /// What memory shall be, and the documents that say the same.
 pub(super) struct Draft {
@@ -124,11 +125,12 @@ impl<S: DocumentStore> Inner<S> {
         Draft { directory, puts: Vec::new(), grants: false }
     }
 
-    /// Makes the change that a draft describes, all of it or nothing.
-    pub(super) async fn commit<A: Action, T>(
+    /// Makes the change that a draft describes, with its entry of the audit: all of it or nothing.
+    pub(super) async fn commit<A: Action, T: Subject>(
         &self,
         proof: &Authorized<A, T>,
         draft: Draft,
+        target: Target<'_>,
     ) -> Result<(), PeopleError> {
         let Draft { mut directory, puts, grants } = draft;
         if grants {
@@ -138,7 +140,16 @@ impl<S: DocumentStore> Inner<S> {
                 return Err(PeopleError::LastAdministrator);
             }
         }
-        self.store.asked_by(proof.asker()).put_documents(puts).await?;
+        let is_own = proof.action().name() == ChangePassword.name();
+        let topic = if is_own { AuditTopic::Sessions } else { AuditTopic::Identity };
+        let mut entry = self.access.entry(topic, proof);
+        entry.before = target.state(&self.access.snapshot(), entry.owner).unwrap_or_default();
+        entry.after = target.state(&directory, entry.owner).unwrap_or_default();
+        // Policies know a key by its user.
+        if let Target::Key(id, _) = target {
+            entry.target = format!("key/{id}");
+        }
+        self.store.asked_by(proof.asker()).commit(puts, &entry).await?;
         self.access.replace(directory);
         Ok(())
     }

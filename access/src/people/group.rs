@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp};
 
-use super::audit::{audit, names};
 use super::draft::{Draft, check_seen, next};
+use super::target::Target;
 use super::user::{check_policies, has_more};
 use super::{Inner, Missing, People, PeopleError, PeopleOf, User};
 use crate::action::Action;
@@ -105,12 +105,7 @@ impl<S: DocumentStore> Inner<S> {
         check_policies(&draft.directory, account, &policies)?;
         self.may_give(&create, create.input(), &[], &policies)?;
         let group = draft.put_group(Group { account, name, changed: self.now(), policies });
-        self.commit(&create, draft).await?;
-        let (sent, policies) = (create.sent(), names(&group.policies));
-        audit!(
-            sent.id, sent.client, create.principal(), created = %group.name, policies,
-            "created a group"
-        );
+        self.commit(&create, draft, Target::Group(&group.name)).await?;
         Ok(group)
     }
 
@@ -127,12 +122,7 @@ impl<S: DocumentStore> Inner<S> {
         self.may_give(&change, change.input(), &group.policies, &policies)?;
         let changed = next(group.changed, self.now());
         let group = draft.put_group(Group { changed, policies, ..group });
-        self.commit(&change, draft).await?;
-        let (sent, policies) = (change.sent(), names(&group.policies));
-        audit!(
-            sent.id, sent.client, change.principal(), changed = %group.name, policies,
-            "changed a group"
-        );
+        self.commit(&change, draft, Target::Group(&group.name)).await?;
         let members = members(&self.access.snapshot(), &group).len() as u64;
         Ok((group, members))
     }
@@ -154,10 +144,7 @@ impl<S: DocumentStore> Inner<S> {
             draft.put_user(User { changed, groups, ..User::clone(&user) });
         }
         draft.remove_group(&group);
-        self.commit(&delete, draft).await?;
-        let (sent, name) = (delete.sent(), &group.name);
-        audit!(sent.id, sent.client, delete.principal(), deleted = %name, "deleted a group");
-        Ok(())
+        self.commit(&delete, draft, Target::Group(&group.name)).await
     }
 
     /// Whether whoever changes a group may attach and detach what the change does.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use coffer_types::{AccessKeyId, AccountId, Timestamp, UserName};
 
-use super::audit::audit;
 use super::draft::{check_seen, next};
+use super::target::Target;
 use super::user::UserOf;
 use super::{Inner, Missing, People, PeopleError, PeopleOf, Who, user};
 use crate::account::{KeyTerms, LastUse};
@@ -31,6 +31,8 @@ pub struct NewKey {
     pub user: Option<UserName>,
     /// What can be changed about it later.
     pub terms: KeyTerms,
+    /// Keys that are deleted in the same step.
+    pub replaces: Vec<AccessKeyId>,
 }
 
 /// An access key of an account.
@@ -67,11 +69,7 @@ pub struct KeyInfo {
 impl<S: DocumentStore> People<S> {
     /// The name of the user that somebody is, or whose key it is.
     pub fn own_name(&self, principal: &Principal) -> Option<UserName> {
-        match principal {
-            Principal::Anonymous => None,
-            Principal::User(user) => Some(user.name.clone()),
-            Principal::Holder(key) => owner(&self.0.access.snapshot(), key),
-        }
+        self.0.access.snapshot().name_of(principal)
     }
 
     /// The user of this name, or the holder of the key with this id, to find out what they may do.
@@ -89,11 +87,25 @@ impl<S: DocumentStore> People<S> {
         directory.principal(&who, self.0.now()).ok_or(PeopleError::LockedOut)
     }
 
+    /// The users of an account who get in, by name, and then each other account, to find out what
+    /// they may do.
+    pub fn principals(
+        &self,
+        tries: &Authorized<action::SimulatePrincipalPolicy, PeopleOf>,
+    ) -> Vec<Principal> {
+        let (directory, account) = (self.0.access.snapshot(), tries.input().0);
+        let users =
+            directory.users.values().filter(|user| user.active && user.account.id == account);
+        let mut users: Vec<_> = users.cloned().collect();
+        users.sort_by(|a, b| a.name.cmp(&b.name));
+        let given = directory.keys.values().filter(|key| key.origin != KeyOrigin::Made);
+        let others = given.filter(|key| key.account.id != account).cloned();
+        users.into_iter().map(Principal::User).chain(others.map(Principal::Holder)).collect()
+    }
+
     /// Looks up whose key this is. That needs no proof: the decision about the key depends on it.
     pub fn find_key(&self, account: AccountId, id: AccessKeyId) -> KeyOf {
-        let directory = self.0.access.snapshot();
-        let key = directory.keys.get(id.as_str()).filter(|key| key.account.id == account);
-        KeyOf { account, user: key.and_then(|key| owner(&directory, key)), id }
+        key_of(&self.0.access.snapshot(), account, id)
     }
 
     /// Access keys, by id.
@@ -151,13 +163,19 @@ impl<S: DocumentStore> Inner<S> {
         create: Authorized<action::CreateAccessKey, NewKey>,
     ) -> Result<Credentials, PeopleError> {
         let mut draft = self.draft();
-        let NewKey { account, user, terms } = create.input().clone();
+        let NewKey { account, user, terms, replaces } = create.input().clone();
         check_about(&terms)?;
         check_end(&terms, None, self.now())?;
         let user = match user {
             None => None,
             Some(name) => Some(user::find(&draft.directory, &UserOf { account, name })?.id.clone()),
         };
+        for id in &replaces {
+            let old = key_of(&draft.directory, account, *id);
+            self.also(&create, action::DeleteAccessKey, &old)?;
+            let old = Arc::clone(find(&draft.directory, &old)?);
+            draft.remove_key(&old);
+        }
         let owner = &draft.directory;
         let same = |key: &&Arc<AccessKey>| key.account.id == account && key.user == user;
         if owner.keys.values().filter(same).count() >= KEYS_MAX {
@@ -176,10 +194,7 @@ impl<S: DocumentStore> Inner<S> {
             used: LastUse::stored(self.today()),
             ..AccessKey::new(id, credentials.secret.clone(), account, KeyOrigin::Made)
         });
-        self.commit(&create, draft).await?;
-        let (sent, who) = (create.sent(), create.principal());
-        let owner = create.input().user.as_ref().map(tracing::field::display);
-        audit!(sent.id, sent.client, who, created = %key.id, owner, "created an access key");
+        self.commit(&create, draft, Target::Key(key.id, &replaces)).await?;
         Ok(credentials)
     }
 
@@ -199,12 +214,7 @@ impl<S: DocumentStore> Inner<S> {
         if !key.works(self.now()) {
             draft.end_sessions(&Who::Key(key.id), None);
         }
-        self.commit(&change, draft).await?;
-        let (sent, active) = (change.sent(), key.terms.active);
-        audit!(
-            sent.id, sent.client, change.principal(), changed = %key.id, active,
-            "changed an access key"
-        );
+        self.commit(&change, draft, Target::Key(key.id, &[])).await?;
         Ok(info(&self.access.snapshot(), &key))
     }
 
@@ -215,12 +225,7 @@ impl<S: DocumentStore> Inner<S> {
         let mut draft = self.draft();
         let key = Arc::clone(find(&draft.directory, delete.input())?);
         draft.remove_key(&key);
-        self.commit(&delete, draft).await?;
-        let sent = delete.sent();
-        audit!(
-            sent.id, sent.client, delete.principal(), deleted = %key.id, "deleted an access key"
-        );
-        Ok(())
+        self.commit(&delete, draft, Target::Key(key.id, &[])).await
     }
 
     /// Writes the days on which keys were used, where they have changed.
@@ -237,6 +242,11 @@ impl<S: DocumentStore> Inner<S> {
             }
         }
     }
+}
+
+fn key_of(directory: &Directory, account: AccountId, id: AccessKeyId) -> KeyOf {
+    let key = directory.keys.get(id.as_str()).filter(|key| key.account.id == account);
+    KeyOf { account, user: key.and_then(|key| owner(directory, key)), id }
 }
 
 /// A key that can be changed.

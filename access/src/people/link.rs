@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::engine::Asker;
-use coffer_types::{RequestId, SessionId, Timestamp};
+use coffer_types::{AuditTopic, RequestId, SessionId, Timestamp};
 
-use super::audit::audit;
 use super::{Inner, People, PeopleError, PeopleOf, SignInError, Who, token};
+use crate::action::Action;
 use crate::directory::Directory;
+use crate::entry::Entry;
 use crate::record::{self, LINK};
 use crate::{Authorized, DocumentStore, KeyOrigin, Principal, Secret, action, documents};
 
@@ -51,9 +52,8 @@ impl<S: DocumentStore> People<S> {
         create: Authorized<action::CreateSignInLink, PeopleOf>,
     ) -> Result<Link, PeopleError> {
         let who = Who::of(create.principal()).expect("the proof is never for an anonymous request");
-        let sent = create.sent();
-        audit!(sent.id, sent.client, create.principal(), "creates a link that signs in");
-        Ok(self.0.make_link(who, create.asker()).await?)
+        let entry = self.0.access.entry(AuditTopic::Sessions, &create);
+        Ok(self.0.make_link(who, create.asker(), entry).await?)
     }
 
     /// For the start message: a link that signs in with the root account's access key.
@@ -62,17 +62,24 @@ impl<S: DocumentStore> People<S> {
         let mut keys = directory.keys.values();
         let key = keys.find(|key| key.account.root && key.origin == KeyOrigin::Root);
         let key = key.expect("every start ensures that the root account has its key");
-        self.0.make_link(Who::Key(key.id), Asker::default()).await
+        let (action, target) = (action::CreateSignInLink.name(), format!("key/{}", key.id));
+        let entry = Entry::new(key.account.id, AuditTopic::Sessions, action, target);
+        self.0.make_link(Who::Key(key.id), Asker::default(), entry).await
     }
 }
 
 impl<S: DocumentStore> Inner<S> {
-    async fn make_link(self: &Arc<Self>, who: Who, asker: Asker) -> Result<Link, DocumentError> {
+    async fn make_link(
+        self: &Arc<Self>,
+        who: Who,
+        asker: Asker,
+        entry: Entry,
+    ) -> Result<Link, DocumentError> {
         let secret = token::draw(&*self.world.rand);
         let id = token::id_of(secret.expose()).expect("it was drawn as one");
         let ends = self.now().plus(LASTS);
         let link = UnusedLink { who, ends };
-        self.in_order(move |people| people.store_link(id, link, asker)).await?;
+        self.in_order(move |people| people.store_link(id, link, asker, entry)).await?;
         Ok(Link { secret, ends })
     }
 
@@ -81,11 +88,12 @@ impl<S: DocumentStore> Inner<S> {
         id: SessionId,
         link: UnusedLink,
         asker: Asker,
+        entry: Entry,
     ) -> Result<(), DocumentError> {
         let store = self.store.asked_by(asker);
         let surplus = surplus(&self.access.snapshot(), &link.who);
         self.remove_links(&store, surplus).await?;
-        store.put_document(documents::write(LINK, &id, record::encode_link(&link))).await?;
+        store.commit(vec![documents::write(LINK, &id, record::encode_link(&link))], &entry).await?;
         self.access.change(|directory| {
             Arc::make_mut(&mut directory.links).insert(id, link);
         });

@@ -9,7 +9,6 @@
 //! Every change runs as a task of its own, under one lock. So memory never gets an older state than
 //! the documents have, and a change whose client has left is not cut off between the two.
 
-mod audit;
 mod cookie;
 mod draft;
 mod error;
@@ -25,6 +24,7 @@ mod rules;
 mod session;
 mod sessions;
 mod sign_in;
+mod target;
 mod throttle;
 mod token;
 mod upkeep;
@@ -47,7 +47,7 @@ pub use self::link::Link;
 pub(crate) use self::link::UnusedLink;
 pub(crate) use self::policy::NamedPolicy;
 pub use self::policy::{PolicyInfo, PolicyOf};
-pub use self::rules::RulesError;
+pub use self::rules::{RulesError, SeenPolicy};
 pub(crate) use self::session::{Session, Who};
 pub use self::sessions::{SessionInfo, SessionOf};
 pub use self::sign_in::{SignedIn, Visit};

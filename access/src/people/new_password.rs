@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use coffer_types::{SessionId, UserName};
 
-use super::audit::audit;
 use super::draft::next;
+use super::target::Target;
 use super::{Inner, People, PeopleError, SignInError, User, UserOf, Who, password, user};
 use crate::action::Action;
 use crate::{Authorized, DocumentStore, Secret, action};
@@ -71,9 +71,6 @@ impl<S: DocumentStore> Inner<S> {
         let changed = next(user.changed, self.now());
         draft.end_sessions(&Who::User(user.id.clone()), session.as_ref());
         draft.put_user(User { password: Some(hash), changed, ..user });
-        self.commit(&change, draft).await?;
-        let (sent, name) = (change.sent(), &change.input().name);
-        audit!(sent.id, sent.client, change.principal(), of = %name, "changed a password");
-        Ok(())
+        self.commit(&change, draft, Target::User(&change.input().name)).await
     }
 }

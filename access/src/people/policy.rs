@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserName};
 
-use super::audit::audit;
 use super::draft::{check_seen, next};
+use super::target::Target;
 use super::{Inner, Missing, People, PeopleError, PeopleOf};
 use crate::directory::Directory;
 use crate::grant;
@@ -124,9 +124,7 @@ impl<S: DocumentStore> Inner<S> {
             return Err(PeopleError::TooMany("policies", POLICIES_MAX));
         }
         let policy = draft.put_policy(NamedPolicy { account, name, changed: self.now(), written });
-        self.commit(&create, draft).await?;
-        let (sent, name) = (create.sent(), &policy.name);
-        audit!(sent.id, sent.client, create.principal(), created = %name, "created a policy");
+        self.commit(&create, draft, Target::Policy(&policy.name)).await?;
         Ok(of_account(&policy))
     }
 
@@ -141,9 +139,7 @@ impl<S: DocumentStore> Inner<S> {
         check_seen(policy.changed, seen)?;
         let changed = next(policy.changed, self.now());
         let policy = draft.put_policy(NamedPolicy { changed, written, ..policy });
-        self.commit(&change, draft).await?;
-        let (sent, name) = (change.sent(), &policy.name);
-        audit!(sent.id, sent.client, change.principal(), changed = %name, "changed a policy");
+        self.commit(&change, draft, Target::Policy(&policy.name)).await?;
         let account = policy.account;
         Ok(with_attached(&self.access.snapshot(), account, vec![of_account(&policy)]).remove(0))
     }
@@ -159,10 +155,7 @@ impl<S: DocumentStore> Inner<S> {
             return Err(PeopleError::InUse);
         }
         draft.remove_policy(&policy);
-        self.commit(&delete, draft).await?;
-        let (sent, name) = (delete.sent(), &policy.name);
-        audit!(sent.id, sent.client, delete.principal(), deleted = %name, "deleted a policy");
-        Ok(())
+        self.commit(&delete, draft, Target::Policy(&policy.name)).await
     }
 }
 

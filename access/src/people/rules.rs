@@ -5,9 +5,8 @@ use std::sync::atomic::Ordering;
 
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::DocumentError;
-use coffer_types::BucketId;
+use coffer_types::{AuditTopic, BucketId};
 
-use super::audit::audit;
 use super::{Inner, People};
 use crate::action::{Action, BucketSetting, DeleteBucket};
 use crate::policy::PolicyError;
@@ -27,9 +26,30 @@ pub enum RulesError {
          change that first, or name who may do what"
     )]
     Public,
+    /// The policy is not the one that the caller has read.
+    #[error("somebody else has changed the policy since you read it")]
+    Changed,
     /// The change could not be stored.
     #[error(transparent)]
     Store(#[from] DocumentError),
+}
+
+/// Which policy a change of it expects to find.
+#[derive(Clone, Debug)]
+pub enum SeenPolicy {
+    /// Any, or none.
+    Any,
+    /// The one with this [tag](BucketRules::policy_tag).
+    Tagged(Option<String>),
+}
+
+impl SeenPolicy {
+    fn check(&self, rules: &BucketRules) -> Result<(), RulesError> {
+        match self {
+            Self::Tagged(tag) if *tag != rules.policy_tag() => Err(RulesError::Changed),
+            Self::Any | Self::Tagged(_) => Ok(()),
+        }
+    }
 }
 
 impl<S: DocumentStore> People<S> {
@@ -38,10 +58,12 @@ impl<S: DocumentStore> People<S> {
         &self,
         put: Authorized<BucketSetting, BucketRef>,
         text: &str,
+        seen: SeenPolicy,
     ) -> Result<(), RulesError> {
         expect(&put, BucketSetting::PutBucketPolicy);
         let policy = Arc::new(BucketPolicy::parse(text, put.input())?);
-        self.change_rules(put, "replaced the policy", move |rules| {
+        self.change_rules(put, move |rules| {
+            seen.check(&rules)?;
             if policy.is_public && rules.block.is_some_and(|block| block.policy) {
                 return Err(RulesError::Public);
             }
@@ -54,10 +76,12 @@ impl<S: DocumentStore> People<S> {
     pub async fn delete_bucket_policy(
         &self,
         delete: Authorized<BucketSetting, BucketRef>,
+        seen: SeenPolicy,
     ) -> Result<(), RulesError> {
         expect(&delete, BucketSetting::DeleteBucketPolicy);
-        let change = |rules| Ok(BucketRules { policy: None, ..rules });
-        self.change_rules(delete, "deleted the policy", change).await
+        let change =
+            move |rules| seen.check(&rules).map(|()| BucketRules { policy: None, ..rules });
+        self.change_rules(delete, change).await
     }
 
     /// Says which kinds of public access a bucket blocks; with `None`, there is no such setting.
@@ -68,7 +92,7 @@ impl<S: DocumentStore> People<S> {
     ) -> Result<(), RulesError> {
         expect(&put, BucketSetting::PutBucketPublicAccessBlock);
         let change = move |rules| Ok(BucketRules { block, ..rules });
-        self.change_rules(put, "changed the block of public access", change).await
+        self.change_rules(put, change).await
     }
 
     /// Says whether new buckets block public access. They do until this is called.
@@ -99,10 +123,9 @@ impl<S: DocumentStore> People<S> {
     async fn change_rules(
         &self,
         proof: Authorized<BucketSetting, BucketRef>,
-        what: &'static str,
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send + 'static,
     ) -> Result<(), RulesError> {
-        self.0.in_order(move |people| people.store_rules(proof, what, change)).await
+        self.0.in_order(move |people| people.store_rules(proof, change)).await
     }
 }
 
@@ -126,7 +149,6 @@ impl<S: DocumentStore> Inner<S> {
     async fn store_rules(
         self: Arc<Self>,
         proof: Authorized<BucketSetting, BucketRef>,
-        what: &'static str,
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send,
     ) -> Result<(), RulesError> {
         let bucket = proof.input();
@@ -141,9 +163,9 @@ impl<S: DocumentStore> Inner<S> {
         }
         let bytes = record::encode_rules(bucket.name(), &after);
         let put = documents::write(BUCKET_RULES, record::name_of(id), bytes);
-        self.store.asked_by(proof.asker()).put_document(put).await?;
-        let sent = proof.sent();
-        audit!(sent.id, sent.client, proof.principal(), bucket = %bucket.name(), "{what}");
+        let mut entry = self.access.entry(AuditTopic::Buckets, &proof);
+        (entry.before, entry.after) = (before.properties(), after.properties());
+        self.store.asked_by(proof.asker()).commit(vec![put], &entry).await?;
         self.access.change(|directory| {
             Arc::make_mut(&mut directory.rules).insert(id, Arc::new(after));
         });

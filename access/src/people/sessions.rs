@@ -5,17 +5,17 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::DocumentError;
-use coffer_types::{AccountId, SessionId, Timestamp};
+use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp};
 use futures::future::join_all;
 
-use super::audit::audit;
 use super::{
     Inner, Missing, People, PeopleError, PeopleOf, Session, SignInError, SignedIn, Visit, Who,
     token,
 };
 use crate::directory::Directory;
+use crate::entry::{Entry, properties};
 use crate::record::{self, SESSION};
-use crate::{Authorized, DocumentStore, Principal, Secret, Sent, action, documents};
+use crate::{Authorized, DocumentStore, Principal, Resource, Secret, Sent, action, documents};
 
 /// Sessions that one person may have. Those that were not used for the longest time give way.
 const SESSIONS_MAX: usize = 100;
@@ -73,8 +73,8 @@ impl<S: DocumentStore> People<S> {
 
     /// Ends a session. Returns the `Set-Cookie` that removes its cookie.
     pub async fn sign_out(&self, session: &SessionId, sent: &Sent) -> String {
-        let (id, sent) = (session.clone(), *sent);
-        self.0.in_order(move |people| people.end(id, sent)).await;
+        let (id, from) = (session.clone(), sent.clone());
+        self.0.in_order(move |people| people.end(id, from)).await;
         self.0.cookie.remove(sent.client.tls)
     }
 
@@ -150,15 +150,19 @@ impl<S: DocumentStore> Inner<S> {
         let ended = superseded(&self.access.snapshot(), &session.who, previous.as_ref(), now);
         let id = session.id.clone();
         let put = documents::write(SESSION, &id, record::encode_session(&session));
-        if let Err(error) = store.put_document(put).await {
+        let mut entry = self.entry_about(&id, &principal, &sent, "coffer:SignIn");
+        let (agent, stay) = (session.agent.to_string(), session.stay.to_string());
+        entry.after = properties([("browser", agent), ("stay", stay)]);
+        if let Err(error) = store.commit(vec![put], &entry).await {
             // Whoever has to mend a full or failed drive must get in all the same.
             tracing::info!(%error, "a session is not stored, so it ends with this process");
+            entry.log();
+            self.access.tally.count(now, entry);
         }
         self.access.change(|directory| {
             let session = Arc::new(session);
             Arc::make_mut(&mut directory.sessions).insert(session.id.clone(), session);
         });
-        audit!(sent.id, sent.client, &principal, session = %id, "signed in");
         if let Err(error) = self.remove_sessions(&store, ended).await {
             tracing::debug!(%error, "sessions that are over are removed later");
         }
@@ -171,10 +175,10 @@ impl<S: DocumentStore> Inner<S> {
             .sessions
             .get(&id)
             .and_then(|session| directory.principal(&session.who, self.now()));
-        let principal = who.unwrap_or(Principal::Anonymous);
+        let Some(principal) = who else { return };
         let store = self.store.asked_by(principal.asker(sent.id));
-        audit!(sent.id, sent.client, &principal, session = %id, "signed out");
-        if let Err(error) = self.remove_sessions(&store, vec![id]).await {
+        let entry = self.entry_about(&id, &principal, &sent, "coffer:SignOut");
+        if let Err(error) = self.close(&store, &id, entry).await {
             // Whoever signs out must not stay signed in because a drive has failed.
             tracing::info!(%error, "a session that has ended is removed later");
         }
@@ -191,18 +195,39 @@ impl<S: DocumentStore> Inner<S> {
         let owner = session.and_then(|session| of(&directory, session, *account, self.now()));
         let owner = owner.ok_or(PeopleError::Missing(Missing::Session))?;
         let store = self.store.asked_by(revoke.asker());
-        self.remove_sessions(&store, vec![id.clone()]).await?;
+        let mut entry = self.access.entry(AuditTopic::Identity, &revoke);
+        entry.target = target(&owner);
+        entry.before = properties([("session", id.to_string())]);
+        self.close(&store, id, entry).await?;
         // Whoever had the session may have made a link to come back.
         if let Some(who) = Who::of(&owner) {
             self.remove_links_of(&store, &who).await?;
         }
-        let sent = revoke.sent();
-        let of_user = owner.user().map(|user| tracing::field::display(&user.name));
-        let of_key = owner.access_key().map(tracing::field::display);
-        audit!(
-            sent.id, sent.client, revoke.principal(), session = %id, of_user, of_key,
-            "ended a session"
-        );
+        Ok(())
+    }
+
+    /// The entry for what somebody does with their own session.
+    fn entry_about(&self, id: &SessionId, who: &Principal, sent: &Sent, action: &str) -> Entry {
+        let mut entry =
+            self.access.entry_of(AuditTopic::Sessions, who, sent, action, Resource::Service);
+        entry.actor.session = Some(id.clone());
+        Entry { target: target(who), ..entry }
+    }
+
+    /// Ends a session at once. If the drive does not take that, the session is over all the same,
+    /// and its entry is written later.
+    async fn close(&self, store: &S, id: &SessionId, entry: Entry) -> Result<(), DocumentError> {
+        if let Some(session) = self.access.snapshot().sessions.get(id) {
+            session.end();
+        }
+        if let Err(error) = store.commit(vec![documents::remove(SESSION, id)], &entry).await {
+            entry.log();
+            self.access.tally.count(self.now(), entry);
+            return Err(error);
+        }
+        self.access.change(|directory| {
+            Arc::make_mut(&mut directory.sessions).remove(id);
+        });
         Ok(())
     }
 
@@ -244,6 +269,15 @@ impl<S: DocumentStore> Inner<S> {
             }
         });
         removed.into_iter().try_for_each(|removed| removed.map(drop))
+    }
+}
+
+/// What the audit calls somebody who is signed in.
+fn target(principal: &Principal) -> String {
+    match principal {
+        Principal::Anonymous => String::new(),
+        Principal::Holder(key) => format!("key/{}", key.id),
+        Principal::User(user) => format!("user/{}", user.name),
     }
 }
 

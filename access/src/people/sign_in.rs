@@ -39,9 +39,9 @@ impl<S: DocumentStore> People<S> {
         stay: bool,
         visit: Visit,
     ) -> Result<SignedIn, SignInError> {
-        let (people, name, sent) = (&self.0, name.trim(), visit.sent);
+        let (people, name, sent) = (&self.0, name.trim(), &visit.sent);
         let identify = people.identify(name, password, sent.client.address);
-        let found = people.attempt(name, &sent, identify).await?;
+        let found = people.attempt(name, sent, identify).await?;
         people.begin(found, stay, visit).await
     }
 
@@ -53,7 +53,10 @@ impl<S: DocumentStore> People<S> {
     ) -> Result<SignedIn, SignInError> {
         let id = token::id_of(secret).ok_or(SignInError::LinkOver)?;
         let request = visit.sent.id;
-        let principal = self.0.in_order(move |people| people.use_up(id, request)).await?;
+        let principal = self.0.in_order(move |people| people.use_up(id, request)).await;
+        let principal = principal.inspect_err(|why| {
+            self.0.access.count_failed_authentication(&visit.sent, "", &why.to_string());
+        })?;
         self.0.begin(principal, false, visit).await
     }
 }
@@ -66,12 +69,17 @@ impl<S: DocumentStore> Inner<S> {
         sent: &Sent,
         look: impl Future<Output = Result<T, SignInError>>,
     ) -> Result<T, SignInError> {
+        let count = |why: &SignInError| {
+            self.access.count_failed_authentication(sent, name, &why.to_string());
+        };
         let attempt = self
             .throttle
             .begin(sent.client.address, name, self.world.clock.monotonic())
-            .map_err(|retry_after| SignInError::TooMany { retry_after })?;
+            .map_err(|retry_after| SignInError::TooMany { retry_after })
+            .inspect_err(count)?;
         let found = look.await;
         if matches!(found, Err(SignInError::Wrong)) {
+            count(&SignInError::Wrong);
             self.note_refusal(name, sent);
         } else {
             self.throttle.take_back(attempt);

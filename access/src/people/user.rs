@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName};
 
-use super::audit::{audit, names};
 use super::draft::{check_seen, next};
+use super::target::Target;
 use super::{GroupOf, Inner, Missing, People, PeopleError};
 use crate::action::Action;
 use crate::credentials::draw_id;
@@ -210,9 +210,7 @@ impl<S: DocumentStore> Inner<S> {
             groups: attached.groups.clone(),
             password,
         });
-        self.commit(&create, draft).await?;
-        let sent = create.sent();
-        audit!(sent.id, sent.client, create.principal(), created = %user.name, "created a user");
+        self.commit(&create, draft, Target::User(&create.input().name)).await?;
         Ok(with_details(&self.access.snapshot(), &[user]).remove(0))
     }
 
@@ -235,12 +233,7 @@ impl<S: DocumentStore> Inner<S> {
             draft.lock_out(&user.id);
         }
         let user = draft.put_user(User { changed, active, policies, groups, ..user });
-        self.commit(&change, draft).await?;
-        let (sent, policies, groups) = (change.sent(), names(&user.policies), names(&user.groups));
-        audit!(
-            sent.id, sent.client, change.principal(), changed = %user.name, active, policies,
-            groups, "changed a user"
-        );
+        self.commit(&change, draft, Target::User(&change.input().name)).await?;
         Ok(with_details(&self.access.snapshot(), &[user]).remove(0))
     }
 
@@ -251,10 +244,7 @@ impl<S: DocumentStore> Inner<S> {
         let mut draft = self.draft();
         let id = find(&draft.directory, delete.input())?.id.clone();
         draft.remove_user(&id);
-        self.commit(&delete, draft).await?;
-        let (sent, name) = (delete.sent(), &delete.input().name);
-        audit!(sent.id, sent.client, delete.principal(), deleted = %name, "deleted a user");
-        Ok(())
+        self.commit(&delete, draft, Target::User(&delete.input().name)).await
     }
 
     /// Whether whoever changes a user may attach and detach what the change does.

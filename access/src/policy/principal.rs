@@ -1,5 +1,7 @@
 //! Whom a statement of a bucket policy is about.
 
+use std::fmt;
+
 use coffer_types::AccountId;
 
 use super::effect::Effect;
@@ -61,6 +63,18 @@ impl Principal {
                 is_user && *number == caller.number
             }
             Self::Foreign(_) | Self::Federated(_) => false,
+        }
+    }
+}
+
+impl fmt::Display for Principal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Everybody => f.write_str("*"),
+            Self::Account(number) => number.fmt(f),
+            Self::Canonical(id) => AccountId::from_bytes(*id).fmt(f),
+            Self::User(number, name) => write!(f, "{number}/{name}"),
+            Self::Foreign(name) | Self::Federated(name) => f.write_str(name),
         }
     }
 }

@@ -14,14 +14,17 @@
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
 //! | `bucket_rules`, the bucket's id | 1 | no |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
+//! | `settings`, `last-start` | 1 | no |
 
 mod access_key;
 mod account;
 mod bucket_rules;
+mod entry;
 mod group;
 mod link;
 mod policy;
 mod session;
+mod settings;
 mod user;
 
 use std::fmt::Display;
@@ -36,10 +39,12 @@ use crate::policy::PolicyError;
 pub(crate) use self::access_key::{decode_access_key, encode_access_key};
 pub(crate) use self::account::{decode_account, encode_account};
 pub(crate) use self::bucket_rules::{bucket_of, decode_rules, encode_rules, name_of};
+pub(crate) use self::entry::{decode_entry, encode_entry, trail};
 pub(crate) use self::group::{decode_group, encode_group};
 pub(crate) use self::link::{decode_link, encode_link};
 pub(crate) use self::policy::{decode_policy, encode_policy};
 pub(crate) use self::session::{decode_session, encode_session};
+pub(crate) use self::settings::{decode_settings, encode_settings};
 pub(crate) use self::user::{decode_user, encode_user};
 
 /// Document kind of accounts.
@@ -56,6 +61,8 @@ pub(crate) const POLICY: &str = "policy";
 pub(crate) const SESSION: &str = "session";
 /// Document kind of links that sign in.
 pub(crate) const LINK: &str = "signin_link";
+/// Document kind of the settings that the server last started with.
+pub(crate) const SETTINGS: &str = "settings";
 
 /// Document kind of what buckets say about access.
 pub(crate) const BUCKET_RULES: &str = "bucket_rules";

@@ -4,12 +4,13 @@ use coffer_storage_engine::bucket::{
     BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
     ListBuckets, SweepProgress, Versioning,
 };
-use coffer_types::BucketName;
+use coffer_types::{AuditTopic, BucketName};
 
 use super::Store;
 use crate::authorize::{Authorized, Headers};
+use crate::entry::properties;
 use crate::resource::Resource;
-use crate::{Access, Principal, Sent, action};
+use crate::{Principal, Sent, action};
 
 impl Store {
     /// Looks up a bucket. This needs no proof, because authorization has to know the owner first.
@@ -22,7 +23,10 @@ impl Store {
         &self,
         create: Authorized<action::CreateBucket, CreateBucket>,
     ) -> Result<BucketInfo, BucketError> {
-        self.changed_by(&create).create_bucket(create.into_input()).await
+        let mut entry = self.access.entry(AuditTopic::Buckets, &create);
+        entry.after = properties(create.input().location.clone().map(|it| ("location", it)));
+        let engine = self.audited(&create, &entry);
+        engine.create_bucket(create.into_input()).await.inspect(|_| entry.log())
     }
 
     /// Deletes an empty bucket.
@@ -30,7 +34,11 @@ impl Store {
         &self,
         bucket: &Authorized<action::DeleteBucket, BucketRef>,
     ) -> Result<(), BucketError> {
-        self.changed_by(bucket).delete_bucket(bucket.input()).await
+        let mut entry = self.access.entry(AuditTopic::Buckets, bucket);
+        entry.before.extend(
+            bucket.input().id().into_iter().flat_map(|id| self.access.rules_of(id).properties()),
+        );
+        self.audited(bucket, &entry).delete_bucket(bucket.input()).await.inspect(|()| entry.log())
     }
 
     /// Lists the buckets of one account.
@@ -45,7 +53,6 @@ impl Store {
     /// here for each of them.
     pub fn usable_buckets(
         &self,
-        access: &Access,
         principal: &Principal,
         from: (&Sent, &dyn Headers),
         mut list: ListBuckets,
@@ -56,7 +63,9 @@ impl Store {
             let page = self.engine.list_buckets(&list)?;
             list.after = page.buckets.last().map(|last| last.name.to_string());
             buckets.extend(page.buckets.into_iter().filter(|bucket| {
-                access.admit(principal, from, Resource::Bucket(&BucketRef::from(bucket))).is_ok()
+                self.access
+                    .admit(principal, from, Resource::Bucket(&BucketRef::from(bucket)))
+                    .is_ok()
             }));
             if buckets.len() > limit || !page.truncated {
                 let truncated = buckets.len() > limit;
@@ -80,7 +89,19 @@ impl Store {
         bucket: Authorized<action::PutBucketVersioning, BucketRef>,
         versioning: Versioning,
     ) -> Result<(), BucketError> {
-        self.changed_by(&bucket).set_versioning(bucket.input(), versioning).await
+        let shown = |versioning| {
+            let word = match versioning {
+                Versioning::Off => "off",
+                Versioning::Enabled => "enabled",
+                Versioning::Suspended => "suspended",
+            };
+            properties([("versioning", word.to_owned())])
+        };
+        let mut entry = self.access.entry(AuditTopic::Buckets, &bucket);
+        entry.before = shown(self.bucket(bucket.input().name())?.versioning);
+        entry.after = shown(versioning);
+        let engine = self.audited(&bucket, &entry);
+        engine.set_versioning(bucket.input(), versioning).await.inspect(|()| entry.log())
     }
 
     /// Deletes everything whose key begins with `prefix` and that was written up to `until`. The
@@ -91,7 +112,10 @@ impl Store {
         prefix: &str,
         until: BucketMoment,
     ) -> Result<(), BucketError> {
-        self.changed_by(bucket).drop_prefix(bucket.input(), prefix, until).await
+        let mut entry = self.access.entry(AuditTopic::Buckets, bucket);
+        entry.target = format!("{}/{prefix}*", entry.target);
+        let engine = self.audited(bucket, &entry);
+        engine.drop_prefix(bucket.input(), prefix, until).await.inspect(|()| entry.log())
     }
 
     /// The same as [`Self::sweeps`], for a caller that is allowed to empty the bucket.

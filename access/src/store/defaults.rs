@@ -4,10 +4,13 @@
 
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
+use coffer_types::AuditTopic;
 
 use super::Store;
-use crate::action::{Action, BucketSetting, DeleteBucket};
+use crate::action::{BucketSetting, DeleteBucket};
 use crate::authorize::Authorized;
+use crate::documents::DocumentStore;
+use crate::entry::properties;
 use crate::record::{self, DELETED_DEFAULT, PUBLIC_ACCESS};
 
 /// In document names: the setting for who owns the objects of a bucket.
@@ -48,10 +51,12 @@ impl Store {
         write: &Authorized<BucketSetting, BucketRef>,
         there: bool,
     ) -> Result<(), DocumentError> {
-        match written_by(write.action()) {
-            Some(setting) => self.note_default(write, setting, there).await,
-            None => Ok(()),
-        }
+        let Some(setting) = written_by(write.action()) else { return Ok(()) };
+        let Some(put) = self.change_of(write.input(), setting, there)? else { return Ok(()) };
+        let mut entry = self.access.entry(AuditTopic::Buckets, write);
+        let state = if there { &mut entry.after } else { &mut entry.before };
+        *state = properties([(setting, "BucketOwnerEnforced".to_owned())]);
+        self.changed_by(write).commit(vec![put], &entry).await
     }
 
     /// Removes the records about a bucket that was deleted.
@@ -60,30 +65,28 @@ impl Store {
         deleted: &Authorized<DeleteBucket, BucketRef>,
     ) -> Result<(), DocumentError> {
         for setting in [OWNERSHIP, PUBLIC_ACCESS] {
-            self.note_default(deleted, setting, true).await?;
+            if let Some(put) = self.change_of(deleted.input(), setting, true)? {
+                self.changed_by(deleted).put_document(put).await?;
+            }
         }
         Ok(())
     }
 
-    async fn note_default<A: Action>(
+    /// What has to be written so that the bucket has a setting or lacks it; `None` if nothing.
+    fn change_of(
         &self,
-        proof: &Authorized<A, BucketRef>,
+        bucket: &BucketRef,
         setting: &str,
         there: bool,
-    ) -> Result<(), DocumentError> {
-        let Some(name) = name(proof.input(), setting) else {
-            return Ok(());
-        };
-        if self.engine.document(DELETED_DEFAULT, &name)?.is_none() == there {
-            return Ok(());
-        }
-        let put = PutDocument {
+    ) -> Result<Option<PutDocument>, DocumentError> {
+        let Some(name) = name(bucket, setting) else { return Ok(None) };
+        let differs = self.engine.document(DELETED_DEFAULT, &name)?.is_none() != there;
+        Ok(differs.then(|| PutDocument {
             kind: DELETED_DEFAULT,
             name,
             expected_revision: None,
             bytes: (!there).then(Default::default),
             secret: false,
-        };
-        self.changed_by(proof).put_document(put).await.map(drop)
+        }))
     }
 }

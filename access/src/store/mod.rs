@@ -11,25 +11,36 @@ mod defaults;
 mod objects;
 mod uploads;
 
+use std::sync::Arc;
+
 use coffer_storage_engine::Engine;
 
 use crate::action::Action;
 use crate::authorize::Authorized;
+use crate::directory::Access;
+use crate::entry::Entry;
+use crate::record;
 
 /// The engine, for callers that can prove their permission. Cheap to clone.
 #[derive(Clone)]
 pub struct Store {
     engine: Engine,
+    access: Arc<Access>,
 }
 
 impl Store {
     /// Wraps an engine.
-    pub fn new(engine: Engine) -> Self {
-        Self { engine }
+    pub fn new(engine: Engine, access: Arc<Access>) -> Self {
+        Self { engine, access }
     }
 
     /// The engine, for a change that this proof allows. The log records who requested the change.
     fn changed_by<A: Action, T>(&self, proof: &Authorized<A, T>) -> Engine {
         self.engine.asked_by(proof.asker())
+    }
+
+    /// The same for a change that is committed together with its entry of the audit.
+    fn audited<A: Action, T>(&self, proof: &Authorized<A, T>, entry: &Entry) -> Engine {
+        self.changed_by(proof).audited(record::encode_entry(entry))
     }
 }

@@ -8,6 +8,7 @@
 
 mod before_section;
 mod checksums_section;
+mod console_section;
 mod engine_section;
 mod large_gets_section;
 mod large_puts_section;
@@ -170,6 +171,11 @@ pub const GOALS: &[Goal] = &[
         AtMost(3.0),
         "us",
     ),
+    goal("console-overview", "overview, 1 M objects, 5,000 buckets: server CPU", AtMost(1.0), "ms"),
+    goal("console-objects", "a page of 200 objects: server CPU", AtMost(1.0), "ms"),
+    goal("console-narrow", "the one bucket of a user among 5,000: server CPU", AtMost(10.0), "ms"),
+    goal("console-idle", "an open, idle tab: share of a core", AtMost(0.05), "%"),
+    goal("console-upload", "PUT 8 MiB in the console: times the CPU over S3", AtMost(1.1), "x"),
     goal("ready-1m", "ready with 1 M objects after a clean stop", AtMost(200.0), "ms"),
     goal(
         "emptied-1m",
@@ -278,13 +284,14 @@ impl Bench {
     /// Measures all that is wanted. A section that fails leaves its goals unmeasured.
     pub fn measure(&self) -> Report {
         let mut report = Report::new(|name| self.wants(name));
-        let sections: [(&str, &[&str], Section); 11] = [
+        let sections: [(&str, &[&str], Section); 12] = [
             ("engine", engine_section::NAMES, engine_section::measure),
             ("objects", object_section::NAMES, object_section::measure),
             ("uploads", uploads_section::NAMES, uploads_section::measure),
             ("parts and copies", parts_section::NAMES, parts_section::measure),
             ("checksums", checksums_section::NAMES, checksums_section::measure),
             ("policies", policies_section::NAMES, policies_section::measure),
+            ("the console", console_section::NAMES, console_section::measure),
             ("an earlier binary", before_section::NAMES, before_section::measure),
             ("GET of large objects", large_gets_section::NAMES, large_gets_section::measure),
             ("PUT of large objects", large_puts_section::NAMES, large_puts_section::measure),
@@ -326,6 +333,7 @@ mod tests {
             parts_section::NAMES,
             policies_section::NAMES,
             checksums_section::NAMES,
+            console_section::NAMES,
             before_section::NAMES,
             large_gets_section::NAMES,
             large_puts_section::NAMES,

@@ -82,17 +82,24 @@ fn user(server: &Server) -> anyhow::Result<Credentials> {
     let put = Request { method: "PUT", path: &path, query: "policy=", ..Request::default() };
     call(&client, Request { body: text.as_bytes(), ..put })?;
 
+    // The last one allows it.
+    let places = (1..POLICIES).map(|number| format!("other-{number}")).chain([BUCKET.to_owned()]);
+    let statements: Vec<_> = places.map(|it| statement(format!("arn:aws:s3:::{it}/*"))).collect();
+    user_with(server, &statements)
+}
+
+/// Creates a user with a policy for each statement. Returns the user's key.
+pub(super) fn user_with(server: &Server, statements: &[Value]) -> anyhow::Result<Credentials> {
     let client = Client::of_service(server.management(), PayloadSigning::Signed, "coffer");
     let post = |path: &str, body: &Value| {
         let body = body.to_string();
         let post = Request { method: "POST", path, body: body.as_bytes(), ..Request::default() };
         call(&client, post)
     };
-    let names: Vec<String> = (0..POLICIES).map(|number| format!("policy-{number}")).collect();
-    for (number, name) in names.iter().enumerate() {
-        // The last one allows it.
-        let place = if number + 1 < POLICIES { name } else { BUCKET };
-        let text = json!({ "Statement": statement(format!("arn:aws:s3:::{place}/*")) }).to_string();
+    let names: Vec<String> =
+        (0..statements.len()).map(|number| format!("policy-{number}")).collect();
+    for (name, statement) in names.iter().zip(statements) {
+        let text = json!({ "Version": "2012-10-17", "Statement": statement }).to_string();
         post("/api/v1/policies", &json!({ "name": name, "text": text }))?;
     }
     post("/api/v1/users", &json!({ "name": "measured", "policies": names }))?;
@@ -102,7 +109,7 @@ fn user(server: &Server) -> anyhow::Result<Credentials> {
 }
 
 /// Makes one request. What is not JSON is an empty answer.
-fn call(client: &Client, request: Request<'_>) -> anyhow::Result<Value> {
+pub(super) fn call(client: &Client, request: Request<'_>) -> anyhow::Result<Value> {
     let answer = block(async { Ok(client.call(request, Duration::from_secs(30)).await?) })?;
     Ok(serde_json::from_slice(&answer).unwrap_or_default())
 }

@@ -110,6 +110,7 @@ impl From<RulesError> for Failure {
             RulesError::Policy(_) | RulesError::Public => {
                 Self::bad_request("refused-policy", "The policy is refused", error.to_string())
             }
+            RulesError::Changed => PeopleError::Changed.into(),
             RulesError::Store(error) => error.into(),
         }
     }

@@ -36,10 +36,10 @@ impl Handled for ListAccessKeys {
 
 impl Handled for CreateAccessKey {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<NewAccessKey>, Failure> {
-        let Self { user, about, ends, policy } = asked.what.clone();
+        let Self { user, about, ends, policy, replaces } = asked.what.clone();
         let user = user.or_else(|| api.people.own_name(&asked.principal));
         let terms = KeyTerms { active: true, about: about.into(), ends, policy: limit(policy)? };
-        let key = NewKey { account: asked.account()?, user, terms };
+        let key = NewKey { account: asked.account()?, user, terms, replaces };
         let made = api.people.create_access_key(asked.may(action::CreateAccessKey, key)?).await?;
         Ok(Reply::new(NewAccessKey {
             access_key: AccessKeyId::parse(&made.access_key).expect("`People` makes valid ids"),

@@ -39,12 +39,22 @@ pub(super) fn shown<E: Endpoint>(
     let status = asked.allowed(BucketSetting::GetBucketPolicyStatus, BucketRef::from(bucket));
     let access = status.ok().map(|status| {
         let rules = api.access.bucket_rules(&status);
-        let reach = match (&rules.policy, rules.is_public()) {
-            (None, _) => Reach::Private,
-            (Some(_), false) => Reach::Shared,
-            (Some(_), true) => Reach::Public,
+        let mut named = rules.shared_with();
+        let reach = match (named.is_empty(), rules.is_public()) {
+            (_, true) => Reach::Public,
+            (true, false) => Reach::Private,
+            (false, false) => Reach::Shared,
         };
-        BucketAccess { reach, blocks_public: rules.block.is_some_and(|block| block.policy) }
+        if asked.allowed(BucketSetting::GetBucketPolicy, status.input()).is_err() {
+            named.clear();
+        }
+        let short = |name: String| {
+            let own = asked.principal.account().map(|account| format!("{}/", account.number()));
+            own.and_then(|own| name.strip_prefix(&own).map(str::to_owned)).unwrap_or(name)
+        };
+        let shared_with = named.into_iter().map(short).collect();
+        let blocks_public = rules.block.is_some_and(|block| block.policy);
+        BucketAccess { reach, shared_with, has_policy: rules.policy.is_some(), blocks_public }
     });
     Ok(Bucket { name: bucket.name.clone(), created: bucket.created, versioning, content, access })
 }

@@ -18,7 +18,7 @@ impl Handled for ListBuckets {
             Ok(all) => api.store.list_buckets(&all)?,
             Err(_) => {
                 let from = (&asked.visit.sent, &asked.agent() as &dyn Headers);
-                api.store.usable_buckets(&api.access, &asked.principal, from, list)?
+                api.store.usable_buckets(&asked.principal, from, list)?
             }
         };
         let mut buckets = Vec::with_capacity(page.buckets.len());

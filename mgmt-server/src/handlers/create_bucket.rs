@@ -6,7 +6,6 @@ use coffer_storage_engine::bucket::{self, BucketError};
 
 use super::bucket::shown;
 use crate::api::Api;
-use crate::audit;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
 
@@ -21,10 +20,11 @@ impl Handled for CreateBucket {
             }
             error => error.into(),
         })?;
-        audit::bucket(&asked, "created", &made.name, None);
         let block = action::BucketSetting::PutBucketPublicAccessBlock;
-        let set_up = asked.may_also(block, bucket::BucketRef::from(&made))?;
-        api.people.set_up_bucket(set_up).await?;
+        // The bucket of somebody who may not lift the block keeps it.
+        if let Ok(set_up) = asked.allowed(block, bucket::BucketRef::from(&made)) {
+            api.people.set_up_bucket(set_up).await?;
+        }
         Ok(Reply::new(shown(api, &asked, &made)?))
     }
 }

@@ -5,7 +5,6 @@ use coffer_mgmt_api::DeleteBucket;
 use coffer_storage_engine::bucket::BucketRef;
 
 use crate::api::Api;
-use crate::audit;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
 
@@ -14,7 +13,6 @@ impl Handled for DeleteBucket {
         let bucket = api.store.bucket(&asked.at)?;
         let delete = asked.may(action::DeleteBucket, BucketRef::from(&bucket))?;
         api.store.delete_bucket(&delete).await?;
-        audit::bucket(&asked, "deleted", &bucket.name, None);
         api.store.forget_defaults(&delete).await?;
         api.people.forget_bucket(delete).await?;
         Ok(Reply::new(()))

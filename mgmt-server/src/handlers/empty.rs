@@ -2,8 +2,7 @@
 //! a prefix, up to a moment.
 //!
 //! A signed request stays valid for some minutes, and anyone who sees it can send it again. So the
-//! request itself says up to which moment it deletes, and what was written later is kept. Each
-//! deletion is logged with the target `audit`, with the account and the id of the request.
+//! request itself says up to which moment it deletes, and what was written later is kept.
 
 use coffer_access::action;
 use coffer_mgmt_api::{Emptied, EmptyBucket};
@@ -12,8 +11,8 @@ use coffer_storage_engine::bucket::BucketRef;
 use super::shown;
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::moment;
 use crate::route::{Asked, Handled, Reply};
-use crate::{audit, moment};
 
 /// The maximum length of a key, so that no key begins with a longer prefix.
 const PREFIX_MAX: usize = 1_024;
@@ -30,8 +29,6 @@ impl Handled for EmptyBucket {
         let up_to = up_to.ok_or_else(Failure::no_moment)?;
         let until = moment::parse(&up_to).ok_or_else(Failure::malformed_moment)?;
         api.store.empty(&allowed, &prefix, until).await?;
-        let emptied = audit::Emptied { prefix: &prefix, up_to: &up_to };
-        audit::bucket(&asked, "emptied", &bucket.name, Some(emptied));
         let sweeps = shown(api.store.left_by_emptying(&allowed)?);
         Ok(Reply::new(Emptied { bucket: bucket.name, prefix, sweeps }))
     }

@@ -11,7 +11,7 @@ use crate::route::{Asked, Handled, Reply};
 
 impl Handled for GetMe {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Me>, Failure> {
-        me(api, &asked.principal, asked.session).map(Reply::new)
+        me(api, &asked.principal, asked.visit.sent.session).map(Reply::new)
     }
 }
 

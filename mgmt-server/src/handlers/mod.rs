@@ -2,6 +2,7 @@
 #![allow(clippy::unused_async_trait_impl)] // handlers have one shape, also those that never wait
 
 mod access_keys;
+mod audit;
 mod bucket;
 mod buckets;
 mod create_bucket;
@@ -10,13 +11,16 @@ mod delete_objects;
 mod empty;
 mod groups;
 mod me;
+mod metrics;
 mod objects;
 mod overview;
 mod parts;
 mod policies;
+mod readers;
 mod restore;
 mod revoke_session;
 mod sessions;
+mod settings;
 mod sign_in;
 mod sign_in_by_link;
 mod sign_in_link;

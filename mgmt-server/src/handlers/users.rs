@@ -76,7 +76,7 @@ impl Handled for ChangePassword {
         let change = asked.may_also(action::ChangePassword, user)?;
         let Self { old, new } = &asked.what;
         let (old, new) = (Secret::new(old.expose()), Secret::new(new.expose()));
-        api.people.change_password(change, asked.session, old, &new).await?;
+        api.people.change_password(change, asked.visit.sent.session, old, &new).await?;
         Ok(Reply::new(()))
     }
 }

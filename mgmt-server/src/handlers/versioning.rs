@@ -5,7 +5,6 @@ use coffer_mgmt_api::SetVersioning;
 use coffer_storage_engine::bucket::{BucketRef, Versioning};
 
 use crate::api::Api;
-use crate::audit;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
 
@@ -14,14 +13,10 @@ impl Handled for SetVersioning {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let bucket = api.store.bucket(&asked.at)?;
         let set = asked.may(action::PutBucketVersioning, BucketRef::from(&bucket))?;
-        let (versioning, change) = if asked.what.enabled {
-            (Versioning::Enabled, "keeps versions")
-        } else {
-            (Versioning::Suspended, "keeps no more versions")
-        };
+        let versioning =
+            if asked.what.enabled { Versioning::Enabled } else { Versioning::Suspended };
         if asked.what.enabled || bucket.versioning != Versioning::Off {
             api.store.set_versioning(set, versioning).await?;
-            audit::bucket(&asked, change, &bucket.name, None);
         }
         Ok(Reply::new(()))
     }

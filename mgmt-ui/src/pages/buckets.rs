@@ -28,6 +28,7 @@ pub(crate) fn page() -> AnyView {
     let list = move || ListBuckets { prefix: find(), after: address.value("after") };
     let live = live::follow::<ListBuckets>(move || ((), list()));
     let creates = RwSignal::new(false);
+    address::on_new(Box::new(move || creates.set(true)));
     let go = address::navigator();
     let may = Session::get().may::<CreateBucket>();
     let search = parts::search(text::find_bucket(), untrack(find), move |typed| {
@@ -59,33 +60,24 @@ pub(crate) fn page() -> AnyView {
 pub(crate) fn table(buckets: Buckets, find: &str) -> AnyView {
     if buckets.buckets.is_empty() {
         let why = if find.is_empty() { text::no_buckets() } else { text::no_such_name() };
-        return view! { <p class="empty">{why}</p> }.into_any();
+        return parts::nothing(why);
     }
     let next = buckets
         .next
         .map(|next| parts::next_page(address::to(PATH, &[("find", find), ("after", &next)])));
-    view! {
-        <div class="scroll">
-            <table class="table">
-                <thead><tr>
-                    <th>{text::name()}</th>
-                    <th class="r wide">{text::objects()}</th>
-                    <th class="r">{text::size()}</th>
-                    <th class="wide">{text::old_versions()}</th>
-                    <th class="wider">{text::created()}</th>
-                </tr></thead>
-                <tbody>{buckets.buckets.into_iter().map(row).collect::<Vec<_>>()}</tbody>
-            </table>
-        </div>
-        {next}
-    }
-    .into_any()
+    let columns = vec![
+        ("", text::name()),
+        ("r wide", text::objects()),
+        ("r", text::size()),
+        ("wide", text::old_versions()),
+        ("wider", text::created()),
+    ];
+    (parts::table(columns, buckets.buckets.into_iter().map(row).collect()), next).into_any()
 }
 
 fn row(bucket: Bucket) -> AnyView {
     let Bucket { name, created, versioning, content, access } = bucket;
-    let public = access.filter(|access| access.reach == Reach::Public);
-    let public = public.map(|_| parts::badge(Mood::Warning, text::public()));
+    let public = access.filter(|access| access.reach != Reach::Private).map(|it| reach(it.reach));
     let objects = content.map_or_else(text::hidden, |content| format::count(content.objects));
     let size = content.map_or_else(text::hidden, |content| format::bytes(content.bytes));
     let href = path_of(&name);
@@ -99,6 +91,15 @@ fn row(bucket: Bucket) -> AnyView {
         </tr>
     }
     .into_any()
+}
+
+/// How far a bucket is open, in a word.
+pub(crate) fn reach(reach: Reach) -> AnyView {
+    match reach {
+        Reach::Private => parts::badge(Mood::Plain, text::private()),
+        Reach::Shared => parts::badge(Mood::Plain, text::shared()),
+        Reach::Public => parts::badge(Mood::Warning, text::public()),
+    }
 }
 
 /// Whether old versions are kept, in a word.

@@ -23,7 +23,7 @@ pub(crate) fn page() -> AnyView {
         let more = if me.first {
             Some(("/welcome".to_owned(), text::new_user_and_key()))
         } else {
-            me.may::<CreateAccessKey>().then(|| (keys::path_of_new(), text::new_key()))
+            session.may::<CreateAccessKey>().then(|| (keys::path_of_new(), text::new_key()))
         };
         let more = more.map(|(to, label)| view! { <a class="btn" href=to>{label}</a> });
         let tries = parts::tries("YOUR-BUCKET/", true, true);

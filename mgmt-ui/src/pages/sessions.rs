@@ -18,13 +18,7 @@ pub(crate) fn page() -> AnyView {
     let ending = RwSignal::new(None::<Row>);
     let failed = RwSignal::new(None);
     view! {
-        <div class="head">
-            <div class="grow">
-                <h1>{text::sessions()}</h1>
-                <p class="sub">{text::sessions_why()}</p>
-            </div>
-            {parts::age(live)}
-        </div>
+        {parts::head(text::sessions(), text::sessions_why(), parts::age(live))}
         {parts::alert(failed)}
         {parts::loaded(live, move |sessions| table(sessions, ending))}
         {parts::anew(move || ending.get().map(|row| ask(row, ending, failed, live)))}
@@ -40,22 +34,15 @@ pub(crate) fn table(sessions: Sessions, ending: RwSignal<Option<Row>>) -> AnyVie
     }
     let may = Session::get().may::<RevokeSession>();
     let rows = sessions.sessions.into_iter().map(|session| row(session, may, ending));
-    view! {
-        <section class="card scroll">
-            <table class="table">
-                <thead><tr>
-                    <th>{text::who()}</th>
-                    <th>{text::browser()}</th>
-                    <th class="wider">{text::signed_in()}</th>
-                    <th class="wide">{text::last_used()}</th>
-                    <th class="wide">{text::ends()}</th>
-                    <th><span class="sr">{text::end_session()}</span></th>
-                </tr></thead>
-                <tbody>{rows.collect::<Vec<_>>()}</tbody>
-            </table>
-        </section>
-    }
-    .into_any()
+    let columns = vec![
+        ("", text::who()),
+        ("", text::browser()),
+        ("wider", text::signed_in()),
+        ("wide", text::last_used()),
+        ("wide", text::ends()),
+        ("unseen", text::end_session()),
+    ];
+    view! { <section class="card">{parts::table(columns, rows.collect())}</section> }.into_any()
 }
 
 fn row(session: Row, may: bool, ending: RwSignal<Option<Row>>) -> AnyView {

@@ -1,14 +1,13 @@
 //! What is around the pages: the way to the others, the theme, and who is signed in.
 
-use coffer_mgmt_api::{
-    GetOverview, ListAccessKeys, ListPolicies, ListSessions, ListUsers, PersonKind, SignOut,
-};
+use coffer_mgmt_api::{PersonKind, SignOut};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use leptos_router::hooks::use_location;
 
+use crate::address::Address;
 use crate::icon::{self, icon, mark};
-use crate::pages::{bucket, buckets, connect, keys, password, people, policies};
+use crate::pages::sections::{self, Section};
+use crate::pages::{bucket, buckets, keyboard, keys, password, policies};
 use crate::session::Session;
 use crate::{api, browser, format, parts, text};
 
@@ -20,49 +19,32 @@ pub(crate) fn page(session: Session) -> AnyView {
 }
 
 fn side(session: Session) -> AnyView {
-    let links = move || {
-        let overview = session.may::<GetOverview>();
-        session.me.with(Option::is_some).then(|| {
-            view! {
-                {overview.then(|| link("/", icon::HOME, text::overview()))}
-                {link(buckets::PATH, icon::BUCKET, text::buckets())}
-                {link(connect::PATH, icon::CONNECT, text::connect())}
-            }
-        })
-    };
-    let access = move || {
-        let links = [
-            (session.may::<ListUsers>(), people::PATH, icon::PEOPLE, text::people()),
-            (session.may::<ListAccessKeys>(), keys::PATH, icon::KEY, text::keys()),
-            (session.may::<ListPolicies>(), policies::PATH, icon::POLICY, text::policies()),
-            (session.may::<ListSessions>(), "/sessions", icon::SESSIONS, text::sessions()),
-        ];
-        let links = links.into_iter().filter(|(may, ..)| *may);
-        let links = links.map(|(_, to, outline, label)| link(to, outline, label));
-        let links = links.collect::<Vec<_>>();
-        (!links.is_empty()).then(|| {
-            view! {
-                <nav aria-label=text::access()>
-                    <p aria-hidden="true">{text::access()}</p>
-                    {links}
-                </nav>
-            }
-        })
-    };
     let version = move || session.me.with(|me| me.as_ref().map(|me| me.server.version.clone()));
     view! {
         <aside class="side" aria-label=text::sections()>
             {mark()}
-            <nav aria-label=text::main()>{parts::anew(links)}</nav>
-            {parts::anew(access)}
+            {group(session, text::main, sections::MAIN)}
+            {group(session, text::access, sections::ACCESS)}
+            {group(session, text::server, sections::SERVER)}
             <p class="end" data-server="">{version}</p>
         </aside>
     }
     .into_any()
 }
 
+/// Those of some sections that this person may use.
+fn group(session: Session, name: fn() -> String, all: &'static [Section]) -> AnyView {
+    parts::anew(move || {
+        let offered = all.iter().filter(|section| section.is_for(session));
+        let links: Vec<_> = offered.map(|it| link(it.path, it.icon, (it.name)())).collect();
+        (!links.is_empty()).then(|| {
+            view! { <nav aria-label=name()><p aria-hidden="true">{name()}</p>{links}</nav> }
+        })
+    })
+}
+
 fn link(to: &'static str, outline: &'static str, label: String) -> AnyView {
-    let path = use_location().pathname;
+    let path = Address::get().path;
     // What is below a page belongs to it.
     let below = format!("{to}/");
     let is_current = move |path: &String| path == to || path.starts_with(&below);
@@ -80,7 +62,7 @@ fn top(session: Session) -> AnyView {
         <b data-server="">{name}</b>
         <p class="sub">{account}</p>
     };
-    let (path, place) = (use_location().pathname, bucket::Place::get());
+    let (path, place) = (Address::get().path, bucket::Place::get());
     let way = move || match place.get() {
         Some(place) => bucket::crumbs(place),
         None => crumbs(&path.get()),
@@ -97,12 +79,14 @@ fn top(session: Session) -> AnyView {
     };
     let items = view! {
         {parts::anew(own_password)}
+        {parts::item(icon::SLIDERS, text::density(), browser::change_density)}
         {parts::item(icon::LEAVE, text::sign_out(), move || sign_out(session))}
     };
     view! {
         <header class="top">
             <nav class="crumbs" aria-label=text::path()>{parts::anew(way)}</nav>
             <span class="spacer"></span>
+            {keyboard::listen(session)}
             <button class="icon" type="button" aria-label=text::theme()
                 on:click=move |_| browser::change_theme()>{icon(icon::THEME)}</button>
             <button class="avatar" type="button" popovertarget=ACCOUNT aria-haspopup="menu"
@@ -119,17 +103,14 @@ fn top(session: Session) -> AnyView {
 /// What the page at this path is called.
 pub(crate) fn name_of(path: &str) -> String {
     match path {
-        "/" => text::overview(),
-        buckets::PATH => text::buckets(),
-        connect::PATH => text::connect(),
-        people::PATH => text::people(),
         keys::PATH => text::access_keys(),
-        policies::PATH => text::policies(),
-        "/sessions" => text::sessions(),
         "/signin" => text::sign_in(),
         "/welcome" => text::welcome(),
         "/gallery" => text::gallery(),
         _ => {
+            if let Some(section) = sections::all().find(|section| section.path == path) {
+                return (section.name)();
+            }
             let name = below(buckets::PATH, path).or_else(|| below(policies::PATH, path));
             name.map_or_else(text::not_found, str::to_owned)
         }

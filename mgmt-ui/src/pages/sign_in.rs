@@ -4,9 +4,9 @@ use coffer_mgmt_api::{Endpoint, Hidden, Me, SignIn, SignInByLink};
 use leptos::ev;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use leptos_router::hooks::use_query_map;
 use wasm_bindgen::JsCast;
 
+use crate::address::Address;
 use crate::api::{self, Failed};
 use crate::icon::mark;
 use crate::parts::{self, Field, Input};
@@ -116,10 +116,10 @@ impl Form {
     }
 
     fn questions(self) -> AnyView {
-        let query = use_query_map();
+        let address = Address::get();
         let submit = move |event: ev::SubmitEvent| {
             event.prevent_default();
-            self.submit(&query.with_untracked(|query| query.get("to").unwrap_or_default()));
+            self.submit(&untrack(|| address.value("to")).unwrap_or_default());
         };
         let name =
             Input { fill: "username", first: true, ..Input::new("name", text::user_or_key()) };

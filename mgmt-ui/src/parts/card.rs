@@ -128,3 +128,19 @@ pub(crate) fn swatch(series: &'static str, label: String) -> AnyView {
 pub(crate) fn next_page(to: String) -> AnyView {
     view! { <p class="pages"><a class="btn" href=to>{text::next_page()}</a></p> }.into_any()
 }
+
+/// The top of a page: its name, a line about it, and what stands at the other end.
+pub(crate) fn head(title: String, about: String, beside: AnyView) -> AnyView {
+    view! {
+        <div class="head">
+            <div class="grow"><h1>{title}</h1><p class="sub">{about}</p></div>
+            {beside}
+        </div>
+    }
+    .into_any()
+}
+
+/// Why a card is empty.
+pub(crate) fn nothing(why: String) -> AnyView {
+    view! { <p class="empty">{why}</p> }.into_any()
+}

@@ -2,17 +2,15 @@
 
 use leptos::prelude::*;
 
+use super::table::facts;
 use crate::text;
 
 /// Says what it is now. What was chosen here stays, and replaces it if it is saved again.
 pub(crate) fn meanwhile(now: Vec<(String, String)>) -> AnyView {
-    let facts = now.into_iter().map(|(name, value)| {
-        view! { <dt>{name}</dt><dd data-server="">{value}</dd> }
-    });
     view! {
         <section class="now" aria-label=text::now_it_is()>
             <h3>{text::now_it_is()}</h3>
-            <dl class="facts">{facts.collect::<Vec<_>>()}</dl>
+            {facts(now)}
             <p class="sub">{text::save_again()}</p>
         </section>
     }

@@ -3,28 +3,36 @@
 
 mod anew;
 mod card;
+mod chart;
 mod choose;
 mod copy;
 mod dialog;
 mod draft;
+mod filter;
 mod form;
 mod loaded;
 mod meanwhile;
 mod menu;
 mod search;
 mod sheet;
+mod table;
 mod words;
 
 pub(crate) use anew::anew;
-pub(crate) use card::{Mood, act, badge, card, gets_in, meter, next_page, note, swatch};
+pub(crate) use card::{
+    Mood, act, badge, card, gets_in, head, meter, next_page, note, nothing, swatch,
+};
+pub(crate) use chart::{Chart, Series, Unit};
 pub(crate) use choose::{choose, picks};
 pub(crate) use copy::{connect, lines, tries};
 pub(crate) use dialog::{Dialog, ask, dialog};
 pub(crate) use draft::{Draft, actions};
+pub(crate) use filter::{filter, filter_among};
 pub(crate) use form::{Field, Input, checkbox, field, known_name, submit, tell};
 pub(crate) use loaded::{age, coming, gone, kept, loaded};
 pub(crate) use meanwhile::meanwhile;
 pub(crate) use menu::{item, menu};
 pub(crate) use search::search;
 pub(crate) use sheet::{Sending, Sheet, sheet};
+pub(crate) use table::{cell, datum, facts, row, table};
 pub(crate) use words::{alert, words};

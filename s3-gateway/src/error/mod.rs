@@ -178,6 +178,7 @@ impl From<RulesError> for Failure {
         match error {
             RulesError::Policy(error) => Self::new(Code::MalformedPolicy, error.to_string()),
             RulesError::Public => Self::new(Code::AccessDenied, error.to_string()),
+            RulesError::Changed => Self::new(Code::PreconditionFailed, error.to_string()),
             RulesError::Store(error) => error.into(),
         }
     }

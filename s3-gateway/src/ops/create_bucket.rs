@@ -32,7 +32,10 @@ pub(crate) async fn create_bucket(
         Ok(made) => {
             let made = BucketRef::from(&made);
             let block = BucketSetting::PutBucketPublicAccessBlock;
-            api.people.set_up_bucket(asked.may(block, made)?).await?;
+            // The bucket of somebody who may not lift the block keeps it.
+            if let Some(set_up) = asked.if_allowed(block, made) {
+                api.people.set_up_bucket(set_up).await?;
+            }
         }
         // The region us-east-1 answers a repeated creation by the owner with success.
         Err(BucketError::Exists { owner: present, name })

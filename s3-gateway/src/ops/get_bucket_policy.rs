@@ -2,7 +2,7 @@
 
 use coffer_access::action::BucketSetting;
 use coffer_storage_engine::bucket::BucketRef;
-use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
+use hyper::header::{CONTENT_TYPE, ETAG, HeaderMap, HeaderValue};
 use s3s::dto::{GetBucketPolicyInput, GetBucketPolicyOutput};
 use s3s::{S3Request, S3Response};
 
@@ -18,12 +18,17 @@ pub(crate) async fn get_bucket_policy(
     let asked = api.asked(&request)?;
     let bucket = api.bucket(&request.input.bucket)?;
     let read = asked.may(BucketSetting::GetBucketPolicy, BucketRef::from(&bucket))?;
-    let Some(policy) = api.access.bucket_rules(&read).policy.clone() else {
+    let rules = api.access.bucket_rules(&read);
+    let Some(policy) = &rules.policy else {
         return Err(no_policy(bucket.name.as_str()));
     };
     let json = HeaderValue::from_static("application/json");
     let output = GetBucketPolicyOutput { policy: Some(policy.text.to_string()) };
-    Ok(S3Response::with_headers(output, HeaderMap::from_iter([(CONTENT_TYPE, json)])))
+    let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, json)]);
+    if let Some(tag) = asked.state.visitor.as_ref().and_then(|_| rules.policy_tag()) {
+        headers.insert(ETAG, HeaderValue::try_from(tag).expect("base64 is valid in headers"));
+    }
+    Ok(S3Response::with_headers(output, headers))
 }
 
 /// The bucket has no policy.

@@ -104,6 +104,18 @@ impl Signed {
         self.authorization.is_some() || query.and_then(Version::of).is_some()
     }
 
+    /// The access key that the signature names, whether or not it is right.
+    pub(crate) fn claimed_key(&self, query: Option<&str>) -> Option<String> {
+        let mut pairs = form_urlencoded::parse(query.unwrap_or_default().as_bytes());
+        let in_query =
+            pairs.find(|(name, _)| name == "X-Amz-Credential" || name == "AWSAccessKeyId");
+        let credential = in_query.as_ref().map(|(_, value)| &**value).or_else(|| {
+            let header = self.authorization.as_ref()?.to_str().ok()?;
+            header.strip_prefix("AWS ").or_else(|| Some(header.split_once("Credential=")?.1))
+        });
+        credential?.split(['/', ':']).next().map(str::to_owned)
+    }
+
     /// Refuses a body in chunks if the request is not signed: the library would store the lines
     /// between the chunks.
     pub(crate) fn check_chunks(&self, query: Option<&str>) -> Result<(), Failure> {

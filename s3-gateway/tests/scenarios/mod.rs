@@ -74,7 +74,7 @@ async fn stand_on<G>(
     configure(&mut config);
     let access = Arc::new(access);
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
-    let gateway = S3Gateway::new(config, Store::new(engine), access, people);
+    let gateway = S3Gateway::new(config, Store::new(engine, Arc::clone(&access)), access, people);
     Stand {
         main: Client::new(&gateway, "main-key", "secret-of-main"),
         other: Client::new(&gateway, "other-key", "secret-of-other"),

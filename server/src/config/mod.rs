@@ -10,6 +10,7 @@ mod env;
 mod file;
 mod layers;
 mod settings;
+mod shown;
 mod table;
 mod validate;
 mod value;
@@ -22,9 +23,11 @@ use std::path::{Path, PathBuf};
 
 pub(crate) use layers::{Origin, Problem};
 pub(crate) use settings::{ListenerLimits, LogFormat, Settings, TlsFiles};
+#[cfg(test)]
+pub(crate) use table::SETTINGS;
 pub(crate) use table::{
     ACCESS_VARIABLE, CA_VARIABLE, ENDPOINT_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE,
-    SECRET_VARIABLE, SETTINGS,
+    SECRET_VARIABLE,
 };
 
 use layers::Layers;
@@ -42,14 +45,12 @@ pub(crate) struct Flags {
     pub(crate) values: Vec<(&'static str, Vec<String>)>,
 }
 
-/// Settings, and what to show of them.
+/// Settings, and where they were read.
 pub(crate) struct Loaded {
     /// The settings.
     pub(crate) settings: Settings,
     /// The file that was read.
     pub(crate) file: Option<PathBuf>,
-    /// Each key with its value and where that came from. No secret is among them.
-    pub(crate) shown: Vec<(&'static str, String, Origin)>,
     /// What is allowed, but unwise.
     pub(crate) warnings: Vec<Problem>,
 }
@@ -78,10 +79,9 @@ pub(crate) fn load(
         let flag = setting.flag.expect("a key that a flag sets names its flag");
         layers.set(setting, texts.clone(), Origin::Flag(flag));
     }
-    let shown = shown(&layers);
     let file = file.map(|(path, _)| path);
     let (settings, warnings) = validate::settings(layers, &secrets, accounts, file.as_deref())?;
-    Ok(Loaded { settings, file, shown, warnings })
+    Ok(Loaded { settings, file, warnings })
 }
 
 /// The file to read: the one that the flag or the variable names, which must exist, or
@@ -97,14 +97,4 @@ fn config_file(flags: &Flags, variables: &[(OsString, OsString)]) -> Option<(Pat
     }
     let path = Path::new(DEFAULT_FILE);
     path.exists().then(|| (path.to_owned(), Origin::File(path.to_owned(), 0)))
-}
-
-fn shown(layers: &Layers) -> Vec<(&'static str, String, Origin)> {
-    SETTINGS
-        .iter()
-        .map(|setting| match layers.written(setting.key) {
-            Some(entry) => (setting.key, entry.texts.join(", "), entry.origin.clone()),
-            None => (setting.key, setting.default.to_owned(), Origin::Default),
-        })
-        .collect()
 }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use coffer_access::{BootstrapAccount, Credentials};
+use coffer_storage_engine::audit::Retention;
 use coffer_types::Network;
 use zeroize::Zeroizing;
 
@@ -97,6 +98,10 @@ pub(crate) struct Settings {
     pub(crate) limits: ListenerLimits,
     /// Bytes of request bodies in memory at once, over all uploads.
     pub(crate) upload_budget: usize,
+    /// How much of the audit is kept.
+    pub(crate) audit: Retention,
+    /// Each setting as it was written, and where. No secret is among them.
+    pub(crate) shown: Vec<coffer_mgmt_api::Setting>,
     /// Accounts to create at startup.
     pub(crate) bootstrap_accounts: Vec<BootstrapAccount>,
 }

@@ -15,42 +15,49 @@ pub(crate) struct Setting {
     pub(crate) default: &'static str,
     /// Whether it takes a list.
     pub(crate) list: bool,
+    /// What it is for, in a few words.
+    pub(crate) about: &'static str,
 }
 
 const fn one(key: &'static str, flag: Option<&'static str>, default: &'static str) -> Setting {
-    Setting { key, flag, default, list: false }
+    Setting { key, flag, default, list: false, about: "" }
 }
 
 const fn many(key: &'static str, flag: Option<&'static str>) -> Setting {
-    Setting { key, flag, default: "", list: true }
+    Setting { key, flag, default: "", list: true, about: "" }
 }
 
 /// All settings with one value or a list of values, in the order of `docs/settings.md`.
 pub(crate) const SETTINGS: &[Setting] = &[
-    many("drives", Some("DRIVE")),
-    one("store_key_file", Some("--store-key-file"), ""),
-    one("accept_loss", Some("--accept-loss"), "false"),
-    one("segment_size", None, ""),
-    one("s3.listen", Some("--listen"), "127.0.0.1:9000"),
-    one("s3.region", Some("--region"), ""),
-    many("s3.domains", Some("--domain")),
-    one("s3.url", None, ""),
-    one("s3.block_public_access", None, "true"),
-    one("management.listen", Some("--management-listen"), "127.0.0.1:9001"),
-    one("management.url", None, ""),
-    many("management.names", None),
-    many("trusted_proxies", None),
-    one("tls.cert", Some("--tls-cert"), ""),
-    one("tls.key", Some("--tls-key"), ""),
-    one("log.format", Some("--log-format"), "text"),
-    one("log.level", Some("--log-level"), "info"),
-    one("limits.connections", None, "4096"),
-    one("limits.header_bytes", None, "64 KiB"),
-    one("limits.header_timeout", None, "30 s"),
-    one("limits.idle_timeout", None, "30 s"),
-    one("limits.upload_rate", None, "10 kB"),
-    one("limits.upload_budget", None, "128 MiB"),
-    one("limits.shutdown_grace", None, "20 s"),
+    many("drives", Some("DRIVE")).about("The folder that holds the store"),
+    one("store_key_file", Some("--store-key-file"), "")
+        .about("The key that seals secrets, if it is not on the drive"),
+    one("accept_loss", Some("--accept-loss"), "false")
+        .about("Start although acknowledged writes were lost"),
+    one("segment_size", None, "").about("The length of a segment file"),
+    one("s3.listen", Some("--listen"), "127.0.0.1:9000").about("Where S3 is served"),
+    one("s3.region", Some("--region"), "").about("The only region that signatures may name"),
+    many("s3.domains", Some("--domain")).about("Domains whose subdomains name buckets"),
+    one("s3.url", None, "").about("How clients reach S3"),
+    one("s3.block_public_access", None, "true").about("New buckets refuse public policies"),
+    one("management.listen", Some("--management-listen"), "127.0.0.1:9001")
+        .about("Where the console, its API and the probes are served"),
+    one("management.url", None, "").about("How people reach the console"),
+    many("management.names", None).about("Further host names of the console"),
+    many("trusted_proxies", None).about("Proxies that may say who the client is"),
+    one("tls.cert", Some("--tls-cert"), "").about("The certificate chain of both ports"),
+    one("tls.key", Some("--tls-key"), "").about("The private key of the certificate"),
+    one("log.format", Some("--log-format"), "text").about("Log lines as text or as JSON"),
+    one("log.level", Some("--log-level"), "info").about("Which lines are logged"),
+    one("audit.max_age", None, "365 d").about("How long entries of the audit are kept"),
+    one("audit.max_entries", None, "100000").about("Entries kept for each account and topic"),
+    one("limits.connections", None, "4096").about("Connections to the S3 port at once"),
+    one("limits.header_bytes", None, "64 KiB").about("The size of a request's line and headers"),
+    one("limits.header_timeout", None, "30 s").about("Time for a request's headers to arrive"),
+    one("limits.idle_timeout", None, "30 s").about("Time without a byte before a transfer ends"),
+    one("limits.upload_rate", None, "10 kB").about("Bytes a second that an upload must reach"),
+    one("limits.upload_budget", None, "128 MiB").about("Memory for the bodies of all uploads"),
+    one("limits.shutdown_grace", None, "20 s").about("Time for requests to finish at a stop"),
 ];
 
 /// The array of tables that defines additional accounts.
@@ -83,6 +90,10 @@ pub(crate) const REMOTE_VARIABLES: &[&str] =
     &[ENDPOINT_VARIABLE, ACCESS_VARIABLE, SECRET_VARIABLE, CA_VARIABLE];
 
 impl Setting {
+    const fn about(self, about: &'static str) -> Self {
+        Self { about, ..self }
+    }
+
     /// The setting with this key.
     pub(crate) fn by_key(key: &str) -> Option<&'static Self> {
         SETTINGS.iter().find(|setting| setting.key == key)

@@ -59,8 +59,8 @@ fn defaults_hold_when_nobody_says_anything() {
     assert_eq!(settings.upload_budget, 128 << 20);
     assert_eq!((settings.region, settings.tls, settings.drives.len()), (None, None, 0));
     assert!(settings.root.is_none() && settings.store_key.is_none() && !settings.accept_loss);
-    assert_eq!(loaded.shown.len(), SETTINGS.len());
-    assert!(loaded.shown.iter().all(|(_, _, origin)| *origin == Origin::Default));
+    assert_eq!(settings.shown.len(), SETTINGS.len());
+    assert!(settings.shown.iter().all(|shown| shown.source.is_none() && !shown.about.is_empty()));
 }
 
 #[test]
@@ -69,8 +69,9 @@ fn later_layers_win() {
         "[s3]\nlisten = \"127.0.0.1:1\"\nregion = \"from-file\"\n[log]\nlevel = \"warn\"",
     );
     let origin_of = |loaded: &Loaded, key: &str| {
-        let (_, value, origin) = loaded.shown.iter().find(|(k, ..)| *k == key).expect("shown");
-        format!("{value} {}", origin.to_string().rsplit('/').next().expect("one at least"))
+        let shown = loaded.settings.shown.iter().find(|shown| shown.key == key).expect("shown");
+        let (value, origin) = (&shown.value, shown.source.as_ref().expect("it is set"));
+        format!("{value} {}", origin.rsplit('/').next().expect("one at least"))
     };
     let file = case.load(&[], &[]).expect("right");
     assert_eq!(file.settings.s3_listen.port(), 1);

@@ -4,8 +4,10 @@
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
+use std::time::Duration;
 
 use coffer_access::{BootstrapAccount, Credentials, ROOT_NAME, RefusedCredentials};
+use coffer_storage_engine::audit::Retention;
 use coffer_types::{AccountId, AccountName, Network, nearest};
 use tracing_subscriber::EnvFilter;
 use zeroize::Zeroizing;
@@ -15,7 +17,7 @@ use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
 use super::settings::{ListenerLimits, LogFormat, Settings, TlsFiles};
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
-use super::value;
+use super::{shown, value};
 use crate::endpoint::Endpoint;
 use crate::known_names;
 
@@ -53,6 +55,11 @@ pub(super) fn settings(
         log_level: layers.value("log.level", log_level),
         limits: limits(&mut layers),
         upload_budget: layers.value("limits.upload_budget", upload_budget),
+        audit: Retention {
+            age: layers.value("audit.max_age", audit_age),
+            entries: layers.value("audit.max_entries", audit_entries),
+        },
+        shown: shown::all(&layers),
     };
     if settings.s3_listen == settings.management_listen && settings.s3_listen.port() != 0 {
         let origin = layers.origin("management.listen");
@@ -60,6 +67,17 @@ pub(super) fn settings(
         layers.problem(origin, text);
     }
     if layers.has_problems() { Err(layers.into_problems()) } else { Ok((settings, warnings)) }
+}
+
+/// Somebody who writes `12 m` means months, and `0` no limit: neither may erase the audit.
+fn audit_age(text: &str) -> Result<Duration, String> {
+    let age = Some(value::span(text)?).filter(|age| *age >= Duration::from_hours(24));
+    age.ok_or_else(|| format!("{text:?} is less than a day; write days as in 365 d"))
+}
+
+fn audit_entries(text: &str) -> Result<u64, String> {
+    let entries = text.trim().parse().ok().filter(|entries| *entries >= 100);
+    entries.ok_or_else(|| format!("{text:?} is not a number of at least 100"))
 }
 
 fn root(layers: &mut Layers, secrets: &SecretVariables) -> Option<Credentials> {
@@ -313,7 +331,7 @@ fn limits(layers: &mut Layers) -> ListenerLimits {
     }
 }
 
-fn positive_span(text: &str) -> Result<std::time::Duration, String> {
+fn positive_span(text: &str) -> Result<Duration, String> {
     let span = value::span(text)?;
     if span.is_zero() { Err(format!("{text:?} has to be more than 0")) } else { Ok(span) }
 }

@@ -60,7 +60,7 @@ pub(crate) fn size(text: &str) -> Result<usize, String> {
         .ok_or_else(|| format!("{text:?} is too large"))
 }
 
-/// A span of time: `500 ms`, `30 s`, `5 m`, `1 h`. A unit is needed.
+/// A span of time: `500 ms`, `30 s`, `5 m`, `1 h`, `7 d`. A unit is needed.
 pub(crate) fn span(text: &str) -> Result<Duration, String> {
     let problem = || format!("{text:?} is not a time with its unit such as 500 ms, 30 s or 5 m");
     let (number, unit) = number_and_unit(text).ok_or_else(problem)?;
@@ -69,6 +69,7 @@ pub(crate) fn span(text: &str) -> Result<Duration, String> {
         "s" => 1_000,
         "m" | "min" => 60_000,
         "h" => 3_600_000,
+        "d" => 86_400_000,
         _ => return Err(problem()),
     };
     number

@@ -7,6 +7,7 @@
 //! Secrets come from a file or the environment, never from the command line, which others can read.
 
 mod api;
+mod audit;
 mod client;
 mod empty;
 mod failure;
@@ -20,6 +21,7 @@ use clap::Args;
 use tokio::runtime::{Builder, Runtime};
 
 pub(crate) use self::api::{ApiArgs, api};
+pub(crate) use self::audit::{AuditArgs, audit};
 pub(crate) use self::empty::{EmptyArgs, empty};
 pub(crate) use self::signin::signin;
 

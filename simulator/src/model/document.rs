@@ -35,7 +35,7 @@ pub(crate) enum DocumentReply {
     Conflict(u64),
     /// The revision and the bytes, if the document exists.
     Found(Option<(u64, Vec<u8>)>),
-    /// It differs from the one that is always written with it. No model answers this.
+    /// It differs from its twin, or from its newest entry of the audit. No model answers this.
     Torn,
 }
 

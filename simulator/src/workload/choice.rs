@@ -17,7 +17,7 @@ use crate::rng::Rng;
 /// Names of buckets, the first used most.
 const BUCKETS: [&str; 4] = ["alpha", "beta", "gamma", "delta"];
 /// Kinds and names of documents.
-const DOCUMENTS: [(&str, &str); 4] =
+pub(super) const DOCUMENTS: [(&str, &str); 4] =
     [("secret", "root"), ("setting", "quota"), ("secret", "other"), ("setting", "a/b")];
 /// The kind of document whose bytes are sealed.
 pub(super) const SECRET: &str = "secret";
@@ -50,11 +50,15 @@ impl Profile {
             Kind::Any | Kind::Plain => weights[OF_PLAIN..].fill(0),
             // Few runs would complete an upload or drop a prefix often enough to be struck there.
             Kind::Parts => OF_PARTS.into_iter().for_each(|at| weights[at] *= 4),
+            Kind::Documents => weights[OF_DOCUMENTS] *= 20,
         }
         Self {
             clients: 1 + rng.index(4),
             buckets: &BUCKETS[..=rng.index(BUCKETS.len())],
-            documents: &DOCUMENTS[..rng.index(DOCUMENTS.len() + 1)],
+            documents: match kind {
+                Kind::Documents => &DOCUMENTS,
+                _ => &DOCUMENTS[..rng.index(DOCUMENTS.len() + 1)],
+            },
             keys,
             sizes: [1, *rng.pick(&[1, 8]), *rng.pick(&[1, 4]), 1, *rng.pick(&[0, 1, 3, 6])],
             weights,
@@ -71,11 +75,14 @@ pub(crate) enum Kind {
     Plain,
     /// All of them.
     Parts,
+    /// All of them, and many changes of documents.
+    Documents,
 }
 
 /// How many weights there are. The first [`OF_PLAIN`] of them are used in runs of [`Kind::Plain`].
 const WEIGHTS: usize = 15;
 const OF_PLAIN: usize = 7;
+const OF_DOCUMENTS: usize = 6;
 /// Beginning and completing uploads, and dropping prefixes.
 const OF_PARTS: [usize; 3] = [7, 10, 14];
 

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_storage_engine::bucket::{BucketError, CreateBucket};
-use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
@@ -17,14 +16,13 @@ use coffer_storage_engine::object::{
 use coffer_storage_engine::{Engine, ErrorKind, ports::World};
 use coffer_types::{AccountId, BucketName, ObjectKey};
 use futures::StreamExt;
-use zeroize::Zeroizing;
 
 use super::body::{Ending, SimBody};
-use super::choice::{Choice, SECRET};
+use super::choice::Choice;
 use super::session::{Answer, SessionHandle};
 use crate::model::{
-    BucketAction, BucketReply, Content, DocumentAction, DocumentReply, Entry, ListAction,
-    ListReply, ObjectCondition, PartRefusal, ReadBytes, SeenVersion, headers_of_stored,
+    BucketAction, BucketReply, Content, Entry, ListAction, ListReply, ObjectCondition, PartRefusal,
+    ReadBytes, SeenVersion, headers_of_stored,
 };
 use crate::rng::Rng;
 use crate::scene::Activity;
@@ -32,9 +30,6 @@ use crate::world::Watch;
 
 /// The owner of all buckets.
 pub(crate) const OWNER: AccountId = AccountId::from_bytes([0x11; 32]);
-
-/// Ends the name of the second document that is written with each one, in the same command.
-const TWIN: &str = ".twin";
 
 /// One client of an engine.
 #[derive(Clone)]
@@ -109,22 +104,6 @@ impl Client {
         {
             self.watch.ends(activity);
         }
-    }
-
-    pub(crate) async fn on_document(
-        &self,
-        name: (&'static str, &'static str),
-        action: DocumentAction,
-    ) {
-        let id = self.session.lock().call_document(name, action.clone());
-        let answer = self.ask_document(name, &action).await;
-        if self.watch.is_over() {
-            return;
-        }
-        self.watch.tell("answer", id, || format!("{id} {name:?} {action:?}: {answer:?}"));
-        let mut session = self.session.lock();
-        session.admit(&format!("document {name:?}, operation {id}: {action:?}"), &answer);
-        session.answer_document(name, id, answer);
     }
 
     async fn ask_bucket(
@@ -284,46 +263,6 @@ impl Client {
         };
         Ok(ListReply { entries: page.entries.iter().map(entry).collect(), next: page.next })
     }
-
-    /// Reads a document and its twin, as they are at one moment.
-    fn both(&self, kind: &str, name: &str) -> Result<DocumentReply, DocumentError> {
-        let documents = self.engine.documents(kind)?;
-        let find = |name: &str| {
-            let found = documents.iter().find(|document| document.name == name)?;
-            Some((found.revision, found.bytes.to_vec()))
-        };
-        let (one, twin) = (find(name), find(&format!("{name}{TWIN}")));
-        Ok(if one == twin { DocumentReply::Found(one) } else { DocumentReply::Torn })
-    }
-
-    async fn ask_document(
-        &self,
-        (kind, name): (&'static str, &'static str),
-        action: &DocumentAction,
-    ) -> Answer<DocumentReply> {
-        let asked = match action {
-            DocumentAction::Get => self.both(kind, name),
-            DocumentAction::Put { expected, bytes } => {
-                let put = |name| PutDocument {
-                    kind,
-                    name,
-                    expected_revision: *expected,
-                    bytes: bytes.clone().map(Zeroizing::new),
-                    secret: kind == SECRET,
-                };
-                let puts = [put(name.to_owned()), put(format!("{name}{TWIN}"))];
-                self.engine.put_documents(&puts).await.map(DocumentReply::Written)
-            }
-        };
-        match asked {
-            Ok(reply) => Answer::Reply(reply),
-            Err(DocumentError::Conflict { actual, .. }) => {
-                Answer::Reply(DocumentReply::Conflict(actual))
-            }
-            Err(DocumentError::Metadata(error)) => metadata_failure(&error),
-            Err(error) => Answer::Wrong(error.to_string()),
-        }
-    }
 }
 
 pub(super) fn object_key(key: &str) -> ObjectKey {
@@ -431,7 +370,7 @@ pub(super) fn object_failure(error: ObjectError) -> Answer<BucketReply> {
     })
 }
 
-fn metadata_failure<R>(error: &MetadataError) -> Answer<R> {
+pub(super) fn metadata_failure<R>(error: &MetadataError) -> Answer<R> {
     match error.kind() {
         ErrorKind::Full => Answer::Full,
         ErrorKind::Unavailable => Answer::Unknown(error.to_string()),

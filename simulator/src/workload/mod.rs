@@ -5,6 +5,7 @@ pub(crate) mod body;
 mod choice;
 mod choose_parts;
 mod client;
+mod documents;
 mod feed;
 mod observe;
 mod parts;

@@ -23,7 +23,7 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
         store.propose(group, Command::OpenBucket { bucket }).await?;
         let (wanted, place) = (name.clone(), location.clone());
         let take = Command::TakeName { name: wanted, bucket, owner, group, location: place };
-        match store.propose(GroupId::SYSTEM, take).await? {
+        match store.commit(GroupId::SYSTEM, take).await? {
             Outcome::Named { created } => {
                 let (id, versioning) = (bucket, Versioning::Off);
                 return Ok(BucketInfo { name, id, group, owner, created, versioning, location });

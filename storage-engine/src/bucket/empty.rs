@@ -64,7 +64,7 @@ pub(crate) async fn drop_prefix(
         up_to: until.position,
         nothing_newer: (1..=until.position).contains(&written),
     };
-    match store.propose(group, Command::DropUpTo(drop)).await? {
+    match store.commit(group, Command::DropUpTo(drop)).await? {
         Outcome::Done => Ok(()),
         Outcome::TooManyDrops => Err(BucketError::TooManyDrops(bucket.name().clone())),
         _ => Err(BucketError::NotFound(bucket.name().clone())),

@@ -11,7 +11,7 @@ use crate::store::Store;
 pub(crate) async fn remove(store: &Store, bucket: &BucketRef) -> Result<(), BucketError> {
     let (id, group) = read::place(store, bucket)?;
     let name = bucket.name();
-    match store.propose(group, Command::SealBucket { bucket: id }).await? {
+    match store.commit(group, Command::SealBucket { bucket: id }).await? {
         Outcome::NotEmpty => Err(BucketError::NotEmpty(name.clone())),
         Outcome::NoBucket => Err(BucketError::NotFound(name.clone())),
         _ => finish(store, name, group, id).await,

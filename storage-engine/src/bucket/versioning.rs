@@ -12,7 +12,7 @@ pub(crate) async fn set(
 ) -> Result<(), BucketError> {
     let (id, group) = read::place(store, bucket)?;
     let set = Command::SetVersioning { bucket: id, versioning };
-    match store.propose(group, set).await? {
+    match store.commit(group, set).await? {
         Outcome::NoBucket => Err(BucketError::NotFound(bucket.name().clone())),
         _ => Ok(()),
     }

@@ -67,7 +67,7 @@ pub(crate) fn open_with(system: &IndexView, sealer: &Sealer) -> Result<bool, Met
 /// Returns the revision of those that were written; 0 if all were removed.
 pub(crate) async fn put(store: &Store, puts: &[PutDocument]) -> Result<u64, DocumentError> {
     let writes = puts.iter().map(|put| Write::Document(sealed(store, put))).collect();
-    match store.propose(GroupId::SYSTEM, Command::WriteBatch(writes)).await? {
+    match store.commit(GroupId::SYSTEM, Command::WriteBatch(writes)).await? {
         Outcome::Document { revision } => Ok(revision),
         Outcome::DocumentConflict { write, actual } => {
             let put = &puts[write];

@@ -6,6 +6,7 @@
 //! its log position and its own group's tables.
 //!
 //! In version 1, commands with a storage class or a location lack that field, which is their last.
+//! Version 3 is written for [`Command::Audited`] only: the entry, then the command as in version 2.
 
 use coffer_types::{
     AccountId, BucketId, BucketName, ChecksumValue, ExtentId, GroupId, ObjectKey, PartNumber,
@@ -17,8 +18,8 @@ mod drop_up_to;
 mod write_batch;
 
 use crate::model::{
-    BucketStats, ChecksumKind, PartLayout, StoredHeader, TagRow, UploadChecksum, VersionName,
-    Versioning, WriteCondition,
+    AuditEntry, BucketStats, ChecksumKind, PartLayout, StoredHeader, TagRow, Trail, UploadChecksum,
+    VersionName, Versioning, WriteCondition,
 };
 
 pub(crate) use drop_up_to::DropUpTo;
@@ -325,6 +326,17 @@ pub enum Command {
     DropUpTo(DropUpTo),
     /// All of these writes, or none if a condition of one does not hold.
     WriteBatch(Vec<Write>),
+    /// Any group: the oldest entries of a trail of the audit are removed.
+    TrimAudit {
+        /// The trail.
+        trail: Trail,
+        /// The number of the first entry that stays.
+        before: u64,
+    },
+    /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
+    /// by a version of its own, so that it cannot be nested. New variants go before this one.
+    #[serde(skip)]
+    Audited(AuditEntry, Box<Command>),
 }
 
 /// A command that does not decode.
@@ -340,6 +352,8 @@ pub enum CommandError {
 
 /// The version that is written.
 const VERSION: u8 = 2;
+/// The version of a command that carries an entry of the audit.
+const AUDITED: u8 = 3;
 
 /// Numbers of the variants that version 1 wrote without their last field: `TakeName`, `PutVersion`,
 /// `BeginUpload`, `CopyVersion`.
@@ -348,7 +362,11 @@ const SHORT_IN_VERSION_1: [u8; 4] = [3, 6, 10, 14];
 impl Command {
     /// Its bytes.
     pub fn encode(&self) -> Vec<u8> {
-        postcard::to_extend(self, vec![VERSION]).expect("commands hold only what postcard encodes")
+        let bytes = match self {
+            Self::Audited(entry, command) => postcard::to_extend(&(entry, command), vec![AUDITED]),
+            plain => postcard::to_extend(plain, vec![VERSION]),
+        };
+        bytes.expect("commands hold only what postcard encodes, and at most one entry")
     }
 
     /// From its bytes; every byte must be used.
@@ -360,6 +378,11 @@ impl Command {
         };
         match version {
             VERSION => whole(rest),
+            AUDITED => {
+                let taken = postcard::take_from_bytes(rest);
+                let (entry, command) = taken.map_err(|_| CommandError::Malformed)?;
+                Ok(Self::Audited(entry, Box::new(whole(command)?)))
+            }
             // The missing last field is 0 or `None`. Both are encoded as a zero byte.
             1 if rest.first().is_some_and(|variant| SHORT_IN_VERSION_1.contains(variant)) => {
                 whole(&[rest, &[0]].concat())
@@ -377,6 +400,7 @@ impl Command {
             Self::PutVersion(put) => Some(put.bucket),
             Self::BeginUpload(upload) => Some(upload.bucket),
             Self::CopyVersion(copy) => Some(copy.bucket),
+            Self::Audited(_, command) => command.writes_to(),
             _ => None,
         }
     }
@@ -395,9 +419,12 @@ impl Command {
             | Self::DropUpTo(_)
             | Self::Sweep { .. }
             | Self::AdvanceFeed { .. }
+            | Self::TrimAudit { .. }
             | Self::CloseFeed { .. } => true,
+            Self::Audited(_, command) => command.frees_space(),
             Self::PutDocument { bytes, .. } => bytes.is_none(),
-            Self::WriteBatch(writes) => writes.iter().all(Write::frees_space),
+            // An empty batch only carries an entry of the audit.
+            Self::WriteBatch(writes) => !writes.is_empty() && writes.iter().all(Write::frees_space),
             Self::OpenBucket { .. }
             | Self::TakeName { .. }
             | Self::SetVersioning { .. }
@@ -500,6 +527,34 @@ pub enum Outcome {
     },
     /// There is no such reader.
     NoFeed,
+}
+
+impl Outcome {
+    /// Whether the command was carried out, and not refused.
+    pub fn took_effect(&self) -> bool {
+        match self {
+            Self::Done
+            | Self::Named { .. }
+            | Self::Put { .. }
+            | Self::Document { .. }
+            | Self::UploadBegun { .. }
+            | Self::PartPut { .. }
+            | Self::Swept { .. }
+            | Self::FeedAt { .. } => true,
+            Self::Deleted { changed, .. } => *changed,
+            Self::NameTaken
+            | Self::NoBucket
+            | Self::NotEmpty
+            | Self::PreconditionFailed(_)
+            | Self::NothingToMatch
+            | Self::DocumentConflict { .. }
+            | Self::NoUpload
+            | Self::UploadChanged
+            | Self::SourceGone
+            | Self::TooManyDrops
+            | Self::NoFeed => false,
+        }
+    }
 }
 
 #[cfg(test)]

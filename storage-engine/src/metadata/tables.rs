@@ -28,10 +28,13 @@
 //! | `sweeps` | position of the command ‖ position of what is deleted; the latter 0 for a prefix |
 //! | `feeds` | name of a reader; empty for all together |
 //! | `events` | position |
+//! | `trails` | account ‖ topic |
+//! | `audit` | account ‖ topic ‖ number |
 
-use coffer_types::{BucketId, ExtentId, ObjectKey, PartNumber, UploadId, VersionSeq};
+use coffer_types::{AccountId, BucketId, ExtentId, ObjectKey, PartNumber, UploadId, VersionSeq};
 
 use crate::index::TableId;
+use crate::model::Trail;
 
 /// Declares the tables in the order of their ids.
 macro_rules! tables {
@@ -75,6 +78,8 @@ tables! {
     SWEEPS = 20 "sweeps",
     FEEDS = 21 "feeds",
     EVENTS = 22 "events",
+    TRAILS = 23 "trails",
+    AUDIT = 24 "audit",
 }
 
 /// Key of `objects` and `nulls`.
@@ -214,6 +219,22 @@ pub(crate) fn parse_gc_key(row: &[u8]) -> Option<(u64, ExtentId)> {
 /// Key of `documents`.
 pub(crate) fn document_key(kind: &str, name: &str) -> Vec<u8> {
     [kind.as_bytes(), &[0], name.as_bytes()].concat()
+}
+
+/// Key of `trails`, and what the keys of the trail's entries begin with.
+pub(crate) fn trail_key(trail: Trail) -> Vec<u8> {
+    [&trail.account.as_bytes()[..], &[trail.topic]].concat()
+}
+
+/// The trail of a key of `trails`; `None` if it is not one.
+pub(crate) fn parse_trail_key(row: &[u8]) -> Option<Trail> {
+    let (&topic, account) = row.split_last()?;
+    Some(Trail { account: AccountId::from_bytes(account.try_into().ok()?), topic })
+}
+
+/// Key of `audit`.
+pub(crate) fn audit_key(trail: Trail, number: u64) -> Vec<u8> {
+    [&trail_key(trail)[..], &number.to_be_bytes()].concat()
 }
 
 /// The smallest key greater than every key that begins with `prefix`; `None` if there is none.

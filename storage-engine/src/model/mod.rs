@@ -6,6 +6,7 @@
 //! every command and row that holds it.
 
 mod asker;
+mod audit;
 mod bucket;
 mod event;
 mod group;
@@ -15,6 +16,7 @@ mod upload;
 mod version;
 
 pub use asker::Asker;
+pub use audit::{AuditEntry, Trail};
 pub use bucket::{BucketInfo, BucketRef, BucketStats, ListBuckets, Versioning};
 pub use event::{Change, Event, Origin};
 pub use listing::{ListEntry, ListObjects, ListVersions, ObjectPage, ObjectSummary, VersionPage};

@@ -27,6 +27,9 @@ const PEOPLE_TESTS: usize = 3;
 const KEY_TESTS: usize = 2;
 const POLICY_TESTS: usize = 3;
 const NARROW_TESTS: usize = 1;
+const HAPPENED_TESTS: usize = 4;
+const KEYBOARD_TESTS: usize = 2;
+const SCALE_TESTS: usize = 2;
 const PAGE_TESTS: usize = 5;
 const TEXT_TESTS: usize = 1;
 const PROXY_TESTS: usize = 3;
@@ -123,6 +126,21 @@ fn policies() {
 #[test]
 fn somebody_who_may_use_one_folder() {
     plays("narrow", NARROW_TESTS);
+}
+
+#[test]
+fn what_happened() {
+    plays("happened", HAPPENED_TESTS);
+}
+
+#[test]
+fn keyboard() {
+    plays("keyboard", KEYBOARD_TESTS);
+}
+
+#[test]
+fn scale() {
+    plays("scale", SCALE_TESTS);
 }
 
 #[test]

@@ -147,6 +147,11 @@ impl Stage {
                     assert_eq!(self.server.call(&request, b"").status, 200);
                 }
             }
+            "buckets" => {
+                for number in 0..more.parse::<u32>().expect("a number") {
+                    self.server.create_bucket(&format!("many-{number:04}"));
+                }
+            }
             "damage" => self.damage(more),
             "never" => {
                 let secret = more.strip_prefix("log ").expect("`never log SECRET`");

@@ -23,7 +23,7 @@ fn assert_untouched(mut server: Server) {
     let (_, listed) = s3(&server, "GET", "/data", "list-type=2");
     assert!(listed.contains("<KeyCount>10</KeyCount>"), "{listed}");
     assert_probes(&server);
-    assert!(!server.log().contains("\"target\":\"audit\""), "{}", server.log());
+    assert!(!server.log().contains("coffer:EmptyBucket"), "{}", server.log());
     server.stop();
 }
 

@@ -49,7 +49,7 @@ fn what_is_emptied_is_gone_at_once_and_the_rest_stays() {
     assert!(done.text.contains("The space was freed within"), "{}", done.text);
     assert_gone(&server, "data", "", "docs/00001");
     until_swept(&server, "data");
-    assert!(server.log().contains("\"target\":\"audit\""), "{}", server.log());
+    assert!(server.log().contains("coffer:EmptyBucket"), "{}", server.log());
     assert_eq!(s3(&server, "DELETE", "/data", "").0, 204);
     let again = command(&server, &["data", "--yes"]);
     assert_eq!(again.code, Some(1), "{}", again.text);

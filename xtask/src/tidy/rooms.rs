@@ -27,7 +27,7 @@ const FLOORS: &[&[&str]] = &[
     // What every use case works on.
     &["store"],
     // Use cases, and what runs in the background.
-    &["background", "bucket", "documents", "feed", "multipart", "object", "status"],
+    &["audit", "background", "bucket", "documents", "feed", "multipart", "object", "status"],
     // Opening a store, and checking one that is closed.
     &["check", "start"],
     // The public API.

@@ -135,7 +135,7 @@ async fn a_key_can_be_limited_locked_and_can_expire() {
     let ends = Some(Timestamp::from_millis(1_793_664_000_000 + 60_000));
     let terms = KeyTerms { active: true, about: "CI".into(), ends, policy: Some(policy) };
     let account = people_of(&house.root()).0;
-    let key = NewKey { account, user: None, terms: terms.clone() };
+    let key = NewKey { account, user: None, terms: terms.clone(), replaces: Vec::new() };
     let create = allowed(&house.root(), action::CreateAccessKey, key);
     let made = house.people.create_access_key(create).await.expect("created");
     let holder = |house: &House, now| house.access.principal(&made.access_key, now);
@@ -358,7 +358,8 @@ async fn a_key_does_not_end_before_it_begins() {
     let house = House::build().await;
     let ends = Some(Timestamp::from_millis(1_793_664_100));
     let terms = KeyTerms { ends, ..KeyTerms::default() };
-    let key = NewKey { account: people_of(&house.root()).0, user: None, terms };
+    let key =
+        NewKey { account: people_of(&house.root()).0, user: None, terms, replaces: Vec::new() };
     let create = allowed(&house.root(), action::CreateAccessKey, key);
     let made = house.people.create_access_key(create).await;
     assert!(matches!(made, Err(PeopleError::Past)), "seconds instead of milliseconds");

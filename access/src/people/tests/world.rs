@@ -168,7 +168,7 @@ impl House {
     /// Somebody creates an access key, for themselves or for their account.
     pub(crate) async fn make_key(&self, who: &Principal) -> Result<Credentials, PeopleError> {
         let (account, user) = (people_of(who).0, self.people.own_name(who));
-        let key = NewKey { account, user, terms: KeyTerms::default() };
+        let key = NewKey { account, user, terms: KeyTerms::default(), replaces: Vec::new() };
         self.people.create_access_key(allowed(who, action::CreateAccessKey, key)).await
     }
 
@@ -219,7 +219,7 @@ pub(crate) fn people_of(principal: &Principal) -> PeopleOf {
 /// Where all requests come from.
 pub(crate) fn sent() -> Sent {
     let client = Client { address: [192, 0, 2, 7].into(), port: None, tls: false };
-    Sent { id: RequestId(7), client, time: Timestamp::default() }
+    Sent { id: RequestId(7), client, time: Timestamp::default(), session: None }
 }
 
 /// A browser with these cookies.

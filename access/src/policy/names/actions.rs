@@ -95,7 +95,8 @@ actions! {
         SubmitMultiRegionAccessPointRoutes UpdateAccessGrantsLocation UpdateJobPriority
         UpdateJobStatus UpdateStorageLensGroup;
     "coffer" on Bucket: EmptyBucket ListBucketSweeps;
-    "coffer" on Other: CreateSignInLink GetOverview ListSessions RevokeSession;
+    "coffer" on Other: CreateSignInLink GetOverview ListAuditEntries ListMetrics ListSessions
+        ListSettings RevokeSession;
     // What the administration of users, groups, policies and keys needs.
     "iam" on Other:
         AddUserToGroup AttachGroupPolicy AttachUserPolicy ChangePassword CreateAccessKey CreateGroup

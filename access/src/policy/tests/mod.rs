@@ -2,6 +2,7 @@
 
 mod cases;
 mod errors;
+mod library;
 mod random;
 mod reach;
 mod second;

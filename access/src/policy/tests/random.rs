@@ -114,13 +114,13 @@ fn statement(bucket: bool) -> impl Strategy<Value = Json> {
         )
 }
 
-fn policy(bucket: bool) -> impl Strategy<Value = Json> {
+pub(super) fn policy(bucket: bool) -> impl Strategy<Value = Json> {
     let version = select(&["2012-10-17", "2008-10-17"][..]);
     (version, proptest::collection::vec(statement(bucket), 1..=4))
         .prop_map(|(version, statements)| json!({"Version": version, "Statement": statements}))
 }
 
-fn facts() -> impl Strategy<Value = Json> {
+pub(super) fn facts() -> impl Strategy<Value = Json> {
     let prefix = select(vec![json!(null), json!(""), json!("a"), json!("anna"), json!("A")]);
     let tags =
         select(vec![json!(null), json!([]), json!(["a"]), json!(["a", "b"]), json!(["anna", "x"])]);
@@ -132,7 +132,7 @@ fn facts() -> impl Strategy<Value = Json> {
     })
 }
 
-fn asked() -> impl Strategy<Value = String> {
+pub(super) fn asked() -> impl Strategy<Value = String> {
     let who = select(&["anna", "ben", "nobody", "ben@other"][..]);
     let object = (select(&["GetObject", "PutObject", "GetObjectAcl"][..]), select(&KEYS[..]))
         .prop_map(|(action, key)| format!("{action} photos/{key}"));
@@ -140,7 +140,7 @@ fn asked() -> impl Strategy<Value = String> {
     (who, prop_oneof![3 => object, 1 => bucket]).prop_map(|(who, what)| format!("{who} {what}"))
 }
 
-fn parsed(json: &Json, kind: Kind<'_>) -> Policy {
+pub(super) fn parsed(json: &Json, kind: Kind<'_>) -> Policy {
     Policy::parse(&json.to_string(), kind).unwrap_or_else(|error| panic!("{error} in {json}"))
 }
 

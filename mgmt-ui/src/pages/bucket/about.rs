@@ -84,7 +84,7 @@ fn facts(
             {content}
             <dt>{text::versions()}</dt><dd>{kept(bucket.versioning)}</dd>
             <dt>{text::created()}</dt><dd>{format::ago(browser::now(), bucket.created)}</dd>
-            {bucket.access.map(|access| policy::state(bucket.name.clone(), access, edits, failed))}
+            {bucket.access.clone().map(|access| policy::state(bucket.name.clone(), access, edits, failed))}
         </dl>
         <div class="row">
             {session.may::<SetVersioning>().then(|| view! {

@@ -7,6 +7,7 @@ mod object;
 mod place;
 mod policy;
 mod preview;
+mod readers;
 mod table;
 mod versions;
 
@@ -131,7 +132,7 @@ fn upload(place: Memo<Place>) -> AnyView {
         </label>
         <label class="btn main">
             {icon(icon::UPLOAD)}{text::upload()}
-            <input class="sr" type="file" multiple=true on:change=chosen />
+            <input class="sr" type="file" multiple=true aria-keyshortcuts="u" on:change=chosen />
         </label>
         {parts::anew(move || over.get().then(|| view! { <p class="drop">{text::drop_here()}</p> }))}
     }

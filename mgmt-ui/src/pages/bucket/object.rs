@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::head::{Head, Version};
-use super::{Place, Shown, delete, preview, versions};
+use super::{Place, Shown, delete, preview, readers, versions};
 use crate::api::Failed;
 use crate::icon::{self, icon};
 use crate::parts;
@@ -70,7 +70,7 @@ pub(super) fn shown(
                 <span class="spacer"></span>
                 <a class="icon" href=close aria-label=text::close()>{icon(icon::CLOSE)}</a>
             </header>
-            <div class="in">{parts::anew(inside)}{parts::anew(old)}</div>
+            <div class="in">{parts::anew(inside)}{parts::anew(old)}{readers::shown(&object)}</div>
         </aside>
     }
     .into_any()
@@ -150,7 +150,8 @@ fn remove(object: &Version, bucket: Shown) -> Option<AnyView> {
             asks.get().then(|| delete::ask(&picked, restorable, done))
         };
         view! {
-            <button class="btn bad" type="button" on:click=move |_| asks.set(true)>
+            <button class="btn bad" type="button" aria-keyshortcuts="Delete"
+                    on:click=move |_| asks.set(true)>
                 {icon(icon::DELETE)}{text::delete()}
             </button>
             {parts::alert(failed)}

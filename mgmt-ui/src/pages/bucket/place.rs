@@ -2,7 +2,6 @@
 
 use coffer_types::BucketName;
 use leptos::prelude::*;
-use leptos_router::hooks::use_location;
 
 use crate::address::{self, Address};
 use crate::pages::buckets::{PATH, path_of};
@@ -27,7 +26,7 @@ pub(crate) struct Place {
 impl Place {
     /// The one in the address bar; `None` if the path is not that of a bucket.
     pub(crate) fn get() -> Memo<Option<Self>> {
-        let (path, address) = (use_location().pathname, Address::get());
+        let (path, address) = (Address::get().path, Address::get());
         Memo::new(move |_| {
             let name = path.with(|path| {
                 let name = path.strip_prefix(PATH)?.strip_prefix('/')?;

@@ -8,13 +8,22 @@ use leptos::task::spawn_local;
 
 use crate::api::Failed;
 use crate::live::Pulse;
-use crate::parts::{self, Draft, Mood, Sheet};
+use crate::pages::buckets;
+use crate::parts::{self, Draft, Sheet};
 use crate::session::Session;
 use crate::{s3, text};
 
-/// What is being edited: the policy as it was, and what the bucket blocks. It outlives the card, which
-/// is drawn again whenever the bucket changes.
-pub(super) type Edits = RwSignal<Option<(String, BucketAccess)>>;
+/// A policy as it was read.
+#[derive(Clone, Default)]
+pub(super) struct Stored {
+    text: String,
+    /// Its entity tag; `None` if the bucket has no policy.
+    tag: Option<String>,
+}
+
+/// What is being edited: the policy as it was, and whether the bucket blocks public ones. It outlives
+/// the card, which is drawn again whenever the bucket changes.
+pub(super) type Edits = RwSignal<Option<(Stored, bool)>>;
 
 /// The state, and the button that changes it.
 pub(super) fn state(
@@ -23,20 +32,15 @@ pub(super) fn state(
     edits: Edits,
     failed: RwSignal<Option<Failed>>,
 ) -> AnyView {
-    let state = match access.reach {
-        Reach::Private => parts::badge(Mood::Plain, text::private()),
-        Reach::Shared => parts::badge(Mood::Plain, text::shared()),
-        Reach::Public => parts::badge(Mood::Warning, text::public()),
-    };
+    let BucketAccess { reach, shared_with, blocks_public, has_policy } = access;
+    let with = (reach == Reach::Shared && !shared_with.is_empty())
+        .then(|| text::with(shared_with.join(", ")));
     let change = move |_| {
         let bucket = bucket.clone();
         spawn_local(async move {
-            let policy = match access.reach {
-                Reach::Private => Ok(String::new()),
-                Reach::Shared | Reach::Public => read(&bucket).await,
-            };
+            let policy = if has_policy { read(&bucket).await } else { Ok(Stored::default()) };
             match policy {
-                Ok(policy) => edits.set(Some((policy, access))),
+                Ok(policy) => edits.set(Some((policy, blocks_public))),
                 Err(why) => failed.set(Some(why)),
             }
         });
@@ -48,7 +52,8 @@ pub(super) fn state(
     view! {
         <dt>{text::access()}</dt>
         <dd class="row">
-            {state}
+            {buckets::reach(reach)}
+            {with}
             {change}
         </dd>
     }
@@ -58,13 +63,17 @@ pub(super) fn state(
 /// The dialog with the policy, while it is edited.
 pub(super) fn editor(bucket: BucketName, edits: Edits) -> AnyView {
     let sheet =
-        move || edits.get().map(|(before, access)| edit(bucket.clone(), before, access, edits));
+        move || edits.get().map(|(before, blocked)| edit(bucket.clone(), before, blocked, edits));
     parts::anew(sheet)
 }
 
-fn edit(bucket: BucketName, before: String, access: BucketAccess, edits: Edits) -> AnyView {
-    let draft = Draft::new(before.clone(), parts::actions());
-    let may_be_public = RwSignal::new(!access.blocks_public);
+fn edit(bucket: BucketName, before: Stored, blocked: bool, edits: Edits) -> AnyView {
+    let draft = Draft::new(before.text.clone(), parts::actions());
+    let may_be_public = RwSignal::new(!blocked);
+    // What somebody else has saved meanwhile.
+    let theirs = RwSignal::new(None::<Stored>);
+    let meanwhile =
+        move || theirs.get().map(|it| parts::meanwhile(vec![(text::policy(), it.text)]));
     let me = Session::get().me;
     let number = me.with_untracked(|me| me.as_ref().map(|me| me.account_number.clone()));
     let (works, failed) = (RwSignal::new(false), RwSignal::new(None::<Failed>));
@@ -80,15 +89,16 @@ fn edit(bucket: BucketName, before: String, access: BucketAccess, edits: Edits) 
         {parts::alert(failed)}
         <p class="sub">{text::policy_why()}" "{number.map(text::account_number)}</p>
         {draft.view()}
+        {parts::anew(meanwhile)}
         <button class="btn" type="button" on:click=example>{text::let_everybody_read()}</button>
         {parts::checkbox(text::may_be_public(), may_be_public)}
     };
     let sheet =
         Sheet { title: text::who_may(&bucket), inside: inside.into_any(), does: text::save() };
     let save = move || {
-        let (bucket, before) = (bucket.clone(), before.clone());
+        let (bucket, before) = (bucket.clone(), theirs.get_untracked().unwrap_or(before.clone()));
         let after = draft.text.with_untracked(|text| text.trim().to_owned());
-        let blocks = (access.blocks_public, !may_be_public.get_untracked());
+        let blocks = (blocked, !may_be_public.get_untracked());
         spawn_local(async move {
             works.set(true);
             match write(&bucket, (&before, &after), blocks).await {
@@ -96,7 +106,12 @@ fn edit(bucket: BucketName, before: String, access: BucketAccess, edits: Edits) 
                     edits.set(None);
                     pulse.now();
                 }
-                Err(why) => failed.set(Some(why)),
+                Err(why) => {
+                    if why.status() == 412 {
+                        theirs.set(read(&bucket).await.ok());
+                    }
+                    failed.set(Some(why));
+                }
             }
             works.set(false);
         });
@@ -119,26 +134,35 @@ fn everybody_reads(bucket: &BucketName) -> String {
     )
 }
 
-async fn read(bucket: &BucketName) -> Result<String, Failed> {
-    let answer = s3::call(Method::GET, &s3::bucket_url(bucket, "policy"), &[], "").await?;
-    answer.text().await.map_err(|_| Failed::Away)
+async fn read(bucket: &BucketName) -> Result<Stored, Failed> {
+    match s3::call(Method::GET, &s3::bucket_url(bucket, "policy"), &[], "").await {
+        Ok(answer) => {
+            let tag = answer.headers().get("etag");
+            Ok(Stored { text: answer.text().await.map_err(|_| Failed::Away)?, tag })
+        }
+        Err(why) if why.is("NoSuchBucketPolicy") => Ok(Stored::default()),
+        Err(why) => Err(why),
+    }
 }
 
 /// Writes what has changed: each pair is before and after. What is to be blocked is blocked last, so
 /// that a policy that is public can go first.
 async fn write(
     bucket: &BucketName,
-    (before, after): (&str, &str),
+    (before, after): (&Stored, &str),
     (blocked, blocks): (bool, bool),
 ) -> Result<(), Failed> {
     if blocked && !blocks {
         block(bucket, false).await?;
     }
     let url = s3::bucket_url(bucket, "policy");
-    if after.is_empty() && !before.is_empty() {
-        s3::call(Method::DELETE, &url, &[], "").await?;
-    } else if before != after {
-        s3::call(Method::PUT, &url, &[], after).await?;
+    let seen = match &before.tag {
+        Some(tag) => ("if-match".to_owned(), tag.clone()),
+        None => ("if-none-match".to_owned(), "*".to_owned()),
+    };
+    if before.text != after {
+        let method = if after.is_empty() { Method::DELETE } else { Method::PUT };
+        s3::call(method, &url, &[seen], after).await?;
     }
     if blocks && !blocked { block(bucket, true).await } else { Ok(()) }
 }

@@ -61,10 +61,8 @@ fn written(object: &Version, head: &Head, news: RwSignal<u32>) -> AnyView {
             works.set(true);
             let body = read.get_untracked().unwrap_or_default();
             match s3::call(Method::PUT, &url, &headers, &body).await {
-                Ok(_) => {
-                    edits.set(false);
-                    news.update(|news| *news += 1);
-                }
+                // The editor stays until the object is read again: the next edit needs its new tag.
+                Ok(_) => return news.update(|news| *news += 1),
                 Err(why) if why.status() == 412 => {
                     failed.set(Some(Failed::told(text::changed_meanwhile())));
                 }

@@ -111,7 +111,8 @@ fn actions(
                 <button class="btn" type="button" on:click=move |_| picked.set(Picked::new())>
                     {text::select_none()}
                 </button>
-                <button class="btn bad" type="button" on:click=move |_| asks.set(true)>
+                <button class="btn bad" type="button" aria-keyshortcuts="Delete"
+                    on:click=move |_| asks.set(true)>
                     {icon(icon::DELETE)}{text::delete()}
                 </button>
             }

@@ -3,12 +3,13 @@
 
 mod sample;
 
+use coffer_mgmt_api::TimeRange;
 use leptos::prelude::*;
 
 use crate::api::Failed;
 use crate::icon::{self, icon};
 use crate::live::{Live, Pulse};
-use crate::pages::{buckets, keys, overview, people, policies, sessions};
+use crate::pages::{buckets, keys, metrics, overview, people, policies, sessions};
 use crate::parts::{self, Dialog, Draft, Field, Input, Mood, Sheet};
 use crate::session::Session;
 use crate::{policy, text};
@@ -32,6 +33,7 @@ pub(crate) fn page() -> AnyView {
             {buckets::table(sample::buckets(), "")}
             {sessions::table(sample::sessions(), RwSignal::new(None))}
             {access()}
+            {metrics::charts(sample::metrics(), TimeRange::Hour, metrics::newest())}
         </div>
     }
     .into_any()

@@ -1,8 +1,12 @@
 //! Answers as the server gives them, for the gallery.
 
 use coffer_mgmt_api::{
-    AccessKeys, Buckets, Groups, Me, Mistake, Overview, Policies, Problem, Sessions, Users,
+    AccessKeys, Buckets, Groups, Me, Metrics, Mistake, Overview, Period, Policies, Problem,
+    Sessions, Users,
 };
+use coffer_types::Timestamp;
+
+use crate::api::parse;
 
 const ME: &str = r#"{
     "name": "ada", "kind": "user", "account": "root", "accountNumber": "012345678901",
@@ -58,12 +62,12 @@ const BUCKETS: &str = r#"{"next": "photos", "buckets": [
     {
         "name": "backups", "created": 1793664000000, "versioning": "off",
         "content": {"objects": 18402, "versions": 18402, "deleteMarkers": 0, "bytes": 309237645312},
-        "access": {"reach": "private", "blocksPublic": true}
+        "access": {"reach": "private", "sharedWith": [], "hasPolicy": true, "blocksPublic": true}
     },
     {
         "name": "photos", "created": 1793664000000, "versioning": "enabled",
         "content": {"objects": 1204118, "versions": 1300000, "deleteMarkers": 7, "bytes": 443132999885},
-        "access": {"reach": "public", "blocksPublic": false}
+        "access": {"reach": "public", "sharedWith": [], "hasPolicy": true, "blocksPublic": false}
     },
     {"name": "secret", "created": 1793664000000, "versioning": "suspended", "content": null}
 ]}"#;
@@ -132,50 +136,71 @@ const PROBLEM: &str = r#"{
 
 /// Somebody who may see everything.
 pub(super) fn me() -> Me {
-    serde_json::from_str(ME).expect("a sample")
+    parse(ME).expect("a sample")
 }
 
 /// A server with every need there is.
 pub(super) fn overview() -> Overview {
-    serde_json::from_str(OVERVIEW).expect("a sample")
+    parse(OVERVIEW).expect("a sample")
 }
 
 /// Buckets of every kind.
 pub(super) fn buckets() -> Buckets {
-    serde_json::from_str(BUCKETS).expect("a sample")
+    parse(BUCKETS).expect("a sample")
 }
 
 /// Two sessions, one of them the own.
 pub(super) fn sessions() -> Sessions {
-    serde_json::from_str(SESSIONS).expect("a sample")
+    parse(SESSIONS).expect("a sample")
 }
 
 /// A problem with a hint.
 pub(super) fn problem() -> Problem {
-    serde_json::from_str(PROBLEM).expect("a sample")
+    parse(PROBLEM).expect("a sample")
 }
 
 /// Users of every kind.
 pub(super) fn users() -> Users {
-    serde_json::from_str(USERS).expect("a sample")
+    parse(USERS).expect("a sample")
 }
 
 /// Groups with and without members.
 pub(super) fn groups() -> Groups {
-    serde_json::from_str(GROUPS).expect("a sample")
+    parse(GROUPS).expect("a sample")
 }
 
 /// Access keys of every kind.
 pub(super) fn keys() -> AccessKeys {
-    serde_json::from_str(KEYS).expect("a sample")
+    parse(KEYS).expect("a sample")
 }
 
 /// A ready policy, and one of the account.
 pub(super) fn policies() -> Policies {
-    serde_json::from_str(POLICIES).expect("a sample")
+    parse(POLICIES).expect("a sample")
 }
 
 /// A mistake with what was meant.
 pub(super) fn mistake() -> Mistake {
-    serde_json::from_str(MISTAKE).expect("a sample")
+    parse(MISTAKE).expect("a sample")
+}
+
+/// An hour with a restart in it.
+pub(super) fn metrics() -> Metrics {
+    let time = |step: u64| Timestamp::from_millis(1_798_113_600_000 + step * 10_000);
+    let periods = (0..200).chain(230..360).map(|step| {
+        let requests = 4_000 + u64::abs_diff(step % 120, 60) * 70 + step * step % 97 * 5;
+        Period {
+            began: time(step),
+            seconds: 10,
+            started: step == 230,
+            requests,
+            client_errors: requests / 400,
+            server_errors: 0,
+            received: requests << 14,
+            sent: requests << 16,
+            p50_micros: Some(400),
+            p99_micros: Some(requests / 3),
+        }
+    });
+    Metrics { until: time(360), operations: Vec::new(), periods: periods.collect() }
 }

@@ -21,7 +21,7 @@ use acts::Open;
 
 /// The address of the form for a new key.
 pub(crate) fn path_of_new() -> String {
-    address::to(PATH, &[("new", "yes")])
+    address::of_new(PATH)
 }
 
 /// The page.
@@ -60,16 +60,10 @@ pub(crate) fn page() -> AnyView {
             })
         })
     };
+    let beside = (parts::age(live), parts::anew(button)).into_any();
     let shown = move |keys| table(keys, untrack(user).as_ref(), acts);
     view! {
-        <div class="head">
-            <div class="grow">
-                <h1>{text::access_keys()}</h1>
-                <p class="sub">{text::keys_why()}</p>
-            </div>
-            {parts::age(live)}
-            {parts::anew(button)}
-        </div>
+        {parts::head(text::access_keys(), text::keys_why(), beside)}
         {parts::alert(acts.failed)}
         {parts::anew(move || made.get().map(|key| secret::card(&key, move || made.set(None))))}
         <section class="card">{parts::anew(only)}{parts::loaded(live, shown)}</section>

@@ -137,6 +137,9 @@ impl Form {
             (Some(policy), parts::tries(&target, rights.write, rights.list))
         };
         let about = self.about.trimmed();
-        Some((CreateAccessKey { user, about, ends: ends.get(), policy }, tries))
+        Some((
+            CreateAccessKey { user, about, ends: ends.get(), policy, replaces: Vec::new() },
+            tries,
+        ))
     }
 }

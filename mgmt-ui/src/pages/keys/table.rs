@@ -16,30 +16,23 @@ pub(crate) const PATH: &str = "/keys";
 /// The table. `user` is the one whose keys they are, if it has those of one alone.
 pub(crate) fn table(keys: AccessKeys, user: Option<&UserName>, acts: Acts) -> AnyView {
     if keys.keys.is_empty() {
-        return view! { <p class="empty">{text::no_keys()}</p> }.into_any();
+        return parts::nothing(text::no_keys());
     }
     let next = keys.next.map(|next| {
         let user = user.map(UserName::as_str).unwrap_or_default();
         parts::next_page(address::to(PATH, &[("user", user), ("after", &next)]))
     });
-    view! {
-        <div class="scroll">
-            <table class="table">
-                <thead><tr>
-                    <th>{text::access_key()}</th>
-                    <th class="wide">{text::whose()}</th>
-                    <th class="wider">{text::what_for()}</th>
-                    <th class="wide">{text::last_used()}</th>
-                    <th class="wider">{text::ends()}</th>
-                    <th>{text::state()}</th>
-                    <th><span class="sr">{text::change()}</span></th>
-                </tr></thead>
-                <tbody>{keys.keys.into_iter().map(|key| row(key, acts)).collect::<Vec<_>>()}</tbody>
-            </table>
-        </div>
-        {next}
-    }
-    .into_any()
+    let columns = vec![
+        ("", text::access_key()),
+        ("wide", text::whose()),
+        ("wider", text::what_for()),
+        ("wide", text::last_used()),
+        ("wider", text::ends()),
+        ("", text::state()),
+        ("unseen", text::change()),
+    ];
+    (parts::table(columns, keys.keys.into_iter().map(|key| row(key, acts)).collect()), next)
+        .into_any()
 }
 
 fn row(key: AccessKey, acts: Acts) -> AnyView {

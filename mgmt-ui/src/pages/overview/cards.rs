@@ -92,18 +92,10 @@ fn table(buckets: &[BucketSize]) -> AnyView {
                 <td class="r" data-server="">{format::bytes(*bytes)}</td>
             </tr>
         }
+        .into_any()
     });
-    view! {
-        <table class="table">
-            <thead><tr>
-                <th>{text::name()}</th>
-                <th class="r">{text::objects()}</th>
-                <th class="r">{text::size()}</th>
-            </tr></thead>
-            <tbody>{rows.collect::<Vec<_>>()}</tbody>
-        </table>
-    }
-    .into_any()
+    let columns = vec![("", text::name()), ("r", text::objects()), ("r", text::size())];
+    parts::table(columns, rows.collect())
 }
 
 /// What is stored in all, and where.
@@ -120,14 +112,10 @@ pub(super) fn store(stored: Option<&Stored>) -> AnyView {
         facts.push((text::region(), place.region));
         facts.push((text::version(), place.version));
     }
-    let facts = facts
-        .into_iter()
-        .map(|(name, value)| view! { <dt>{name}</dt><dd data-server="">{value}</dd> })
-        .collect::<Vec<_>>();
-    let inside = view! { <div class="in"><dl class="facts">{facts}</dl></div> };
+    let inside = view! { <div class="in">{parts::facts(facts)}</div> };
     parts::card("c5", text::this_store(), ().into_any(), inside.into_any())
 }
 
 fn unknown() -> AnyView {
-    view! { <p class="empty">{text::unknown()}</p> }.into_any()
+    parts::nothing(text::unknown())
 }

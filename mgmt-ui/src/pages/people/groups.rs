@@ -32,23 +32,16 @@ pub(super) fn page(acts: Acts) -> AnyView {
 /// The table.
 pub(crate) fn table(groups: Groups, acts: Acts) -> AnyView {
     if groups.groups.is_empty() {
-        return view! { <p class="empty">{text::no_groups()}</p> }.into_any();
+        return parts::nothing(text::no_groups());
     }
     let rows = groups.groups.into_iter().map(|group| row(group, acts));
-    view! {
-        <div class="scroll">
-            <table class="table">
-                <thead><tr>
-                    <th>{text::name()}</th>
-                    <th class="wide">{text::policies()}</th>
-                    <th class="r">{text::members()}</th>
-                    <th><span class="sr">{text::change()}</span></th>
-                </tr></thead>
-                <tbody>{rows.collect::<Vec<_>>()}</tbody>
-            </table>
-        </div>
-    }
-    .into_any()
+    let columns = vec![
+        ("", text::name()),
+        ("wide", text::policies()),
+        ("r", text::members()),
+        ("unseen", text::change()),
+    ];
+    parts::table(columns, rows.collect())
 }
 
 fn row(group: Group, acts: Acts) -> AnyView {

@@ -16,7 +16,7 @@ pub(crate) use groups::table as groups_table;
 pub(crate) use tabs::PATH;
 pub(crate) use users::table as users_table;
 
-use crate::address::Address;
+use crate::address::{self, Address};
 use crate::parts;
 use acts::Open;
 
@@ -24,6 +24,7 @@ use acts::Open;
 pub(crate) fn page() -> AnyView {
     let address = Address::get();
     let acts = Acts::new();
+    address::on_new(Box::new(move || acts.choose(Open::NewUser)));
     let shows_groups = Memo::new(move |_| tabs::shows_groups(address));
     let list = move || {
         let groups = shows_groups.get();

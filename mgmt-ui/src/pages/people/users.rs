@@ -69,26 +69,19 @@ pub(crate) fn table(users: Users, find: &str, group: Option<&GroupName>, acts: A
     if users.users.is_empty() {
         let all = find.is_empty() && group.is_none();
         let why = if all { text::no_users() } else { text::no_such_user() };
-        return view! { <p class="empty">{why}</p> }.into_any();
+        return parts::nothing(why);
     }
     let next = users.next.map(|next| parts::next_page(place(find, group, Some(&next))));
-    view! {
-        <div class="scroll">
-            <table class="table">
-                <thead><tr>
-                    <th>{text::name()}</th>
-                    <th>{text::state()}</th>
-                    <th class="wider">{text::groups()}</th>
-                    <th class="wide">{text::may_do()}</th>
-                    <th class="r wide">{text::keys()}</th>
-                    <th><span class="sr">{text::change()}</span></th>
-                </tr></thead>
-                <tbody>{users.users.into_iter().map(|user| row(user, acts)).collect::<Vec<_>>()}</tbody>
-            </table>
-        </div>
-        {next}
-    }
-    .into_any()
+    let columns = vec![
+        ("", text::name()),
+        ("", text::state()),
+        ("wider", text::groups()),
+        ("wide", text::may_do()),
+        ("r wide", text::keys()),
+        ("unseen", text::change()),
+    ];
+    (parts::table(columns, users.users.into_iter().map(|user| row(user, acts)).collect()), next)
+        .into_any()
 }
 
 fn row(user: User, acts: Acts) -> AnyView {

@@ -3,10 +3,10 @@
 use coffer_mgmt_api::{ChangePolicy, CreatePolicy, DeletePolicy, GetPolicy, Policy};
 use coffer_types::{GroupName, PolicyName, Timestamp, UserName};
 use leptos::prelude::*;
-use leptos_router::hooks::use_location;
 
 use super::new;
 use super::table::PATH;
+use crate::address::Address;
 use crate::api::{self, CHANGED};
 use crate::live::{self, Live};
 use crate::pages::{not_found, people};
@@ -16,7 +16,7 @@ use crate::{address, text};
 
 /// The page.
 pub(crate) fn page() -> AnyView {
-    let path = use_location().pathname;
+    let path = Address::get().path;
     let name = Memo::new(move |_| {
         path.with(|path| PolicyName::parse(path.strip_prefix(PATH)?.strip_prefix('/')?).ok())
     });

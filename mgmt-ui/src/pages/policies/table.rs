@@ -18,20 +18,13 @@ pub(super) fn path_of(policy: &PolicyName) -> String {
 /// The table.
 pub(crate) fn table(policies: Policies) -> AnyView {
     let rows = policies.policies.into_iter().map(row);
-    view! {
-        <div class="scroll">
-            <table class="table">
-                <thead><tr>
-                    <th>{text::name()}</th>
-                    <th class="wide">{text::what_for()}</th>
-                    <th class="r">{text::users()}</th>
-                    <th class="r">{text::groups()}</th>
-                </tr></thead>
-                <tbody>{rows.collect::<Vec<_>>()}</tbody>
-            </table>
-        </div>
-    }
-    .into_any()
+    let columns = vec![
+        ("", text::name()),
+        ("wide", text::what_for()),
+        ("r", text::users()),
+        ("r", text::groups()),
+    ];
+    parts::table(columns, rows.collect())
 }
 
 fn row(policy: PolicyLine) -> AnyView {

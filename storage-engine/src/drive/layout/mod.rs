@@ -59,6 +59,7 @@ const INDEXES: &str = "idx";
 const DUMPS: &str = "dump";
 const CREDENTIALS: &str = "credentials";
 const ENDPOINTS: &str = "endpoints";
+const TRAFFIC: &str = "traffic.jsonl";
 const TEMPORARY: &str = ".tmp";
 /// What file systems and desktops leave in any folder.
 const LITTER: [&str; 4] = ["lost+found", ".DS_Store", "Thumbs.db", "desktop.ini"];
@@ -255,9 +256,8 @@ fn check_ours(fs: &dyn FileSystem, paths: &DrivePaths) -> Result<(), DriveRefuse
     let root = paths.root();
     for name in fs.list_dir(root).map_err(DriveRefused::io("list", root))? {
         let ours = match name.strip_suffix(TEMPORARY).unwrap_or(&name) {
-            ID | ID_COPY | STORE_KEY | LOCK | LOG_END | ENDPOINTS | SEGMENTS | INDEXES | DUMPS => {
-                true
-            }
+            ID | ID_COPY | STORE_KEY | LOCK | LOG_END | ENDPOINTS | TRAFFIC | SEGMENTS
+            | INDEXES | DUMPS => true,
             other => other.starts_with(CREDENTIALS) || LITTER.contains(&other),
         };
         if !ours {

@@ -98,6 +98,7 @@ fn change(command: &Command, outcome: &Outcome) -> Option<Change> {
             prefix: asked.prefix.clone(),
             up_to: asked.up_to,
         },
+        (Command::Audited(_, command), _) => return change(command, outcome),
         _ => return None,
     })
 }

@@ -5,6 +5,7 @@
 //! fail. So an error means that the tables could not be read: the transaction is dropped, and the
 //! node must stop.
 
+mod audit;
 mod bucket;
 mod copy;
 mod document;
@@ -28,7 +29,7 @@ use super::rows::{BucketRow, BucketState, Row};
 use crate::format::command_header::LogTimes;
 use crate::index::{TableId, Transaction};
 use crate::model::Versioning;
-use crate::planted::Planted;
+use crate::planted::{Planted, PlantedBug};
 
 /// The place of a command in the log.
 #[derive(Clone, Copy, Debug)]
@@ -114,6 +115,14 @@ fn change(
         Command::CloseFeed { name } => feed::close(tables, name),
         Command::DropUpTo(asked) => drop::up_to(tables, at, asked),
         Command::WriteBatch(writes) => document::batch(tables, at, writes),
+        Command::TrimAudit { trail, before } => audit::trim(tables, *trail, *before),
+        Command::Audited(entry, command) => {
+            let outcome = change(tables, at, command)?;
+            if outcome.took_effect() || tables.planted.is(PlantedBug::EntryWithoutChange) {
+                audit::append(tables, at, entry)?;
+            }
+            Ok(outcome)
+        }
     }
 }
 

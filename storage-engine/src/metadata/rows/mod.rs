@@ -4,6 +4,7 @@
 //! [`MetadataError::Row`], never a default. A new column means a new version and a decoder for
 //! each older one; golden bytes of every version are in the tests.
 
+mod audit;
 mod extent;
 mod feed;
 mod sweep;
@@ -22,6 +23,7 @@ use super::tables::{self, table_name};
 use crate::index::TableId;
 use crate::model::{BucketStats, Versioning};
 
+pub(crate) use audit::{AuditRow, TrailRow};
 pub(crate) use extent::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, RefRow, cut};
 pub(crate) use feed::{EventRow, FeedRow, FeedsRow};
 pub(crate) use sweep::{PartsSweep, PrefixSweep, SweepRow};

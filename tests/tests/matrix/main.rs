@@ -1,69 +1,22 @@
 //! The matrix: who may call which endpoint of the management API. Its lines are those that `coffer
 //! api --json` lists, and what is expected follows from what each line says that it needs. So a new
-//! endpoint is in it, or fails this test until it has a valid request below.
+//! endpoint is in it, or fails this test until it has a valid request below. [`s3`] does the same for
+//! the operations of S3.
 
-use std::thread;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+mod callers;
+mod s3;
 
 use coffer_tests::{Keys, Launch, Request, Response, Server, Visitor, coffer, manage};
 use serde_json::{Value, json};
+
+use crate::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
 
 const BUCKET: &str = "data";
 /// A bucket that nobody empties, and the object in it.
 const KEPT: &str = "kept";
 const KEY: &str = "report";
 
-/// Somebody who calls an endpoint.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Caller {
-    /// The console before signing in.
-    Nobody,
-    /// The console with the cookie of a session that is over.
-    SignedOut,
-    /// The key of another account.
-    OtherAccount,
-    /// The key of the root account.
-    RootKey,
-    /// The console, signed in with that key.
-    RootSession,
-    /// A page of another site, in the browser of somebody who is signed in.
-    ForeignPage,
-    /// The console, signed in with the name and password of an administrator.
-    Administrator,
-    /// The key of a user without policies.
-    WithoutPolicy,
-    /// The key of an administrator whom another policy denies everything.
-    Denied,
-    /// The key of an administrator who is locked out.
-    LockedOut,
-    /// An administrator's key that was deleted.
-    DeletedKey,
-    /// An administrator's key that has expired.
-    ExpiredKey,
-    /// An administrator's key that is limited to a bucket that does not exist.
-    LimitedKey,
-}
-
-const CALLERS: [Caller; 13] = [
-    Caller::Nobody,
-    Caller::SignedOut,
-    Caller::OtherAccount,
-    Caller::RootKey,
-    Caller::RootSession,
-    Caller::ForeignPage,
-    Caller::Administrator,
-    Caller::WithoutPolicy,
-    Caller::Denied,
-    Caller::LockedOut,
-    Caller::DeletedKey,
-    Caller::ExpiredKey,
-    Caller::LimitedKey,
-];
-
 const POLICY: &str = r#"{"Statement": {"Effect": "Allow", "Action": "*", "Resource": "*"}}"#;
-const PASSWORD: &str = "correct horse battery";
-/// The administrator who signs in with a password.
-const ANNA: &str = "anna";
 
 /// A line of the table.
 struct Line {
@@ -88,71 +41,6 @@ fn table() -> Vec<Line> {
     lines.iter().map(read).collect()
 }
 
-/// The keys of everybody who is not the root account.
-struct Others {
-    other_account: Keys,
-    without_policy: Keys,
-    denied: Keys,
-    locked_out: Keys,
-    deleted: Keys,
-    expired: Keys,
-    limited: Keys,
-}
-
-impl Others {
-    /// Creates them.
-    fn of(server: &Server, other_account: Keys) -> Self {
-        let post = |path: &str, body: Value| {
-            let made = manage(server, &server.keys, "POST", path, &body.to_string());
-            assert_eq!(made.status, 201, "{}", made.text());
-            made.json()
-        };
-        let statement = |effect: &str, resource: &str| {
-            let all = json!({ "Effect": effect, "Action": "*", "Resource": resource });
-            json!({ "Statement": all }).to_string()
-        };
-        let nothing = json!({ "name": "nothing", "text": statement("Deny", "*") });
-        post("/api/v1/policies", nothing);
-        let anna = json!({ "name": ANNA, "password": PASSWORD, "policies": ["administrator"] });
-        post("/api/v1/users", anna);
-        for (name, policies) in [
-            ("without-policy", json!([])),
-            ("denied", json!(["administrator", "nothing"])),
-            ("locked-out", json!(["administrator"])),
-        ] {
-            post("/api/v1/users", json!({ "name": name, "policies": policies }));
-        }
-        let key = |body: Value| {
-            let made = post("/api/v1/access-keys", body);
-            let text = |name: &str| made[name].as_str().expect(name).to_owned();
-            Keys { access: text("accessKey"), secret: text("secretKey") }
-        };
-        let limit = statement("Allow", "arn:aws:s3:::elsewhere");
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970");
-        let soon = (now + Duration::from_secs(1)).as_millis().to_string().parse::<u64>().ok();
-        let others = Self {
-            other_account,
-            without_policy: key(json!({ "user": "without-policy" })),
-            denied: key(json!({ "user": "denied" })),
-            locked_out: key(json!({ "user": "locked-out" })),
-            deleted: key(json!({ "user": ANNA })),
-            expired: key(json!({ "user": ANNA, "ends": soon })),
-            limited: key(json!({ "user": ANNA, "policy": limit })),
-        };
-        let lock = json!({ "active": false, "groups": [], "policies": ["administrator"] });
-        let locked = ("PUT", "/api/v1/users/locked-out", lock.to_string());
-        let gone = format!("/api/v1/access-keys/{}", others.deleted.access);
-        for (method, path, body) in [locked, ("DELETE", &gone, String::new())] {
-            let done = manage(server, &server.keys, method, path, &body);
-            assert!(done.status < 300, "{}", done.text());
-        }
-        while manage(server, &others.expired, "GET", "/api/v1/me", "").status == 200 {
-            thread::sleep(Duration::from_millis(50));
-        }
-        others
-    }
-}
-
 /// Creates something with the root account's key, and returns its name.
 fn make(server: &Server, path: &str, name: &str, body: &Value) -> String {
     let made = manage(server, &server.keys, "POST", path, &body.to_string());
@@ -175,14 +63,18 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         }
         "SignOut" | "GetMe" | "GetOverview" | "ListSessions" | "CreateSignInLink"
         | "ListBuckets" | "ListUsers" | "ListGroups" | "ListPolicies" | "ListActions"
-        | "ListAccessKeys" => (String::new(), String::new()),
+        | "ListAccessKeys" | "ListMetrics" | "ListSettings" | "ListAuditEntries" => {
+            (String::new(), String::new())
+        }
         "RevokeSession" => {
             let me = Visitor::signed_in(server, access, secret).ask("GET", "/api/v1/me", "").json();
             (me["session"].as_str().expect("an id").to_owned(), String::new())
         }
         "CreateBucket" => body(json!({ "name": format!("bucket-{number}") })),
         "GetBucket" | "ListSweeps" | "ListObjects" => (BUCKET.to_owned(), String::new()),
-        "ListVersions" | "ListUploads" => (format!("{KEPT}?key={KEY}"), String::new()),
+        "ListVersions" | "ListUploads" | "ListReaders" => {
+            (format!("{KEPT}?key={KEY}"), String::new())
+        }
         "ListParts" => {
             let begin = Request::new("POST", &format!("/{KEPT}/{KEY}")).query("uploads=");
             let upload = server.call(&begin.length(0), b"").element("UploadId").expect("an id");
@@ -256,7 +148,11 @@ fn expected(line: &Line, caller: Caller) -> u16 {
     match caller {
         Caller::ForeignPage => 403,
         Caller::Nobody | Caller::SignedOut if !needs_nothing => 401,
-        Caller::Nobody | Caller::SignedOut | Caller::RootSession | Caller::Administrator
+        Caller::Nobody
+        | Caller::SignedOut
+        | Caller::RootSession
+        | Caller::Administrator
+        | Caller::SessionWithoutPolicy
             if needs_nothing =>
         {
             line.status
@@ -264,10 +160,17 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         // Signing in is for the console, which has a header of its own.
         _ if needs_nothing => 403,
         Caller::LockedOut | Caller::DeletedKey | Caller::ExpiredKey => 401,
-        Caller::WithoutPolicy | Caller::Denied | Caller::LimitedKey if needs_action => 403,
+        Caller::WithoutPolicy
+        | Caller::SessionWithoutPolicy
+        | Caller::Denied
+        | Caller::LimitedKey
+            if needs_action =>
+        {
+            403
+        }
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
             // The server's state, and a bucket of the root account.
-            None if line.name == "GetOverview" => 403,
+            None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
             Some(name) if name.starts_with("bucket}") => 403,
             // Other accounts do not learn whether there is such a user, or anything else.
             Some(_) => 404,
@@ -290,7 +193,6 @@ fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: u
     let (_, after) = rest.split_once('}').expect("a placeholder ends");
     let (method, path) = (line.method.as_str(), format!("{before}{at}{after}{query}"));
     let signed_in = || Visitor::signed_in(server, &server.keys.access, &server.keys.secret);
-    let by_key = |keys: &Keys| manage(server, keys, method, &path, &body);
     match caller {
         Caller::Nobody => Visitor::console(server).ask(method, &path, &body),
         Caller::SignedOut => {
@@ -301,19 +203,15 @@ fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: u
         Caller::Administrator => {
             Visitor::signed_in(server, ANNA, PASSWORD).ask(method, &path, &body)
         }
-        Caller::OtherAccount => by_key(&others.other_account),
-        Caller::WithoutPolicy => by_key(&others.without_policy),
-        Caller::Denied => by_key(&others.denied),
-        Caller::LockedOut => by_key(&others.locked_out),
-        Caller::DeletedKey => by_key(&others.deleted),
-        Caller::ExpiredKey => by_key(&others.expired),
-        Caller::LimitedKey => by_key(&others.limited),
-        Caller::RootKey => by_key(&server.keys),
+        Caller::SessionWithoutPolicy => {
+            others.session_without_policy(server).ask(method, &path, &body)
+        }
         Caller::RootSession => signed_in().ask(method, &path, &body),
         Caller::ForeignPage => {
             let page = signed_in().on_a_foreign_page("https://evil.example.com");
             page.ask(method, &path, &body)
         }
+        _ => manage(server, others.key(server, caller), method, &path, &body),
     }
 }
 
@@ -334,7 +232,7 @@ fn everybody_may_do_what_the_table_says_and_nothing_else() {
     let others = Others::of(&server, other);
     let table = table();
     let cases = table.iter().flat_map(|line| CALLERS.map(|caller| (line, caller)));
-    let mut wrong = Vec::new();
+    let (of_s3, mut wrong) = s3::cases(&server, &others);
     let mut count = 0;
     for (number, (line, caller)) in cases.enumerate() {
         let answer = call(&server, &others, line, caller, number);
@@ -346,8 +244,8 @@ fn everybody_may_do_what_the_table_says_and_nothing_else() {
         assert_eq!(answer.header("cache-control"), Some("no-store"), "{}", line.name);
         count += 1;
     }
-    println!("matrix: {count} cases, {} wrong", wrong.len());
-    assert!(count >= 572, "the table has only {} lines", table.len());
+    println!("matrix: {count} cases of management and {of_s3} of S3, {} wrong", wrong.len());
+    assert!(count >= 672, "the table has only {} lines", table.len());
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     server.stop();
 }

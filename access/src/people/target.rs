@@ -1,0 +1,72 @@
+//! What a change of people is about, and how the audit describes it before and after.
+
+use coffer_types::{AccessKeyId, AccountId, GroupName, PolicyName, Timestamp, UserName};
+
+use crate::directory::Directory;
+use crate::entry::{Properties, properties};
+
+/// The target of a change.
+#[derive(Clone, Copy)]
+pub(super) enum Target<'a> {
+    User(&'a UserName),
+    Group(&'a GroupName),
+    Policy(&'a PolicyName),
+    /// An access key, and those that it replaces.
+    Key(AccessKeyId, &'a [AccessKeyId]),
+}
+
+impl Target<'_> {
+    /// Its state, without any secret; `None` if it does not exist.
+    pub(super) fn state(self, directory: &Directory, account: AccountId) -> Option<Properties> {
+        Some(match self {
+            Self::User(name) => {
+                let user = directory.user_in(account, name)?;
+                let keys =
+                    directory.keys.values().filter(|key| key.user.as_ref() == Some(&user.id));
+                properties([
+                    ("active", user.active.to_string()),
+                    ("hasPassword", user.has_password().to_string()),
+                    ("policies", listed(&user.policies)),
+                    ("groups", listed(&user.groups)),
+                    ("keys", listed(keys.map(|key| key.id))),
+                ])
+            }
+            Self::Group(name) => {
+                let group = directory.groups.get(&(account, name.clone()))?;
+                let users = directory.users.values().filter(|user| user.account.id == account);
+                let members = users.filter(|user| user.groups.contains(name)).count();
+                properties([
+                    ("policies", listed(&group.policies)),
+                    ("members", members.to_string()),
+                ])
+            }
+            Self::Policy(name) => {
+                let policy = directory.policies.get(&(account, name.clone()))?;
+                properties([("policy", policy.written.text().to_owned())])
+            }
+            Self::Key(id, replaces) => {
+                let key = directory.keys.get(id.as_str())?;
+                let user = key.user.as_ref().and_then(|id| directory.users.get(id));
+                properties([
+                    ("user", listed(user.map(|user| &user.name))),
+                    ("active", key.terms.active.to_string()),
+                    ("about", key.terms.about.to_string()),
+                    ("ends", listed(key.terms.ends.map(date))),
+                    ("policy", listed(key.terms.policy.as_ref().map(|policy| policy.text()))),
+                    ("replaces", listed(replaces)),
+                ])
+            }
+        })
+    }
+}
+
+fn listed(all: impl IntoIterator<Item = impl ToString>) -> String {
+    let mut names: Vec<_> = all.into_iter().map(|one| one.to_string()).collect();
+    names.sort_unstable();
+    names.join(" ")
+}
+
+fn date(time: Timestamp) -> jiff::Timestamp {
+    let seconds = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
+    jiff::Timestamp::from_second(seconds).unwrap_or(jiff::Timestamp::MAX)
+}

@@ -1,0 +1,28 @@
+//! `settings`, version 1: a list of key: text · value: text.
+
+use zeroize::Zeroizing;
+
+use super::RecordError;
+use crate::entry::Properties;
+
+/// Encodes the settings of a start.
+pub(crate) fn encode_settings(settings: &Properties) -> Zeroizing<Vec<u8>> {
+    super::encode(1, settings)
+}
+
+/// Decodes them.
+pub(crate) fn decode_settings(bytes: &[u8]) -> Result<Properties, RecordError> {
+    super::decode(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn golden_bytes() {
+        let (settings, golden) = (vec![("a".into(), "bc".into())], b"\x01\x01\x01a\x02bc");
+        assert_eq!(*encode_settings(&settings), golden);
+        assert_eq!(decode_settings(golden).expect("decodes"), settings);
+    }
+}

@@ -1,0 +1,56 @@
+//! `GET /api/v1/buckets/{bucket}/readers`: who may read an object, and which statement says so.
+
+use std::pin::pin;
+
+use coffer_access::action::{self, Action};
+use coffer_access::{Denied, PeopleOf, Principal, Resource, one_by_one};
+use coffer_mgmt_api::{ListReaders, Reader, Readers};
+use coffer_storage_engine::bucket::BucketRef;
+use futures::StreamExt;
+
+use super::try_access::shown;
+use crate::api::Api;
+use crate::failure::Failure;
+use crate::route::{Asked, Handled, Reply};
+
+/// Readers that are named; the others are counted.
+const NAMED: usize = 20;
+
+impl Handled for ListReaders {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Readers>, Failure> {
+        let account = asked.account()?;
+        let tries = asked.may(action::SimulatePrincipalPolicy, PeopleOf(account))?;
+        let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
+        if bucket.owner() != Some(account) {
+            return Err(Denied::NotOwner.into());
+        }
+        let reads = |who: &Principal| {
+            let (object, agent) = (Resource::Object(&bucket, &asked.what.key, None), asked.agent());
+            let told = api.access.explain(
+                who,
+                (&asked.visit.sent, &agent),
+                action::GetObject.name(),
+                object,
+            );
+            told.allowed.then(|| Reader { name: name_of(who), statement: told.decided.map(shown) })
+        };
+        if let Some(everybody) = reads(&Principal::Anonymous) {
+            return Ok(Reply::new(Readers { readers: vec![everybody], more: 0 }));
+        }
+        let mut found = Readers { readers: Vec::new(), more: 0 };
+        let mut all = pin!(one_by_one(api.people.principals(&tries)));
+        while let Some(who) = all.next().await {
+            match reads(&who) {
+                Some(reader) if found.readers.len() < NAMED => found.readers.push(reader),
+                Some(_) => found.more += 1,
+                None => {}
+            }
+        }
+        Ok(Reply::new(found))
+    }
+}
+
+fn name_of(who: &Principal) -> Option<String> {
+    let user = who.user().map(|user| user.name.to_string());
+    user.or_else(|| Some(who.account()?.number().to_string()))
+}

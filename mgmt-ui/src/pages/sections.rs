@@ -1,0 +1,59 @@
+//! The pages that the side bar, the palette and the keyboard lead to.
+
+use coffer_mgmt_api::{
+    Endpoint, GetMe, GetOverview, ListAccessKeys, ListAuditEntries, ListMetrics, ListPolicies,
+    ListSessions, ListSettings, ListUsers, Needs,
+};
+
+use super::{audit, buckets, connect, keys, metrics, people, policies, settings};
+use crate::session::Session;
+use crate::{icon, text};
+
+/// One of those pages.
+pub(crate) struct Section {
+    pub(crate) path: &'static str,
+    pub(crate) icon: &'static str,
+    pub(crate) name: fn() -> String,
+    /// The key that leads there after `g`.
+    pub(crate) key: &'static str,
+    needs: Needs,
+}
+
+/// A page that is offered to whoever may call `E`.
+const fn of<E: Endpoint>(
+    path: &'static str,
+    icon: &'static str,
+    name: fn() -> String,
+    key: &'static str,
+) -> Section {
+    Section { path, icon, name, key, needs: E::LINE.needs }
+}
+
+pub(crate) const MAIN: &[Section] = &[
+    of::<GetOverview>("/", icon::HOME, text::overview, "o"),
+    of::<GetMe>(buckets::PATH, icon::BUCKET, text::buckets, "b"),
+    of::<GetMe>(connect::PATH, icon::CONNECT, text::connect, "c"),
+];
+pub(crate) const ACCESS: &[Section] = &[
+    of::<ListUsers>(people::PATH, icon::PEOPLE, text::people, "u"),
+    of::<ListAccessKeys>(keys::PATH, icon::KEY, text::keys, "k"),
+    of::<ListPolicies>(policies::PATH, icon::POLICY, text::policies, "p"),
+    of::<ListSessions>("/sessions", icon::SESSIONS, text::sessions, "e"),
+];
+pub(crate) const SERVER: &[Section] = &[
+    of::<ListMetrics>(metrics::PATH, icon::CHART, text::metrics, "m"),
+    of::<ListAuditEntries>(audit::PATH, icon::CLOCK, text::audit, "a"),
+    of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),
+];
+
+/// All of them.
+pub(crate) fn all() -> impl Iterator<Item = &'static Section> {
+    [MAIN, ACCESS, SERVER].into_iter().flatten()
+}
+
+impl Section {
+    /// Whether it is worth offering.
+    pub(crate) fn is_for(&self, session: Session) -> bool {
+        session.meets(self.needs)
+    }
+}

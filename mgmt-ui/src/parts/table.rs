@@ -1,0 +1,36 @@
+//! Tables, and lists of facts. Markup that is written out in each page would be compiled for each.
+
+use leptos::prelude::*;
+
+/// A table. Each column has its classes and its heading.
+pub(crate) fn table(columns: Vec<(&'static str, String)>, rows: Vec<AnyView>) -> AnyView {
+    let heads =
+        columns.into_iter().map(|(class, name)| view! { <th class=class>{name}</th> }.into_any());
+    view! {
+        <div class="scroll" tabindex="0">
+            <table class="table"><thead>{row(heads.collect())}</thead><tbody>{rows}</tbody></table>
+        </div>
+    }
+    .into_any()
+}
+
+/// A row of cells.
+pub(crate) fn row(cells: Vec<AnyView>) -> AnyView {
+    view! { <tr>{cells}</tr> }.into_any()
+}
+
+/// A cell.
+pub(crate) fn cell(class: &'static str, inside: AnyView) -> AnyView {
+    view! { <td class=class>{inside}</td> }.into_any()
+}
+
+/// A cell with something that the server says.
+pub(crate) fn datum(class: &'static str, text: String) -> AnyView {
+    view! { <td class=class data-server="">{text}</td> }.into_any()
+}
+
+/// Names, each with what the server says about it.
+pub(crate) fn facts(facts: Vec<(String, String)>) -> AnyView {
+    let fact = |(name, value)| view! { <dt>{name}</dt><dd data-server="">{value}</dd> }.into_any();
+    view! { <dl class="facts">{facts.into_iter().map(fact).collect::<Vec<_>>()}</dl> }.into_any()
+}

@@ -1,0 +1,96 @@
+//! The geometry of charts, in whole numbers. A period is drawn as a step over the time that it
+//! covers, and nothing is drawn where nothing was measured.
+
+use std::fmt::Write as _;
+
+use coffer_mgmt_api::Period;
+use coffer_types::Timestamp;
+
+use crate::format::share;
+
+/// The width and the height of a chart in its own units.
+pub(crate) const SIDE: u64 = 10_000;
+
+/// The time that a chart shows, in milliseconds.
+#[derive(Clone, Copy)]
+pub(crate) struct Axis {
+    from: u64,
+    length: u64,
+}
+
+impl Axis {
+    pub(crate) fn ending(until: Timestamp, seconds: u32) -> Self {
+        let length = u64::from(seconds) * 1_000;
+        Self { from: until.as_millis().saturating_sub(length), length }
+    }
+
+    /// The time at a position.
+    pub(crate) fn time(self, x: u64) -> Timestamp {
+        Timestamp::from_millis(self.from + self.length * x / SIDE)
+    }
+
+    /// Where a period begins and ends.
+    pub(crate) fn span(self, period: &Period) -> (u64, u64) {
+        let began = period.began.as_millis().saturating_sub(self.from);
+        let x = |time| share(time, self.length, SIDE);
+        (x(began), x(began + u64::from(period.seconds) * 1_000))
+    }
+
+    /// The period at a position; `None` in a gap. Lengths are rounded, so a near miss counts.
+    pub(crate) fn at(self, periods: &[Period], x: u64) -> Option<&Period> {
+        let found = periods.iter().rfind(|period| self.span(period).0 <= x);
+        found.filter(|period| x <= self.span(period).1 + 3)
+    }
+
+    /// The path of a line whose top edge stands for the value `top`.
+    pub(crate) fn line(
+        self,
+        periods: &[Period],
+        top: u64,
+        value: &dyn Fn(&Period) -> Option<u64>,
+    ) -> String {
+        let (mut path, mut end) = (String::new(), None);
+        for period in periods {
+            let (from, to) = self.span(period);
+            let goes_on =
+                end.take().is_some_and(|end: u64| end.abs_diff(from) <= 3) && !period.started;
+            if let Some(value) = value(period) {
+                let (pen, y) = (if goes_on { 'L' } else { 'M' }, SIDE - share(value, top, SIDE));
+                let _ = write!(path, "{pen}{from} {y}H{to}");
+                end = Some(to);
+            }
+        }
+        path
+    }
+}
+
+/// The value at the top of a chart: the least of 2, 4 or 10 times a power of ten that is enough, so
+/// that its half is round as well.
+pub(crate) fn round_up(highest: u64) -> u64 {
+    let power = 10_u64.pow(highest.saturating_sub(1).max(1).ilog10());
+    let mut tops = [2, 4, 10].into_iter().map(|factor| power.saturating_mul(factor));
+    tops.find(|top| *top >= highest).unwrap_or(highest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_is_not_drawn_across_a_gap_or_a_restart() {
+        let axis = Axis::ending(Timestamp::from_millis(100_000), 100);
+        let periods = [(0, false), (10, false), (50, false), (60, true)].map(|(at, started)| {
+            let began = Timestamp::from_millis(at * 1_000);
+            Period { began, seconds: 10, started, requests: at, ..Period::default() }
+        });
+        let line = axis.line(&periods, 100, &|period| Some(period.requests));
+        assert_eq!(line, "M0 10000H1000L1000 9000H2000M5000 5000H6000M6000 4000H7000");
+        assert_eq!(axis.at(&periods, 1_500), Some(&periods[1]));
+        assert_eq!(axis.at(&periods, 3_000), None);
+    }
+
+    #[test]
+    fn the_top_is_round() {
+        assert_eq!([0, 3, 10, 11, 401, u64::MAX].map(round_up), [2, 4, 10, 20, 1_000, u64::MAX]);
+    }
+}

@@ -1,0 +1,18 @@
+//! S3 requests in figures, for Prometheus and for the console.
+//!
+//! ```text
+//! request ─► Counters (only grow) ─┬─► /metrics
+//!                                  └─ a sample every 10 s ─► History ─► console
+//!                                                               └─► Journal, for the next start
+//! ```
+
+mod counters;
+mod history;
+mod journal;
+mod latency;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use counters::{Counters, Ended, Totals};
+pub(crate) use history::{History, SAMPLE_EVERY, Sample};
+pub(crate) use journal::Journal;

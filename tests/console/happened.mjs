@@ -1,0 +1,111 @@
+// What happened: the audit, the charts and the settings.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+
+import { ANNA, becomes, call, expect, heading, look, please, signIn, walk } from "./browser.mjs";
+
+const allow = (Action) => JSON.stringify({ Statement: { Effect: "Allow", Action, Resource: "*" } }, null, 2);
+
+async function at(open, path, name) {
+  const page = await open(path);
+  await signIn(page, ANNA);
+  await heading(page, name);
+  return page;
+}
+
+walk("a deleted policy is found by who and by what, and is in the download", async (open) => {
+  const page = await at(open, "/audit", "Audit");
+  await call(page, "POST", "/api/v1/policies", { name: "doomed", text: allow("s3:GetObject") });
+  await call(page, "PUT", "/api/v1/policies/doomed", { text: allow("s3:PutObject") });
+  await call(page, "DELETE", "/api/v1/policies/doomed");
+  await fetch(`${process.env.AWS_ENDPOINT_URL}/photos/harbour.jpg`);
+  await page.reload();
+  await page.getByRole("row").filter({ hasText: "Not signed in" }).getByText("Refused").waitFor();
+  await look(page, "audit");
+
+  const actions = () => page.getByRole("table").getByRole("button").allInnerTexts();
+  const ofPolicy = ["iam:DeletePolicy", "iam:CreatePolicyVersion", "iam:CreatePolicy"];
+  await page.getByLabel("Who", { exact: true }).pressSequentially("anna");
+  await becomes(actions, [...ofPolicy, "coffer:SignIn"]);
+  await page.getByLabel("Target", { exact: true }).fill("policy/doomed");
+  await page.waitForURL(/who=anna&target=policy%2Fdoomed/);
+  await page.reload();
+  await becomes(actions, ofPolicy);
+
+  await page.getByRole("button", { name: "iam:CreatePolicyVersion" }).click();
+  await page.getByRole("dialog").getByRole("row", { name: /s3:GetObject.*s3:PutObject/ }).waitFor();
+  await look(page, "entry");
+  await page.keyboard.press("Escape");
+
+  const saved = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Download as JSON lines" }).click();
+  const lines = (await readFile(await (await saved).path(), "utf8")).trimEnd().split("\n");
+  const { entries } = await call(page, "GET", "/api/v1/audit?target=doomed");
+  assert.deepEqual(lines.map((line) => JSON.parse(line)), entries);
+  await page.getByLabel("Until").fill("2020-01-01T00:00");
+  await page.getByText("Nothing matches.").waitFor();
+});
+
+walk("100 requests raise the line and are in the table, also after a restart", async (open) => {
+  const page = await at(open, "/traffic", "Metrics");
+  await please("read 100");
+  await page.getByLabel("Operation").selectOption("GetObject");
+  await page.getByLabel("Show as").selectOption("Table");
+  // Requests, less those that were refused.
+  const served = () => page.locator("tbody tr").evaluateAll(
+    (rows) => rows.reduce((sum, { cells }) => sum + (cells[2].innerText - cells[3].innerText), 0),
+  );
+  await becomes(served, 100);
+  await look(page, "table");
+
+  expect(page, /ERR_(CONNECTION_\w+|EMPTY_RESPONSE|SOCKET_NOT_CONNECTED)|status of 503/);
+  await please("stop");
+  await please("start");
+  await page.getByLabel("Range").selectOption("Last day");
+  await page.waitForURL(/operation=GetObject&view=table&range=day/);
+  await page.reload();
+  await becomes(served, 100);
+
+  await page.getByLabel("Show as").selectOption("Charts");
+  const chart = page.getByRole("region", { name: "Requests" });
+  assert.match(await chart.locator("path").getAttribute("d"), / \d{1,4}H/, "above the ground");
+  await chart.locator(".chart").hover();
+  await page.getByText("Nothing was measured at").waitFor();
+  await page.getByRole("region", { name: "Throughput" }).getByText("Sent: –").waitFor();
+});
+
+walk("a setting names its source, and what changing it takes", async (open) => {
+  const page = await at(open, "/settings", "Settings");
+  await page.getByRole("row", { name: /management\.names.*console\.test.*toml:2.*restart/ }).waitFor();
+  await page.getByRole("searchbox").fill("COFFER_AUDIT_MAX_AGE");
+  await becomes(() => page.getByRole("row").count(), 2);
+  await page.getByRole("row", { name: /audit\.max_age.*365 d.*The default/ }).waitFor();
+});
+
+walk("who can read an object, and two who edit the policy of its bucket", async (open) => {
+  const page = await at(open, "/buckets/photos", "photos");
+  await call(page, "POST", "/api/v1/users", { name: "bert" });
+  const { accountNumber } = await call(page, "GET", "/api/v1/me");
+  const Statement = {
+    Sid: "Bert", Effect: "Allow", Action: "s3:GetObject", Resource: "arn:aws:s3:::photos/*",
+    Principal: { AWS: `arn:aws:iam::${accountNumber}:user/bert` },
+  };
+  await page.getByRole("button", { name: "Change" }).click();
+  const dialog = page.getByRole("dialog");
+  const mine = JSON.stringify({ Statement: { ...Statement, Sid: "Mine" } });
+  await dialog.getByRole("textbox", { name: "Policy" }).fill(mine);
+  await call(page, "PUT", "/s3/photos?policy=", { Statement });
+  expect(page, /status of 412 /);
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await dialog.getByRole("region", { name: "What it is now" }).getByText('"Bert"').waitFor();
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await dialog.waitFor({ state: "hidden" });
+  await page.getByText("with bert").waitFor();
+
+  await page.getByRole("link", { name: "harbour.jpg" }).click();
+  await page.getByRole("button", { name: "Who can read this?" }).click();
+  await page.getByText("anna: Allowed by statement Everything of the policy administrator").waitFor();
+  await page.getByText("bert: Allowed by statement Mine of the bucket's policy").waitFor();
+  await look(page, "readers");
+});

@@ -1,0 +1,66 @@
+// The console without a mouse.
+
+import { ANNA, becomes, heading, look, signIn, walk } from "./browser.mjs";
+
+async function home(open) {
+  const page = await open("/");
+  await signIn(page, ANNA);
+  await heading(page, "Everything is served and safe to restart");
+  return page;
+}
+
+walk("three letters lead to a bucket, a person or an action", async (open) => {
+  const page = await home(open);
+  const palette = page.getByRole("dialog", { name: "Go to" });
+  const find = async (letters) => {
+    await page.keyboard.press("Control+k");
+    await palette.waitFor();
+    await page.keyboard.type(letters);
+  };
+  const go = async (letters, name) => {
+    await find(letters);
+    await page.keyboard.press("Enter");
+    await heading(page, name);
+    await page.locator(".palette").waitFor({ state: "detached" });
+  };
+  await go("pho", "photos");
+  await go("bkp", "backups");
+  await go("ann", "People");
+  await page.goBack();
+  await heading(page, "backups");
+
+  await find("");
+  const first = async () => (await palette.getByRole("option").allInnerTexts()).slice(0, 4);
+  await becomes(first, ["anna", "backups", "photos", "Overview"]);
+  await look(page, "palette");
+  await page.keyboard.type("new bu");
+  await page.keyboard.press("Enter");
+  await page.getByRole("dialog", { name: "New bucket" }).waitFor();
+});
+
+walk("keys lead to pages, through rows, and to the question before deleting", async (open) => {
+  const page = await home(open);
+  await page.keyboard.press("?");
+  await page.getByRole("dialog", { name: "Keyboard" }).waitFor();
+  await look(page, "help");
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "hidden" });
+  await page.keyboard.type("gb");
+  await page.getByRole("link", { name: "backups" }).press("ArrowDown");
+  await page.keyboard.press("Enter");
+  await page.getByRole("link", { name: "2026-12-01.txt" }).press("ArrowDown");
+  await page.keyboard.press("Space");
+  await page.getByText("1 selected").waitFor();
+  await page.keyboard.press("Delete");
+  await page.getByRole("dialog").getByText("2026-12-02.txt").waitFor();
+  const asked = page.waitForEvent("filechooser");
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "hidden" });
+  await page.keyboard.press("u");
+  await asked;
+
+  await page.getByRole("button", { name: "Account" }).click();
+  await page.getByRole("menuitem", { name: "Compact or roomy rows" }).click();
+  await page.reload();
+  await becomes(async () => (await page.getByRole("row").nth(1).boundingBox()).height < 30, true);
+});

@@ -1,0 +1,156 @@
+//! The same callers against every operation of S3. The operations are those of the table in
+//! `docs/s3-compatibility.md`, which a test of the gateway compares with its own.
+
+use coffer_tests::{Keys, Request, Response, Server, Signer, Visitor, crc32_header, manage};
+use serde_json::{Value, json};
+
+use crate::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
+
+const OPERATIONS: &str = include_str!("operations.txt");
+const DOCUMENTED: &str = include_str!("../../../docs/s3-compatibility.md");
+
+/// How a request is sent.
+enum Door {
+    Unsigned,
+    Key(Keys),
+    Console(Visitor),
+}
+
+/// Tries everything. Returns the number of cases, and those that went wrong.
+pub(crate) fn cases(server: &Server, others: &Others) -> (usize, Vec<String>) {
+    let lines = OPERATIONS.lines().filter(|line| !line.starts_with('#'));
+    let lines: Vec<Vec<&str>> = lines.map(|line| line.split(' ').collect()).collect();
+    let names: Vec<&str> = lines.iter().map(|line| line[0]).collect();
+    assert_eq!(names, documented(), "each operation needs a line in operations.txt");
+    let doors = CALLERS.map(|caller| door(server, others, caller));
+    let (mut count, mut wrong) = (0, Vec::new());
+    for line in &lines {
+        let mut ask = |door: &Door| {
+            count += 1;
+            status(&send(server, door, line, &format!("case-{count}")))
+        };
+        let allowed = ask(&Door::Key(server.keys.clone()));
+        let mut check = |who: &dyn std::fmt::Debug, got: u16, expected: u16| {
+            // What is not built may be refused as such before anything is decided.
+            if got != expected && (got, line[3]) != (501, "-") {
+                wrong.push(format!("{} as {who:?}: {got} instead of {expected}", line[0]));
+            }
+        };
+        let is_answered =
+            if line[3] == "-" { allowed == 501 } else { allowed != 403 && allowed < 500 };
+        check(&"the owner", allowed, if is_answered { allowed } else { 200 });
+        for (caller, door) in CALLERS.iter().zip(&doors) {
+            check(caller, ask(door), expected(line, *caller, allowed));
+        }
+        let actions = line[3].split(',').filter(|action| *action != "-");
+        let actions: Vec<_> = actions.map(|action| format!("s3:{action}")).collect();
+        let statement =
+            |effect, action: Value| json!({"Effect": effect, "Action": action, "Resource": "*"});
+        for action in &actions {
+            let only = statement("Allow", json!(actions));
+            check(&only, with_key(server, &only, &mut ask), allowed);
+            let all_but = json!([statement("Allow", json!("*")), statement("Deny", json!(action))]);
+            check(&all_but, with_key(server, &all_but, &mut ask), 403);
+        }
+    }
+    (count, wrong)
+}
+
+fn documented() -> Vec<&'static str> {
+    let (_, table) = DOCUMENTED.rsplit_once("| operation |").expect("the table of operations");
+    let rows = table.lines().skip(2).take_while(|line| line.starts_with('|'));
+    rows.filter_map(|row| Some(row.split('|').nth(1)?.trim_matches([' ', '*']))).collect()
+}
+
+fn door(server: &Server, others: &Others, caller: Caller) -> Door {
+    let root = || Visitor::signed_in(server, &server.keys.access, &server.keys.secret);
+    match caller {
+        Caller::Nobody => Door::Unsigned,
+        Caller::SignedOut => {
+            let visitor = root();
+            assert_eq!(visitor.ask("DELETE", "/api/v1/session", "").status, 204);
+            Door::Console(visitor)
+        }
+        Caller::RootSession => Door::Console(root()),
+        Caller::ForeignPage => Door::Console(root().on_a_foreign_page("https://evil.example.com")),
+        Caller::Administrator => Door::Console(Visitor::signed_in(server, ANNA, PASSWORD)),
+        Caller::SessionWithoutPolicy => Door::Console(others.session_without_policy(server)),
+        _ => Door::Key(others.key(server, caller).clone()),
+    }
+}
+
+fn expected(line: &[&str], caller: Caller, allowed: u16) -> u16 {
+    match caller {
+        Caller::RootKey | Caller::RootSession | Caller::Administrator => allowed,
+        // A plain download, of which the page learns nothing.
+        Caller::ForeignPage if matches!(line[1], "GET" | "HEAD") => allowed,
+        // In its own account.
+        Caller::OtherAccount if matches!(line[0], "CreateBucket" | "ListBuckets") => allowed,
+        Caller::SignedOut => 401,
+        _ => 403,
+    }
+}
+
+/// DeleteObjects refuses key by key, with 200.
+fn status(answer: &Response) -> u16 {
+    if answer.element("Code").as_deref() == Some("AccessDenied") { 403 } else { answer.status }
+}
+
+/// Asks with a key of an administrator that is limited by these statements.
+fn with_key(server: &Server, statements: &Value, ask: impl FnOnce(&Door) -> u16) -> u16 {
+    let policy = json!({ "Statement": statements }).to_string();
+    let keys = Keys::made(server, &json!({ "user": ANNA, "policy": policy }));
+    let path = format!("/api/v1/access-keys/{}", keys.access);
+    let status = ask(&Door::Key(keys));
+    assert_eq!(manage(server, &server.keys, "DELETE", &path, "").status, 204);
+    status
+}
+
+/// Makes a new bucket with what the line needs, and returns the line about that.
+fn prepared(server: &Server, line: &[&str], bucket: &str) -> String {
+    server.create_bucket(bucket);
+    let (line, key) = (line.join(" ").replace("{bucket}", bucket), format!("/{bucket}/key"));
+    let call =
+        |method, query: &str| server.call(&Request::new(method, &key).query(query).length(0), b"");
+    if line.contains(&key) {
+        assert_eq!(call("PUT", "").status, 200);
+    }
+    if !line.contains("{upload}") {
+        return line;
+    }
+    let upload = call("POST", "uploads=").element("UploadId").expect("an id");
+    let part = call("PUT", &format!("partNumber=1&uploadId={upload}"));
+    line.replace("{upload}", &upload).replace("{etag}", part.header("etag").expect("a tag"))
+}
+
+fn send(server: &Server, door: &Door, line: &[&str], bucket: &str) -> Response {
+    let line = prepared(server, line, bucket);
+    let words: Vec<&str> = line.split(' ').collect();
+    let (method, target) = (words[1], words[2]);
+    let (path, query) = target.split_once('?').unwrap_or((target, ""));
+    let (mut request, mut body) = (Request::new(method, path).query(query), "");
+    for word in &words[4..] {
+        match word.split_once(':').filter(|_| word.starts_with(char::is_alphabetic)) {
+            Some((name, value)) => request = request.header(name, value),
+            None => body = word,
+        }
+    }
+    // That of a completion would be the checksum of the object.
+    if !body.is_empty() && words[0] != "CompleteMultipartUpload" {
+        request = request.header("x-amz-checksum-crc32", &crc32_header(body.as_bytes()));
+    }
+    let request = request.length(body.len());
+    let head = match door {
+        Door::Unsigned => server.signer().unsigned_head(&request),
+        Door::Key(keys) => Signer::new(keys, &server.s3.to_string()).head(&request),
+        Door::Console(visitor) => {
+            let with =
+                |visitor: Visitor, (name, value): &(String, String)| visitor.with(name, value);
+            let visitor = request.headers.iter().fold(visitor.clone(), with);
+            return visitor.ask(method, &format!("/s3{target}"), body);
+        }
+    };
+    let mut connection = server.connect();
+    connection.send(&[&head, body.as_bytes()].concat()).expect("sent");
+    connection.receive_for(method).expect("an answer")
+}

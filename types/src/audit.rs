@@ -1,0 +1,36 @@
+//! What an entry of the audit is about.
+
+use serde::{Deserialize, Serialize};
+
+/// Each topic is kept by itself: whoever signs in a million times pushes out no change of a policy.
+/// The order is on disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum AuditTopic {
+    /// Users, groups, policies and access keys.
+    Identity,
+    /// Buckets, and who may use them.
+    Buckets,
+    /// The settings of the server.
+    Settings,
+    /// What needs no permission: signing in and out, and changing one's own password.
+    Sessions,
+    /// Requests that were refused.
+    Refusals,
+}
+
+impl AuditTopic {
+    /// All of them.
+    pub const ALL: [Self; 5] =
+        [Self::Identity, Self::Buckets, Self::Settings, Self::Sessions, Self::Refusals];
+
+    /// Its name in queries and on the command line.
+    pub const fn as_str(self) -> &'static str {
+        ["identity", "buckets", "settings", "sessions", "refusals"][self as usize]
+    }
+
+    /// The topic of this name.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|topic| topic.as_str() == name)
+    }
+}
