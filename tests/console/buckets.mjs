@@ -119,7 +119,7 @@ walk("a bucket is made, filled, emptied and deleted", async (open) => {
   await bucket.getByRole("button", { name: "Delete bucket" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Delete", exact: true }).click();
   await heading(page, "Buckets");
-  assert.equal(await page.getByRole("link", { name: "notes" }).count(), 0);
+  await becomes(() => page.getByRole("link", { name: "notes" }).count(), 0);
 });
 
 walk("a bucket is opened to everybody, and closed again", async (open) => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 
 import {
-  ANNA, call, expect, heading, look, secretField, session, signIn, until, walk,
+  ANNA, becomes, call, expect, heading, look, secretField, session, signIn, until, walk,
 } from "./browser.mjs";
 
 const FIRST = "four blue lamps tonight";
@@ -120,7 +120,7 @@ walk("users are found by how their names begin, and by their group", async (open
   await page.getByRole("link", { name: "Members of artists: 2" }).click();
   await page.getByText("In the group artists").waitFor();
   await page.getByRole("row", { name: /^emil/ }).waitFor();
-  assert.equal(await rows.count(), 3);
+  await becomes(() => rows.count(), 3);
   await page.getByRole("link", { name: "Show all" }).click();
   await page.getByRole("row", { name: /^dirk/ }).waitFor();
 });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, call, expect, heading, look, signIn, walk } from "./browser.mjs";
+import { ANNA, becomes, call, expect, heading, look, signIn, walk } from "./browser.mjs";
 
 /** Signs in, and goes to a page. */
 async function at(open, path) {
@@ -40,7 +40,7 @@ walk("a policy is written, and the second of two people sees both versions", asy
   await page.getByRole("combobox", { name: "Insert an action" }).fill("s3:GetBucketLocation");
   await page.keyboard.press("Enter");
   const mine = example.replace('"s3:DeleteObject"', '"s3:GetBucketLocation"');
-  assert.equal(await text.inputValue(), mine);
+  await becomes(() => text.inputValue(), mine);
 
   const theirs = example.replace('"Sid": "Read"', '"Sid": "Theirs"');
   await call(page, "PUT", "/api/v1/policies/own-folder", { text: theirs });
@@ -64,7 +64,8 @@ walk("a policy is written, and the second of two people sees both versions", asy
   await page.getByRole("button", { name: "Delete" }).click();
   await dialogOf(page).getByRole("button", { name: "Delete" }).click();
   await heading(page, "Policies");
-  assert.equal(await page.getByRole("link", { name: "own-folder" }).count(), 0);
+  await page.getByRole("link", { name: "readonly" }).waitFor();
+  await becomes(() => page.getByRole("link", { name: "own-folder" }).count(), 0);
 });
 
 /** The question about deleting. */

@@ -137,14 +137,15 @@ async fn given_root_credentials_replace_the_old_ones() {
 
 #[tokio::test]
 async fn a_start_cut_short_at_any_write_is_completed_by_the_next() {
-    for writes in 0..4 {
+    // The account, its key, and the one command that replaces the key.
+    for writes in 0..3 {
         let (store, rand) = (Memory::default(), CountingRand::default());
         store.fail_after(Some(writes));
         let access = Access::load(&store).expect("loads");
         let first = access.ensure_root(&store, &rand, Some(credentials("one", "secret-one"))).await;
         let second =
             access.ensure_root(&store, &rand, Some(credentials("two", "secret-two"))).await;
-        assert!(first.is_err() || second.is_err() || writes > 3, "writes: {writes}");
+        assert!(first.is_err() || second.is_err(), "writes: {writes}");
 
         store.fail_after(None);
         let access = Access::load(&store).expect("loads");

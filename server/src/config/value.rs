@@ -131,12 +131,16 @@ mod tests {
 
     #[test]
     fn spans_need_their_unit() {
-        for (text, millis) in
-            [("500ms", 500), ("30 s", 30_000), ("2 m", 120_000), ("1h", 3_600_000)]
-        {
+        for (text, millis) in [
+            ("500ms", 500),
+            ("30 s", 30_000),
+            ("2 m", 120_000),
+            ("1h", 3_600_000),
+            ("1 d", 86_400_000),
+        ] {
             assert_eq!(span(text), Ok(Duration::from_millis(millis)), "{text}");
         }
-        for text in ["30", "", "s", "1 d", "1 S"] {
+        for text in ["30", "", "s", "1 y", "1 S"] {
             assert!(span(text).is_err(), "{text}");
         }
     }
