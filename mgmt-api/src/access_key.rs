@@ -97,7 +97,7 @@ pub struct NewAccessKey {
     pub secret_key: Hidden,
 }
 
-/// Changes the access key in the path.
+/// Changes the access key in the path. A limit is lifted by `null`, never by leaving its field out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ChangeAccessKey {
@@ -106,8 +106,10 @@ pub struct ChangeAccessKey {
     /// What it is for, at most 200 characters.
     pub about: String,
     /// When it stops to work, if it does.
+    #[serde(deserialize_with = "Option::deserialize")]
     pub ends: Option<Timestamp>,
     /// What it is limited to, in the language of AWS IAM.
+    #[serde(deserialize_with = "Option::deserialize")]
     pub policy: Option<String>,
     /// [`AccessKey::changed`] as it was read. If it was changed since, the request is refused.
     #[serde(default)]

@@ -69,9 +69,9 @@ impl Address {
         let Ok(all) = UrlSearchParams::new_with_str(&self.search.get()) else { return path };
         all.delete("after");
         if value.is_empty() {
-            all.delete(name)
+            all.delete(name);
         } else {
-            all.set(name, value)
+            all.set(name, value);
         }
         format!("{path}?{}", String::from(all.to_string()))
     }

@@ -138,9 +138,10 @@ pub(crate) fn name(text: &str) -> String {
         c.is_control()
             || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}')
     };
+    let is_blank = text.trim().is_empty();
     let mut shown = String::with_capacity(text.len());
     for letter in text.chars() {
-        if odd(letter) {
+        if is_blank || odd(letter) {
             shown.extend(letter.escape_unicode());
         } else {
             shown.push(letter);

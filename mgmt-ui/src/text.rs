@@ -75,9 +75,11 @@ texts! {
     // The state of the server.
     all_is_well = "Everything is served and safe to restart";
     some_writes_fail = "Reads work, some writes do not";
-    something_is_damaged = "Everything is served, but something is damaged";
+    something_is_damaged = "Something is damaged; the rest is served";
     nothing_is_written = "Nothing is written until the next start";
     it_is_stopping = "The server is stopping";
+    state_unknown = "The state of the server is not known";
+    no_news = "No answer";
     serving = "Serving";
     degraded = "Degraded";
     failed = "Failed";
@@ -88,7 +90,7 @@ texts! {
 
     // Figures.
     capacity = "Capacity";
-    of(total) = "of {total}";
+    free_of(total) = "free of {total}";
     percent_used(percent) = "{percent} % used";
     objects_take(size) = "Objects {size}";
     others_take(size) = "Other files {size}";
@@ -98,7 +100,7 @@ texts! {
     no_forecast = "forecast after the first day";
     requests = "Requests";
     per_second = "/s";
-    in_a_minute(count) = "{count} in the last minute";
+    in_the_last(count, seconds) = "{count} in the last {seconds} s";
     failed_requests(count) = "{count} failed";
     answer_time = "Answer time, p99";
     p99_why = "99 of 100 answers took no longer";
@@ -132,12 +134,14 @@ texts! {
     stop_keeping = "Keep no more versions";
     this_bucket = "This bucket";
     versions = "Versions";
-    with_versions(objects, size) = "{objects} objects, {size}, versions are kept";
-    without_versions(objects, size) = "{objects} objects, {size}";
+    with_versions(objects, size) = "{objects}, {size}, versions are kept";
+    without_versions(objects, size) = "{objects}, {size}";
+    one_object = "1 object";
+    some_objects(count) = "{count} objects";
     empty = "Empty";
     empty_this(name) = "Empty {name}?";
     everything_goes(objects, versions, size) =
-        "{objects} objects and {versions} old versions go, {size} in all. They cannot be restored.";
+        "Everything is deleted for good. Objects: {objects}, old versions: {versions}, {size}.";
     delete_bucket = "Delete bucket";
     delete_this(name) = "Delete {name}?";
     empty_first = "There is something in it, perhaps old versions or what is still being removed. \
@@ -205,8 +209,7 @@ texts! {
     files_of(done, total) = "{done} of {total} done";
     speed(rate, left) = "{rate}/s, {left} left";
     sent_again(why) = "{why} Trying again.";
-    one_taken = "There is an object with this name.";
-    taken(count) = "{count} names are taken.";
+    taken(names) = "Already there: {names}. What is replaced is lost, unless versions are kept.";
     keep_both = "Keep both";
     replace = "Replace";
     skip = "Skip";
@@ -223,10 +226,10 @@ texts! {
     what_to_do = "What to do";
     writes_refused = "Some writes are refused.";
     damaged(count) = "Damaged objects: {count}.";
-    damaged_why = "They cannot be read any more. All others can.";
+    damaged_why = "What is damaged cannot be read any more. Everything else can.";
     check_drive = "Look at the whole drive";
-    check_why = "Stop the server first. This changes nothing, lists everything that is damaged, \
-        and says what helps.";
+    check_why = "Stop the server, then run this with its folder for DRIVE. It only reads, lists \
+        everything that is damaged, and says what helps.";
     drive_full(percent) = "The drive is {percent} % full.";
     drive_full_why = "When it is full, nothing more can be stored.";
     free_space = "Free space";
@@ -274,7 +277,8 @@ texts! {
     delete_one(name) = "Delete {name}";
     user_goes(keys) =
         "Access keys that go with the user: {keys}. What uses them stops working at once.";
-    password_of(name) = "Password of {name}";
+    set_password = "Set password";
+    password_of(name) = "Set password of {name}";
     password_why = "The user is signed out everywhere, and signs in with the new one.";
     new_group = "New group";
     members = "Members";
@@ -287,7 +291,7 @@ texts! {
 
     // The own password.
     change_password = "Change password";
-    present_password = "Present password";
+    present_password = "Current password";
     new_password = "New password";
     password_changed = "Your password is changed";
     others_signed_out = "Wherever else you were signed in, you have to sign in again.";
@@ -328,7 +332,7 @@ texts! {
     // Policies.
     policies = "Policies";
     new_policy = "New policy";
-    account_number(number) = "Policies name this account by {number}.";
+    account_number(number) = "The ID of this account is {number}.";
     of_this_account = "Made in this account";
     at_line(line, column) = "Line {line}, column {column}:";
     insert_action = "Insert an action";
@@ -338,14 +342,13 @@ texts! {
     who_has_it = "Who has it";
     nobody_has_it = "Nobody. Choose it for a user or a group on the page People.";
     policy_goes = "That works only while nobody has it.";
-    take_this = "Go on with this one";
+    take_this = "Discard mine, use this one";
     try_access = "Try it";
     empty_for_anybody = "Leave it empty for somebody who does not sign in.";
-    does = "Does";
-    to_what = "To";
+    to_what = "Bucket or object";
     such_as_photos = "A bucket, or an object such as photos/2026/a.jpg.";
-    allowed_by(statement, place) = "Allowed by statement {statement} of {place}.";
-    denied_by(statement, place) = "Denied by statement {statement} of {place}.";
+    allowed_by(statement, place) = "Allowed by statement “{statement}” of {place}.";
+    denied_by(statement, place) = "Denied by statement “{statement}” of {place}.";
     allowed_to_the_account = "Allowed: the account itself may do everything.";
     nothing_allows = "Denied: nothing allows it.";
     of_the_policy(policy) = "the policy {policy}";
@@ -408,7 +411,8 @@ texts! {
 
     // The audit.
     audit = "Audit";
-    audit_why = "Who changed what in this account, who signed in, and what was refused.";
+    audit_why = "Who changed what in this account, who signed in, and what was refused. Times are \
+        those of this browser.";
     download_lines = "Download as JSON lines";
     not_saved = "the browser could not save the file: use `coffer audit --json`";
     topic = "Topic";

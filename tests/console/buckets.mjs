@@ -184,7 +184,7 @@ walk("a taken name is asked about once", async (open) => {
   await page.getByRole("heading", { name: "Uploads done" }).waitFor();
   expect(page, /status of 412 /);
   await upload(page, text("a.txt", "2"), text("b.txt", "2"), text("c.txt", "2"));
-  await page.getByText("2 names are taken.").waitFor();
+  await page.getByText(/^Already there: \S+ and 1 more\./).waitFor();
   await look(page, "taken");
   await page.getByRole("button", { name: "Keep both" }).click();
   await page.getByRole("link", { name: "a (2).txt" }).waitFor();

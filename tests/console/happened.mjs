@@ -105,7 +105,7 @@ walk("who can read an object, and two who edit the policy of its bucket", async 
 
   await page.getByRole("link", { name: "harbour.jpg" }).click();
   await page.getByRole("button", { name: "Who can read this?" }).click();
-  await page.getByText("anna: Allowed by statement Everything of the policy administrator").waitFor();
-  await page.getByText("bert: Allowed by statement Mine of the bucket's policy").waitFor();
+  await page.getByText("anna: Allowed by statement “Everything” of the policy administrator").waitFor();
+  await page.getByText("bert: Allowed by statement “Mine” of the bucket's policy").waitFor();
   await look(page, "readers");
 });

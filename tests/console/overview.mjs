@@ -69,7 +69,7 @@ walk("a damaged object is named, with what to do", async (open) => {
   expect(page, /ERR_(CONNECTION_\w+|EMPTY_RESPONSE|SOCKET_NOT_CONNECTED)/);
   expect(page, /status of 503/);
   await please("damage photos/harbour.jpg");
-  await heading(page, "Everything is served, but something is damaged");
+  await heading(page, "Something is damaged; the rest is served");
   const needs = page.getByRole("region", { name: "What needs you" });
   await needs.getByRole("button", { name: "What to do" }).click();
   const dialog = page.getByRole("dialog");

@@ -18,6 +18,8 @@ walk("every page can be looked at", async (open) => {
     await page.goto(new URL(path, page.url()).href);
     await page.getByRole("heading", { name: heading }).first().waitFor();
     await look(page, name);
+    // Another theme or width must not cost what somebody has written.
+    if (name === "gallery") assert.match(await page.locator("#policy").inputValue(), /Statement/);
   }
 });
 

@@ -77,8 +77,8 @@ walk("somebody gets a password, and then chooses another", async (open) => {
   const body = { name: "carl", password: FIRST, policies: ["readonly"] };
   await call(page, "POST", "/api/v1/users", body);
   await page.getByRole("link", { name: "People" }).click();
-  await page.getByRole("button", { name: "Password of carl" }).click();
-  const set = page.getByRole("dialog", { name: "Password of carl" });
+  await page.getByRole("button", { name: "Set password of carl" }).click();
+  const set = page.getByRole("dialog", { name: "Set password of carl" });
   await secretField(set, "New password").fill(SECOND);
   await set.getByRole("button", { name: "Save" }).click();
   await set.waitFor({ state: "detached" });
@@ -91,12 +91,12 @@ walk("somebody gets a password, and then chooses another", async (open) => {
   await carl.keyboard.press("Enter");
   const own = carl.getByRole("dialog", { name: "Change password" });
   expect(carl, /status of 40[03] .*\/me\/password$/);
-  await secretField(own, "Present password").fill(FIRST);
+  await secretField(own, "Current password").fill(FIRST);
   await secretField(own, "New password").fill(FIRST);
   await own.getByRole("button", { name: "Save" }).click();
-  await own.locator(".wrong", { hasText: "old password is wrong" }).waitFor();
+  await own.locator(".wrong", { hasText: "current password is wrong" }).waitFor();
   await look(carl, "own-password");
-  await secretField(own, "Present password").fill(SECOND);
+  await secretField(own, "Current password").fill(SECOND);
   await own.getByRole("button", { name: "Save" }).click();
   await carl.getByRole("dialog", { name: "Your password is changed" }).waitFor();
 

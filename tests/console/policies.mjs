@@ -97,13 +97,13 @@ walk("a trial names the statement that decides", async (open) => {
   await call(page, "POST", "/api/v1/users", { name: "dora", groups: ["devs"], policies: [] });
   const trial = page.getByRole("region", { name: "Try it" });
   const who = trial.getByRole("textbox", { name: "User or access key" });
-  const does = trial.getByRole("combobox", { name: "Does" });
+  const does = trial.getByRole("combobox", { name: "Action" });
   await who.fill("dora");
   await does.fill("s3:GetObject");
-  await trial.getByRole("textbox", { name: "To" }).fill("photos/harbour.jpg");
+  await trial.getByRole("textbox", { name: "Bucket or object" }).fill("photos/harbour.jpg");
   const ask = trial.getByRole("button", { name: "Try it" });
   await ask.click();
-  const said = "Allowed by statement ListAndRead of the policy readonly, from the group devs.";
+  const said = "Allowed by statement “ListAndRead” of the policy readonly, from the group devs.";
   await trial.getByText(said).waitFor();
   await look(page, "trial");
   await does.fill("s3:PutObject");

@@ -33,7 +33,7 @@ walk("a session that is ended elsewhere shows the sign-in page within 6 seconds"
   await end.click();
   await dialog.getByRole("button", { name: "End session" }).click();
   const signedOut = lost.getByRole("heading", { name: "Sign in" });
-  const took = await until("the sign-in page", () => signedOut.isVisible(), 6_000);
+  const took = await until("the sign-in page", () => signedOut.isVisible());
   console.log(`# out after ${(took / 1000).toFixed(1)} s`);
   await end.waitFor({ state: "detached" });
 

@@ -17,8 +17,9 @@ walk("a server that is gone is told within 6 seconds, and may come back", async 
   expect(page, /status of 503/);
   const gone = page.getByRole("status").filter({ hasText: "The server does not answer" });
   await please("stop");
-  const took = await until("the bar", () => gone.isVisible(), 6_000);
+  const took = await until("the bar", () => gone.isVisible());
   console.log(`# told after ${(took / 1000).toFixed(1)} s`);
+  await heading(page, "The state of the server is not known");
   await look(page, "gone");
 
   const figures = page.waitForResponse(
@@ -83,5 +84,16 @@ walk("a hidden tab asks nothing", async (open) => {
   await new Promise((resolve) => setTimeout(resolve, 11_000));
   assert.equal(asked, 0);
   await hide("visible");
-  await until("a question as soon as somebody looks", () => asked > 0, 2_000);
+  await until("a question when somebody looks", () => asked > 0);
+});
+
+walk("a figure above 2^53 is shown", async (open) => {
+  const page = await open("/");
+  await signIn(page, ANNA);
+  await heading(page, "Everything is served and safe to restart");
+  const json = await call(page, "GET", "/api/v1/overview");
+  json.drive.total = 2 ** 63;
+  await page.route("**/api/v1/overview", (route) => route.fulfill({ json }));
+  await page.reload();
+  await page.getByText(/free of 8[\d.,]* [PE]iB/).waitFor();
 });

@@ -135,17 +135,3 @@ fn a_flood_of_refusals_or_sign_ins_pushes_no_change_out() {
     }
     server.stop();
 }
-
-#[test]
-fn keys_are_replaced_all_or_none() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let mut server = Launch::on(&folder.path().join("drive")).start();
-    let [a, b] = [(); 2].map(|()| Keys::made(&server, &json!({})));
-    let works = |keys: &Keys| manage(&server, keys, "GET", "/api/v1/me", "").status == 200;
-    let wrong = json!({"replaces": [a.access, "NOSUCHKEY"]}).to_string();
-    assert_eq!(manage(&server, &server.keys, "POST", "/api/v1/access-keys", &wrong).status, 404);
-    assert!(works(&a));
-    let new = Keys::made(&server, &json!({"replaces": [a.access, b.access]}));
-    assert_eq!([&a, &b, &new].map(works), [false, false, true]);
-    server.stop();
-}

@@ -156,8 +156,15 @@ impl<S: DocumentStore> Inner<S> {
 }
 
 /// What somebody needs who repairs the policies of all others.
-const REPAIRS: [&str; 4] =
-    ["iam:UpdateUser", "iam:AttachUserPolicy", "iam:DetachUserPolicy", "iam:CreatePolicyVersion"];
+const REPAIRS: [&str; 7] = [
+    "iam:UpdateUser",
+    "iam:AttachUserPolicy",
+    "iam:DetachUserPolicy",
+    "iam:CreatePolicyVersion",
+    "iam:ListUsers",
+    "iam:ListGroups",
+    "iam:ListPolicies",
+];
 
 /// Accounts in which somebody can sign in with a password and may do everything.
 fn with_administrator(directory: &Directory) -> BTreeSet<AccountId> {

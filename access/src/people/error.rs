@@ -76,12 +76,15 @@ pub enum PeopleError {
     /// It cannot be changed here.
     #[error("{0}")]
     Fixed(&'static str),
+    /// A key would lose limits that it has to keep.
+    #[error("{0}")]
+    Wider(&'static str),
     /// There can be no more.
     #[error("there can be at most {1} {0}")]
     TooMany(&'static str, usize),
-    /// A key shall end at a time that is past.
-    #[error("the key would have ended already: give the end in milliseconds since 1970")]
-    Past,
+    /// A key shall end at a time that is past, or too far away.
+    #[error("the end has to be between now and the year 3000: give it in milliseconds since 1970")]
+    End,
     /// The text is not a policy.
     #[error(transparent)]
     Policy(#[from] PolicyError),

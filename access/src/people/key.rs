@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_types::{AccessKeyId, AccountId, Timestamp, UserName};
+use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId, UserName};
 
 use super::draft::{check_seen, next};
 use super::target::Target;
@@ -21,6 +21,8 @@ const UNUSED_DAYS: u32 = 90;
 const KEYS_MAX: usize = 100;
 /// Characters that may say what a key is for.
 const ABOUT_MAX: usize = 200;
+/// The year 3000, in milliseconds.
+const END_MAX: u64 = 32_503_680_000_000;
 
 /// An access key to be made.
 #[derive(Clone, Debug)]
@@ -170,10 +172,12 @@ impl<S: DocumentStore> Inner<S> {
             None => None,
             Some(name) => Some(user::find(&draft.directory, &UserOf { account, name })?.id.clone()),
         };
+        check_within(create.principal(), user.as_ref(), &terms)?;
         for id in &replaces {
             let old = key_of(&draft.directory, account, *id);
             self.also(&create, action::DeleteAccessKey, &old)?;
             let old = Arc::clone(find(&draft.directory, &old)?);
+            check_limits_kept(&old.terms, &terms)?;
             draft.remove_key(&old);
         }
         let owner = &draft.directory;
@@ -209,6 +213,9 @@ impl<S: DocumentStore> Inner<S> {
         check_seen(key.changed, seen)?;
         check_about(&terms)?;
         check_end(&terms, Some(&key.terms), self.now())?;
+        if (terms.ends, &terms.policy) != (key.terms.ends, &key.terms.policy) {
+            check_within(change.principal(), key.user.as_ref(), &terms)?;
+        }
         let changed = next(key.changed, self.now());
         let key = draft.put_key(AccessKey { changed, terms, ..key });
         if !key.works(self.now()) {
@@ -271,11 +278,40 @@ fn check_about(terms: &KeyTerms) -> Result<(), PeopleError> {
     if fits { Ok(()) } else { Err(PeopleError::TooMany("characters about a key", ABOUT_MAX)) }
 }
 
-/// Refuses a new end that is past: a program that counts in seconds would get a key that never works.
+/// Refuses a new end in another unit: a program that counts in seconds would get a key that never
+/// works, and one that counts in microseconds a key that never ends.
 fn check_end(terms: &KeyTerms, old: Option<&KeyTerms>, now: Timestamp) -> Result<(), PeopleError> {
     let is_old = old.is_some_and(|old| old.ends == terms.ends);
-    let is_past = terms.ends.is_some_and(|ends| ends <= now);
-    if is_past && !is_old { Err(PeopleError::Past) } else { Ok(()) }
+    let is_wrong = terms.ends.is_some_and(|ends| ends <= now || ends.as_millis() >= END_MAX);
+    if is_wrong && !is_old { Err(PeopleError::End) } else { Ok(()) }
+}
+
+/// A key that may manage keys could otherwise lift its own limits, or make a sibling without them.
+/// Whether one policy allows less than another cannot be decided in general, so it has to be the same.
+fn check_within(by: &Principal, user: Option<&UserId>, new: &KeyTerms) -> Result<(), PeopleError> {
+    let own = match by {
+        Principal::Holder(key) if user.is_none() || key.user.as_ref() == user => &key.terms,
+        _ => return Ok(()),
+    };
+    let lasts_longer = own.ends.is_some_and(|own| new.ends.is_none_or(|new| new > own));
+    if lasts_longer || (own.policy.is_some() && own.policy != new.policy) {
+        return Err(PeopleError::Wider(
+            "your access key is limited: give this one the same policy and no later end, or sign in \
+             with a password",
+        ));
+    }
+    Ok(())
+}
+
+/// A rotation that forgets the limits must not turn a narrow key into one that may do everything.
+fn check_limits_kept(old: &KeyTerms, new: &KeyTerms) -> Result<(), PeopleError> {
+    if (old.policy.is_some() && new.policy.is_none()) || (old.ends.is_some() && new.ends.is_none())
+    {
+        return Err(PeopleError::Wider(
+            "the key that it replaces has a policy or an end: give the new one those, too",
+        ));
+    }
+    Ok(())
 }
 
 fn owner(directory: &Directory, key: &AccessKey) -> Option<UserName> {

@@ -66,16 +66,17 @@ impl From<PeopleError> for Failure {
             PeopleError::LockedOut => conflict("locked-out", "Nothing is allowed"),
             PeopleError::InUse => conflict("policy-in-use", "The policy is in use"),
             PeopleError::Fixed(_) => conflict("fixed", "It cannot be changed here"),
+            PeopleError::Wider(_) => conflict("wider-key", "The key would have fewer limits"),
             PeopleError::TooMany(..) => conflict("too-many", "There are too many"),
-            PeopleError::Past => {
-                Self::bad_request("past-end", "The end is past", error.to_string())
+            PeopleError::End => {
+                Self::bad_request("bad-end", "The end is out of range", error.to_string())
                     .at(Some("ends".to_owned()))
             }
             PeopleError::Policy(refused) => refused.into(),
             PeopleError::Denied(denied) => denied.into(),
             PeopleError::Password(refused) => refused.into(),
             PeopleError::OldPassword(SignInError::Wrong) => {
-                let detail = "the old password is wrong: check Caps Lock";
+                let detail = "the current password is wrong: check Caps Lock";
                 Self::new(StatusCode::FORBIDDEN, "wrong-password", "Not changed", detail)
                     .at(Some("old".to_owned()))
             }

@@ -93,7 +93,7 @@ fn table(page: AuditEntries, address: Address, opened: Opened) -> AnyView {
     let rows: Vec<_> = page.entries.into_iter().map(|entry| row(entry, opened)).collect();
     let columns = vec![
         ("", text::time()),
-        ("", text::who()),
+        ("wide", text::who()),
         ("", text::action()),
         ("wide", text::target()),
         ("wider", text::address()),
@@ -118,10 +118,12 @@ fn row(entry: AuditEntry, opened: Opened) -> AnyView {
     let spoken = text::details_of(&entry.action, &target);
     let open =
         parts::act(entry.action.clone(), spoken, false, move || opened.set(Some(entry.clone())));
+    let below = parts::narrow(format!("{target} · {who}"));
+    let action = view! { <span data-server="">{open}</span>" "{outcome}{below} };
     parts::row(vec![
         parts::datum("dim fold", time),
-        parts::datum("wrap", who),
-        parts::cell("fold", view! { <span data-server="">{open}</span>" "{outcome} }.into_any()),
+        parts::datum("wrap wide", who),
+        parts::cell("fold", action.into_any()),
         parts::datum("wrap wide", target),
         parts::datum("dim wider", address),
     ])

@@ -6,6 +6,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use crate::icon::{self, icon};
+use crate::session::Session;
 use crate::{browser, format, text};
 
 /// Lines with a button that copies them.
@@ -60,4 +61,10 @@ pub(crate) fn tries(target: &str, writes: bool, lists: bool) -> String {
     let write = || format!("echo \"It works\" | aws s3 cp - {}\n", address("hello.txt"));
     let list = || format!("aws s3 ls {}\n", address(""));
     [writes.then(write), lists.then(list)].into_iter().flatten().collect()
+}
+
+/// A line of `aws s3` that names this store: without that, a shell that is not set up sends to AWS.
+pub(crate) fn aws(command: &str) -> String {
+    let address = Session::get().me.with_untracked(|me| Some(me.as_ref()?.server.s3.clone()));
+    format!("aws s3 {command} --endpoint-url {}\n", format::shell(&address.unwrap_or_default()))
 }

@@ -102,7 +102,8 @@ pub(crate) fn field(field: Field, input: Input) -> AnyView {
             <label for=id>{label}</label>
             <input id=id name=id type=kind autocomplete=fill autocapitalize="off" list=list
                 spellcheck="false" required=required node_ref=element aria-describedby=about.clone()
-                aria-invalid=move || is_wrong().to_string() bind:value=field.value />
+                aria-invalid=move || is_wrong().to_string() bind:value=field.value
+                on:beforeinput=move |_| field.wrong.set(None) />
             {choices}
             <p id=about class=move || if is_wrong() { "wrong" } else { "" }
                 data-server=move || is_wrong().then_some("")>

@@ -24,7 +24,7 @@ pub(crate) use card::{
 };
 pub(crate) use chart::{Chart, Series, Unit};
 pub(crate) use choose::{choose, picks};
-pub(crate) use copy::{connect, lines, tries};
+pub(crate) use copy::{aws, connect, lines, tries};
 pub(crate) use dialog::{Dialog, ask, dialog};
 pub(crate) use draft::{Draft, actions};
 pub(crate) use filter::{filter, filter_among};
@@ -34,5 +34,5 @@ pub(crate) use meanwhile::meanwhile;
 pub(crate) use menu::{item, menu};
 pub(crate) use search::search;
 pub(crate) use sheet::{Sending, Sheet, sheet};
-pub(crate) use table::{cell, datum, facts, row, table};
+pub(crate) use table::{cell, datum, facts, narrow, row, table};
 pub(crate) use words::{alert, words};

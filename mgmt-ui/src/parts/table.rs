@@ -29,6 +29,11 @@ pub(crate) fn datum(class: &'static str, text: String) -> AnyView {
     view! { <td class=class data-server="">{text}</td> }.into_any()
 }
 
+/// A second line of a cell, with what stands in the columns that a phone has no room for.
+pub(crate) fn narrow(text: String) -> AnyView {
+    view! { <p class="narrow" data-below=text></p> }.into_any()
+}
+
 /// Names, each with what the server says about it.
 pub(crate) fn facts(facts: Vec<(String, String)>) -> AnyView {
     let fact = |(name, value)| view! { <dt>{name}</dt><dd data-server="">{value}</dd> }.into_any();

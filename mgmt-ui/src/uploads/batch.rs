@@ -36,8 +36,8 @@ pub(crate) struct Batch {
     /// Those that it had before.
     pub(super) found: ArcRwSignal<u64>,
     pub(super) done: ArcRwSignal<usize>,
-    /// How many files have keys that are taken; the person has to choose.
-    pub(super) taken: ArcRwSignal<usize>,
+    /// The first key that is taken, and how many more are; the person has to choose.
+    pub(super) taken: ArcRwSignal<Option<(String, usize)>>,
     pub(super) choice: ArcRwSignal<Option<Choice>>,
     /// Why something is being sent again.
     pub(super) trouble: ArcRwSignal<Option<String>>,
@@ -64,7 +64,7 @@ impl Batch {
             sent: ArcRwSignal::new(0),
             found: ArcRwSignal::new(0),
             done: ArcRwSignal::new(0),
-            taken: ArcRwSignal::new(0),
+            taken: ArcRwSignal::new(None),
             choice: ArcRwSignal::new(None),
             trouble: ArcRwSignal::new(None),
             failed: ArcRwSignal::new(Vec::new()),

@@ -32,11 +32,11 @@ impl Batch {
     /// Sends everything.
     pub(super) async fn run(&self, uploads: Uploads, jobs: Vec<Job>) {
         let taken = self.round(uploads, jobs, false).await;
-        if !taken.is_empty() {
+        if let Some(first) = taken.iter().map(|job| &job.key).min() {
             uploads.pulse.now();
-            self.taken.set(taken.len());
+            self.taken.set(Some((first.clone(), taken.len() - 1)));
             let choice = self.chosen().await;
-            self.taken.set(0);
+            self.taken.set(None);
             match choice {
                 Choice::Skip => self.done.update(|done| *done += taken.len()),
                 Choice::Replace => drop(self.round(uploads, taken, true).await),

@@ -87,9 +87,8 @@ fn line(batch: Batch) -> AnyView {
 
 /// What the person should know of a batch, or decide.
 fn below(batch: &Batch) -> AnyView {
-    let taken = batch.taken.get();
-    if taken > 0 {
-        return question(batch, taken);
+    if let Some((first, more)) = batch.taken.get() {
+        return question(batch, format::name(&first), more);
     }
     let failed = batch.failed.get();
     if !failed.is_empty() {
@@ -130,7 +129,7 @@ fn speed(batch: &Batch) -> String {
     text::speed(format::bytes(rate), format::lasting(left))
 }
 
-fn question(batch: &Batch, taken: usize) -> AnyView {
+fn question(batch: &Batch, first: String, more: usize) -> AnyView {
     let choices = [
         (Choice::KeepBoth, text::keep_both()),
         (Choice::Replace, text::replace()),
@@ -144,7 +143,7 @@ fn question(batch: &Batch, taken: usize) -> AnyView {
             </button>
         }
     });
-    let asked = if taken == 1 { text::one_taken() } else { text::taken(taken) };
+    let asked = text::taken(if more == 0 { first } else { text::and_others(first, more) });
     view! { <p role="alert">{asked}</p><div class="row">{buttons.into_iter().collect::<Vec<_>>()}</div> }
         .into_any()
 }

@@ -29,7 +29,7 @@ pub(super) fn all(layers: &Layers) -> Vec<Shown> {
 /// no effect while a variable or a flag overrides it.
 fn change(setting: &Setting, origin: &Origin) -> String {
     let edit = match origin {
-        Origin::Default => format!("set it in `coffer.toml` or as `{}`", setting.variable()),
+        Origin::Default => format!("set it in the settings file or as `{}`", setting.variable()),
         Origin::File(path, _) => format!("edit `{}`", path.display()),
         Origin::Variable(name) => format!("change the variable `{name}`"),
         Origin::Flag(name) => format!("change `{name}` on the command line"),

@@ -349,6 +349,10 @@ async fn a_denial_cannot_be_deleted_with_its_group_nor_shut_the_last_administrat
     assert!(matches!(deleted, Err(PeopleError::Denied(Denied::NotAllowed))));
 
     house.add("boss").await.expect("created");
+    let blind = deny.replace(r#""*", "R"#, r#""iam:List*", "R"#);
+    house.write_policy("blind", &blind).await.expect("valid");
+    let blinded = house.change("boss", true, &["administrator", "blind"], None).await;
+    assert!(matches!(blinded, Err(PeopleError::LastAdministrator)));
     let shut_out = house.change("boss", true, &["administrator", "no"], None).await;
     assert!(matches!(shut_out, Err(PeopleError::LastAdministrator)));
 }
@@ -362,7 +366,7 @@ async fn a_key_does_not_end_before_it_begins() {
         NewKey { account: people_of(&house.root()).0, user: None, terms, replaces: Vec::new() };
     let create = allowed(&house.root(), action::CreateAccessKey, key);
     let made = house.people.create_access_key(create).await;
-    assert!(matches!(made, Err(PeopleError::Past)), "seconds instead of milliseconds");
+    assert!(matches!(made, Err(PeopleError::End)), "seconds instead of milliseconds");
 }
 
 #[tokio::test]

@@ -77,7 +77,11 @@ fn facts(bucket: &Bucket) -> String {
     let Some(content) = bucket.content else {
         return text::hidden();
     };
-    let (objects, bytes) = (format::count(content.objects), format::bytes(content.bytes));
+    let objects = match content.objects {
+        1 => text::one_object(),
+        count => text::some_objects(format::count(count)),
+    };
+    let bytes = format::bytes(content.bytes);
     match bucket.versioning {
         Versioning::Enabled => text::with_versions(objects, bytes),
         Versioning::Off | Versioning::Suspended => text::without_versions(objects, bytes),
@@ -126,14 +130,17 @@ fn upload(place: Memo<Place>) -> AnyView {
         paste.remove();
     });
     view! {
-        <label class="btn">
-            {text::upload_folder()}
-            <input class="sr" type="file" multiple=true prop:webkitdirectory=true on:change=chosen />
-        </label>
-        <label class="btn main">
-            {icon(icon::UPLOAD)}{text::upload()}
-            <input class="sr" type="file" multiple=true aria-keyshortcuts="u" on:change=chosen />
-        </label>
+        <div class="row">
+            <label class="btn">
+                {text::upload_folder()}
+                <input class="sr" type="file" multiple=true prop:webkitdirectory=true
+                    on:change=chosen />
+            </label>
+            <label class="btn main">
+                {icon(icon::UPLOAD)}{text::upload()}
+                <input class="sr" type="file" multiple=true aria-keyshortcuts="u" on:change=chosen />
+            </label>
+        </div>
         {parts::anew(move || over.get().then(|| view! { <p class="drop">{text::drop_here()}</p> }))}
     }
     .into_any()

@@ -287,7 +287,7 @@ fn empty(place: &Place) -> AnyView {
     view! {
         <div class="empty">
             <p>{text::nothing_here()}</p>
-            {parts::lines(text::lines_for_your_shell(), format!("aws s3 cp --recursive . {target}\n"))}
+            {parts::lines(text::lines_for_your_shell(), parts::aws(&format!("cp --recursive . {target}")))}
         </div>
     }
     .into_any()

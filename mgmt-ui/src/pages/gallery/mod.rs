@@ -29,7 +29,7 @@ pub(crate) fn page() -> AnyView {
             {forms()}
             {states()}
             {dialogs()}
-            {overview::view(sample::overview(), ().into_any(), RwSignal::new(None))}
+            {overview::view(sample::overview(), None, RwSignal::new(None))}
             {buckets::table(sample::buckets(), "")}
             {sessions::table(sample::sessions(), RwSignal::new(None))}
             {access()}

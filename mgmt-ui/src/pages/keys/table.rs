@@ -57,6 +57,8 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         parts::gets_in(key.active)
     };
     let (id, about, ends) = (key.id.to_string(), key.about.clone(), ends::when(key.ends, now));
+    let user = key.user.as_ref().map_or_else(text::the_account, ToString::to_string);
+    let below = parts::narrow(if about.is_empty() { user } else { format!("{user} · {about}") });
     let end = match key.source {
         KeySource::Start => text::from_the_start().into_any(),
         KeySource::Settings => text::from_the_settings().into_any(),
@@ -64,7 +66,7 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
     };
     view! {
         <tr>
-            <td class="mono" data-server="">{id}</td>
+            <td class="mono" data-server="">{id}{below}</td>
             <td class="wrap wide">{whose}</td>
             <td class="wrap dim wider" data-server="">{about}</td>
             <td class="dim wide">{used}</td>

@@ -20,12 +20,12 @@ pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
         Forecast::NotSoon => text::not_soon(),
         Forecast::Within { days } => format::forecast(days),
     };
-    let (figure, unit) = format::size(stored);
+    let (figure, unit) = format::size(available);
     let (ours, rest) = (format::share(stored, total, 1_000), format::share(others, total, 1_000));
     let inside = view! {
         <div class="in">
             <p class="fig"><span data-server="">{figure}" "{unit}</span>" "
-                <small>{text::of(format::bytes(total))}</small></p>
+                <small>{text::free_of(format::bytes(total))}</small></p>
             {parts::meter(text::percent_used(used), ours, rest)}
             <p class="legend">
                 {parts::swatch("s1", text::objects_take(format::bytes(stored)))}
@@ -45,7 +45,7 @@ pub(super) fn requests(traffic: Traffic) -> AnyView {
         <div class="in">
             <p class="fig"><span data-server="">{format::rate(requests, seconds)}</span>" "
                 <small>{text::per_second()}</small></p>
-            <p class="sub">{text::in_a_minute(format::count(requests))}</p>
+            <p class="sub">{text::in_the_last(format::count(requests), seconds)}</p>
             <p class="sub">{text::failed_requests(format::count(failed))}</p>
         </div>
     };
@@ -73,7 +73,7 @@ pub(super) fn largest(stored: Option<&Stored>) -> AnyView {
         Some([]) => view! {
             <div class="empty">
                 <p>{text::no_buckets()}</p>
-                {parts::lines(text::create_bucket(), "aws s3 mb s3://BUCKET\n".to_owned())}
+                {parts::lines(text::create_bucket(), parts::aws("mb s3://BUCKET"))}
             </div>
         }
         .into_any(),

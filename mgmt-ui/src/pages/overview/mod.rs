@@ -14,16 +14,26 @@ use crate::{browser, format, text};
 pub(crate) fn page() -> AnyView {
     let live = live::watch::<GetOverview>();
     let help = RwSignal::new(None::<Need>);
+    let is_old = Memo::new(move |_| live.failed.with(Option::is_some));
+    let age = move || is_old.get().then(|| parts::age(live));
     view! {
-        {parts::loaded(live, move |overview| view(overview, parts::age(live), help))}
+        {parts::loaded(live, move |overview| view(overview, age(), help))}
         {parts::anew(move || help.get().map(|need| needs::explain(need, help)))}
     }
     .into_any()
 }
 
-/// The page with its figures. A button of a need puts it into `help`.
-pub(crate) fn view(overview: Overview, age: AnyView, help: RwSignal<Option<Need>>) -> AnyView {
-    let (sentence, mood, label) = state(&overview);
+/// The page with its figures. They have an `age` if there are no newer ones. A button of a need puts
+/// it into `help`.
+pub(crate) fn view(
+    overview: Overview,
+    age: Option<AnyView>,
+    help: RwSignal<Option<Need>>,
+) -> AnyView {
+    let (sentence, mood, label) = match age {
+        Some(_) => (text::state_unknown(), Mood::Warning, text::no_news()),
+        None => state(&overview),
+    };
     let Overview { began, start, drive, traffic, stored, needs, .. } = overview;
     let up = browser::now().as_millis().saturating_sub(began.as_millis());
     let start = start.map(|start| {

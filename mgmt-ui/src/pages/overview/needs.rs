@@ -95,7 +95,7 @@ fn tls() -> AnyView {
 }
 
 fn back_up() -> AnyView {
-    let line = "aws s3 sync s3://BUCKET FOLDER\n".to_owned();
+    let line = parts::aws("sync s3://BUCKET FOLDER");
     (parts::lines(text::copy_bucket(), line), paragraph(shown(text::copy_folder()))).into_any()
 }
 

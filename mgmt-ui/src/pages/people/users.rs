@@ -133,7 +133,7 @@ fn buttons(user: User, acts: Acts) -> AnyView {
     });
     let password = session.may::<SetPassword>().then(|| {
         let user = name.clone();
-        parts::act(text::password(), text::password_of(&name), false, move || {
+        parts::act(text::set_password(), text::password_of(&name), false, move || {
             acts.open.set(Some(Open::Password(user.clone())));
         })
     });

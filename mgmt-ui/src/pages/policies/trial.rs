@@ -27,7 +27,7 @@ pub(super) fn card() -> AnyView {
         optional: true,
         ..Input::new("try-who", text::user_or_key())
     };
-    let does = Input { among: Some(parts::actions()), ..Input::new("try-action", text::does()) };
+    let does = Input { among: Some(parts::actions()), ..Input::new("try-action", text::action()) };
     let to = Input {
         help: text::such_as_photos(),
         optional: true,
