@@ -10,7 +10,7 @@ use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_types::{AccountId, AuditTopic, Timestamp};
 
-use crate::entry::{Actor, Entry, Properties};
+use crate::entry::{Actor, Entry, Properties, REPLACES};
 use crate::record::{self, SETTINGS};
 use crate::{Access, Authorized, DocumentStore, PeopleOf, action, documents, pace};
 
@@ -159,11 +159,12 @@ impl AuditFilter {
     fn matches(&self, time: Timestamp, entry: &Entry) -> bool {
         let Actor { user, key, session, address, .. } = &entry.actor;
         let who = &self.who;
+        let replaced = entry.after.iter().find(|(name, _)| name == REPLACES).map(|(_, keys)| keys);
         self.has(entry.topic)
             && self.since.is_none_or(|since| since <= time)
             && self.until.is_none_or(|until| time < until)
             && is_in(&self.action, Some(&entry.action))
-            && is_in(&self.target, Some(&entry.target))
+            && (is_in(&self.target, Some(&entry.target)) || is_in(&self.target, replaced))
             && is_in(&self.address, address.as_ref())
             && (is_in(who, user.as_ref())
                 || is_in(who, key.as_ref())

@@ -28,6 +28,9 @@ pub struct Actor {
     pub address: Option<IpAddr>,
 }
 
+/// The property of a new access key that names the keys that were deleted with it.
+pub(crate) const REPLACES: &str = "replaces";
+
 /// One entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {

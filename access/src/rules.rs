@@ -7,12 +7,12 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use coffer_storage_engine::bucket::BucketRef;
-use coffer_types::BucketId;
+use coffer_types::{BucketId, BucketName};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::entry::{Properties, properties};
-use crate::policy::{Effect, Kind, Policy, PolicyError, Statement};
+use crate::policy::{ActionName, Effect, Kind, Policy, PolicyError, Principal, Statement};
 
 /// The rules of all buckets that have other ones than a new bucket.
 pub(crate) type AllRules = HashMap<BucketId, Arc<BucketRules>>;
@@ -34,6 +34,7 @@ pub struct BucketPolicy {
     /// Whether it allows something to everybody.
     pub is_public: bool,
     pub(crate) compiled: Policy,
+    bucket: BucketName,
 }
 
 /// Which kinds of public access are blocked. The order is on disk.
@@ -78,9 +79,26 @@ impl BucketRules {
 
     /// Whom its policy allows something: accounts by their numbers or ids, users as `NUMBER/NAME`.
     pub fn shared_with(&self) -> BTreeSet<String> {
+        self.allowing().flat_map(Statement::principals).map(ToString::to_string).collect()
+    }
+
+    /// Those of them whom it allows to read.
+    pub(crate) fn readers(&self) -> BTreeSet<String> {
+        let reads = ["s3:GetObject", "s3:GetObjectVersion"];
+        let reads: Vec<_> = reads.into_iter().filter_map(ActionName::find).collect();
+        let reading = self.allowing().filter(|statement| statement.has_any(&reads));
+        reading.flat_map(Statement::principals).map(ToString::to_string).collect()
+    }
+
+    /// The name of the bucket, if its policy allows this principal something by name.
+    pub(crate) fn bucket_shared_with(&self, who: &Principal) -> Option<&BucketName> {
+        let is_named = self.allowing().any(|statement| statement.principals().contains(who));
+        Some(&self.policy.as_ref().filter(|_| is_named)?.bucket)
+    }
+
+    fn allowing(&self) -> impl Iterator<Item = &Statement> {
         let statements = self.policy.iter().flat_map(|policy| policy.compiled.statements());
-        let allowing = statements.filter(|statement| statement.effect() == Effect::Allow);
-        allowing.flat_map(Statement::principals).map(ToString::to_string).collect()
+        statements.filter(|statement| statement.effect() == Effect::Allow)
     }
 
     /// What the audit says about them.
@@ -105,6 +123,11 @@ impl BucketPolicy {
     /// Compiles the policy of a bucket.
     pub(crate) fn parse(text: &str, bucket: &BucketRef) -> Result<Self, PolicyError> {
         let compiled = Policy::parse(text, Kind::Bucket(bucket.name().as_str()))?;
-        Ok(Self { text: text.into(), is_public: compiled.is_public(), compiled })
+        Ok(Self {
+            text: text.into(),
+            is_public: compiled.is_public(),
+            compiled,
+            bucket: bucket.name().clone(),
+        })
     }
 }

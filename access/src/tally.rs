@@ -9,7 +9,8 @@ use coffer_types::{AccountId, Timestamp};
 
 use crate::entry::Entry;
 
-/// Different entries of one topic that an account gets in a minute. The rest is counted as one.
+/// Different entries of one topic that an account gets in a minute from strangers, and as many from
+/// senders who are known, so that noise cannot hide those. The rest is counted as one.
 const KINDS_MAX: usize = 20;
 /// In place of an action or a target: several different ones.
 const VARIOUS: &str = "*";
@@ -24,7 +25,8 @@ impl Tally {
     pub(crate) fn count(&self, time: Timestamp, mut entry: Entry) {
         let mut all = self.lock();
         let counted = all.entry(entry.owner).or_default();
-        let kinds = counted.iter().filter(|(_, other)| other.topic == entry.topic).count();
+        let share = |entry: &Entry| (entry.topic, entry.actor.account.is_some());
+        let kinds = counted.iter().filter(|(_, other)| share(other) == share(&entry)).count();
         if kinds >= KINDS_MAX && !counted.iter().any(|(_, other)| is_alike(other, &entry)) {
             let refused = entry.refused.map(|_| "too many different ones to name each".to_owned());
             let various = Entry::new(entry.owner, entry.topic, VARIOUS, VARIOUS.to_owned());
@@ -79,6 +81,16 @@ mod tests {
     fn refuse(tally: &Tally, target: String) {
         let entry = Entry::new(AccountId::from_bytes([7; 32]), AuditTopic::Refusals, "get", target);
         tally.count(Timestamp::default(), entry);
+    }
+
+    #[test]
+    fn strangers_cannot_hide_the_refusal_of_somebody_who_is_known() {
+        let tally = Tally::default();
+        (0..100).for_each(|n| refuse(&tally, format!("bucket/b{n}")));
+        let (time, mut known) = tally.pending().remove(0);
+        known.actor.account = coffer_types::AccountName::parse("root").ok();
+        tally.count(time, known.clone());
+        assert!(tally.pending().contains(&(time, known)));
     }
 
     #[test]

@@ -35,6 +35,9 @@ pub struct Bucket {
     pub versioning: Versioning,
     /// What is in it; `None` for whoever may not list it.
     pub content: Option<Content>,
+    /// For whoever may not list it: a folder that they may list, if their policies name one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub folder: Option<String>,
     /// Who may use it; `None` for whoever may not know.
     pub access: Option<BucketAccess>,
 }

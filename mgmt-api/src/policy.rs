@@ -188,11 +188,15 @@ pub struct ListReaders {
 /// request from whoever asks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
+#[allow(clippy::struct_field_names)] // as in every other list
 pub struct Readers {
     /// The first 20.
     pub readers: Vec<Reader>,
     /// How many more there are.
     pub more: u64,
+    /// Whom else the bucket's policy lets read something: from other addresses, by version, or as a
+    /// user of another account. `*` is everybody.
+    pub perhaps: Vec<String>,
 }
 
 /// Somebody who may read an object.

@@ -92,6 +92,13 @@ pub(crate) fn change_density() {
     }
 }
 
+/// Causes a `storage` event in the other tabs of this browser, which share the cookie.
+pub(crate) fn tell_other_tabs() {
+    if let Ok(Some(shared)) = window().local_storage() {
+        let _ = shared.set_item("signed-in", &now().as_millis().to_string());
+    }
+}
+
 /// Sets or removes a preference, for the stylesheet and for the next visit.
 fn prefer(root: &Element, name: &str, value: Option<&str>) {
     let (attribute, kept) = (format!("data-{name}"), window().local_storage().ok().flatten());

@@ -45,6 +45,12 @@ pub(crate) fn of(content_type: &str, name: &str, size: u64) -> Kind {
 /// Whether bytes that were read as UTF-8 are a text, and would be the same when they are written.
 pub(crate) fn is_text(read: &str) -> bool {
     !read.contains(['\0', '\u{fffd}'])
+        && with_line_ends(&read.replace('\r', ""), read.contains('\r')) == read
+}
+
+/// A text as it is stored. Browsers end each line of a text area with `\n`, whatever it had before.
+pub(crate) fn with_line_ends(typed: &str, crlf: bool) -> String {
+    if crlf { typed.replace('\n', "\r\n") } else { typed.to_owned() }
 }
 
 #[cfg(test)]
@@ -68,6 +74,7 @@ mod tests {
         }
         assert_eq!(of("text/plain", "a", TEXT_MAX + 1), Kind::Other);
         assert_eq!(of("video/mp4", "a", u64::MAX), Kind::Film);
+        assert!(is_text("a\r\nb") && !is_text("a\r\nb\n") && !is_text("a\rb"));
         assert!(is_text("a\nb") && !is_text("a\u{fffd}"));
     }
 }

@@ -35,6 +35,12 @@ impl Pulse {
         set_interval(move || pulse.ask(false), BEAT);
         // A tab that was hidden shows old figures: it asks as soon as somebody sees it.
         let _ = window_event_listener_untyped("visibilitychange", move |_| pulse.ask(false));
+        // Somebody else may have signed in, in another tab.
+        let _ = window_event_listener_untyped("storage", move |_| {
+            if session.me.with_untracked(Option::is_some) {
+                spawn_local(who(session, false));
+            }
+        });
         Effect::new(move |_| {
             let first = pulse.beat.get().0 == 0;
             let idle = pulse.asking.get_untracked() == 0;

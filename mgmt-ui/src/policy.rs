@@ -110,6 +110,12 @@ pub(crate) fn verdict(tried: &TriedAccess) -> String {
     }
 }
 
+/// Those whom a bucket's policy names, in a line.
+pub(crate) fn principals(names: Vec<String>) -> String {
+    let in_words = |name| if name == "*" { text::whoever_fits() } else { name };
+    names.into_iter().map(in_words).collect::<Vec<_>>().join(", ")
+}
+
 #[cfg(test)]
 mod tests {
     use coffer_mgmt_api::DecidingStatement;

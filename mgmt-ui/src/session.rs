@@ -51,6 +51,9 @@ impl Session {
     /// when the new one begins, and its cookie may still be on the way.
     pub(crate) fn turn(self) {
         self.turn.update(|turn| *turn += 1);
+        if self.asks().is_some() {
+            browser::tell_other_tabs();
+        }
     }
 
     /// In which turn a question is asked; `None` while somebody signs in.

@@ -305,6 +305,7 @@ texts! {
     whose = "Whose";
     the_account = "The account's own";
     what_for = "What for";
+    used_or_made = "Last used or made";
     not_known = "Not known";
     ended = "Ended";
     never = "Never";
@@ -378,7 +379,10 @@ texts! {
     with(names) = "with {names}";
     who_reads = "Who can read this?";
     everybody = "Everybody, without signing in";
-    own_keys_read = "The account's own keys can, unless the bucket's policy denies it.";
+    own_keys_read = "The account's own keys can, unless the bucket's policy denies it. Conditions \
+        are judged as for a request of yours, now.";
+    perhaps_read(names) = "By the bucket's policy, perhaps also: {names}.";
+    whoever_fits = "anybody who meets its conditions";
 
     // Metrics.
     server = "Server";

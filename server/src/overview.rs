@@ -24,9 +24,11 @@ const DAMAGES_MAX: usize = 100;
 const LARGEST: usize = 5;
 /// Buckets that are listed at once.
 const PAGE: usize = 1_000;
-/// The sizes of all buckets are read again after this many times the time that reading them took:
-/// 5,000 buckets take 25 ms, once a minute.
-const REST: u32 = 2_400;
+/// The sizes of all buckets are read again after this time for each bucket: 5,000 buckets take 25 ms,
+/// every 200 s.
+const REST: Duration = Duration::from_millis(40);
+/// So few buckets are read every time.
+const FEW: u64 = 100;
 
 /// Knows the process and its store.
 pub(crate) struct Overviews {
@@ -81,7 +83,7 @@ impl Overviews {
 
     fn stored(&self, store: &StoreHealth) -> Option<Stored> {
         let StoreHealth { buckets, objects, bytes, .. } = *store;
-        match self.largest() {
+        match self.largest(buckets) {
             Ok(largest) => Some(Stored { buckets, objects, bytes, largest }),
             Err(error) => {
                 tracing::warn!(%error, "the sizes of the buckets cannot be read");
@@ -90,14 +92,15 @@ impl Overviews {
         }
     }
 
-    fn largest(&self) -> Result<Vec<BucketSize>, BucketError> {
+    fn largest(&self, count: u64) -> Result<Vec<BucketSize>, BucketError> {
         let mut kept = self.largest.lock().unwrap_or_else(PoisonError::into_inner);
         let begun = Instant::now();
         if let Some(largest) = kept.as_ref().filter(|largest| begun < largest.read_again) {
             return Ok(largest.buckets.clone());
         }
         let buckets = read_largest(&self.engine, self.root)?;
-        let read_again = begun + begun.elapsed() * REST;
+        let read_again =
+            begun + REST * u32::try_from(count.saturating_sub(FEW)).unwrap_or(u32::MAX);
         *kept = Some(Largest { buckets: buckets.clone(), read_again });
         Ok(buckets)
     }

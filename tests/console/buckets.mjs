@@ -192,3 +192,17 @@ walk("a taken name is asked about once", async (open) => {
   const keys = entries.map(({ object }) => object.key);
   assert.deepEqual(keys, ["a (2).txt", "a.txt", "b (2).txt", "b.txt", "c.txt", "monday.tar"]);
 });
+
+walk("an edit keeps line ends and the byte order mark", async (open) => {
+  const page = await open("/buckets/logs");
+  await signIn(page, ANNA);
+  await heading(page, "logs");
+  await upload(page, text("windows.txt", "\ufeffa\r\nb\r\n"));
+  await page.getByRole("link", { name: "windows.txt" }).click();
+  await page.getByRole("button", { name: "Edit" }).click();
+  await page.getByRole("textbox", { name: "Edit" }).press("Control+End");
+  await page.keyboard.type("c");
+  await page.getByRole("button", { name: "Save" }).click();
+  const stored = () => page.request.get(new URL("/s3/logs/windows.txt", page.url()).href);
+  await becomes(async () => (await (await stored()).body()).toString(), "\ufeffa\r\nb\r\nc");
+});

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 
 import {
-  ANNA, PATIENCE, call, expect, heading, look, please, signIn, until, walk,
+  ANNA, PATIENCE, ROOT, call, expect, heading, look, please, signIn, until, walk,
 } from "./browser.mjs";
 
 walk("a server that is gone is told within 6 seconds, and may come back", async (open) => {
@@ -96,4 +96,16 @@ walk("a figure above 2^53 is shown", async (open) => {
   await page.route("**/api/v1/overview", (route) => route.fulfill({ json }));
   await page.reload();
   await page.getByText(/free of 8[\d.,]* [PE]iB/).waitFor();
+});
+
+walk("every tab shows who has signed in last", async (open) => {
+  const page = await open("/buckets");
+  await signIn(page, ANNA);
+  await page.getByRole("button", { name: "Account AN" }).waitFor();
+  // Between two sessions the old cookie is refused, and a tab that asks then shows the sign-in page.
+  await page.route("**/api/v1/buckets*", (route) => route.fulfill({ json: { buckets: [] } }));
+  const other = await page.context().newPage();
+  await other.goto(new URL("/signin", page.url()).href);
+  await signIn(other, ROOT);
+  await page.getByRole("button", { name: "Account TE" }).waitFor();
 });

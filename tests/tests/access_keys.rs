@@ -18,6 +18,9 @@ fn keys_are_replaced_all_or_none() {
     assert!(works(&a));
     let new = Keys::made(&server, &json!({"replaces": [a.access, b.access]}));
     assert_eq!([&a, &b, &new].map(works), [false, false, true]);
+    let about_a = format!("/api/v1/audit?topic=identity&target={}", a.access);
+    let told = manage(&server, &server.keys, "GET", &about_a, "").json();
+    assert_eq!(told["entries"][0]["target"], format!("key/{}", new.access));
     server.stop();
 }
 

@@ -47,6 +47,64 @@ fn s3(server: &Server, keys: &Keys, request: &Request, body: &str) -> Response {
     connection.receive_for(&request.method).expect("an answer")
 }
 
+/// Gives the bucket `other` a policy that allows anna, or everybody, to read.
+fn share(server: &Server, user: Option<&str>, condition: &Value) {
+    let me = manage(server, &server.keys, "GET", "/api/v1/me", "").json();
+    let number = me["accountNumber"].as_str().expect("a number");
+    let who = user.map_or("*".to_owned(), |user| format!("arn:aws:iam::{number}:user/{user}"));
+    let policy = json!({"Statement": {"Effect": "Allow", "Principal": {"AWS": who},
+        "Action": "s3:GetObject", "Resource": "arn:aws:s3:::other/*", "Condition": condition}});
+    let policy = policy.to_string();
+    let put = Request::new("PUT", "/other").query("policy=").length(policy.len());
+    assert_eq!(s3(server, &server.keys, &put, &policy).status, 204);
+}
+
+#[test]
+fn somebody_who_may_list_one_folder_is_told_which() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (mut server, key) = with_anna(folder.path());
+    let buckets = manage(&server, &key, "GET", "/api/v1/buckets", "").json();
+    assert_eq!(buckets["buckets"][0]["folder"], "home/anna/");
+    server.stop();
+}
+
+#[test]
+fn readers_from_other_addresses_are_not_left_out() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (mut server, _) = with_anna(folder.path());
+    share(&server, None, &json!({"IpAddress": {"aws:SourceIp": "192.0.2.7/32"}}));
+    let told = manage(&server, &server.keys, "GET", "/api/v1/buckets/other/readers?key=a", "");
+    assert_eq!(told.json(), json!({"readers": [], "more": 0, "perhaps": ["*"]}));
+    server.stop();
+}
+
+#[test]
+fn a_new_user_inherits_nothing_from_a_deleted_namesake() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (mut server, _) = with_anna(folder.path());
+    share(&server, Some("anna"), &json!({"Bool": {"aws:SecureTransport": "false"}}));
+    assert_eq!(manage(&server, &server.keys, "DELETE", "/api/v1/users/anna", "").status, 204);
+    let again = manage(&server, &server.keys, "POST", "/api/v1/users", r#"{"name": "anna"}"#);
+    assert_problem(&again, 409, "name-taken");
+    assert!(again.text().contains("the bucket other"), "{}", again.text());
+    server.stop();
+}
+
+#[test]
+fn a_name_that_no_browser_could_ask_for_is_refused() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut server = Launch::on(&folder.path().join("drive")).start();
+    for (path, body) in [
+        ("/api/v1/users", json!({"name": "."})),
+        ("/api/v1/groups", json!({"name": "..", "policies": []})),
+        ("/api/v1/policies", json!({"name": "..", "text": HOME})),
+    ] {
+        let made = manage(&server, &server.keys, "POST", path, &body.to_string());
+        assert_problem(&made, 400, "bad-name");
+    }
+    server.stop();
+}
+
 #[test]
 fn a_narrow_policy_holds_at_every_door() {
     let folder = tempfile::tempdir().expect("a folder");

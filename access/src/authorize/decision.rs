@@ -25,6 +25,8 @@ const DELETES: [&str; 2] = ["s3:DeleteObject", "s3:DeleteObjectVersion"];
 
 /// The most bytes of a header that conditions look at. Longer ones count as missing.
 const HEADER_MAX: usize = 1 << 10;
+/// Folders that are tried for somebody who may not list a whole bucket.
+const FOLDERS_MAX: usize = 8;
 
 /// Who asks, and all policies that count.
 pub(super) struct Decision<'a> {
@@ -94,6 +96,15 @@ impl<'a> Decision<'a> {
         };
         let Some(action) = ActionName::find(action) else { return Some(NOTHING) };
         Some(policy::decide(&self.policies, &Request { action, target, context }))
+    }
+
+    /// The first folders of a bucket that the policies name for the caller.
+    pub(super) fn folders(&self, name: &str, facts: &Facts<'_>) -> Vec<String> {
+        let context = Context { caller: self.caller, owner: self.owner, facts };
+        let Policies { identity, key, bucket } = self.policies;
+        let all = key.into_iter().chain(identity.iter().map(Borrow::borrow)).chain(bucket);
+        let statements = all.flat_map(Policy::statements);
+        statements.flat_map(|it| it.folders(name, &context)).take(FOLDERS_MAX).collect()
     }
 
     /// A policy of the caller, by its position.

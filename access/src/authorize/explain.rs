@@ -1,11 +1,16 @@
 //! Why somebody may do something, or not.
 
+use std::collections::BTreeSet;
+
+use coffer_storage_engine::bucket::BucketRef;
+
 use super::decision::{Decision, Facts};
-use super::{Headers, Principal};
+use super::{Authorized, Headers, Principal};
 use crate::action::{self, Action};
 use crate::client::Sent;
 use crate::directory::Access;
 use crate::grant::Grant;
+use crate::people::PeopleOf;
 use crate::policy::{ActionName, Reason, Side, Statement, Verdict};
 use crate::resource::{Details, Resource};
 
@@ -67,6 +72,35 @@ impl Access {
             Decided { place, statement: statement.clone() }
         });
         Explanation { allowed, decided }
+    }
+
+    /// A folder that somebody may list: where they begin if they may not list the whole bucket.
+    pub fn listable_folder(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        bucket: &BucketRef,
+    ) -> Option<String> {
+        let (directory, resource) = (self.glance(), Resource::Bucket(bucket));
+        let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
+        let facts = Facts { sent, headers, details: Details::default(), version: None };
+        decision.folders(bucket.name().as_str(), &facts).into_iter().find(|folder| {
+            let details =
+                Details { prefix: Some(folder), delimiter: Some("/"), ..Details::default() };
+            let facts = Facts { sent, headers, details, version: None };
+            let verdict = decision.verdict(action::ListBucket.name(), resource, facts);
+            matches!(verdict, Some(Verdict::Allowed(_)))
+        })
+    }
+
+    /// Whom the policy of one of the account's buckets lets read anything, under any condition.
+    pub fn named_readers(
+        &self,
+        tries: &Authorized<action::SimulatePrincipalPolicy, PeopleOf>,
+        bucket: &BucketRef,
+    ) -> BTreeSet<String> {
+        let own = bucket.id().filter(|_| bucket.owner() == Some(tries.input().0));
+        own.map(|id| self.rules_of(id).readers()).unwrap_or_default()
     }
 
     /// Whether somebody could be allowed an action on anything at all, so that it is worth offering.

@@ -187,3 +187,8 @@ pub(super) fn next(last: Timestamp, now: Timestamp) -> Timestamp {
 pub(super) fn check_seen(last: Timestamp, seen: Option<Timestamp>) -> Result<(), PeopleError> {
     if seen.is_none_or(|seen| seen == last) { Ok(()) } else { Err(PeopleError::Changed) }
 }
+
+/// Refuses the two names that browsers and proxies remove from a path.
+pub(super) fn check_name(name: &str) -> Result<(), PeopleError> {
+    if matches!(name, "." | "..") { Err(PeopleError::Dots) } else { Ok(()) }
+}

@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use coffer_storage_engine::documents::DocumentError;
+use coffer_types::BucketName;
 
 use super::hashing::Busy;
 use crate::Denied;
@@ -55,6 +56,15 @@ pub enum PeopleError {
     /// Another one has this name.
     #[error("a {0} is already named {1}")]
     NameTaken(&'static str, String),
+    /// The policy of a bucket would let a new user of this name in.
+    #[error(
+        "the policy of the bucket {0} gives access to a user of this name: remove the name there \
+         first, or choose another"
+    )]
+    NameGranted(BucketName),
+    /// The name cannot stand in a path.
+    #[error("a name cannot be . or ..")]
+    Dots,
     /// The account has nothing of this name.
     #[error("there is no such {0}")]
     Missing(Missing),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp};
 
-use super::draft::{Draft, check_seen, next};
+use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
 use super::user::{check_policies, has_more};
 use super::{Inner, Missing, People, PeopleError, PeopleOf, User};
@@ -92,6 +92,7 @@ impl<S: DocumentStore> Inner<S> {
     ) -> Result<Arc<Group>, PeopleError> {
         let mut draft = self.draft();
         let GroupOf { account, name } = create.input().clone();
+        check_name(name.as_str())?;
         let same = |(owner, other): &(AccountId, GroupName)| {
             *owner == account && other.as_str().eq_ignore_ascii_case(name.as_str())
         };

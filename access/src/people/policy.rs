@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserName};
 
-use super::draft::{check_seen, next};
+use super::draft::{check_name, check_seen, next};
 use super::target::Target;
 use super::{Inner, Missing, People, PeopleError, PeopleOf};
 use crate::directory::Directory;
@@ -114,6 +114,7 @@ impl<S: DocumentStore> Inner<S> {
     ) -> Result<PolicyInfo, PeopleError> {
         let mut draft = self.draft();
         let PolicyOf { account, name } = create.input().clone();
+        check_name(name.as_str())?;
         let policies = &draft.directory.policies;
         let same = |other: &PolicyName| other.as_str().eq_ignore_ascii_case(name.as_str());
         let mut own = policies.keys().filter(|(owner, _)| *owner == account);

@@ -3,7 +3,7 @@
 use coffer_types::{AccessKeyId, AccountId, GroupName, PolicyName, Timestamp, UserName};
 
 use crate::directory::Directory;
-use crate::entry::{Properties, properties};
+use crate::entry::{Properties, REPLACES, properties};
 
 /// The target of a change.
 #[derive(Clone, Copy)]
@@ -53,7 +53,7 @@ impl Target<'_> {
                     ("about", key.terms.about.to_string()),
                     ("ends", listed(key.terms.ends.map(date))),
                     ("policy", listed(key.terms.policy.as_ref().map(|policy| policy.text()))),
-                    ("replaces", listed(replaces)),
+                    (REPLACES, listed(replaces)),
                 ])
             }
         })

@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName};
 
-use super::draft::{check_seen, next};
+use super::draft::{check_name, check_seen, next};
 use super::target::Target;
 use super::{GroupOf, Inner, Missing, People, PeopleError};
 use crate::action::Action;
 use crate::credentials::draw_id;
 use crate::directory::Directory;
 use crate::grant::{self, Grant};
+use crate::policy::Principal;
 use crate::{Account, Authorized, DocumentStore, Secret, Subject, action};
 
 /// Users that an account may have.
@@ -199,10 +200,12 @@ impl<S: DocumentStore> Inner<S> {
             self.also(&create, action::CreateLoginProfile, &user)?;
         }
         let (account, now) = (self.access.account(*account), self.now());
+        let account = account.expect("the proof names it, and accounts are never removed");
+        check_no_heir(&draft.directory, &account, name)?;
         let user = draft.put_user(User {
             id: UserId::parse(&draw_id(&*self.world.rand, "CU")).expect("it was drawn as one"),
             name: name.clone(),
-            account: account.expect("the proof names it, and accounts are never removed"),
+            account,
             created: now,
             changed: now,
             active: true,
@@ -283,11 +286,23 @@ impl<S: DocumentStore> Inner<S> {
     }
 
     fn check_name_free(&self, name: &UserName) -> Result<(), PeopleError> {
+        check_name(name.as_str())?;
         match self.access.snapshot().user_named(name.as_str()) {
             Some(user) => Err(PeopleError::NameTaken("user", user.name.to_string())),
             None => Ok(()),
         }
     }
+}
+
+/// Policies of buckets know users by name. A newcomer must not inherit what a deleted namesake could do.
+fn check_no_heir(
+    directory: &Directory,
+    account: &Account,
+    name: &UserName,
+) -> Result<(), PeopleError> {
+    let named = Principal::User(account.number(), name.as_str().into());
+    let bucket = directory.rules.values().filter_map(|it| it.bucket_shared_with(&named)).min();
+    bucket.map_or(Ok(()), |bucket| Err(PeopleError::NameGranted(bucket.clone())))
 }
 
 /// The user of this name, in this account.

@@ -7,7 +7,7 @@
 //! buckets and objects or none: that is decided when a policy is compiled.
 
 use super::error::Problem;
-use super::glob::{Text, covers_below, glob, may_match_below};
+use super::glob::{MANY, ONE, Text, covers_below, glob, may_match_below};
 use super::names::{ActionSet, On};
 use super::pattern::{Pattern, Syntax};
 use super::request::{Context, Request, Target};
@@ -122,6 +122,14 @@ impl Resource {
             Some((text, true)) => covers_below(&pattern, text),
             Some((text, false)) => glob(&pattern, text),
         }
+    }
+
+    /// The folder of this bucket that it begins with: `home/anna/` for `photos/home/${aws:username}/*`.
+    pub(super) fn folder(&self, bucket: &str, context: &Context<'_>) -> Option<String> {
+        let filled = self.name.filled(context).filter(|_| self.s3)?;
+        let fixed = filled.split(|byte| [MANY, ONE].contains(byte)).next()?;
+        let key = str::from_utf8(fixed).ok()?.strip_prefix(bucket)?.strip_prefix('/')?;
+        Some(key[..=key.rfind('/')?].to_owned())
     }
 
     /// Whether it can name this bucket or something in it.

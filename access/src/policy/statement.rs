@@ -60,7 +60,7 @@ impl Statement {
     }
 
     /// Whether it is about one of these actions.
-    pub(super) fn has_any(&self, actions: &[ActionName]) -> bool {
+    pub(crate) fn has_any(&self, actions: &[ActionName]) -> bool {
         actions.iter().any(|action| self.actions.has(*action))
     }
 
@@ -76,6 +76,16 @@ impl Statement {
     /// Whom it names as `Principal`, or as `NotPrincipal`.
     pub fn principals(&self) -> &[Principal] {
         self.principals.as_ref().map_or(&[], |principals| &principals.named)
+    }
+
+    /// The folders of a bucket in which it may allow the caller something.
+    pub(crate) fn folders(&self, bucket: &str, context: &Context<'_>) -> Vec<String> {
+        if self.effect == Effect::Deny
+            || self.reach(Area::Bucket(bucket), context, false).is_empty()
+        {
+            return Vec::new();
+        }
+        self.resources.iter().filter_map(|resource| resource.folder(bucket, context)).collect()
     }
 
     pub(super) fn parse(

@@ -39,6 +39,7 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
     // What filling has left to do in the background would count as well.
     server.stop()?;
     let server = drive.start(&bench.binary)?;
+    until_quiet(&server)?;
     let root = sign_in(&server, server.endpoint().credentials.as_ref().context("no key")?)?;
     let narrow = sign_in(&server, &narrow_key(&server)?)?;
     let unsigned = Endpoint { credentials: None, ..server.management().clone() };
@@ -68,6 +69,18 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
     }
     report.add(upload(&server, &console, &root)?);
     server.stop()
+}
+
+/// Waits for the end of what a start does in the background, for five minutes at most.
+fn until_quiet(server: &Server) -> anyhow::Result<()> {
+    for _ in 0..20 {
+        let before = server.usage()?.cpu;
+        std::thread::sleep(3 * BEAT);
+        if server.usage()?.cpu.saturating_sub(before) <= Duration::from_millis(50) {
+            return Ok(());
+        }
+    }
+    anyhow::bail!("the server is busy without any request")
 }
 
 /// A minute with an open overview, less what the server uses by itself.

@@ -54,7 +54,11 @@ impl From<PeopleError> for Failure {
         let conflict =
             |kind, title| Self::new(StatusCode::CONFLICT, kind, title, error.to_string());
         match error {
-            PeopleError::NameTaken(..) => {
+            PeopleError::Dots => {
+                Self::bad_request("bad-name", "The name is refused", error.to_string())
+                    .at(Some("name".to_owned()))
+            }
+            PeopleError::NameTaken(..) | PeopleError::NameGranted(_) => {
                 Self::name_taken(&error.to_string()).at(Some("name".to_owned()))
             }
             PeopleError::Missing(what) => missing(what, &error),

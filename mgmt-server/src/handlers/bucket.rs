@@ -31,6 +31,13 @@ pub(super) fn shown<E: Endpoint>(
             Some(Content { objects, versions, delete_markers, bytes })
         }
     };
+    let folder = content.is_none().then(|| {
+        api.access.listable_folder(
+            &asked.principal,
+            (&asked.visit.sent, &asked.agent()),
+            &bucket.into(),
+        )
+    });
     let versioning = match bucket.versioning {
         bucket::Versioning::Off => Versioning::Off,
         bucket::Versioning::Enabled => Versioning::Enabled,
@@ -56,5 +63,12 @@ pub(super) fn shown<E: Endpoint>(
         let blocks_public = rules.block.is_some_and(|block| block.policy);
         BucketAccess { reach, shared_with, has_policy: rules.policy.is_some(), blocks_public }
     });
-    Ok(Bucket { name: bucket.name.clone(), created: bucket.created, versioning, content, access })
+    Ok(Bucket {
+        name: bucket.name.clone(),
+        created: bucket.created,
+        versioning,
+        content,
+        folder: folder.flatten(),
+        access,
+    })
 }

@@ -35,19 +35,32 @@ impl Handled for ListReaders {
             told.allowed.then(|| Reader { name: name_of(who), statement: told.decided.map(shown) })
         };
         if let Some(everybody) = reads(&Principal::Anonymous) {
-            return Ok(Reply::new(Readers { readers: vec![everybody], more: 0 }));
+            return Ok(Reply::new(Readers {
+                readers: vec![everybody],
+                more: 0,
+                perhaps: Vec::new(),
+            }));
         }
-        let mut found = Readers { readers: Vec::new(), more: 0 };
+        let mut found = Readers { readers: Vec::new(), more: 0, perhaps: Vec::new() };
+        let mut perhaps = api.access.named_readers(&tries, &bucket);
         let mut all = pin!(one_by_one(api.people.principals(&tries)));
         while let Some(who) = all.next().await {
             match reads(&who) {
                 Some(reader) if found.readers.len() < NAMED => found.readers.push(reader),
                 Some(_) => found.more += 1,
-                None => {}
+                None => continue,
             }
+            perhaps.remove(&in_policies(&who));
         }
+        found.perhaps.extend(perhaps);
         Ok(Reply::new(found))
     }
+}
+
+/// `NUMBER` for an account, `NUMBER/NAME` for a user.
+fn in_policies(who: &Principal) -> String {
+    let number = who.account().map(|account| account.number().to_string()).unwrap_or_default();
+    who.user().map(|user| format!("{number}/{}", user.name)).unwrap_or(number)
 }
 
 fn name_of(who: &Principal) -> Option<String> {

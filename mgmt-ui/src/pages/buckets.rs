@@ -76,7 +76,7 @@ pub(crate) fn table(buckets: Buckets, find: &str) -> AnyView {
 }
 
 fn row(bucket: Bucket) -> AnyView {
-    let Bucket { name, created, versioning, content, access } = bucket;
+    let Bucket { name, created, versioning, content, access, .. } = bucket;
     let public = access.filter(|access| access.reach != Reach::Private).map(|it| reach(it.reach));
     let objects = content.map_or_else(text::hidden, |content| format::count(content.objects));
     let size = content.map_or_else(text::hidden, |content| format::bytes(content.bytes));

@@ -34,7 +34,7 @@ pub(super) fn state(
 ) -> AnyView {
     let BucketAccess { reach, shared_with, blocks_public, has_policy } = access;
     let with = (reach == Reach::Shared && !shared_with.is_empty())
-        .then(|| text::with(shared_with.join(", ")));
+        .then(|| text::with(crate::policy::principals(shared_with)));
     let change = move |_| {
         let bucket = bucket.clone();
         spawn_local(async move {

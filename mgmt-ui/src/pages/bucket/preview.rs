@@ -48,7 +48,11 @@ fn written(object: &Version, head: &Head, news: RwSignal<u32>) -> AnyView {
         spawn_local(async move {
             let answer = s3::call(Method::GET, &url, &[], "").await;
             match answer {
-                Ok(answer) => read.set(answer.text().await.ok()),
+                // `text()` would drop a byte order mark.
+                Ok(answer) => {
+                    let bytes = answer.binary().await.ok();
+                    read.set(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()));
+                }
                 Err(why) => failed.set(Some(why)),
             }
         });
@@ -76,7 +80,10 @@ fn written(object: &Version, head: &Head, news: RwSignal<u32>) -> AnyView {
         let may = may_edit && kind::is_text(&written);
         if edits.get() {
             let save = save.clone();
-            let typed = move |event| read.set(Some(event_target_value(&event)));
+            let crlf = written.contains('\r');
+            let typed = move |event| {
+                read.set(Some(kind::with_line_ends(&event_target_value(&event), crlf)));
+            };
             return view! {
                 <textarea class="preview" aria-label=text::edit() spellcheck="false"
                     prop:value=written on:input=typed></textarea>

@@ -20,11 +20,10 @@ pub(super) fn shown(object: &Version) -> Option<AnyView> {
         let (bucket, list) = (bucket.clone(), ListReaders { key: key.clone() });
         sending.send(async move { api::call(&bucket, &list).await }, Vec::new(), move |found| {
             let mut all: Vec<_> = found.readers.into_iter().map(line).collect();
-            all.push(if found.more > 0 {
-                text::and_more(found.more)
-            } else {
-                text::own_keys_read()
-            });
+            all.extend((found.more > 0).then(|| text::and_more(found.more)));
+            let perhaps = policy::principals(found.perhaps);
+            all.extend((!perhaps.is_empty()).then(|| text::perhaps_read(perhaps)));
+            all.push(text::own_keys_read());
             lines.set(all);
         });
     };

@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 
 use coffer_mgmt_api::{
-    DeleteObjects, EmptyBucket, Entry, ListObjects, ListVersions, Object, Objects, PersonKind,
+    DeleteObjects, EmptyBucket, Entry, ListBuckets, ListObjects, ListVersions, Object, Objects,
     Versioning,
 };
 use leptos::prelude::*;
+use leptos::task::spawn_local;
 
 use super::delete::{self, Picked};
 use super::{Place, Shown};
 use crate::address;
-use crate::api::Failed;
+use crate::api::{self, Failed};
 use crate::icon::{self, icon};
 use crate::live::{self, Live};
 use crate::parts::{self, Mood};
@@ -43,21 +44,23 @@ pub(super) fn listing(place: Memo<Place>, bucket: Shown) -> AnyView {
     .into_any()
 }
 
-/// Leads whoever may not see the top of a bucket to the folder of their name: many policies let
-/// people in there and nowhere else.
+/// Leads whoever may not see the top of a bucket to a folder that they may see, if there is one.
 fn lead(place: Memo<Place>, live: Live<Objects>) {
-    let (session, go) = (Session::get(), address::navigator());
+    let go = address::navigator();
     let refused = move || live.failed.with(|it| it.as_ref().map(Failed::status)) == Some(403);
     Effect::new(move |_| {
-        let place = place.get_untracked();
-        if refused() && place.listed().is_empty() {
-            let name = session.me.with_untracked(|me| {
-                let user = me.as_ref().filter(|me| me.kind == PersonKind::User)?;
-                Some(user.name.clone())
+        let (top, go) = (place.get_untracked(), go.clone());
+        if refused() && top.listed().is_empty() {
+            spawn_local(async move {
+                let list = ListBuckets { prefix: top.bucket.to_string(), after: None };
+                let all = api::call(&(), &list).await.map(|page| page.buckets).unwrap_or_default();
+                let folder =
+                    all.into_iter().find(|it| it.name == top.bucket).and_then(|it| it.folder);
+                let is_still_there = place.try_get_untracked().as_ref() == Some(&top);
+                if let Some(folder) = folder.filter(|_| is_still_there) {
+                    go(&top.folder(&folder).link(), true);
+                }
             });
-            if let Some(name) = name {
-                go(&place.folder(&format!("{name}/")).link(), true);
-            }
         }
     });
 }

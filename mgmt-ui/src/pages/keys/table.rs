@@ -26,7 +26,7 @@ pub(crate) fn table(keys: AccessKeys, user: Option<&UserName>, acts: Acts) -> An
         ("", text::access_key()),
         ("wide", text::whose()),
         ("wider", text::what_for()),
-        ("wide", text::last_used()),
+        ("wide", text::used_or_made()),
         ("wider", text::ends()),
         ("", text::state()),
         ("unseen", text::change()),
