@@ -14,7 +14,7 @@ async function at(open, path) {
 
 walk("a policy is written, and the second of two people sees both versions", async (open) => {
   const page = await at(open, "/policies");
-  await page.getByText(/by \d{12}\./).waitFor();
+  await page.getByText(/is \d{12}\./).waitFor();
   await page.getByRole("button", { name: "New policy" }).click();
   const dialog = page.getByRole("dialog", { name: "New policy" });
   await dialog.getByRole("textbox", { name: "Name" }).fill("own-folder");
