@@ -155,11 +155,11 @@ mod tests {
         let tried = TriedAccess { allowed: true, statement: Some(statement.clone()) };
         assert_eq!(
             verdict(&tried),
-            "Allowed by statement ListAndRead of the policy readonly, from the group devs."
+            "Allowed by statement “ListAndRead” of the policy readonly, from the group devs."
         );
         let bucket = DecidingStatement { of: PolicyPlace::Bucket, sid: None, ..statement };
         let tried = TriedAccess { allowed: false, statement: Some(bucket) };
-        assert_eq!(verdict(&tried), "Denied by statement 1 of the bucket's policy.");
+        assert_eq!(verdict(&tried), "Denied by statement “1” of the bucket's policy.");
         let nothing = TriedAccess { allowed: false, statement: None };
         assert_eq!(verdict(&nothing), "Denied: nothing allows it.");
     }

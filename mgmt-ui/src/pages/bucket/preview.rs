@@ -38,25 +38,23 @@ fn may_edit(object: &Version, head: &Head) -> bool {
     is_plain && Session::get().may::<RestoreVersion>()
 }
 
+async fn load(url: String, read: RwSignal<Option<String>>, failed: RwSignal<Option<Failed>>) {
+    match s3::call(Method::GET, &url, &[], "").await {
+        // `text()` would drop a byte order mark.
+        Ok(answer) => {
+            let bytes = answer.binary().await.ok();
+            read.set(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()));
+        }
+        Err(why) => failed.set(Some(why)),
+    }
+}
+
 fn written(object: &Version, head: &Head, news: RwSignal<u32>) -> AnyView {
     let (read, failed) = (RwSignal::new(None::<String>), RwSignal::new(None::<Failed>));
     let (edits, works) = (RwSignal::new(false), RwSignal::new(false));
     let (url, headers) = (object.url(), head.kept());
     let tag = head.get("etag").to_owned();
-    {
-        let url = url.clone();
-        spawn_local(async move {
-            let answer = s3::call(Method::GET, &url, &[], "").await;
-            match answer {
-                // `text()` would drop a byte order mark.
-                Ok(answer) => {
-                    let bytes = answer.binary().await.ok();
-                    read.set(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()));
-                }
-                Err(why) => failed.set(Some(why)),
-            }
-        });
-    }
+    spawn_local(load(url.clone(), read, failed));
     let may_edit = may_edit(object, head);
     let save = move |_| {
         let (url, mut headers) = (url.clone(), headers.clone());
