@@ -18,10 +18,10 @@ use crate::stage::{Stage, browser};
 /// How many tests each script has. If fewer run, the script has lost some.
 const WELCOME_TESTS: usize = 1;
 const SIGN_IN_TESTS: usize = 6;
-const SHELL_TESTS: usize = 4;
+const SHELL_TESTS: usize = 6;
 const OVERVIEW_TESTS: usize = 4;
 const SESSION_TESTS: usize = 2;
-const BUCKET_TESTS: usize = 4;
+const BUCKET_TESTS: usize = 5;
 const UPLOAD_TESTS: usize = 2;
 const PEOPLE_TESTS: usize = 3;
 const KEY_TESTS: usize = 2;
