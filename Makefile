@@ -8,7 +8,7 @@ SHELL := /usr/bin/env bash
 .DEFAULT_GOAL := help
 .PHONY: help run release console toolchain test test-rust test-clients test-console pictures \
         test-more-clients test-small-drive test-all soak fuzz bench check fmt clippy tidy doc deny \
-        tools clean-tools
+        tools clean-tools image test-image test-deploy
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
 
@@ -16,12 +16,14 @@ TOOLCHAIN := $(shell sed -n 's/^channel = "\(.*\)"$$/\1/p' rust-toolchain.toml)
 TARGET    := $(abspath $(or $(CARGO_TARGET_DIR),target))
 TOOLS     := $(CURDIR)/.tools
 DATA      ?= ./data
+IMAGE     ?= coffer
 PYTHON    ?= python3
 VENV      := $(TOOLS)/venv
 
 CARGO_DENY_VERSION := 0.20.2
 CARGO_FUZZ_VERSION := 0.13.2
 VERSITYGW_VERSION  := v1.7.0
+HELM_VERSION       := v3.19.0
 
 JOBS := $(shell nproc)
 
@@ -39,9 +41,10 @@ FUZZ_STORED  := $(filter-out $(FUZZ_GATEWAY),$(patsubst fuzz/fuzz_targets/%.rs,%
 help:
 	@echo 'make run       build (about 9 minutes the first time) and start a store in $(DATA)'
 	@echo 'make release   the optimised binary: $(TARGET)/release/coffer'
+	@echo 'make image     the container image $(IMAGE); make test-image tries it'
 	@echo 'make check     formatting, clippy, repository rules, doc links, licences'
 	@echo 'make test      all tests, some simulated power cuts, real clients (up to 30 minutes)'
-	@echo 'make test-all  check, test, more clients, a small drive, soak'
+	@echo 'make test-all  check, test, more clients, a small drive, chart, unit and proxies, soak'
 	@echo 'make soak      $(SOAK_CUTS) simulated power cuts, then the fuzz targets'
 	@echo 'make bench     measure every performance goal; fails if one is missed'
 
@@ -61,6 +64,12 @@ console: toolchain
 release: console
 	cargo build --locked --release --package coffer
 	@echo 'built $(TARGET)/release/coffer'
+
+with_docker = docker info >/dev/null 2>&1 || { \
+	  echo 'No docker daemon answers, so there is no image: start one, and run this again.'; exit; }
+
+image:
+	@$(with_docker); DOCKER_BUILDKIT=1 docker build --tag $(IMAGE) .
 
 # An installed toolchain is not updated, so that this works without a network.
 toolchain:
@@ -153,8 +162,26 @@ test-small-drive: toolchain
 	cargo build --locked --package coffer --package coffer-tests --bins
 	COFFER_BIN=$(TARGET)/debug/coffer tests/small_drive.sh $(TARGET)/debug/small_drive
 
+DEPLOY_TESTS := cd tests/deploy && PATH="$(TOOLS)/deploy/bin:$(TOOLS)/bin:$$PATH:/usr/sbin" \
+  COFFER_BIN=$(TARGET)/debug/coffer IMAGE=$(IMAGE) python -B -m unittest --verbose
+
+# The chart, the unit with docs/operations, the proxies and the alerts. What needs a program that is
+# missing, or root, is skipped with a message.
+test-deploy: console $(TOOLS)/deploy/.installed $(TOOLS)/bin/helm
+	$(BUILD_ALL)
+	$(DEPLOY_TESTS) chart service proxies monitoring
+
+test-image:
+	@$(with_docker); $(MAKE) --no-print-directory image $(TOOLS)/deploy/.installed; \
+	$(DEPLOY_TESTS) image
+
+$(TOOLS)/bin/helm:
+	@if command -v helm >/dev/null; then exit; fi; $(call without,go); \
+	echo 'building helm (a few minutes)'; \
+	CGO_ENABLED=0 GOBIN=$(@D) go install helm.sh/helm/v3/cmd/helm@$(HELM_VERSION)
+
 # `make bench` is not included: its results depend on the machine, and a person has to judge them.
-test-all: check test test-more-clients test-small-drive soak
+test-all: check test test-more-clients test-small-drive test-deploy soak
 
 # The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
 tools: $(VENV)/.installed $(TOOLS)/rust/.installed $(TOOLS)/js/.installed \
@@ -169,9 +196,11 @@ $(VENV)/.installed: tests/requirements.txt
 	touch $@
 
 $(TOOLS)/more/.installed: tests/clients/more/requirements.txt
-	rm -rf $(TOOLS)/more
-	$(PYTHON) -m venv $(TOOLS)/more
-	$(TOOLS)/more/bin/python -m pip install --quiet --disable-pip-version-check --requirement $<
+$(TOOLS)/deploy/.installed: tests/deploy/requirements.txt tests/requirements.txt
+$(TOOLS)/more/.installed $(TOOLS)/deploy/.installed:
+	rm -rf $(@D)
+	$(PYTHON) -m venv $(@D)
+	$(@D)/bin/python -m pip install --quiet --disable-pip-version-check $(^:%=--requirement %)
 	touch $@
 
 $(TOOLS)/rust/.installed: $(wildcard tests/clients/rust/Cargo.* tests/clients/rust/src/*) | toolchain

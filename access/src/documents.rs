@@ -10,7 +10,7 @@ use coffer_storage_engine::engine::Asker;
 use zeroize::Zeroizing;
 
 use crate::entry::Entry;
-use crate::record::{self, ACCESS_KEY, USER};
+use crate::record::{self, SEALED};
 
 /// A store for documents. In production it is the [`Engine`].
 pub trait DocumentStore: Clone + Send + Sync + 'static {
@@ -91,6 +91,6 @@ pub(crate) fn remove(kind: &'static str, name: impl Display) -> PutDocument {
         name: name.to_string(),
         expected_revision: None,
         bytes: None,
-        secret: [ACCESS_KEY, USER].contains(&kind),
+        secret: SEALED.contains(&kind),
     }
 }

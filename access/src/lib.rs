@@ -26,6 +26,7 @@ mod entry;
 #[doc(hidden)]
 pub mod fuzzing;
 mod grant;
+mod lost_key;
 mod pace;
 mod people;
 pub mod policy;
@@ -47,6 +48,7 @@ pub use documents::DocumentStore;
 pub use ensure::{BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};
 pub use entry::{Actor, Entry, Properties};
 pub use grant::Grant;
+pub use lost_key::{Forgotten, forget_secrets};
 pub use pace::one_by_one;
 pub use people::{
     Attached, Group, GroupOf, KeyInfo, KeyOf, Link, ListKeys, ListUsers, Missing, NewKey, NewUser,

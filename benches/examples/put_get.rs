@@ -37,7 +37,7 @@ async fn main() -> anyhow::Result<()> {
     let config = EngineConfig {
         drives: vec![folder.path().to_owned()],
         store_key: StoreKeySource::OnDrive,
-        sizes: Sizes::ByDrive { segment_len: Some(4 << 20), open_segments: 64 },
+        sizes: Sizes::ByDrive { segment_len: Some(4 << 20), open_segments: 64, memory: None },
         accept_loss: false,
     };
     let (engine, _) = Engine::open(config, system_world()).await?;

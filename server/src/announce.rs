@@ -2,13 +2,14 @@
 //! never printed: the line for curl reads it from the credentials file, or from the environment.
 
 use std::fmt::Write as _;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
 use coffer_access::Secret;
 use coffer_storage_engine::StartReport;
 
-use crate::config::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE};
+use crate::config::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, Settings};
 use crate::credentials;
 use crate::endpoints::Endpoints;
 use crate::page;
@@ -22,14 +23,39 @@ pub(crate) struct Started<'a> {
     pub(crate) endpoints: &'a Endpoints,
     /// How the console is reached.
     pub(crate) console: Console,
-    /// Whether the root account's key is in the credentials file.
-    pub(crate) key_in_file: bool,
+    /// Where the root account's key is.
+    pub(crate) key: KeyPlace<'a>,
+    /// Listeners without TLS that other machines may reach.
+    pub(crate) exposed: Vec<SocketAddr>,
+    /// What runs a command in this container, if it has no shell.
+    pub(crate) exec: Option<String>,
     /// How this program was called.
     pub(crate) program: &'a str,
     /// What the engine found and did.
     pub(crate) report: &'a StartReport,
     /// How long that took.
     pub(crate) took: Duration,
+}
+
+/// Where the root account's key is.
+#[derive(Clone, Copy)]
+pub(crate) enum KeyPlace<'a> {
+    /// In the credentials file.
+    Drive,
+    /// In `root_key_file`.
+    File(&'a Path),
+    /// In variables.
+    Environment,
+}
+
+impl<'a> KeyPlace<'a> {
+    pub(crate) fn of(settings: &'a Settings) -> Self {
+        match (&settings.root_key_file, &settings.root) {
+            (Some(file), _) => Self::File(file),
+            (None, Some(_)) => Self::Environment,
+            (None, None) => Self::Drive,
+        }
+    }
 }
 
 /// How the console is reached.
@@ -66,11 +92,9 @@ pub(crate) fn text(started: &Started<'_>) -> String {
     line(format_args!("  S3           {}", started.endpoints.s3));
     line(format_args!("  Management   {}", started.endpoints.management));
     line(format_args!("  Console      {}", way_in(started)));
-    if started.key_in_file {
-        let path = credentials::path(started.drive);
-        line(format_args!("  Credentials  {} (readable by you alone)", path.display()));
-    } else {
-        line(format_args!("  Credentials  from {ROOT_ACCESS_VARIABLE}"));
+    line(format_args!("  Credentials  {}", key_place(started)));
+    if !started.exposed.is_empty() {
+        line(format_args!("  Network      {}", exposure(started)));
     }
     for index in &started.report.rebuilt_indexes {
         line(format_args!("  Rebuilt      index {index}"));
@@ -91,10 +115,11 @@ pub(crate) fn text(started: &Started<'_>) -> String {
         line(format_args!("  Clock        {doubt}"));
     }
     if started.report.formatted {
-        line(format_args!("Create a bucket:"));
-        line(format_args!("  {}", curl_line(started)));
+        if let Some(curl) = curl_line(started) {
+            line(format_args!("Create a bucket:\n  {curl}"));
+        }
         line(format_args!("Set up aws-cli and SDKs for this store:"));
-        line(format_args!("  {}", env_line(started)));
+        line(format_args!("  eval \"$({})\"", command(started, "env")));
     }
     text
 }
@@ -106,30 +131,64 @@ fn way_in(started: &Started<'_>) -> String {
             format!("{}  (signs you in once, within 15 minutes)", link.expose())
         }
         Console::Command => {
-            let program = quoted(started.program);
-            let drive = started.drive.to_string_lossy();
-            format!("run `{program} signin {}` for a link that signs you in", quoted(&drive))
+            format!("run `{}` for a link that signs you in", command(started, "signin"))
         }
         Console::SignIn => started.endpoints.management.clone(),
         Console::Missing => "not in this build; `make run` builds it".to_owned(),
     }
 }
 
-fn curl_line(started: &Started<'_>) -> String {
-    let user = if started.key_in_file {
-        format!("--config {}", quoted(&credentials::path(started.drive).to_string_lossy()))
-    } else {
-        format!("--user \"${ROOT_ACCESS_VARIABLE}:${ROOT_SECRET_VARIABLE}\"")
-    };
-    let Endpoints { region, s3, .. } = started.endpoints;
-    format!(
-        "curl -i --aws-sigv4 \"aws:amz:{region}:s3\" -H x-amz-content-sha256:UNSIGNED-PAYLOAD {user} -X PUT {s3}/first"
-    )
+fn key_place(started: &Started<'_>) -> String {
+    match started.key {
+        KeyPlace::Drive => {
+            format!("{} (readable by you alone)", credentials::path(started.drive).display())
+        }
+        KeyPlace::File(file) => format!("from {}", file.display()),
+        KeyPlace::Environment => format!("from {ROOT_ACCESS_VARIABLE}"),
+    }
 }
 
-fn env_line(started: &Started<'_>) -> String {
-    let program = quoted(started.program);
-    format!("eval \"$({program} env {})\"", quoted(&started.drive.to_string_lossy()))
+/// What it means that others can connect. The first start says it at length.
+fn exposure(started: &Started<'_>) -> String {
+    let addresses: Vec<_> = started.exposed.iter().map(ToString::to_string).collect();
+    let mut lines = vec![format!("listens on {} without TLS", addresses.join(" and "))];
+    if started.report.formatted {
+        lines.extend(
+            [
+                "Nobody gets in without a key or a password, but whoever reaches a port reads",
+                "health and metrics, and whoever is on the way reads objects and passwords.",
+                "Set tls.cert and tls.key, or put a proxy with TLS in front.",
+            ]
+            .map(str::to_owned),
+        );
+        if started.exec.as_ref().is_some_and(|exec| exec.starts_with("docker")) {
+            lines.push("Until then, publish ports as in -p 127.0.0.1:9000:9000.".to_owned());
+        }
+    }
+    lines.join("\n               ")
+}
+
+/// `None` if curl would not find the key.
+fn curl_line(started: &Started<'_>) -> Option<String> {
+    let user = match (started.key, &started.exec) {
+        (KeyPlace::File(_), _) | (_, Some(_)) => return None,
+        (KeyPlace::Drive, None) => {
+            format!("--config {}", quoted(&credentials::path(started.drive).to_string_lossy()))
+        }
+        (KeyPlace::Environment, None) => {
+            format!("--user \"${ROOT_ACCESS_VARIABLE}:${ROOT_SECRET_VARIABLE}\"")
+        }
+    };
+    let Endpoints { region, s3, .. } = started.endpoints;
+    Some(format!(
+        "curl -i --aws-sigv4 \"aws:amz:{region}:s3\" -H x-amz-content-sha256:UNSIGNED-PAYLOAD {user} -X PUT {s3}/first"
+    ))
+}
+
+/// A command of this program for this drive.
+fn command(started: &Started<'_>, name: &str) -> String {
+    let exec = started.exec.as_ref().map(|exec| format!("{exec} ")).unwrap_or_default();
+    format!("{exec}{} {name} {}", quoted(started.program), quoted(&started.drive.to_string_lossy()))
 }
 
 #[cfg(test)]
@@ -150,7 +209,9 @@ mod tests {
                 local: None,
             },
             console,
-            key_in_file,
+            key: if key_in_file { KeyPlace::Drive } else { KeyPlace::Environment },
+            exposed: Vec::new(),
+            exec: None,
             program: "target/quick/coffer",
             report,
             took: Duration::from_millis(40),

@@ -9,6 +9,7 @@ use clap::{Args, Parser, Subcommand};
 use coffer_mgmt_api::Setting;
 
 use crate::config::{self, CA_VARIABLE, Flags, Loaded, Problem};
+use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::outlet::{LAST_WORDS, Outlet};
 use crate::output::print;
@@ -51,6 +52,23 @@ enum Command {
         /// Accept that acknowledged writes were lost, and continue with what is left
         #[arg(long)]
         accept_loss: bool,
+    },
+    /// Go on without a store key that is lost for good: buckets, objects, groups and policies stay,
+    /// all users and access keys are deleted
+    ResetStoreKey {
+        #[command(flatten)]
+        drive: DriveArgs,
+        /// Really do it
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Ask the server on this machine whether it is ready; exit code 1 if it is not
+    Health {
+        #[command(flatten)]
+        drive: DriveArgs,
+        /// Print all that it says about its health, as JSON
+        #[arg(long)]
+        json: bool,
     },
     /// Print shell commands that set up aws-cli and SDKs for this store, for use as
     /// eval "$(coffer env ./data)"
@@ -108,6 +126,10 @@ struct ServeArgs {
     /// info,access=debug [default: info]
     #[arg(long, value_name = "LEVEL")]
     log_level: Option<String>,
+    /// File with the root account's access key, as ACCESS-KEY-ID:SECRET [default: the first start
+    /// makes a key]
+    #[arg(long, value_name = "FILE")]
+    root_key_file: Option<String>,
     /// File with the key that encrypts the stored secrets, if it should not be on the drive
     #[arg(long, value_name = "FILE")]
     store_key_file: Option<String>,
@@ -133,6 +155,7 @@ impl ServeArgs {
         let accept_loss = self.accept_loss.then(|| "true".to_owned());
         let values = [
             many("drives", self.drives),
+            one("root_key_file", self.root_key_file),
             one("store_key_file", self.store_key_file),
             one("accept_loss", accept_loss),
             one("s3.listen", self.listen),
@@ -199,6 +222,15 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
             let (mut loaded, drive) = load_for_drive(drive, log)?;
             loaded.settings.accept_loss |= accept_loss;
             offline::rebuild_index(&loaded.settings, &drive)
+        }
+        Command::ResetStoreKey { drive, yes } => {
+            let (loaded, drive) = load_for_drive(drive, log)?;
+            offline::reset_store_key(&loaded.settings, &drive, yes)
+        }
+        Command::Health { drive, json } => {
+            let settings = load(&drive.flags())?.settings;
+            let drive = settings.drives.first().map_or(Path::new(USUAL_DRIVE), PathBuf::as_path);
+            remote::health(&Endpoints::find(&settings, drive), json)
         }
         Command::Env(drive) => {
             let (loaded, drive) = load_for_drive(drive, log)?;

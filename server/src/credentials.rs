@@ -3,7 +3,7 @@
 //! The key is kept in the store itself. The file `credentials` in the drive's folder is a copy that
 //! only its owner can read (mode 0600). It is written under a temporary name, synced and renamed,
 //! then the folder is synced. Every start makes it agree with the store again, so a crash or a lost
-//! file does no harm. A key from the environment is not written to it. The file is a configuration
+//! file does no harm. A configured key is not written to it. The file is a configuration
 //! file of curl, and also TOML. So `curl --config` can sign with it, and the secret appears neither
 //! on a terminal nor in a list of processes:
 //!
@@ -99,12 +99,12 @@ fn write_durably(drive: &Path, path: &Path, root: &Credentials) -> io::Result<()
     File::open(drive)?.sync_all()
 }
 
-/// Makes a drive's file agree with the root account's valid key. A key that the `environment`
-/// gives is not written down, and a file with another one is removed, because it misleads.
+/// Makes a drive's file agree with the root account's valid key. A key that is `configured`
+/// is not written down, and a file with another one is removed, because it misleads.
 pub(crate) fn agree(
     drive: &Path,
     valid: &Credentials,
-    environment: bool,
+    configured: bool,
 ) -> Result<(), CredentialsError> {
     let present = match read(drive) {
         Ok(present) => present,
@@ -117,11 +117,11 @@ pub(crate) fn agree(
         if is_exposed(&path) {
             tracing::warn!(%file, "others may read the root account's secret: chmod 600 this file");
         }
-    } else if !environment {
+    } else if !configured {
         write(drive, valid)?;
         tracing::info!(%file, "the root account's access key was written");
     } else if remove(drive)? {
-        tracing::info!(%file, "removed, because the root account's key is set in the environment");
+        tracing::info!(%file, "removed, because the root account's key is configured");
     }
     Ok(())
 }
@@ -141,9 +141,14 @@ fn escaped(text: &str) -> Zeroizing<String> {
     Zeroizing::new(text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-fn parse(text: &str) -> Option<Credentials> {
-    let table: toml::Table = text.parse().ok()?;
-    let (access_key, secret) = table.get("user")?.as_str()?.split_once(':')?;
+/// Reads the text of a credentials file, or the bare line `ACCESSKEYID:secret`.
+pub(crate) fn parse(text: &str) -> Option<Credentials> {
+    let table = text.parse::<toml::Table>().ok();
+    let pair = match &table {
+        Some(table) => table.get("user")?.as_str()?,
+        None => Some(text.trim()).filter(|line| !line.contains(char::is_whitespace))?,
+    };
+    let (access_key, secret) = pair.split_once(':')?;
     if access_key.is_empty() || secret.is_empty() {
         return None;
     }

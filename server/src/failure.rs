@@ -7,6 +7,8 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::process::ExitCode;
 
+use rustix::process::geteuid;
+
 /// What the exit code says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Exit {
@@ -65,13 +67,14 @@ impl Failure {
 
     /// The folder of a drive could not be made or used.
     pub(crate) fn drive(path: &Path, error: &io::Error) -> Self {
-        let path = path.display();
+        let (path, user) = (path.display(), geteuid().as_raw());
         Self::failed(match error.kind() {
             io::ErrorKind::NotFound => {
                 format!("{path} cannot be created because its parent is missing: create that first")
             }
             io::ErrorKind::PermissionDenied => format!(
-                "this user may not write to {path}: change its owner, or name another folder"
+                "this user may not write to {path}: change its owner (chown -R {user} FOLDER; for a \
+                 container, on its host), or name another folder"
             ),
             io::ErrorKind::ReadOnlyFilesystem => format!(
                 "{path} lies on a read-only file system: mount it writable, or name another folder"
@@ -96,6 +99,18 @@ impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)
     }
+}
+
+/// Why a file that the settings name cannot be read, and what helps.
+pub(crate) fn unreadable(file: &Path, error: &io::Error) -> String {
+    let remedy = match error.kind() {
+        io::ErrorKind::PermissionDenied => format!("; let user {} read it", geteuid().as_raw()),
+        io::ErrorKind::IsADirectory => {
+            "; docker mounts a folder where a file is missing".to_owned()
+        }
+        _ => String::new(),
+    };
+    format!("cannot read {}: {error}{remedy}", file.display())
 }
 
 /// An error and its causes in one line.

@@ -116,7 +116,7 @@ pub(crate) struct StartHealth {
 pub(crate) struct StoreHealth {
     /// Bytes of the drive's file system.
     pub(crate) drive_total: u64,
-    /// Bytes still available there.
+    /// Bytes still available there, and in the free segments of the store.
     pub(crate) drive_available: u64,
     /// Bytes that something refers to.
     pub(crate) live_bytes: u64,
@@ -259,7 +259,7 @@ impl StoreHealth {
     fn of(status: &EngineStatus) -> Self {
         Self {
             drive_total: status.drive_total,
-            drive_available: status.drive_available,
+            drive_available: status.drive_available + status.drive_reusable,
             live_bytes: status.live_bytes,
             buckets: status.buckets,
             objects: status.totals.objects,

@@ -223,6 +223,7 @@ impl Put<'_, '_> {
             ("writes_refused", "1 while writes are refused or delayed", refused),
             ("drive_total_bytes", "Size of the drive's file system", status.drive_total),
             ("drive_available_bytes", "Free space on the drive", status.drive_available),
+            ("drive_reusable_bytes", "Free space within the store's files", status.drive_reusable),
             ("segments_log", "Segments of the log", status.segments_log),
             ("segments_bulk", "Segments that hold large objects", status.segments_bulk),
             ("segments_free", "Free segments, ready for use", status.segments_free),

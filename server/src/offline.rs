@@ -1,7 +1,12 @@
-//! `coffer check` and `coffer rebuild-index`: check or repair a drive that no server is using.
+//! `coffer check`, `rebuild-index` and `reset-store-key`: check or repair a drive that no server is
+//! using.
 
 use std::future::Future;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+
+use coffer_access::Forgotten;
+use rustix::fs::{Access, access};
 
 use crate::config::Settings;
 use crate::failure::Failure;
@@ -11,6 +16,7 @@ use crate::wire_up::{self, CheckReport};
 
 /// Checks everything on the drive.
 pub(crate) fn check(settings: &Settings, drive: &Path, json: bool) -> Result<(), Failure> {
+    as_owner(drive)?;
     let report = block_on(wire_up::check(settings, drive))??;
     print(&told(&report, json)?)?;
     match report.problems.len() {
@@ -22,10 +28,49 @@ pub(crate) fn check(settings: &Settings, drive: &Path, json: bool) -> Result<(),
 
 /// Rebuilds the index.
 pub(crate) fn rebuild_index(settings: &Settings, drive: &Path) -> Result<(), Failure> {
+    as_owner(drive)?;
     let rebuilt = block_on(wire_up::rebuild_index(settings, drive))??;
     let drive = drive.display();
     let first = format!("The index of {drive} was rebuilt from its dumps and its log.\n");
     print(&rebuilt.iter().fold(first, |text, line| text + "  " + line + "\n"))
+}
+
+/// Replaces a store key that is lost.
+pub(crate) fn reset_store_key(settings: &Settings, drive: &Path, yes: bool) -> Result<(), Failure> {
+    if !yes {
+        return Err(Failure::usage(
+            "this deletes all users and access keys, even if the old key is found later; buckets, \
+             objects, groups and policies stay. Add --yes if the store key is lost for good",
+        ));
+    }
+    as_owner(drive)?;
+    let Some(Forgotten { access_keys, users }) =
+        block_on(wire_up::reset_store_key(settings, drive))??
+    else {
+        return Err(Failure::failed("the key of this store is not lost; nothing was changed"));
+    };
+    print(&format!(
+        "The store has a new key: keep a copy of it apart from the data.\nUsers deleted: {users}; \
+         `coffer audit --topic identity` has their names and policies.\nAccess keys deleted: {}\n\
+         The next start makes a new root key, unless one is configured.\n",
+        access_keys.join(", ")
+    ))
+}
+
+/// Refuses root on the store of another user, who could not open the files that root leaves there.
+fn as_owner(drive: &Path) -> Result<(), Failure> {
+    let owner = drive.join("seg").metadata().map_or(0, |folder| folder.uid());
+    if owner == 0
+        || !rustix::process::geteuid().is_root()
+        || access(drive, Access::WRITE_OK).is_err()
+    {
+        return Ok(());
+    }
+    Err(Failure::failed(format!(
+        "{} belongs to user {owner}, who could not open files that root writes there: run this \
+         command behind `setpriv --reuid {owner}`",
+        drive.display()
+    )))
 }
 
 fn told(report: &CheckReport, json: bool) -> Result<String, Failure> {

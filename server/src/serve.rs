@@ -21,9 +21,8 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
-use crate::announce::{self, Console, Started};
+use crate::announce::{self, Console, KeyPlace, Started};
 use crate::config::{ListenerLimits, Settings};
-use crate::console;
 use crate::endpoints::{Endpoints, Published};
 use crate::failure::Failure;
 use crate::health::Life;
@@ -39,6 +38,7 @@ use crate::senders::Senders;
 use crate::shutdown::{Stage, Stopper, Stopping, hear_signals, stages};
 use crate::tls::Certificate;
 use crate::wire_up::{self, Store};
+use crate::{console, memory, supervisor};
 use coffer_runtime::SystemRand;
 
 /// Threads for blocking work: reads that miss the page cache, digests of large bodies.
@@ -65,6 +65,7 @@ pub(crate) fn run(settings: &Settings, log: &Outlet) -> Result<(), Failure> {
     let drive = the_drive(settings)?;
     look_at(drive)?;
     let shares = open_files::share(settings.limits.connections)?;
+    memory::check();
     let runtime = runtime()?;
     let served = runtime.block_on(serve(settings, drive, shares, log));
     // The engine is closed by now, and the process ends after this call. Dropping the runtime would
@@ -151,15 +152,19 @@ async fn serve(
         drive,
         endpoints: &endpoints,
         console: way_to_console(&people, root, &endpoints.management).await,
-        key_in_file: settings.root.is_none(),
+        key: KeyPlace::of(settings),
+        exposed: exposed(settings),
+        exec: supervisor::exec(),
         program: &std::env::args().next().unwrap_or_else(|| "coffer".to_owned()),
         report: &report,
         took,
     });
+    supervisor::ready(Arc::clone(&life));
 
     let signal = stop.wait().await;
     tracing::info!(signal, "stopping: running requests finish first");
     life.stop();
+    supervisor::stopping();
     drain(&stop_s3, s3, limits.shutdown_grace).await;
     drop(door);
     upkeep.finish().await;
@@ -175,6 +180,12 @@ async fn serve(
     }
     tracing::info!("stopped");
     Ok(())
+}
+
+/// The listeners that other machines may reach, and that do not speak TLS.
+fn exposed(settings: &Settings) -> Vec<SocketAddr> {
+    let all = [settings.s3_listen, settings.management_listen].into_iter();
+    all.filter(|address| settings.tls.is_none() && !address.ip().is_loopback()).collect()
 }
 
 /// What the status page says about the S3 port.

@@ -36,7 +36,8 @@ fn no_credentials(drive: &Path) -> Failure {
     Failure::failed(format!(
         "there is no credentials file in {drive}: name the folder of a store that has been \
          started, as in coffer env ./data; if its server gets the root key from \
-         COFFER_ROOT_ACCESS_KEY and COFFER_ROOT_SECRET_KEY, set both here, too"
+         COFFER_ROOT_KEY_FILE, or COFFER_ROOT_ACCESS_KEY and COFFER_ROOT_SECRET_KEY, set them here, \
+         too"
     ))
 }
 

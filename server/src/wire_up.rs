@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use coffer_access::{Access, Audit, KeyChange, People};
+use coffer_access::{Access, Audit, Forgotten, KeyChange, People};
 use coffer_mgmt_api::{Place, Setting};
 use coffer_mgmt_server::{Api, ManagementApi};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
@@ -28,11 +28,11 @@ use crate::endpoint::Endpoint;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::health::{Life, Vitals};
-use crate::open_files;
 use crate::overview::Overviews;
 use crate::process::{ThisProcess, Upkeep};
 use crate::s3_door::Front;
 use crate::traffic::Counters;
+use crate::{memory, open_files};
 
 /// A store that serves.
 pub(crate) struct Store {
@@ -102,6 +102,7 @@ pub(crate) fn engine_config(settings: &Settings, drive: &Path) -> EngineConfig {
         sizes: Sizes::ByDrive {
             segment_len: settings.segment_size,
             open_segments: open_files::segments(),
+            memory: memory::limit(),
         },
         accept_loss: settings.accept_loss,
     }
@@ -168,7 +169,7 @@ async fn restore_root(
 fn gateway_config(settings: &Settings) -> Result<GatewayConfig, Failure> {
     let (runtime, clock) = (Arc::new(TokioRuntime::current()), Arc::new(SystemClock::new()));
     let mut config = GatewayConfig::new(Arc::new(SystemRand), runtime, clock);
-    config.upload_budget = settings.upload_budget;
+    config.upload_budget = memory::upload_budget(settings.upload_budget);
     config.url = settings.s3_url.as_ref().map(Endpoint::url);
     if let Some(region) = &settings.region {
         config.region = Some(region.parse().map_err(|error| Failure::from_error(&error))?);
@@ -269,4 +270,20 @@ pub(crate) async fn rebuild_index(
     coffer_storage_engine::rebuild_index(engine_config(settings, drive), system_world())
         .await
         .map_err(|error| Failure::from_error(&error))
+}
+
+/// Replaces the lost key of a stopped store, and removes what it had sealed; `None` if it is not
+/// lost.
+pub(crate) async fn reset_store_key(
+    settings: &Settings,
+    drive: &Path,
+) -> Result<Option<Forgotten>, Failure> {
+    let (config, world) = (engine_config(settings, drive), system_world());
+    coffer_storage_engine::replace_lost_key(&config, &world)
+        .map_err(|error| Failure::from_error(&error))?;
+    let (engine, _) =
+        Engine::open(config, world).await.map_err(|error| Failure::from_error(&error))?;
+    let forgotten = coffer_access::forget_secrets(&engine).await;
+    engine.close().await.map_err(|error| Failure::from_error(&error))?;
+    forgotten.map_err(|error| Failure::from_error(&error))
 }

@@ -301,6 +301,11 @@ impl Engine {
         documents::access::list(&self.store, kind)
     }
 
+    /// The names of the documents of a kind that another store key has sealed.
+    pub fn unreadable_documents(&self, kind: &str) -> Result<Vec<String>, DocumentError> {
+        documents::access::unreadable(&self.store, kind)
+    }
+
     /// Writes or removes a document; returns its new revision (0 when removed).
     pub async fn put_document(&self, put: PutDocument) -> Result<u64, DocumentError> {
         documents::access::put(&self.store, &[put]).await

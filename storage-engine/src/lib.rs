@@ -47,3 +47,4 @@ pub use engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
 pub use error::ErrorKind;
 pub use limits::Limits;
 pub use planted::{Planted, PlantedBug};
+pub use start::replace_lost_key;

@@ -148,6 +148,20 @@ impl Limits {
         limits.with_segments_of(segment_len)
     }
 
+    /// Shrinks caches and queues for a process that may use only so much memory. Each of the six
+    /// indexes has a cache, an overlay that grows and one that is being checkpointed.
+    #[must_use]
+    pub(crate) fn within_memory(self, memory: usize) -> Self {
+        let share = (memory / 128).max(1 << 20);
+        Self {
+            index_cache: self.index_cache.min(2 * share),
+            checkpoint_bytes: self.checkpoint_bytes.min(share),
+            overlay_max: self.overlay_max.min(8 * share),
+            queue_bytes: self.queue_bytes.min(4 * share),
+            ..self
+        }
+    }
+
     /// Adapts the limits to a drive whose segments have this length: those that depend on it change
     /// with it, so that short segments are filled as well and recycled as often as long ones.
     #[must_use]

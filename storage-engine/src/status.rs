@@ -24,6 +24,8 @@ pub struct EngineStatus {
     pub drive_total: u64,
     /// Bytes available on the drive's file system.
     pub drive_available: u64,
+    /// Bytes of free segments: the file system counts them as used.
+    pub drive_reusable: u64,
     /// Segments of the log.
     pub segments_log: u64,
     /// Segments that hold fragments.
@@ -75,6 +77,9 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
     }
     status.live_bytes = drive.live_bytes;
     for info in store.local().drive.pool().segments() {
+        if info.free {
+            status.drive_reusable += info.header.map_or(0, |header| header.len);
+        }
         match info.header.map(|header| header.stream) {
             _ if info.free => status.segments_free += 1,
             Ok(Some(Stream::Log)) => status.segments_log += 1,

@@ -62,8 +62,8 @@ fn the_lines_of_the_first_upload_work_as_pasted() {
 #[test]
 fn links_and_pictures_lead_to_files() {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the repository");
-    let folders = ["", "docs", "docs/decisions"].map(|folder| files_in(&repository.join(folder)));
-    let pages = folders.concat();
+    let folders = ["", "docs", "docs/decisions", "docs/monitoring", "docs/operations", "helm"];
+    let pages = folders.map(|folder| files_in(&repository.join(folder))).concat();
     let mut broken = Vec::new();
     let mut count = 0;
     for page in pages.iter().filter(|path| path.extension().is_some_and(|kind| kind == "md")) {

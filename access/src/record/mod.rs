@@ -72,6 +72,9 @@ pub(crate) const DELETED_DEFAULT: &str = "deleted-default";
 /// In the names of those: the setting that blocks public access.
 pub(crate) const PUBLIC_ACCESS: &str = "publicAccessBlock";
 
+/// The kinds that hold secrets.
+pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER];
+
 /// The name of the document of something that has a name within its account.
 pub(crate) fn name_in(account: AccountId, name: &impl Display) -> String {
     format!("{account}/{name}")

@@ -40,7 +40,7 @@ impl Coffer {
         let config = EngineConfig {
             drives: vec![folder.to_owned()],
             store_key: StoreKeySource::OnDrive,
-            sizes: Sizes::ByDrive { segment_len: None, open_segments: 384 },
+            sizes: Sizes::ByDrive { segment_len: None, open_segments: 384, memory: None },
             accept_loss: false,
         };
         let began = Instant::now();

@@ -1,6 +1,6 @@
 //! The `COFFER_*` variables of the environment.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 
 use coffer_access::Secret;
 use coffer_types::nearest;
@@ -24,7 +24,7 @@ pub(crate) struct SecretVariables {
 }
 
 /// Takes the variables that begin with `COFFER_`; an unknown one is a problem. Variables that an
-/// orchestrator makes for a service named `coffer` are ignored, and so are those of the commands
+/// orchestrator makes for services named `coffer` or `coffer-…` are ignored, and so are those of the commands
 /// that talk to a running server.
 pub(crate) fn read(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
@@ -35,7 +35,7 @@ pub(crate) fn read(
         let Some(name) = name.to_str().filter(|name| name.starts_with("COFFER_")) else {
             continue;
         };
-        if is_service_link(name) || REMOTE_VARIABLES.contains(&name) {
+        if is_service_link(name, &value) || REMOTE_VARIABLES.contains(&name) {
             continue;
         }
         let origin = Origin::Variable(name.to_owned());
@@ -80,8 +80,9 @@ fn unknown(name: &str) -> String {
     }
 }
 
-/// `COFFER_SERVICE_HOST`, `COFFER_PORT`, `COFFER_PORT_9000_TCP_ADDR` and the like.
-fn is_service_link(name: &str) -> bool {
-    ["COFFER_SERVICE_", "COFFER_PORT_"].iter().any(|prefix| name.starts_with(prefix))
-        || name == "COFFER_PORT"
+/// `COFFER_SERVICE_HOST`, `COFFER_S3_PORT=tcp://10.0.0.1:9000`, `COFFER_PORT_9000_TCP_ADDR` and the
+/// like. `COFFER_PORT=9000` is none: somebody expects that to have an effect.
+fn is_service_link(name: &str, value: &OsStr) -> bool {
+    ["_SERVICE_HOST", "_SERVICE_PORT", "_TCP_"].iter().any(|part| name.contains(part))
+        || (name.contains("_PORT") && value.as_encoded_bytes().starts_with(b"tcp://"))
 }

@@ -67,8 +67,10 @@ pub(crate) struct Settings {
     pub(crate) store_key: Option<Zeroizing<[u8; 32]>>,
     /// Length of a segment on a drive that is yet to be formatted.
     pub(crate) segment_size: Option<u64>,
-    /// The root account's key, if the environment gives it.
+    /// The root account's key, if a file or the environment gives it.
     pub(crate) root: Option<Credentials>,
+    /// That file.
+    pub(crate) root_key_file: Option<PathBuf>,
     /// Where S3 is served.
     pub(crate) s3_listen: SocketAddr,
     /// The one region that signatures may name.

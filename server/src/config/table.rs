@@ -30,6 +30,8 @@ const fn many(key: &'static str, flag: Option<&'static str>) -> Setting {
 /// All settings with one value or a list of values, in the order of `docs/settings.md`.
 pub(crate) const SETTINGS: &[Setting] = &[
     many("drives", Some("DRIVE")).about("The folder that holds the store"),
+    one("root_key_file", Some("--root-key-file"), "")
+        .about("The access key of the root account, if the store is not to make one"),
     one("store_key_file", Some("--store-key-file"), "")
         .about("The key that seals secrets, if it is not on the drive"),
     one("accept_loss", Some("--accept-loss"), "false")

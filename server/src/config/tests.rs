@@ -185,6 +185,8 @@ fn variables_that_an_orchestrator_makes_are_passed_over() {
         ("COFFER_SERVICE_HOST", "10.0.0.1"),
         ("COFFER_SERVICE_PORT_S3", "9000"),
         ("COFFER_PORT", "tcp://10.0.0.1:9000"),
+        ("COFFER_S3_SERVICE_HOST", "10.0.0.2"),
+        ("COFFER_S3_PORT_9000_TCP", "tcp://10.0.0.2:9000"),
         ("COFFER_PORT_9000_TCP_ADDR", "10.0.0.1"),
     ];
     Case::new("").load(&env, &[]).expect("right");

@@ -19,7 +19,8 @@ use super::settings::{ListenerLimits, LogFormat, Settings, TlsFiles};
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
 use super::{shown, value};
 use crate::endpoint::Endpoint;
-use crate::known_names;
+use crate::failure::unreadable;
+use crate::{credentials, known_names};
 
 /// Parses and checks everything. Returns the settings and what is allowed but unwise.
 pub(super) fn settings(
@@ -32,7 +33,11 @@ pub(super) fn settings(
     if let Some(file) = file.filter(|_| !accounts.is_empty()) {
         warn_if_readable(file, "it holds secret keys", &mut warnings);
     }
-    let root = root(&mut layers, secrets);
+    let root_key_file = layers.path("root_key_file");
+    let root = match &root_key_file {
+        Some(file) => root_in_file(&mut layers, file, secrets, &mut warnings),
+        None => root(&mut layers, secrets),
+    };
     let management_url = layers.optional("management.url", value::url);
     let settings = Settings {
         drives: layers.paths("drives"),
@@ -41,6 +46,7 @@ pub(super) fn settings(
         store_key: store_key(&mut layers, secrets, &mut warnings),
         bootstrap_accounts: bootstrap(&mut layers, accounts, root.as_ref(), file),
         root,
+        root_key_file,
         s3_listen: layers.value("s3.listen", value::address),
         region: layers.optional("s3.region", region),
         domains: domains(&mut layers),
@@ -110,6 +116,30 @@ fn root(layers: &mut Layers, secrets: &SecretVariables) -> Option<Credentials> {
     Some(root)
 }
 
+fn root_in_file(
+    layers: &mut Layers,
+    file: &Path,
+    secrets: &SecretVariables,
+    warnings: &mut Vec<Problem>,
+) -> Option<Credentials> {
+    warn_if_readable(file, "it holds the root key", warnings);
+    let read = || {
+        if secrets.root_access.is_some() || secrets.root_secret.is_some() {
+            return Err(format!(
+                "{ROOT_ACCESS_VARIABLE} or {ROOT_SECRET_VARIABLE} is set too; give the root key \
+                 in one place"
+            ));
+        }
+        let text = std::fs::read_to_string(file).map_err(|error| unreadable(file, &error))?;
+        let root = credentials::parse(&Zeroizing::new(text)).ok_or_else(|| {
+            format!("{} has to have one line, ACCESS-KEY-ID:SECRET", file.display())
+        })?;
+        root.check().map_err(|refused| format!("{}: {refused}", file.display()))?;
+        Ok(root)
+    };
+    read().map_err(|text| layers.problem(layers.origin("root_key_file"), text)).ok()
+}
+
 fn store_key(
     layers: &mut Layers,
     secrets: &SecretVariables,
@@ -132,7 +162,7 @@ fn store_key(
                     (value::key_of_file(&bytes), origin)
                 }
                 Err(error) => {
-                    layers.problem(origin, format!("cannot read {}: {error}", path.display()));
+                    layers.problem(origin, unreadable(&path, &error));
                     return None;
                 }
             }
@@ -151,7 +181,9 @@ fn warn_if_readable(path: &Path, why: &str, warnings: &mut Vec<Problem>) {
     let Ok(metadata) = path.metadata() else {
         return;
     };
-    if metadata.permissions().mode() & 0o077 != 0 {
+    // A supervisor mounts these for this process alone, and chooses their mode.
+    let is_mounted = ["/run/secrets", "/run/credentials"].iter().any(|at| path.starts_with(at));
+    if metadata.permissions().mode() & 0o077 != 0 && !is_mounted {
         let text = format!("{why}, and others may read it: chmod 600 {}", path.display());
         warnings.push(Problem { origin: Origin::File(path.to_owned(), 0), text });
     }

@@ -13,15 +13,11 @@ use coffer_mgmt_api::{
 use coffer_types::Timestamp;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
-use hyper::client::conn::http1;
 use hyper::header::{self, HeaderValue};
 use hyper::{Request, Response, StatusCode};
-use hyper_util::rt::TokioIo;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::pki_types::ServerName;
 
+use super::dialer::Dialer;
 use super::failure::CallError;
 use crate::endpoint::Endpoint;
 
@@ -32,24 +28,21 @@ const ANSWER_MAX: usize = 4 << 20;
 
 /// Calls one server with one access key.
 pub(super) struct Client {
-    endpoint: Endpoint,
-    /// Where it connects to.
-    address: Endpoint,
+    dialer: Dialer,
     key: Credentials,
-    tls: Option<TlsConnector>,
 }
 
 impl Client {
     /// For a server; with `tls` if its URL says so.
     pub(super) fn new(endpoint: Endpoint, key: Credentials, tls: Option<TlsConnector>) -> Self {
-        Self { address: endpoint.clone(), endpoint, key, tls }
+        Self { dialer: Dialer { address: endpoint.clone(), endpoint, tls }, key }
     }
 
     /// Connects to this address, while `Host` and the name in the certificate stay those of the
     /// URL.
     #[must_use]
     pub(super) fn dialling(self, address: Endpoint) -> Self {
-        Self { address, ..self }
+        Self { dialer: Dialer { address, ..self.dialer }, ..self }
     }
 
     /// Calls an endpoint.
@@ -63,7 +56,8 @@ impl Client {
         let answer = if has_fields::<E::Answer>() { &answer[..] } else { b"null" };
         // An endpoint of Coffer, but of another version.
         let status = E::LINE.status;
-        serde_json::from_slice(answer).map_err(|_| CallError::Stranger(self.endpoint.url(), status))
+        serde_json::from_slice(answer)
+            .map_err(|_| CallError::Stranger(self.dialer.endpoint.url(), status))
     }
 
     /// Sends a request to a path with its query. Returns the body of a success.
@@ -75,10 +69,10 @@ impl Client {
     ) -> Result<Bytes, CallError> {
         let request = self.request(method, path, body)?;
         let answered = tokio::time::timeout(PATIENCE, async {
-            let response = self.exchange(request).await?;
+            let response = self.dialer.exchange(request).await?;
             self.read(response).await
         });
-        let slow = || CallError::Slow(self.endpoint.url(), PATIENCE.as_secs());
+        let slow = || CallError::Slow(self.dialer.endpoint.url(), PATIENCE.as_secs());
         answered.await.map_err(|_| slow())?
     }
 
@@ -88,7 +82,7 @@ impl Client {
         path: &str,
         body: Vec<u8>,
     ) -> Result<Request<Full<Bytes>>, CallError> {
-        let host = &self.endpoint.authority;
+        let host = &self.dialer.endpoint.authority;
         let (plain, query) = path.split_once('?').unwrap_or((path, ""));
         let unsigned = Unsigned { method, path: plain, query, host, body: &body };
         let signed = sign(unsigned, &self.key.access_key, self.key.secret.expose(), now());
@@ -111,42 +105,9 @@ impl Client {
         request.body(Full::new(Bytes::from(body))).map_err(|_| CallError::Key)
     }
 
-    async fn exchange(
-        &self,
-        request: Request<Full<Bytes>>,
-    ) -> Result<Response<Incoming>, CallError> {
-        let Endpoint { host, port, .. } = &self.address;
-        let stream = TcpStream::connect((host.as_str(), *port))
-            .await
-            .map_err(|error| CallError::Unreachable(self.address.url(), error.to_string()))?;
-        let Some(tls) = &self.tls else {
-            return self.speak(stream, request).await;
-        };
-        let name = ServerName::try_from(self.endpoint.host.clone())
-            .map_err(|error| CallError::Unreachable(self.endpoint.url(), error.to_string()))?;
-        let stream = tls
-            .connect(name, stream)
-            .await
-            .map_err(|error| CallError::of_handshake(&self.endpoint, &error))?;
-        self.speak(stream, request).await
-    }
-
-    async fn speak(
-        &self,
-        stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-        request: Request<Full<Bytes>>,
-    ) -> Result<Response<Incoming>, CallError> {
-        let broken = |error| CallError::of_http(&self.endpoint, &error);
-        let (mut sender, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
-        // This task ends with the connection. Its errors also make the request fail.
-        tokio::spawn(connection);
-        sender.send_request(request).await.map_err(broken)
-    }
-
     async fn read(&self, response: Response<Incoming>) -> Result<Bytes, CallError> {
         let status = response.status();
-        let stranger = || CallError::Stranger(self.endpoint.url(), status.as_u16());
+        let stranger = || CallError::Stranger(self.dialer.endpoint.url(), status.as_u16());
         if status == StatusCode::NO_CONTENT {
             return Ok(Bytes::new());
         }
@@ -160,7 +121,7 @@ impl Client {
         let body = Limited::new(response.into_body(), ANSWER_MAX)
             .collect()
             .await
-            .map_err(|error| CallError::of_body(&self.endpoint, &*error))?
+            .map_err(|error| CallError::of_body(&self.dialer.endpoint, &*error))?
             .to_bytes();
         if is_answer {
             return Ok(body);

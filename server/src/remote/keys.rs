@@ -1,16 +1,19 @@
 //! The access key that requests are signed with: from a file, else from the environment.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use coffer_access::{Credentials, Secret};
 
-use crate::config::{ACCESS_VARIABLE, SECRET_VARIABLE};
+use crate::config::{ACCESS_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE};
 use crate::credentials;
 use crate::failure::Failure;
 
 /// The pairs of variables that are looked at, in this order.
-const VARIABLES: [(&str, &str); 2] =
-    [(ACCESS_VARIABLE, SECRET_VARIABLE), ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")];
+const VARIABLES: [(&str, &str); 3] = [
+    (ACCESS_VARIABLE, SECRET_VARIABLE),
+    ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
+    (ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE),
+];
 
 /// Finds the access key. A pair of which only one half is set is refused, not ignored.
 pub(super) fn find(
@@ -22,7 +25,13 @@ pub(super) fn find(
         let file = if file.is_dir() { &in_folder } else { file };
         return credentials::read_file(file).map_err(|error| Failure::from_error(&error));
     }
-    in_variables(variable)?.ok_or_else(|| {
+    // Inside a container, commands have the environment of the server.
+    let of_server = || {
+        let drive = variable("COFFER_DRIVES").map(|drive| credentials::path(Path::new(&drive)));
+        let files = variable("COFFER_ROOT_KEY_FILE").map(PathBuf::from).into_iter().chain(drive);
+        files.flat_map(|file| credentials::read_file(&file)).next()
+    };
+    in_variables(&variable)?.or_else(of_server).ok_or_else(|| {
         Failure::usage(format!(
             "there is no access key: name its file, as in --credentials ./data/credentials, or \
              set {ACCESS_VARIABLE} and {SECRET_VARIABLE}"
@@ -46,7 +55,8 @@ pub(super) fn of_drive(
         let drive = drive.display();
         Failure::failed(format!(
             "there is no credentials file in {drive}: name the folder of a store that has been \
-             started, as in coffer signin ./data, or set {ACCESS_VARIABLE} and {SECRET_VARIABLE}"
+             started, as in coffer signin ./data, or set COFFER_ROOT_KEY_FILE, or \
+             {ACCESS_VARIABLE} and {SECRET_VARIABLE}"
         ))
     })
 }

@@ -9,8 +9,10 @@
 mod api;
 mod audit;
 mod client;
+mod dialer;
 mod empty;
 mod failure;
+mod health;
 mod keys;
 mod signin;
 mod tls;
@@ -23,6 +25,7 @@ use tokio::runtime::{Builder, Runtime};
 pub(crate) use self::api::{ApiArgs, api};
 pub(crate) use self::audit::{AuditArgs, audit};
 pub(crate) use self::empty::{EmptyArgs, empty};
+pub(crate) use self::health::health;
 pub(crate) use self::signin::signin;
 
 use self::client::Client;

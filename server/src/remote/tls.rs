@@ -44,6 +44,56 @@ pub(super) fn connector(ca: Option<&Path>) -> Result<TlsConnector, Failure> {
     Ok(TlsConnector::from(Arc::new(config)))
 }
 
+/// Connects to any server, as the probes of Kubernetes do. Only for requests without a secret: a
+/// certificate hardly ever names the loopback address.
+pub(super) fn trusting_anybody() -> Result<TlsConnector, Failure> {
+    let provider = Arc::new(crypto::aws_lc_rs::default_provider());
+    let anybody = Arc::new(Anybody(provider.signature_verification_algorithms));
+    let config = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(|error| Failure::from_error(&error))?;
+    let config = config.dangerous().with_custom_certificate_verifier(anybody);
+    Ok(TlsConnector::from(Arc::new(config.with_no_client_auth())))
+}
+
+#[derive(Debug)]
+struct Anybody(crypto::WebPkiSupportedAlgorithms);
+
+impl ServerCertVerifier for Anybody {
+    fn verify_server_cert(
+        &self,
+        _: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        crypto::verify_tls12_signature(message, certificate, signature, &self.0)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        crypto::verify_tls13_signature(message, certificate, signature, &self.0)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.0.supported_schemes()
+    }
+}
+
 fn roots_of_this_machine() -> Result<RootCertStore, Failure> {
     let mut roots = RootCertStore::empty();
     // Certificates of this machine that cannot be read or parsed are ignored.

@@ -25,15 +25,25 @@ pub(crate) fn get(
 
 /// All documents of a kind, by name.
 pub(crate) fn list(store: &Store, kind: &str) -> Result<Vec<Document>, DocumentError> {
+    let rows = rows(&store.view(GroupId::SYSTEM), kind)?;
+    rows.into_iter().map(|(name, row)| open(store, kind, name, row)).collect()
+}
+
+/// The names of the documents of a kind that another store key has sealed.
+pub(crate) fn unreadable(store: &Store, kind: &str) -> Result<Vec<String>, DocumentError> {
+    let rows = rows(&store.view(GroupId::SYSTEM), kind)?;
+    let fails = |(name, row): (String, _)| open(store, kind, name.clone(), row).err().map(|_| name);
+    Ok(rows.into_iter().filter_map(fails).collect())
+}
+
+fn rows(system: &IndexView, kind: &str) -> Result<Vec<(String, DocumentRow)>, MetadataError> {
     let prefix = document_key(kind, "");
-    let view = store.view(GroupId::SYSTEM);
-    let mut rows = query::with_prefix(&view, DocumentRow::TABLE, &prefix);
-    let mut documents = Vec::new();
-    while let Some((key, row)) = query::next_row::<DocumentRow>(&mut rows)? {
-        let name = String::from_utf8_lossy(&key[prefix.len()..]).into_owned();
-        documents.push(open(store, kind, name, row)?);
+    let mut rows = query::with_prefix(system, DocumentRow::TABLE, &prefix);
+    let mut named = Vec::new();
+    while let Some((key, row)) = query::next_row(&mut rows)? {
+        named.push((String::from_utf8_lossy(&key[prefix.len()..]).into_owned(), row));
     }
-    Ok(documents)
+    Ok(named)
 }
 
 fn open(

@@ -46,7 +46,10 @@ pub enum DocumentError {
         actual: u64,
     },
     /// A sealed document does not open with the store key.
-    #[error("the document {0} cannot be decrypted with the store key")]
+    #[error(
+        "the document {0} cannot be decrypted with the store key: if `coffer reset-store-key` was \
+         interrupted, run it again"
+    )]
     Sealed(String),
     /// The metadata could not be read or written.
     #[error(transparent)]

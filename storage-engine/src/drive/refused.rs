@@ -104,8 +104,8 @@ pub enum DriveRefused {
     },
     /// Features of a newer program.
     #[error(
-        "{} needs features that this version does not have (bits {bits:#x}): use the newer version \
-         that formatted the drive; nothing was changed",
+        "{} needs features that this version does not have (bits {bits:#x}): a newer version has \
+         served this drive, so use that one, or the copy from before the upgrade; nothing was changed",
         path.display()
     )]
     Features {
@@ -149,7 +149,8 @@ pub enum DriveRefused {
     },
     /// No store key.
     #[error(
-        "{} is missing: restore it, or give the store key with store_key_file or COFFER_STORE_KEY",
+        "{} is missing: restore it, or give the store key with store_key_file or COFFER_STORE_KEY; \
+         if it is lost for good, see `coffer reset-store-key --help`",
         path.display()
     )]
     KeyMissing {
@@ -157,7 +158,10 @@ pub enum DriveRefused {
         path: PathBuf,
     },
     /// Another store key.
-    #[error("the store key is not the one that this drive was formatted with: give the right one")]
+    #[error(
+        "the store key is not the one that this drive was formatted with: give the right one; if \
+         it is lost for good, see `coffer reset-store-key --help`"
+    )]
     WrongKey,
     /// The file system refused.
     #[error("cannot {action} {}", path.display())]

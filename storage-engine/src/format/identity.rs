@@ -37,8 +37,12 @@ const VERSION: u8 = 1;
 /// The most drives of a roster: a bound for parsers, far above what one node has.
 const ROSTER_MAX: usize = 4096;
 
-/// Incompatible feature bits that this program knows; there are none yet.
-pub const KNOWN_INCOMPATIBLE: u64 = 0;
+/// The log may hold commands with entries of the audit.
+const AUDIT: u64 = 1 << 0;
+
+/// Incompatible feature bits that this program knows. A start sets all of them before it writes to
+/// the log, so whatever an older program could not read needs a bit here.
+pub const KNOWN_INCOMPATIBLE: u64 = AUDIT;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,9 @@
 //! How an engine is opened, and what its start reports.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use crate::error::OpenError;
+use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
 
 /// Where the key that seals secrets comes from.
@@ -24,6 +26,8 @@ pub enum Sizes {
         segment_len: Option<u64>,
         /// How many segment files stay open; those in use are never closed.
         open_segments: usize,
+        /// The memory that the process may use, if that is limited.
+        memory: Option<usize>,
     },
     /// From the caller.
     Given(Limits),
@@ -40,6 +44,25 @@ pub struct EngineConfig {
     pub sizes: Sizes,
     /// Start even if the log has lost acknowledged commands.
     pub accept_loss: bool,
+}
+
+impl EngineConfig {
+    pub(crate) fn only_drive(&self) -> Result<&Path, OpenError> {
+        match self.drives.as_slice() {
+            [root] => Ok(root),
+            all => Err(OpenError::Refused(format!(
+                "this version serves exactly one drive, {} were given: name one folder",
+                all.len()
+            ))),
+        }
+    }
+
+    pub(crate) fn given_key(&self) -> Option<StoreKey> {
+        match &self.store_key {
+            StoreKeySource::OnDrive => None,
+            StoreKeySource::Given(bytes) => Some(StoreKey::new(bytes.clone())),
+        }
+    }
 }
 
 /// What a start found and did.

@@ -30,7 +30,6 @@ use std::sync::{Arc, Mutex};
 
 use coffer_types::{GroupId, NodeId};
 use tokio::sync::OnceCell;
-use zeroize::Zeroizing;
 
 use crate::background;
 use crate::bucket::BucketError;
@@ -45,7 +44,7 @@ use crate::drive::shards::ShardIndex;
 use crate::drive::{DriveRefused, LocalDrive};
 use crate::encryption::Sealer;
 use crate::error::{OpenError, chain};
-use crate::format::store_key::StoreKey;
+use crate::format::identity::KNOWN_INCOMPATIBLE;
 use crate::index::CheckpointError;
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
@@ -153,20 +152,11 @@ pub(crate) fn load_explained(how: Load) -> Result<Loaded, OpenError> {
 /// Reads everything that a start needs. Blocks.
 pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     let Load { world, config, rebuild, rebuild_shards, only_checks, may_format } = load;
-    let [root] = config.drives.as_slice() else {
-        return Err(OpenError::Refused(format!(
-            "this version serves exactly one drive, {} were given: name one folder",
-            config.drives.len()
-        )));
-    };
+    let (root, given_key) = (config.only_drive()?, config.given_key());
     let limits = limits(&world, &config.sizes, root)?;
-    let given_key = match config.store_key {
-        StoreKeySource::OnDrive => None,
-        StoreKeySource::Given(bytes) => Some(StoreKey::new(Zeroizing::new(*bytes))),
-    };
     let may_rebuild = rebuild_shards;
     let open = OpenDrive { root, given_key, limits: &limits, may_format, may_rebuild };
-    let drive = open_drive(&world, &open).map_err(|error| refused(&error))?;
+    let mut drive = open_drive(&world, &open).map_err(|error| refused(&error))?;
     let world = World { file_system: Arc::new(drive.folder.clone()), ..world };
     make_folders(&world, &drive.paths)?;
     let segment_len = drive.identity.segment_len;
@@ -203,6 +193,9 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     };
     let mut replayed = replay.run(rebuild, &mut report)?;
     replayed.losses.extend(later_life);
+    if !only_checks {
+        drive.identity.incompatible |= KNOWN_INCOMPATIBLE;
+    }
     keep_identity(&world, &drive, &replayed.states, &mut report)?;
     report.clock = clock::doubt(replayed.end.clock, world.clock.wall());
     Ok(Loaded {
@@ -219,15 +212,26 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     })
 }
 
+/// Gives a stopped store another key, if its own is lost: the configured one, or a new one on its
+/// drive. What the lost key has sealed stays, and cannot be read. Blocks.
+pub fn replace_lost_key(config: &EngineConfig, world: &World) -> Result<(), OpenError> {
+    let (root, given_key) = (config.only_drive()?, config.given_key());
+    let limits = &limits(world, &config.sizes, root)?;
+    let open = OpenDrive { root, given_key, limits, may_format: false, may_rebuild: false };
+    layout::replace_lost_key(world, &open).map_err(|error| refused(&error))
+}
+
 /// The limits for formatting a drive. A drive that exists keeps its segment length.
 fn limits(world: &World, sizes: &Sizes, root: &Path) -> Result<Limits, OpenError> {
-    let (segment_len, open_segments) = match sizes {
+    let (segment_len, open_segments, memory) = match sizes {
         Sizes::Given(limits) => {
             // They are also checked here, before a drive is formatted with them.
             limits.check().map_err(|error| refused(&error))?;
             return Ok(limits.clone());
         }
-        Sizes::ByDrive { segment_len, open_segments } => (*segment_len, *open_segments),
+        Sizes::ByDrive { segment_len, open_segments, memory } => {
+            (*segment_len, *open_segments, *memory)
+        }
     };
     let existing =
         root.ancestors().find(|folder| world.file_system.exists(folder).is_ok_and(|exists| exists));
@@ -236,7 +240,7 @@ fn limits(world: &World, sizes: &Sizes, root: &Path) -> Result<Limits, OpenError
     let space = world.file_system.space(existing).map_err(|error| {
         OpenError::Refused(format!("cannot access {}: {error}", root.display()))
     })?;
-    let limits = Limits::for_drive(space.total);
+    let limits = Limits::for_drive(space.total).within_memory(memory.unwrap_or(usize::MAX));
     let segment_len = segment_len.unwrap_or(limits.segment_len);
     Ok(Limits { segment_len, open_segments, ..limits })
 }
@@ -263,7 +267,7 @@ fn keep_identity(
         (Ok(()), mended) => report.mended.extend(mended.clone()),
         (Err(error), Some(_)) => return Err(refused(&error)),
         // One of the two files is intact; the next start tries again.
-        (Err(error), None) => tracing::warn!(%error, "the copy of drive.id could not be written"),
+        (Err(error), None) => tracing::warn!(%error, "drive.id or its copy could not be written"),
     }
     Ok(())
 }

@@ -26,7 +26,7 @@ use super::{
 };
 use crate::drive::refused::DriveRefused;
 use crate::format::FormatError;
-use crate::format::identity::{FormState, Identity, Roster, RosterEpoch};
+use crate::format::identity::{FormState, Identity, KNOWN_INCOMPATIBLE, Roster, RosterEpoch};
 use crate::format::segment::{DATA_START, SegmentHeader};
 use crate::format::store_key::StoreKeyId;
 use crate::ports::{FileSystem, OpenMode, World};
@@ -142,7 +142,7 @@ pub(super) fn only_drive(
         mount_point: world.file_system.is_mount_point(paths.root())?,
         segment_len,
         compatible: 0,
-        incompatible: 0,
+        incompatible: KNOWN_INCOMPATIBLE,
         roster: Roster {
             parity: 0,
             epoch: RosterEpoch { term: 1, counter: 0 },

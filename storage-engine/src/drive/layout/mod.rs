@@ -28,6 +28,7 @@
 
 pub(super) mod folder;
 mod identity;
+mod lost_key;
 pub(super) mod new_segment;
 
 use std::io::{self, IoSlice};
@@ -48,6 +49,7 @@ use crate::limits::Limits;
 use crate::ports::{File, FileLock, FileSystem, OpenMode, World};
 
 pub use self::identity::{keep, named_drive};
+pub(crate) use self::lost_key::replace_lost_key;
 
 const ID: &str = "drive.id";
 const ID_COPY: &str = "drive.id.copy";
@@ -373,13 +375,7 @@ fn format(
     fs.sync_dir(root).map_err(&failed)?;
     let store_key = match &open.given_key {
         Some(given) => given.clone(),
-        None => {
-            let mut bytes = Zeroizing::new([0; 32]);
-            rand.fill(&mut *bytes);
-            let key = StoreKey::new(bytes);
-            replace_file(fs, root, STORE_KEY, &key.encode()).map_err(&failed)?;
-            key
-        }
+        None => new_key(world, paths).map_err(&failed)?,
     };
     let drive = DriveId::random(rand);
     let identity = only_drive(world, paths, drive, (store_key.id(), open.limits.segment_len));
@@ -389,6 +385,15 @@ fn format(
     replace_file(fs, root, ID, &forming.encode()).map_err(&failed)?;
     replace_file(fs, root, ID, &identity.encode()).map_err(&failed)?;
     Ok((identity, store_key))
+}
+
+/// Draws a store key, and writes it to the drive.
+fn new_key(world: &World, paths: &DrivePaths) -> io::Result<StoreKey> {
+    let mut bytes = Zeroizing::new([0; 32]);
+    world.rand.fill(&mut *bytes);
+    let key = StoreKey::new(bytes);
+    replace_file(&*world.file_system, paths.root(), STORE_KEY, &key.encode())?;
+    Ok(key)
 }
 
 /// How far the log was durable at the last clean stop, if that is known.

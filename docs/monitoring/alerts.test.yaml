@@ -1,0 +1,100 @@
+# For `promtool test rules`. Each case lists all alerts that fire.
+rule_files: [alerts.yaml]
+tests:
+  - name: an ordinary day, with a restart, mistakes of clients and a drive that was once full
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x200}
+      - {series: 'coffer_drive_total_bytes', values: 1000x200}
+      - {series: 'coffer_drive_available_bytes', values: 10x200}
+      - {series: 'coffer_drive_reusable_bytes', values: 600x200}
+      - {series: 'coffer_ready', values: 1x115 0x2 1x9}
+      - {series: 'coffer_uptime_seconds', values: 0+60x115 0+60x9}
+      - {series: 'coffer_damaged', values: 0x200}
+      - {series: 'coffer_writes_refused', values: 0x200}
+      - {series: 'coffer_s3_requests_total{status="404"}', values: 0+50x200}
+      - {series: 'coffer_s3_requests_total{status="501"}', values: 0+50x200}
+      - {series: 'coffer_s3_connections_gave_way_total', values: 7x200}
+      - {series: 'coffer_log_dropped_lines_total', values: 7x200}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 118m
+        exp_samples: []
+
+  - name: no answer
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1 0x9}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="CofferDown"}', value: 1}
+
+  - name: no target
+    interval: 1m
+    input_series:
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="CofferDown"}', value: 1}
+
+  - name: a drive that fails
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x200}
+      - {series: 'coffer_ready', values: 0x20}
+      - {series: 'coffer_writes_refused', values: 1x20}
+      - {series: 'coffer_damaged', values: 2x20}
+      - {series: 'coffer_s3_requests_total{status="200"}', values: 0+90x20}
+      - {series: 'coffer_s3_requests_total{status="503"}', values: 0+10x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="CofferNotReady"}', value: 1}
+          - {labels: '{alertname="CofferWritesRefused"}', value: 1}
+          - {labels: '{alertname="CofferDamage"}', value: 1}
+          - {labels: '{alertname="CofferServerErrors"}', value: 1}
+
+  - name: little room
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x200}
+      - {series: 'coffer_drive_total_bytes', values: 1000x200}
+      - {series: 'coffer_drive_available_bytes', values: 100x200}
+      - {series: 'coffer_drive_reusable_bytes', values: 10x200}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples:
+          - {labels: '{alertname="CofferDriveNearlyFull"}', value: 1}
+
+  - name: less and less room
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x200}
+      - {series: 'coffer_drive_total_bytes', values: 1000x200}
+      - {series: 'coffer_drive_available_bytes', values: 450-1x200}
+      - {series: 'coffer_drive_reusable_bytes', values: 0x200}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples:
+          - {labels: '{alertname="CofferDriveFillingUp"}', value: 1}
+
+  - name: too much load
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x200}
+      - {series: 'coffer_uptime_seconds', values: 0 60 0 60 0 60 0+60x20}
+      - {series: 'coffer_s3_connections_gave_way_total', values: 0+5x30}
+      - {series: 'coffer_log_dropped_lines_total', values: 0+5x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CofferRestarting"}', value: 1}
+          - {labels: '{alertname="CofferOutOfConnections"}', value: 1}
+          - {labels: '{alertname="CofferLogDropped"}', value: 1}

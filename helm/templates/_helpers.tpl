@@ -1,0 +1,50 @@
+{{/* A StatefulSet appends 11 characters for a label that may have 63. */}}
+{{- define "coffer.name" -}}
+{{- $usual := ternary .Release.Name (printf "%s-coffer" .Release.Name) (contains "coffer" .Release.Name) -}}
+{{- .Values.fullnameOverride | default $usual | trunc 52 | trimSuffix "-" -}}
+{{- end -}}
+
+{{- define "coffer.selector" -}}
+app.kubernetes.io/name: coffer
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "coffer.labels" -}}
+{{ include "coffer.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end -}}
+
+{{- define "coffer.rootSecret" -}}
+{{ .Values.rootKey.existingSecret | default (printf "%s-root" (include "coffer.name" .)) }}
+{{- end -}}
+
+{{/* All settings as variables, so that a changed one restarts the pod. */}}
+{{- define "coffer.env" -}}
+{{- $all := dict "log.format" "json" -}}
+{{- /* `--set settings.s3.region=x` makes a section; a file may have the dotted key. */ -}}
+{{- range $key, $value := .Values.settings -}}
+  {{- if kindIs "map" $value -}}
+    {{- range $inner, $value := $value }}{{ $_ := set $all (printf "%s.%s" $key $inner) $value }}{{ end -}}
+  {{- else }}{{ $_ := set $all $key $value }}{{ end -}}
+{{- end -}}
+{{- range list "drives" "root_key_file" "store_key_file" "s3.listen" "management.listen" "tls.cert" "tls.key" "limits.shutdown_grace" -}}
+  {{- if hasKey $all . }}{{ fail (printf "settings: the chart sets %s itself; see its other values" .) }}{{ end -}}
+{{- end -}}
+{{- $_ := set $all "root_key_file" "/run/secrets/root/key" -}}
+{{- $_ := set $all "limits.shutdown_grace" (printf "%ds" (int .Values.shutdownGraceSeconds)) -}}
+{{- if .Values.storeKey.existingSecret }}{{ $_ := set $all "store_key_file" "/run/secrets/store/key" }}{{ end -}}
+{{- if .Values.tls.existingSecret -}}
+  {{- $_ := merge $all (dict "tls.cert" "/run/secrets/tls/tls.crt" "tls.key" "/run/secrets/tls/tls.key" "ca" "/run/secrets/tls/tls.crt") -}}
+{{- end -}}
+{{- $console := printf "%s-console" (include "coffer.name" .) -}}
+{{- $names := list $console (get $all "management.names" | join ",") -}}
+{{- range list "" ".svc" ".svc.cluster.local" }}{{ $names = append $names (printf "%s.%s%s" $console $.Release.Namespace .) }}{{ end -}}
+{{- $_ := set $all "management.names" (compact $names) -}}
+{{- range $key, $value := $all }}
+- name: COFFER_{{ $key | replace "." "_" | upper }}
+  {{- /* Numbers arrive as floats, and a million would be written as 1e+06. */}}
+  value: {{ ternary (toJson $value) (join "," $value) (kindIs "float64" $value) | quote }}
+{{- end -}}
+{{- end -}}

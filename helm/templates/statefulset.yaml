@@ -1,0 +1,108 @@
+{{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tls.existingSecret) -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "coffer.name" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "coffer.labels" . | nindent 4 }}
+spec:
+  # A second replica would be another store behind the same name.
+  replicas: 1
+  serviceName: {{ include "coffer.name" . }}
+  # Otherwise a pod with wrong settings, which never gets ready, is not replaced by the next upgrade.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "coffer.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- merge (include "coffer.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      # Closing the store takes 30 s at most.
+      terminationGracePeriodSeconds: {{ add .Values.shutdownGraceSeconds 35 }}
+      securityContext: {{- .Values.podSecurityContext | default dict | toYaml | nindent 8 }}
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      {{- range $key, $value := pick .Values "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+      {{- with $value }}
+      {{ $key }}: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      containers:
+        - name: coffer
+          image: "{{ required "set image.repository to where you pushed the image of `make image`" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          env: {{- include "coffer.env" . | trim | nindent 12 }}
+          ports:
+            - {name: s3, containerPort: 9000}
+            - {name: console, containerPort: 9001}
+          # No startup probe: /livez answers from the first moment, however long the start takes.
+          livenessProbe:
+            httpGet: {path: /livez, port: console, scheme: {{ $scheme }}}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: console, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 3
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {{- .Values.resources | default dict | toYaml | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: root-key, mountPath: /run/secrets/root, readOnly: true}
+            {{- if .Values.storeKey.existingSecret }}
+            - {name: store-key, mountPath: /run/secrets/store, readOnly: true}
+            {{- end }}
+            {{- if .Values.tls.existingSecret }}
+            # The whole folder: a file that is mounted by subPath is never renewed.
+            - {name: tls, mountPath: /run/secrets/tls, readOnly: true}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      volumes:
+        - name: root-key
+          secret:
+            secretName: {{ include "coffer.rootSecret" . | quote }}
+            items: [{key: {{ quote .Values.rootKey.key }}, path: key}]
+        {{- with .Values.storeKey.existingSecret }}
+        - name: store-key
+          secret:
+            secretName: {{ quote . }}
+            items: [{key: {{ quote $.Values.storeKey.key }}, path: key}]
+        {{- end }}
+        {{- with .Values.tls.existingSecret }}
+        - name: tls
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.persistence.existingClaim }}
+        - name: data
+          persistentVolumeClaim: {claimName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  {{- if not .Values.persistence.existingClaim }}
+  volumeClaimTemplates:
+    # Without labels of a version: this part of a StatefulSet can never be changed.
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.persistence.size }}}
+  {{- end }}

@@ -1,0 +1,124 @@
+# The image that `make image` builds, pushed to where your cluster can pull it.
+image:
+  # Its name, with the registry. There is no default: a bare name would pull a stranger's image.
+  repository: ""
+  # Its tag; the chart's appVersion if empty.
+  tag: ""
+  # When a node pulls it.
+  pullPolicy: IfNotPresent
+  # Names of the secrets to pull it with.
+  pullSecrets: []
+
+# The name of all resources; by default that of the release, with "-coffer" if it lacks that.
+fullnameOverride: ""
+
+# The access key of the root account.
+rootKey:
+  # A secret of yours. If empty, the first install generates one, which upgrades and `helm uninstall`
+  # keep. Tools that only render the chart (Argo CD) would generate another each time: name one there.
+  existingSecret: ""
+  # The entry of the secret that holds ACCESS-KEY-ID:SECRET.
+  key: root.key
+
+# The key that seals users and access keys. It cannot be changed later.
+storeKey:
+  # A secret of yours. If empty, the first start writes a key to the volume.
+  existingSecret: ""
+  # The entry of the secret that holds 64 hexadecimal digits.
+  key: store.key
+
+# TLS on both ports.
+tls:
+  # A secret of type kubernetes.io/tls. A renewed certificate is used without a restart.
+  existingSecret: ""
+
+# The volume with the whole store. It outlives `helm uninstall`.
+persistence:
+  # Its size at the first install; later, edit the claim itself.
+  size: 50Gi
+  # Its storage class; the cluster's default if empty. Choose block storage, not NFS.
+  storageClass: ""
+  # A claim of yours, instead of a new one.
+  existingClaim: ""
+
+# Settings by their keys in docs/settings.md, as in `s3.region: eu-1` or `trusted_proxies: [10.0.0.0/8]`.
+# Behind an ingress, set s3.url, management.url and trusted_proxies.
+settings: {}
+
+# Seconds for running requests to finish when the pod stops.
+shutdownGraceSeconds: 20
+
+# A service for each port, so that S3 can be published without the console.
+service:
+  # The S3 API.
+  s3:
+    # Who can reach it.
+    type: ClusterIP
+    # Its port.
+    port: 9000
+    # Its annotations, as load balancers want them.
+    annotations: {}
+  # The console, the management API, health and metrics.
+  console:
+    # Who can reach it.
+    type: ClusterIP
+    # Its port.
+    port: 9001
+    # Its annotations.
+    annotations: {}
+
+# Lets the Prometheus operator collect the metrics, as job "coffer".
+serviceMonitor:
+  # Needs the operator's resource definitions.
+  enabled: false
+  # How often.
+  interval: 30s
+  # The labels that your Prometheus selects.
+  labels: {}
+  # With TLS: how Prometheus checks the certificate. By default it has to name the S3 service, and to
+  # be issued by ca.crt of the same secret.
+  tlsConfig: {}
+
+# Closes the pod for everybody who is not named here.
+networkPolicy:
+  # Needs a network plugin that enforces policies.
+  enabled: false
+  # Who may reach S3; by default the pods of this namespace. An empty list is nobody.
+  s3From:
+    - podSelector: {}
+  # Who may reach the console and the metrics: add your Prometheus. An empty list is nobody.
+  consoleFrom:
+    - podSelector: {}
+  # Egress rules: where the server itself may connect to. An empty list is nowhere.
+  egress: []
+
+# CPU and memory. Caches are sized by the limit; see docs/operations/sizing.md.
+resources:
+  requests: {cpu: 250m, memory: 512Mi}
+  limits: {memory: 2Gi}
+
+# Who the pod runs as. On OpenShift, set the three ids to null.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  runAsNonRoot: true
+  seccompProfile: {type: RuntimeDefault}
+
+# Further volumes of the pod.
+extraVolumes: []
+# Where they are mounted.
+extraVolumeMounts: []
+# Further annotations of the pod.
+podAnnotations: {}
+# Further labels of the pod.
+podLabels: {}
+# Labels of the nodes that may run it.
+nodeSelector: {}
+# Taints that it tolerates.
+tolerations: []
+# Its affinity to nodes and other pods.
+affinity: {}
+# Its priority class.
+priorityClassName: ""

@@ -1,0 +1,65 @@
+//! `coffer health`: the readiness probe, for images that have neither a shell nor curl.
+
+use std::time::Duration;
+
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Bytes;
+use hyper::{Request, header};
+use serde::Deserialize;
+
+use super::dialer::Dialer;
+use super::failure::CallError;
+use super::{runtime, tls};
+use crate::endpoint::Endpoint;
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::output::print;
+
+/// Less than the image's `HEALTHCHECK` waits, so that its log has the reason.
+const PATIENCE: Duration = Duration::from_secs(4);
+
+/// The part of `/healthz` that is put into words.
+#[derive(Deserialize)]
+struct Health {
+    state: String,
+    write_refusal: Option<String>,
+    damaged: u64,
+}
+
+/// Carries the command out. `/healthz` has the status of `/readyz`, and says why.
+pub(crate) fn health(endpoints: &Endpoints, json: bool) -> Result<(), Failure> {
+    let url = endpoints.nearest_management();
+    let endpoint = Endpoint::parse(url)?;
+    let tls = endpoint.tls.then(tls::trusting_anybody).transpose()?;
+    let dialer = Dialer { address: endpoint.clone(), endpoint, tls };
+    let asked = runtime()?.block_on(async { tokio::time::timeout(PATIENCE, ask(&dialer)).await });
+    let (is_ready, body) = match asked {
+        Ok(Err(CallError::Unreachable(_, why))) => {
+            return Err(Failure::failed(format!(
+                "no server answers at {url} ({why}): start it, or name the folder of its drive"
+            )));
+        }
+        Ok(answer) => answer?,
+        Err(_) => return Err(CallError::Slow(url.to_owned(), PATIENCE.as_secs()).into()),
+    };
+    let Health { state, write_refusal, damaged } = serde_json::from_slice(&body).map_err(|_| {
+        Failure::failed(format!("{url} is not Coffer: name the folder of the server's drive"))
+    })?;
+    let damage = (damaged > 0).then(|| format!("reports of damage: {damaged}, see the console"));
+    let words = [state].into_iter().chain(write_refusal).chain(damage);
+    let words = words.collect::<Vec<_>>().join("; ");
+    if json {
+        print(&format!("{}\n", String::from_utf8_lossy(&body)))?;
+    } else if is_ready {
+        print(&format!("{words}\n"))?;
+    }
+    if is_ready { Ok(()) } else { Err(Failure::failed(format!("not ready: {words}"))) }
+}
+
+async fn ask(dialer: &Dialer) -> Result<(bool, Bytes), CallError> {
+    let request = Request::get("/healthz").header(header::HOST, "localhost").body(Full::default());
+    let (head, body) = dialer.exchange(request.expect("constants")).await?.into_parts();
+    let body = Limited::new(body, 1 << 20).collect().await;
+    let body = body.map_err(|error| CallError::of_body(&dialer.endpoint, &*error))?;
+    Ok((head.status.is_success(), body.to_bytes()))
+}

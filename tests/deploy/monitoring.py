@@ -1,0 +1,49 @@
+"""docs/monitoring: the rules pass their tests, and a real Prometheus has data for every panel."""
+
+import json
+import re
+import shutil
+from urllib.parse import quote
+
+from common import ROOT, Case, free_port, get, needs, replaced, run, until
+
+FOLDER = ROOT / "docs/monitoring"
+
+
+def text(name):
+    return (FOLDER / name).read_text()
+
+
+class Monitoring(Case):
+    def serve_a_request(self):
+        self.serve()
+        self.aws(f"http://{self.s3}", "s3", "mb", "s3://first")
+
+    @needs("promtool")
+    def test_each_rule_has_a_test_and_passes_it(self):
+        run("promtool", "test", "rules", FOLDER / "alerts.test.yaml")
+        alerts = set(re.findall(r"alert: (\w+)", text("alerts.yaml")))
+        self.assertEqual(alerts, set(re.findall(r'alertname="(\w+)"', text("alerts.test.yaml"))))
+
+    def test_each_metric_that_is_named_exists(self):
+        self.serve_a_request()
+        served = set(re.findall(r"^\w+", get(f"http://{self.console}/metrics"), re.M))
+        named = set(re.findall(r"coffer_\w+", text("alerts.yaml") + text("grafana.json")))
+        self.assertGreater(len(named), 15)
+        self.assertEqual(named - served, set())
+
+    @needs("prometheus")
+    def test_each_panel_has_data(self):
+        self.serve_a_request()
+        shutil.copy(FOLDER / "alerts.yaml", self.folder)
+        config = replaced(text("prometheus.yaml"), {"127.0.0.1:9001": self.console, "30s": "1s"})
+        (self.folder / "prometheus.yaml").write_text(config)
+        address = f"127.0.0.1:{free_port()}"
+        self.start("prometheus", "--config.file=prometheus.yaml", "--storage.tsdb.path=series",
+                   f"--web.listen-address={address}")
+        for panel in json.loads(text("grafana.json"))["panels"]:
+            for target in panel["targets"]:
+                query = target["expr"].replace("$instance", self.console).replace("$__rate_interval", "1m")
+                url = f"http://{address}/api/v1/query?query={quote(query)}"
+                with self.subTest(query):
+                    until(lambda: json.loads(get(url))["data"]["result"])
