@@ -89,7 +89,7 @@ networkPolicy:
   # Who may reach the console and the metrics: add your Prometheus. An empty list is nobody.
   consoleFrom:
     - podSelector: {}
-  # Egress rules: where the server itself may connect to. An empty list is nowhere.
+  # Egress rules: where the server itself may connect to. Backups to S3 need DNS and their endpoint.
   egress: []
 
 # CPU and memory. Caches are sized by the limit; see docs/operations/sizing.md.
@@ -106,7 +106,7 @@ podSecurityContext:
   runAsNonRoot: true
   seccompProfile: {type: RuntimeDefault}
 
-# Further volumes of the pod.
+# Further volumes of the pod, such as one for `backup.target`.
 extraVolumes: []
 # Where they are mounted.
 extraVolumeMounts: []

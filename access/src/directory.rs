@@ -321,7 +321,7 @@ fn read_rules(store: &impl DocumentStore) -> Result<AllRules, AccessError> {
 }
 
 /// Decodes all documents of a kind.
-fn each<T, All: FromIterator<T>>(
+pub(crate) fn each<T, All: FromIterator<T>>(
     store: &impl DocumentStore,
     kind: &'static str,
     decode: impl Fn(&Document) -> Result<T, RecordError>,

@@ -98,3 +98,16 @@ tests:
           - {labels: '{alertname="CofferRestarting"}', value: 1}
           - {labels: '{alertname="CofferOutOfConnections"}', value: 1}
           - {labels: '{alertname="CofferLogDropped"}', value: 1}
+
+  - name: the first backup keeps failing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x200}
+      - {series: 'coffer_backup_exists', values: 0x200}
+      - {series: 'coffer_backup_failing', values: 1x200}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples:
+          - {labels: '{alertname="CofferNoBackup"}', value: 1}
+          - {labels: '{alertname="CofferBackupFailing"}', value: 1}

@@ -33,6 +33,20 @@ groups:
         annotations:
           summary: "Stored data is damaged. The console names the objects: restore them, and test the drive."
 
+      - alert: CofferNoBackup
+        expr: coffer_backup_exists == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "There is no good backup. See docs/operations/backup.md."
+
+      - alert: CofferBackupFailing
+        expr: coffer_backup_failing == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup has failed, is damaged or is overdue. The console says which."
+
       - alert: CofferDriveNearlyFull
         expr: coffer:room_bytes / coffer_drive_total_bytes < 0.15
         for: 15m

@@ -23,12 +23,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{/* All settings as variables, so that a changed one restarts the pod. */}}
 {{- define "coffer.env" -}}
 {{- $all := dict "log.format" "json" -}}
-{{- /* `--set settings.s3.region=x` makes a section; a file may have the dotted key. */ -}}
-{{- range $key, $value := .Values.settings -}}
-  {{- if kindIs "map" $value -}}
-    {{- range $inner, $value := $value }}{{ $_ := set $all (printf "%s.%s" $key $inner) $value }}{{ end -}}
-  {{- else }}{{ $_ := set $all $key $value }}{{ end -}}
-{{- end -}}
+{{- /* A file may have the dotted key; `--set settings.s3.region=x` makes a section, and wins. */ -}}
+{{- range $key, $value := .Values.settings }}{{ if not (kindIs "map" $value) }}{{ $_ := set $all $key $value }}{{ end }}{{ end -}}
+{{- range $key, $section := .Values.settings }}{{ if kindIs "map" $section -}}
+  {{- range $inner, $value := $section }}{{ $_ := set $all (printf "%s.%s" $key $inner) $value }}{{ end -}}
+{{- end }}{{ end -}}
 {{- range list "drives" "root_key_file" "store_key_file" "s3.listen" "management.listen" "tls.cert" "tls.key" "limits.shutdown_grace" -}}
   {{- if hasKey $all . }}{{ fail (printf "settings: the chart sets %s itself; see its other values" .) }}{{ end -}}
 {{- end -}}

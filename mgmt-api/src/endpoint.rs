@@ -16,6 +16,10 @@ use crate::access_key::{
     NewAccessKey,
 };
 use crate::audit::{AuditEntries, ListAuditEntries};
+use crate::backup::{
+    BackupJob, BackupState, Backups, CancelBackupJob, CreateBackup, GetBackupState, ListBackups,
+    RestoreBucket, SetBackupRemote, VerifyBackups,
+};
 use crate::bucket::{
     Bucket, Buckets, CreateBucket, DeleteBucket, Emptied, EmptyBucket, GetBucket, ListBuckets,
     ListSweeps, SetVersioning, Sweeps,
@@ -223,6 +227,20 @@ endpoints! {
         Needs::Action("coffer:ListMetrics"), "S3 requests of the last hour, day or month";
     ListSettings: Get "/api/v1/settings", () => 200 Settings,
         Needs::Action("coffer:ListSettings"), "Every setting, with its value and its source";
+    GetBackupState: Get "/api/v1/backups/state", () => 200 BackupState,
+        Needs::Action("coffer:ListBackups"), "The schedule of backups, and the last jobs";
+    ListBackups: Get "/api/v1/backups", () => 200 Backups,
+        Needs::Action("coffer:ListBackups"), "The backups in a target, the newest first";
+    CreateBackup: Post "/api/v1/backups", () => 202 BackupJob,
+        Needs::Action("coffer:CreateBackup"), "Begins a backup of the whole store";
+    VerifyBackups: Post "/api/v1/backups/verify", () => 202 BackupJob,
+        Needs::Action("coffer:VerifyBackups"), "Begins to read every byte of a target";
+    RestoreBucket: Post "/api/v1/backups/restore", () => 202 BackupJob,
+        Needs::Action("coffer:RestoreBucket"), "Begins to bring a bucket back from a backup";
+    CancelBackupJob: Delete "/api/v1/backups/job", () => 204 (),
+        Needs::Action("coffer:CancelBackupJob"), "Stops a backup, a verification or a restore";
+    SetBackupRemote: Put "/api/v1/backups/remote", () => 204 (),
+        Needs::Action("coffer:SetBackupRemote"), "Sets the endpoint and the key of s3:// targets";
     ListAuditEntries: Get "/api/v1/audit", () => 200 AuditEntries,
         Needs::Action("coffer:ListAuditEntries"), "Who did what in the account, the newest first";
     ListSessions: Get "/api/v1/sessions", () => 200 Sessions,

@@ -14,6 +14,7 @@
 
 mod access_key;
 mod audit;
+mod backup;
 mod bucket;
 mod endpoint;
 mod hidden;
@@ -33,6 +34,10 @@ pub use access_key::{
     ListAccessKeys, NewAccessKey,
 };
 pub use audit::{AuditEntries, AuditEntry, ListAuditEntries, Property};
+pub use backup::{
+    Backup, BackupJob, BackupState, Backups, CancelBackupJob, CreateBackup, GetBackupState,
+    JobState, ListBackups, RestoreBucket, SetBackupRemote, VerifyBackups,
+};
 pub use bucket::{
     Bucket, BucketAccess, Buckets, Content, CreateBucket, DeleteBucket, Emptied, EmptyBucket,
     GetBucket, ListBuckets, ListSweeps, Reach, SetVersioning, Sweep, Sweeps, Versioning,

@@ -24,6 +24,8 @@ pub struct Overview {
     pub traffic: Traffic,
     /// What is stored.
     pub stored: Option<Stored>,
+    /// The moment that the last good backup shows.
+    pub backup: Option<Timestamp>,
     /// What needs a person, the most urgent first.
     pub needs: Vec<Need>,
 }
@@ -144,7 +146,12 @@ pub enum Need {
     },
     /// Others can read what this browser sends.
     NotEncrypted,
-    /// There is one drive, and so one copy.
+    /// The last backup has failed, is damaged, or is overdue.
+    Backup {
+        /// Which of these, in a sentence.
+        why: String,
+    },
+    /// There is one drive and no backup, and so one copy.
     OneCopy,
     /// Nobody has used these keys for 90 days.
     KeysUnused {

@@ -3,13 +3,15 @@
 //! here.
 //!
 //! The signature covers the method, the path as it is sent, the query, the headers that it names,
-//! and the SHA-256 of the body. [`sign`] and [`Claim`] compute it with the same function, which
-//! uses the library that also verifies S3 requests.
+//! and the SHA-256 of the body. [`Signer`] signs with the library of AWS, also for S3; [`Claim`]
+//! verifies with the library that verifies S3 requests.
 //!
 //! Invariants, for the verifier: `host`, `x-amz-date` and `x-amz-content-sha256` are covered and
 //! occur once; the hash of the body is always required, not replaced by `UNSIGNED-PAYLOAD`; the
 //! date is within [`SKEW_MAX`] of now and matches the credential's scope; any region is accepted;
 //! signatures are compared in constant time.
+
+mod signer;
 
 use std::time::Duration;
 
@@ -17,6 +19,8 @@ use coffer_types::Timestamp;
 use s3s_sigv4::{AmzDate, AuthorizationV4, Payload};
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
+
+pub use self::signer::{SignedHeaders, Signer, Unsigned};
 
 /// The service that a signature is made for.
 pub const SERVICE: &str = "coffer";
@@ -35,7 +39,6 @@ const HOST_HEADER: &str = "host";
 const AUTHORIZATION_HEADER: &str = "authorization";
 /// The headers that a signature has to cover, in the order in which they are signed.
 const COVERED: [&str; 3] = [HOST_HEADER, BODY_HEADER, DATE_HEADER];
-const DATE_FORMAT: &str = "%Y%m%dT%H%M%SZ";
 
 /// Why a request is refused even before its access key is looked up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -63,49 +66,6 @@ pub enum Refused {
     /// Signed too long ago, or in the future.
     #[error("the request was signed more than 15 minutes before or after now: set the clock right")]
     Skewed,
-}
-
-/// The headers that a signed request needs in addition to `host`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SignedHeaders {
-    /// [`DATE_HEADER`].
-    pub date: String,
-    /// [`BODY_HEADER`].
-    pub body: String,
-    /// `authorization`.
-    pub authorization: String,
-}
-
-/// The request to sign, on the client's side.
-#[derive(Clone, Copy, Debug)]
-pub struct Unsigned<'a> {
-    /// The method.
-    pub method: &'a str,
-    /// The path, as it is sent.
-    pub path: &'a str,
-    /// The query without its `?`, as it is sent; empty if there is none.
-    pub query: &'a str,
-    /// The value of `host`.
-    pub host: &'a str,
-    /// The body.
-    pub body: &'a [u8],
-}
-
-/// Signs a request.
-pub fn sign(unsigned: Unsigned<'_>, key: &str, secret: &str, now: Timestamp) -> SignedHeaders {
-    let Unsigned { method, path, query, host, body } = unsigned;
-    let date = format_date(now);
-    let body = hash(body);
-    let headers = [(HOST_HEADER, host), (BODY_HEADER, &body), (DATE_HEADER, &date)];
-    let parsed = AmzDate::parse(&date).expect("a date of this format");
-    let covered = Covered { method, path, query, headers: &headers, body: &body };
-    let signature = covered.signature(&parsed, REGION, secret);
-    let scope = format!("{}/{REGION}/{SERVICE}/aws4_request", parsed.fmt_date());
-    let names = COVERED.join(";");
-    let authorization = format!(
-        "{ALGORITHM} Credential={key}/{scope}, SignedHeaders={names}, Signature={signature}"
-    );
-    SignedHeaders { date, body, authorization }
 }
 
 /// The head of a received request, on the server's side.
@@ -226,7 +186,8 @@ impl Covered<'_> {
     }
 }
 
-fn hash(body: &[u8]) -> String {
+/// The value of [`BODY_HEADER`] for a body.
+pub fn hash(body: &[u8]) -> String {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let digit = |value: u8| char::from(DIGITS[usize::from(value)]);
     Sha256::digest(body).iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
@@ -234,12 +195,6 @@ fn hash(body: &[u8]) -> String {
 
 fn is_hash(text: &str) -> bool {
     text.len() == 64 && text.bytes().all(|c| matches!(c, b'0'..=b'9' | b'a'..=b'f'))
-}
-
-fn format_date(now: Timestamp) -> String {
-    let seconds = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
-    let time = jiff::Timestamp::from_second(seconds).expect("a clock within ten thousand years");
-    time.strftime(DATE_FORMAT).to_string()
 }
 
 #[cfg(test)]

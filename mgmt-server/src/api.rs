@@ -3,8 +3,12 @@
 use std::sync::Arc;
 
 use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
-use coffer_mgmt_api::{ListMetrics, Metrics, Overview, Place, Settings};
+use coffer_mgmt_api::{
+    BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
+    Place, RestoreBucket, SetBackupRemote, Settings, VerifyBackups,
+};
 use coffer_types::Clock;
+use futures::future::BoxFuture;
 
 /// What only the process knows. The server implements it.
 pub trait Process: Send + Sync + 'static {
@@ -36,8 +40,56 @@ pub struct Api {
     pub clock: Arc<dyn Clock>,
     /// The process as a whole.
     pub process: Arc<dyn Process>,
+    /// Makes and reads backups.
+    pub backups: Arc<dyn BackupDesk>,
     /// Where this is, for people who connect to it.
     pub place: Place,
     /// The URL of the management port, where the console is.
     pub console: String,
+}
+
+/// Why nothing was done about backups: a sentence that says what to do.
+#[derive(Debug, thiserror::Error)]
+pub enum BackupRefusal {
+    /// This field of the request is wrong.
+    #[error("{1}")]
+    Field(&'static str, String),
+    /// Another job runs, or the target or the store cannot be used.
+    #[error("{0}")]
+    NotNow(String),
+}
+
+type Later<'a, T> = BoxFuture<'a, Result<T, BackupRefusal>>;
+
+/// Backups need files, sockets and threads, which only the process has. There is a method for each
+/// endpoint.
+#[allow(missing_docs)] // the requests are documented
+pub trait BackupDesk: Send + Sync + 'static {
+    fn state(&self, allowed: &Authorized<action::ListBackups, Server>) -> BackupState;
+    fn list(
+        &self,
+        allowed: Authorized<action::ListBackups, Server>,
+        list: ListBackups,
+    ) -> Later<'_, Backups>;
+    fn create(
+        &self,
+        allowed: Authorized<action::CreateBackup, Server>,
+        create: CreateBackup,
+    ) -> Result<BackupJob, BackupRefusal>;
+    fn verify(
+        &self,
+        allowed: Authorized<action::VerifyBackups, Server>,
+        verify: VerifyBackups,
+    ) -> Result<BackupJob, BackupRefusal>;
+    fn restore(
+        &self,
+        allowed: Authorized<action::RestoreBucket, Server>,
+        restore: RestoreBucket,
+    ) -> Result<BackupJob, BackupRefusal>;
+    fn cancel(&self, allowed: Authorized<action::CancelBackupJob, Server>) -> BoxFuture<'_, ()>;
+    fn set_remote(
+        &self,
+        allowed: Authorized<action::SetBackupRemote, Server>,
+        set: SetBackupRemote,
+    ) -> Later<'_, ()>;
 }

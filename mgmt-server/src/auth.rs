@@ -151,7 +151,9 @@ fn text_of(head: &Parts) -> Head<'_> {
 
 #[cfg(test)]
 mod tests {
-    use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Unsigned, sign};
+    use coffer_mgmt_api::signature::{
+        BODY_HEADER, DATE_HEADER, REGION, SERVICE, Signer, Unsigned, hash,
+    };
     use coffer_types::Timestamp;
     use hyper::Request;
 
@@ -161,9 +163,15 @@ mod tests {
     const PATH: &str = "/api/v1/buckets/photos/empty";
 
     fn parts(secret: &str) -> Parts {
-        let unsigned =
-            Unsigned { method: "POST", path: PATH, query: "", host: "localhost", body: b"{}" };
-        let signed = sign(unsigned, "CFKEY", secret, NOW);
+        let unsigned = Unsigned {
+            method: "POST",
+            target: PATH,
+            host: "localhost",
+            headers: &[],
+            body: &hash(b"{}"),
+        };
+        let signed =
+            Signer::new("CFKEY", secret, REGION, SERVICE).sign(unsigned, NOW).expect("valid");
         let request = Request::post(PATH)
             .header("host", "localhost")
             .header(DATE_HEADER, signed.date)

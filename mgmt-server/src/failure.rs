@@ -5,6 +5,7 @@
 //! A failure that needs an operator is logged as an error with its cause; a client's mistake is
 //! not.
 
+mod backup;
 mod object;
 mod people;
 mod store;

@@ -24,7 +24,7 @@ mod handlers;
 mod moment;
 mod route;
 
-pub use api::{Api, Process};
+pub use api::{Api, BackupDesk, BackupRefusal, Process};
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -36,14 +36,15 @@ use axum::{BoxError, Extension, Router};
 use bytes::Bytes;
 use coffer_access::{Client, Link, Principal, Sent};
 use coffer_mgmt_api::{
-    ChangeAccessKey, ChangeGroup, ChangePassword, ChangePolicy, ChangeUser, CheckPolicy,
-    CreateAccessKey, CreateBucket, CreateGroup, CreatePolicy, CreateSignInLink, CreateUser,
-    DeleteAccessKey, DeleteBucket, DeleteGroup, DeleteObjects, DeletePolicy, DeleteUser, ENDPOINTS,
-    EmptyBucket, GetBucket, GetMe, GetOverview, GetPolicy, GetUser, Hidden, Line, ListAccessKeys,
-    ListActions, ListAuditEntries, ListBuckets, ListGroups, ListMetrics, ListObjects, ListParts,
-    ListPolicies, ListReaders, ListSessions, ListSettings, ListSweeps, ListUploads, ListUsers,
-    ListVersions, Method, RestoreVersion, RevokeSession, SetPassword, SetVersioning, SignIn,
-    SignInByLink, SignOut, TryAccess,
+    CancelBackupJob, ChangeAccessKey, ChangeGroup, ChangePassword, ChangePolicy, ChangeUser,
+    CheckPolicy, CreateAccessKey, CreateBackup, CreateBucket, CreateGroup, CreatePolicy,
+    CreateSignInLink, CreateUser, DeleteAccessKey, DeleteBucket, DeleteGroup, DeleteObjects,
+    DeletePolicy, DeleteUser, ENDPOINTS, EmptyBucket, GetBackupState, GetBucket, GetMe,
+    GetOverview, GetPolicy, GetUser, Hidden, Line, ListAccessKeys, ListActions, ListAuditEntries,
+    ListBackups, ListBuckets, ListGroups, ListMetrics, ListObjects, ListParts, ListPolicies,
+    ListReaders, ListSessions, ListSettings, ListSweeps, ListUploads, ListUsers, ListVersions,
+    Method, RestoreBucket, RestoreVersion, RevokeSession, SetBackupRemote, SetPassword,
+    SetVersioning, SignIn, SignInByLink, SignOut, TryAccess, VerifyBackups,
 };
 use coffer_types::{RequestId, SessionId};
 use hyper::{Request, StatusCode, Uri, header};
@@ -114,6 +115,13 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
     let router = mount::<GetOverview>(&mut lines, router);
     let router = mount::<ListMetrics>(&mut lines, router);
     let router = mount::<ListSettings>(&mut lines, router);
+    let router = mount::<GetBackupState>(&mut lines, router);
+    let router = mount::<ListBackups>(&mut lines, router);
+    let router = mount::<CreateBackup>(&mut lines, router);
+    let router = mount::<VerifyBackups>(&mut lines, router);
+    let router = mount::<RestoreBucket>(&mut lines, router);
+    let router = mount::<CancelBackupJob>(&mut lines, router);
+    let router = mount::<SetBackupRemote>(&mut lines, router);
     let router = mount::<ListAuditEntries>(&mut lines, router);
     let router = mount::<ListSessions>(&mut lines, router);
     let router = mount::<RevokeSession>(&mut lines, router);

@@ -243,11 +243,8 @@ texts! {
         trusted:";
     tls_proxy = "In coffer.toml, with the address of the proxy";
     one_copy = "One drive is one copy.";
-    one_copy_why = "If it dies, the store is gone. Back it up.";
-    how_to_back_up = "How to back up";
-    copy_bucket = "Copy a bucket into a folder";
-    copy_folder = "Run again, it copies only what is new. To copy the whole store with its keys, \
-        stop the server and copy its folder.";
+    one_copy_why = "There is no backup: if it dies, the store is gone.";
+    backup_needs_you = "The backup needs you.";
     keys_unused(count) = "Unused access keys: {count}.";
     keys_unused_why = "Nobody has used them for 90 days. Whoever finds one can use it.";
     show_keys = "Show keys";
@@ -438,6 +435,26 @@ texts! {
     after = "After";
     nothing_found = "Nothing matches.";
     nothing_so_far = "Nothing matches so far. The next page searches older entries.";
+
+    // Backups.
+    backups = "Backups";
+    backups_why = "Each has the whole store at one moment. Only what is new is copied.";
+    back_up = "Back up";
+    last_backup = "Last good backup";
+    next_backup = "Next backup";
+    no_schedule = "Not planned: set backup.schedule";
+    no_backups = "There is no backup yet.";
+    verify = "Verify";
+    target_why = "A folder on the server's machine, such as /mnt/backup, or s3://bucket/prefix.";
+    passphrase = "Passphrase";
+    passphrase_why = "With one, the store key goes along. Otherwise keep a copy of store.key.";
+    remote = "S3 endpoint";
+    remote_why = "Where s3:// targets are, such as https://s3.example.com.";
+    its_secret = "Secret";
+    restore_from(number) = "Restore from backup {number}";
+    restore_why = "Nothing that is there is replaced. coffer restore brings a whole store back.";
+    key_prefix = "Prefix";
+    other_name = "Under another name";
 
     // Settings.
     settings = "Settings";

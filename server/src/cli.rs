@@ -8,16 +8,12 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand};
 use coffer_mgmt_api::Setting;
 
-use crate::config::{self, CA_VARIABLE, Flags, Loaded, Problem};
-use crate::endpoints::Endpoints;
+use crate::config::{self, CA_VARIABLE, Flags, Loaded, Problem, USUAL_DRIVE};
 use crate::failure::Failure;
 use crate::outlet::{LAST_WORDS, Outlet};
 use crate::output::print;
-use crate::remote::{ApiArgs, AuditArgs, EmptyArgs};
+use crate::remote::{ApiArgs, AuditArgs, BackupArgs, EmptyArgs, RestoreArgs};
 use crate::{offline, open_files, remote, serve, shell, telemetry};
-
-/// The folder that `check`, `rebuild-index` and `env` use if none is named or configured.
-const USUAL_DRIVE: &str = "./data";
 
 #[derive(Parser)]
 #[command(name = "coffer", version, about = "An S3-compatible object store", max_term_width = 100)]
@@ -33,6 +29,10 @@ enum Command {
     /// Delete everything in a bucket of a running server, or below a prefix: objects, all their
     /// versions and open uploads; takes effect at once and cannot be undone
     Empty(Box<EmptyArgs>),
+    /// Back up the whole store of a running server; only what the target lacks is copied
+    Backup(Box<BackupArgs>),
+    /// Bring a backup back: all of it into an empty folder, or a bucket into a running server
+    Restore(Box<RestoreArgs>),
     /// Check the configuration
     #[command(subcommand)]
     Config(ConfigCommand),
@@ -213,6 +213,12 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
             serve::run(&loaded.settings, log)
         }
         Command::Empty(args) => remote::empty(&args),
+        Command::Backup(args) => remote::backup(*args),
+        Command::Restore(args) => args.run(|flags| {
+            let loaded = load(flags)?;
+            begin_log(&loaded, log)?;
+            Ok(loaded.settings)
+        }),
         Command::Config(ConfigCommand::Check(args)) => config_check(&args.flags()),
         Command::Check { drive, json } => {
             let (loaded, drive) = load_for_drive(drive, log)?;
@@ -227,11 +233,7 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
             let (loaded, drive) = load_for_drive(drive, log)?;
             offline::reset_store_key(&loaded.settings, &drive, yes)
         }
-        Command::Health { drive, json } => {
-            let settings = load(&drive.flags())?.settings;
-            let drive = settings.drives.first().map_or(Path::new(USUAL_DRIVE), PathBuf::as_path);
-            remote::health(&Endpoints::find(&settings, drive), json)
-        }
+        Command::Health { drive, json } => remote::health(&load(&drive.flags())?.settings, json),
         Command::Env(drive) => {
             let (loaded, drive) = load_for_drive(drive, log)?;
             print(&shell::exports(&loaded.settings, &drive)?)

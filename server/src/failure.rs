@@ -48,6 +48,15 @@ impl Failure {
         Self::failed(chain(error))
     }
 
+    /// The store did not open. The engine cannot know which user it runs as.
+    pub(crate) fn of_start(error: &dyn Error) -> Self {
+        let (text, user) = (chain(error), geteuid().as_raw());
+        if !text.contains(&io::Error::from(rustix::io::Errno::ACCESS).to_string()) {
+            return Self::failed(text);
+        }
+        Self::failed(format!("{text}: give all files of the store to user {user} (chown -R)"))
+    }
+
     /// The server could not listen on this address. `flag` is the option that chooses another one.
     pub(crate) fn bind(address: SocketAddr, flag: &str, error: &io::Error) -> Self {
         Self::failed(match error.kind() {

@@ -20,6 +20,7 @@ use std::time::{Duration, Instant};
 
 use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
+use coffer_types::Timestamp;
 use hyper::{Response, StatusCode};
 use serde::Serialize;
 
@@ -38,6 +39,8 @@ pub(crate) struct Vitals {
     pub(crate) status: ReadStatus,
     /// Why nothing is written until the next start, if that is so.
     pub(crate) failure: ReadFailure,
+    /// How backups stand.
+    pub(crate) backup: Box<dyn Fn() -> BackupHealth + Send + Sync>,
     /// What the start found.
     pub(crate) report: StartReport,
     /// How long the start took.
@@ -89,6 +92,23 @@ pub(crate) struct Health {
     pub(crate) start: Option<StartHealth>,
     /// The drive and its contents.
     pub(crate) store: Option<StoreHealth>,
+    /// How backups stand.
+    pub(crate) backup: Option<BackupHealth>,
+}
+
+/// How backups stand.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct BackupHealth {
+    /// The moment that the last good backup shows; `None` if there is none.
+    #[serde(skip)]
+    pub(crate) good: Option<Timestamp>,
+    /// How long ago that was.
+    pub(crate) age_seconds: Option<u64>,
+    /// Whether the last backup has failed, is damaged, or is overdue.
+    pub(crate) failing: bool,
+    /// The same in words. They name the target, so only somebody who is signed in gets them.
+    #[serde(skip)]
+    pub(crate) problem: Option<String>,
 }
 
 /// What the start did.
@@ -206,6 +226,11 @@ impl Life {
         damage
     }
 
+    /// How backups stand, once the engine is open.
+    pub(crate) fn backup(&self) -> Option<BackupHealth> {
+        self.vitals.get().map(|vitals| (vitals.backup)())
+    }
+
     /// Collects everything.
     pub(crate) fn health(&self) -> Health {
         let vitals = self.vitals.get();
@@ -237,6 +262,7 @@ impl Life {
             damage,
             start: vitals.map(StartHealth::of),
             store: status.as_ref().map(StoreHealth::of),
+            backup: self.backup(),
         }
     }
 }
@@ -310,6 +336,7 @@ pub(crate) mod tests {
         Vitals {
             status: Box::new(move || Ok(status.clone())),
             failure: Box::new(|| None),
+            backup: Box::new(BackupHealth::default),
             report: StartReport { replayed_commands: 42, damage, ..StartReport::default() },
             start_took: Duration::from_millis(7),
         }

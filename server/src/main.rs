@@ -3,11 +3,13 @@
 mod access_log;
 mod announce;
 mod answer;
+mod backup;
 mod body;
 mod cli;
 mod config;
 mod console;
 mod credentials;
+mod dial;
 mod endpoint;
 mod endpoints;
 mod failure;

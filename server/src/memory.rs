@@ -34,6 +34,16 @@ pub(crate) fn upload_budget(wanted: usize) -> usize {
     limit().map_or(wanted, |limit| wanted.min((limit / 8).max(32 << 20)))
 }
 
+/// How many of the `wanted` connections to the S3 port there is memory for: each has buffers of its
+/// own, and anybody can fill them.
+pub(crate) fn connections(wanted: usize) -> usize {
+    let most = limit().map_or(wanted, |limit| (limit >> 20).saturating_sub(96).max(16));
+    if most < wanted {
+        tracing::info!("the memory limit allows {most} S3 connections at once; further ones wait");
+    }
+    wanted.min(most)
+}
+
 /// Warns if there is little.
 pub(crate) fn check() {
     if let Some(limit) = limit().filter(|limit| *limit < ENOUGH) {

@@ -173,6 +173,18 @@ impl Collector for EngineFigures {
         let (status, damaged) = self.0.figures();
         let damaged = u64::try_from(damaged).unwrap_or(u64::MAX);
         put.gauge("damaged", "Damage reports, from startup and since then", damaged)?;
+        if let Some(backup) = self.0.backup() {
+            put.gauge(
+                "backup_exists",
+                "1 if there is a good backup",
+                backup.good.is_some().into(),
+            )?;
+            let about = "1 if the last backup has failed, is damaged or is overdue";
+            put.gauge("backup_failing", about, backup.failing.into())?;
+            if let Some(age) = backup.age_seconds {
+                put.gauge("backup_age_seconds", "Age of the last good backup", age)?;
+            }
+        }
         match status {
             Some(status) => put.engine(&status),
             None => Ok(()),

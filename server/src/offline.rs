@@ -16,7 +16,7 @@ use crate::wire_up::{self, CheckReport};
 
 /// Checks everything on the drive.
 pub(crate) fn check(settings: &Settings, drive: &Path, json: bool) -> Result<(), Failure> {
-    as_owner(drive)?;
+    as_owner(&drive.join("seg"))?;
     let report = block_on(wire_up::check(settings, drive))??;
     print(&told(&report, json)?)?;
     match report.problems.len() {
@@ -28,7 +28,7 @@ pub(crate) fn check(settings: &Settings, drive: &Path, json: bool) -> Result<(),
 
 /// Rebuilds the index.
 pub(crate) fn rebuild_index(settings: &Settings, drive: &Path) -> Result<(), Failure> {
-    as_owner(drive)?;
+    as_owner(&drive.join("seg"))?;
     let rebuilt = block_on(wire_up::rebuild_index(settings, drive))??;
     let drive = drive.display();
     let first = format!("The index of {drive} was rebuilt from its dumps and its log.\n");
@@ -43,7 +43,7 @@ pub(crate) fn reset_store_key(settings: &Settings, drive: &Path, yes: bool) -> R
              objects, groups and policies stay. Add --yes if the store key is lost for good",
         ));
     }
-    as_owner(drive)?;
+    as_owner(&drive.join("seg"))?;
     let Some(Forgotten { access_keys, users }) =
         block_on(wire_up::reset_store_key(settings, drive))??
     else {
@@ -57,19 +57,17 @@ pub(crate) fn reset_store_key(settings: &Settings, drive: &Path, yes: bool) -> R
     ))
 }
 
-/// Refuses root on the store of another user, who could not open the files that root leaves there.
-fn as_owner(drive: &Path) -> Result<(), Failure> {
-    let owner = drive.join("seg").metadata().map_or(0, |folder| folder.uid());
-    if owner == 0
-        || !rustix::process::geteuid().is_root()
-        || access(drive, Access::WRITE_OK).is_err()
-    {
+/// Refuses root in the folder of another user, who could not open the files that root leaves there.
+pub(crate) fn as_owner(folder: &Path) -> Result<(), Failure> {
+    let owner = folder.metadata().map_or(0, |folder| folder.uid());
+    let is_root = rustix::process::geteuid().is_root();
+    if owner == 0 || !is_root || access(folder, Access::WRITE_OK).is_err() {
         return Ok(());
     }
     Err(Failure::failed(format!(
-        "{} belongs to user {owner}, who could not open files that root writes there: run this \
-         command behind `setpriv --reuid {owner}`",
-        drive.display()
+        "{} belongs to user {owner}, who could not open files that root writes there: run this as \
+         that user (setpriv --reuid {owner} COMMAND, or docker's --user), or change the owner",
+        folder.display()
     )))
 }
 
@@ -85,7 +83,7 @@ fn told(report: &CheckReport, json: bool) -> Result<String, Failure> {
     Ok(examined.chain(problems).chain(clean).chain(notes).collect())
 }
 
-fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Failure> {
+pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Failure> {
     let runtime = serve::runtime()?;
     let done = runtime.block_on(work);
     // The process ends with this call; see `serve::run`.

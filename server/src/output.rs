@@ -12,3 +12,9 @@ pub(crate) fn print(text: &str) -> Result<(), Failure> {
         .and_then(|()| out.flush())
         .map_err(|error| Failure::failed(format!("cannot write to standard output: {error}")))
 }
+
+/// A time to the second, as commands print and accept it.
+pub(crate) fn utc(time: coffer_types::Timestamp) -> jiff::Timestamp {
+    let seconds = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
+    jiff::Timestamp::from_second(seconds).unwrap_or(jiff::Timestamp::MAX)
+}

@@ -77,6 +77,7 @@ impl Overviews {
             drive,
             traffic,
             stored: store.and_then(|store| self.stored(store)),
+            backup: health.backup.as_ref().and_then(|backup| backup.good),
             needs: needs(&health),
         }
     }
@@ -158,8 +159,11 @@ fn needs(health: &Health) -> Vec<Need> {
     if let Some(percent) = health.store.as_ref().and_then(nearly_full) {
         needs.push(Need::DriveFull { percent });
     }
-    // This version serves one drive.
-    needs.push(Need::OneCopy);
+    if let Some(backup) = &health.backup {
+        needs.extend(backup.problem.clone().map(|why| Need::Backup { why }));
+        // This version serves one drive.
+        needs.extend(backup.good.is_none().then_some(Need::OneCopy));
+    }
     needs
 }
 

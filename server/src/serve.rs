@@ -37,8 +37,8 @@ use crate::s3_door::{DoorConfig, S3Door};
 use crate::senders::Senders;
 use crate::shutdown::{Stage, Stopper, Stopping, hear_signals, stages};
 use crate::tls::Certificate;
-use crate::wire_up::{self, Store};
-use crate::{console, memory, supervisor};
+use crate::wire_up::{self, Gateway, Store};
+use crate::{console, memory, offline, supervisor};
 use coffer_runtime::SystemRand;
 
 /// Threads for blocking work: reads that miss the page cache, digests of large bodies.
@@ -64,7 +64,8 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
 pub(crate) fn run(settings: &Settings, log: &Outlet) -> Result<(), Failure> {
     let drive = the_drive(settings)?;
     look_at(drive)?;
-    let shares = open_files::share(settings.limits.connections)?;
+    offline::as_owner(&drive.join("seg"))?;
+    let shares = open_files::share(memory::connections(settings.limits.connections))?;
     memory::check();
     let runtime = runtime()?;
     let served = runtime.block_on(serve(settings, drive, shares, log));
@@ -126,18 +127,12 @@ async fn serve(
     let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
     let life = Arc::new(Life::begin());
     let metrics = Arc::new(Metrics::new(Arc::clone(&life)).counting_dropped(log.dropped()));
-    let (requests, s3_connections) = (Arc::clone(metrics.requests()), metrics.s3_connections());
-    let management_connections = metrics.management_connections();
-    let senders = senders(settings, tls.is_some());
-    let door = door_config(settings, &senders);
-    let door = Arc::new(S3Door::new(door, Arc::clone(&life), Arc::clone(&metrics)));
-    let (addresses, config) = (addresses(&endpoints), management_config(settings, &senders));
-    let api = Management::new(Arc::clone(&door), Arc::clone(&life), metrics, addresses, config);
-    let api = Arc::new(api);
+    let requests = Arc::clone(metrics.requests());
+    let (door, api) = fronts(settings, &endpoints, &life, &metrics);
+    let connections = metrics.management_connections();
     let management =
-        ports.management.serve(Arc::clone(&api), management_connections, stopping_management);
-    let management = tokio::spawn(management);
-    let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&door), s3_connections, stopping_s3));
+        tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
+    let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&door), metrics.s3_connections(), stopping_s3));
 
     let opened = wire_up::open(settings, drive).await?;
     stop.in_order_from_now();
@@ -145,7 +140,7 @@ async fn serve(
     let (handlers, upkeep) = opened.management(&endpoints, &life, requests, drive);
     api.open(handlers);
     let vitals = opened.vitals();
-    let Store { engine, gateway, people, root, report, took, .. } = opened;
+    let Store { engine, gateway, backups, people, root, report, took, .. } = opened;
     door.open(gateway);
     life.serving(vitals); // last: whoever sees that the store is ready sends requests at once
     let out = tell(&Started {
@@ -160,11 +155,14 @@ async fn serve(
         took,
     });
     supervisor::ready(Arc::clone(&life));
+    let schedule = tokio::spawn(backups.clone().follow_schedule());
 
     let signal = stop.wait().await;
     tracing::info!(signal, "stopping: running requests finish first");
     life.stop();
     supervisor::stopping();
+    schedule.abort();
+    backups.stop();
     drain(&stop_s3, s3, limits.shutdown_grace).await;
     drop(door);
     upkeep.finish().await;
@@ -180,6 +178,21 @@ async fn serve(
     }
     tracing::info!("stopped");
     Ok(())
+}
+
+/// What answers on the two ports, at first only to probes.
+fn fronts(
+    settings: &Settings,
+    endpoints: &Endpoints,
+    life: &Arc<Life>,
+    metrics: &Arc<Metrics>,
+) -> (Arc<S3Door<Gateway>>, Arc<Management<Gateway>>) {
+    let senders = senders(settings, settings.tls.is_some());
+    let door = S3Door::new(door_config(settings, &senders), Arc::clone(life), Arc::clone(metrics));
+    let (door, life, metrics) = (Arc::new(door), Arc::clone(life), Arc::clone(metrics));
+    let config = management_config(settings, &senders);
+    let api = Management::new(Arc::clone(&door), life, metrics, addresses(endpoints), config);
+    (door, Arc::new(api))
 }
 
 /// The listeners that other machines may reach, and that do not speak TLS.

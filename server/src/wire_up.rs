@@ -21,6 +21,7 @@ use hyper::{Request, Response};
 use serde::Serialize;
 
 use crate::access_log::Operation;
+use crate::backup::Backups;
 use crate::body::{RequestBody, ResponseBody};
 use crate::config::Settings;
 use crate::credentials;
@@ -40,6 +41,8 @@ pub(crate) struct Store {
     pub(crate) engine: Engine,
     /// What answers S3 requests.
     pub(crate) gateway: Gateway,
+    /// Makes and reads backups.
+    pub(crate) backups: Backups,
     /// Accounts and access keys.
     access: Arc<Access>,
     /// Who did what.
@@ -61,7 +64,7 @@ pub(crate) async fn open(settings: &Settings, drive: &Path) -> Result<Store, Fai
     let begun = Instant::now();
     let (engine, report) = Engine::open(engine_config(settings, drive), system_world())
         .await
-        .map_err(|error| Failure::from_error(&error))?;
+        .map_err(|error| Failure::of_start(&error))?;
     let access = accounts(settings, drive, &engine, &report).await?;
     let door = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
@@ -71,6 +74,9 @@ pub(crate) async fn open(settings: &Settings, drive: &Path) -> Result<Store, Fai
         S3Gateway::new(gateway_config(settings)?, door, Arc::clone(&access), people.clone());
     let gateway = Gateway(gateway);
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
+    let backups =
+        Backups::new((engine.clone(), Arc::clone(&access), people.clone()), settings, drive);
+    let backups = backups.map_err(|error| Failure::from_error(&error))?;
     let settings = settings.shown.clone();
     let set = settings.iter().filter(|setting| setting.source.is_some());
     let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
@@ -81,6 +87,7 @@ pub(crate) async fn open(settings: &Settings, drive: &Path) -> Result<Store, Fai
     Ok(Store {
         engine,
         gateway,
+        backups,
         access,
         audit,
         settings,
@@ -216,6 +223,7 @@ impl Store {
             audit: Arc::clone(&self.audit),
             clock,
             process,
+            backups: Arc::new(self.backups.clone()),
             place: Place {
                 version: env!("CARGO_PKG_VERSION").to_owned(),
                 s3: endpoints.s3.clone(),
@@ -229,7 +237,9 @@ impl Store {
     /// What health and metrics read.
     pub(crate) fn vitals(&self) -> Vitals {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
+        let backups = self.backups.clone();
         Vitals {
+            backup: Box::new(move || backups.health()),
             failure: Box::new(move || failing.failure()),
             status: Box::new(move || engine.status().map_err(|error| error.to_string())),
             report: self.report.clone(),

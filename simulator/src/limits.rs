@@ -37,6 +37,8 @@ pub(crate) fn draw(rng: &mut Rng) -> Limits {
             Duration::from_secs(3),
         ]),
         mark_after: Duration::from_millis(*rng.pick(&[5, 1_000])),
+        pack_max: 48 << 10,
+        chunk_rows: 4,
         ..Limits::for_drive(1 << 30)
     }
 }

@@ -7,6 +7,11 @@ use std::str::FromStr;
 
 use crate::scene::{Activity, Moment, Phase};
 
+/// The folder that backups go to.
+pub(crate) const TARGET: &str = "/backups";
+/// The folder below which they are restored.
+pub(crate) const RESTORED: &str = "/restored";
+
 /// An operation that changes or flushes something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum OpKind {
@@ -112,13 +117,17 @@ pub enum Place {
     WriteBatch,
     /// The audit is trimmed.
     TrimAudit,
+    /// A backup writes to its target.
+    Backup,
+    /// A backup is restored: into an empty folder, or a bucket into a running store.
+    Restore,
     /// A start after a cut.
     Recovery,
 }
 
 impl Place {
     /// Every place, the widest last.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 17] = [
         Self::FirstStart,
         Self::Segment,
         Self::Recycling,
@@ -132,6 +141,8 @@ impl Place {
         Self::DropPrefix,
         Self::WriteBatch,
         Self::TrimAudit,
+        Self::Backup,
+        Self::Restore,
         Self::Recovery,
         Self::Anywhere,
     ];
@@ -153,6 +164,8 @@ impl Place {
             Self::DropPrefix => "drop-prefix",
             Self::WriteBatch => "write-batch",
             Self::TrimAudit => "trim-audit",
+            Self::Backup => "backup",
+            Self::Restore => "restore",
             Self::Recovery => "recovery",
         }
     }
@@ -167,12 +180,19 @@ impl Place {
         matches!(self, Self::WriteBatch | Self::TrimAudit)
     }
 
+    /// Whether only runs with backups reach this place.
+    pub(crate) fn needs_backups(self) -> bool {
+        matches!(self, Self::Backup | Self::Restore)
+    }
+
     /// Whether an operation happens at this place.
     pub(crate) fn holds(self, op: Op<'_>, moment: Moment) -> bool {
         let serving = moment.phase == Phase::Serving;
         let at = |name| moment.note == name || moment.task == name;
         match self {
             Self::Anywhere => true,
+            Self::Backup => op.path.starts_with(TARGET),
+            Self::Restore => op.path.starts_with(RESTORED),
             Self::FirstStart => moment.phase == Phase::FirstStart,
             Self::Recovery => moment.phase == Phase::Recovery,
             Self::VersionDelete => serving && moment.is_during(Activity::VersionDelete),

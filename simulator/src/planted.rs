@@ -13,7 +13,7 @@ pub const SEEDS_MAX: u64 = 200;
 const TRIALS: u64 = 5;
 
 /// Every bug that can be planted.
-pub const BUGS: [PlantedBug; 12] = [
+pub const BUGS: [PlantedBug; 13] = [
     PlantedBug::SkippedFlush,
     PlantedBug::UnsyncedSegmentHeader,
     PlantedBug::TailPageRewritten,
@@ -26,6 +26,7 @@ pub const BUGS: [PlantedBug; 12] = [
     PlantedBug::SweepBeyondDrop,
     PlantedBug::DropBeyondMoment,
     PlantedBug::EntryWithoutChange,
+    PlantedBug::RecycleUnderBackup,
 ];
 
 /// How a bug was found.

@@ -8,6 +8,8 @@
 //!
 //! A start may be cut as well, any number of times up to the run's share of cuts.
 
+mod restores;
+
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -25,7 +27,7 @@ use crate::place::Place;
 use crate::rng::Rng;
 use crate::rot::{self, RotTable};
 use crate::scene::Phase;
-use crate::workload::{Client, Kind, SessionHandle, observe, settle_space};
+use crate::workload::{Backups, Client, Kind, SessionHandle, observe, settle_space};
 use crate::world::{Restart, SimWorld};
 
 /// The folder of the simulated drive.
@@ -197,6 +199,8 @@ struct Run {
     limits: Limits,
     places: Vec<Place>,
     rot: bool,
+    /// In one run of eight, and where faults are aimed at them.
+    backups: Option<Backups>,
     cuts_left: u64,
     formatted: bool,
     stopped_by: Fault,
@@ -244,7 +248,10 @@ impl Run {
         } else {
             Kind::Any
         };
+        let wanted = options.places.iter().any(|place| place.needs_backups());
+        let backs_up = !options.rot && (wanted || (options.places.is_empty() && seed % 8 == 7));
         Self {
+            backups: backs_up.then(|| Backups::new(seed)),
             world,
             session: SessionHandle::new(seed, options.operations, kind, &limits),
             limits,
@@ -380,8 +387,8 @@ impl Run {
 
     fn aim(&mut self, place: Place, fault: Fault) {
         let bits = match place {
-            Place::Anywhere | Place::FirstStart => self.rng.between(1, 10),
-            Place::Recovery => self.rng.between(0, 8),
+            Place::Anywhere | Place::FirstStart | Place::Restore => self.rng.between(1, 10),
+            Place::Recovery | Place::Backup => self.rng.between(0, 8),
             Place::Upload if fault == Fault::SyncError => self.rng.between(0, 3),
             _ => self.rng.between(0, 6),
         };
@@ -460,6 +467,14 @@ impl Run {
             };
             self.world.ports().runtime.spawn("client", Box::pin(work));
         }
+        if let Some(backups) = self.backups.clone() {
+            let (client, done) = (client.clone(), done.clone());
+            let work = async move {
+                backups.make_while_clients_work(&client).await;
+                drop(done);
+            };
+            self.world.ports().runtime.spawn("backup", Box::pin(work));
+        }
         drop(done);
         self.part(async move { while ends.recv().await.is_some() {} })
     }
@@ -468,7 +483,11 @@ impl Run {
         if self.cuts_left == 0 {
             return;
         }
-        let serving = |place: &Place| !matches!(place, Place::FirstStart | Place::Recovery);
+        let serving = |place: &Place| match place {
+            Place::FirstStart | Place::Recovery | Place::Restore => false,
+            Place::Backup => self.backups.is_some(),
+            _ => true,
+        };
         let mut places: Vec<_> = self.places.iter().copied().filter(serving).collect();
         if places.is_empty() {
             places = Place::ALL.into_iter().filter(serving).collect();
@@ -524,9 +543,13 @@ impl Run {
 
     /// Ends the run, after all operations are done and everything was observed after a restart.
     fn end(&mut self, client: Client) -> Result<(), Failure> {
+        let backups = self.backups.clone();
         let settled = async {
             settle_space(&client).await;
             client.end_feed().await;
+            if let Some(backups) = &backups {
+                backups.make(&client, u64::MAX).await;
+            }
         };
         let _ = self.part(settled)?;
         if self.rot && self.rng.chance(1, 2) {
@@ -548,15 +571,18 @@ impl Run {
                 self.world.restart(Restart::PowerCut);
                 self.let_rot(true)
             }
-            _ => self.check(),
+            _ => {
+                self.check(self.config())?;
+                backups.map_or(Ok(()), |backups| self.restore_all(&backups))
+            }
         }
     }
 
     /// The offline check must find nothing wrong with a drive whose store was closed.
-    fn check(&mut self) -> Result<(), Failure> {
+    fn check(&mut self, config: EngineConfig) -> Result<(), Failure> {
         self.world.restart(Restart::Process);
         self.world.enter(Phase::Recovery);
-        let checked = self.part(check(self.config(), self.world.ports()))?;
+        let checked = self.part(check(config, self.world.ports()))?;
         let Ended::With(Ok(report)) = checked else {
             return Err(Failure::new(FailureKind::Refused, "the offline check was refused"));
         };

@@ -1,6 +1,9 @@
 //! The engine under faults: a fixed share of what `make soak` does in full.
 
-use coffer_simulator::{FailureKind, Place, RunOptions, Summary, run};
+use coffer_simulator::{
+    Aim, DiskFaults, FailureKind, Fault, Place, Restart, RunOptions, SimWorld, Summary, run,
+};
+use coffer_storage_engine::{Engine, EngineConfig, Limits, Sizes, StoreKeySource};
 
 fn options(places: &[Place]) -> RunOptions {
     RunOptions { operations: 200, cuts: 6, places: places.to_vec(), ..RunOptions::default() }
@@ -44,5 +47,29 @@ fn the_same_seed_gives_the_same_trace() {
         let (first, second) = (run(seed, &options(&[])), run(seed, &options(&[])));
         assert_eq!(first.trace, second.trace, "seed {seed}");
         assert_eq!(first.operations, second.operations, "seed {seed}");
+    }
+}
+
+/// A restore has found this: the name of the folder was made durable only by whoever created it.
+#[test]
+fn a_folder_that_a_killed_start_has_made_outlives_a_power_cut() {
+    let config = EngineConfig {
+        drives: vec!["/new".into()],
+        store_key: StoreKeySource::OnDrive,
+        sizes: Sizes::Given(Limits::for_drive(1 << 30)),
+        accept_loss: false,
+    };
+    for seed in 0..12 {
+        let world = SimWorld::new(seed, DiskFaults::default());
+        let formats = || {
+            let opened = world.run(Engine::open(config.clone(), world.ports())).ok();
+            opened.map(|opened| opened.expect("it starts").1.formatted)
+        };
+        world.disk().aim(Aim { place: Place::Anywhere, nth: 1 + seed % 2, fault: Fault::Kill });
+        assert_eq!(formats(), None);
+        world.restart(Restart::Process);
+        assert_eq!(formats(), Some(true));
+        world.restart(Restart::PowerCut);
+        assert_eq!(formats(), Some(false), "seed {seed}");
     }
 }

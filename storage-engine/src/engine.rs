@@ -6,6 +6,7 @@ use std::pin::Pin;
 use coffer_types::{AccountId, BucketName, GroupId, UploadId};
 
 use crate::audit::{AuditCursor, AuditEntry, Retention, StoredEntry, Trail};
+use crate::backup::{self, BackupError, Progress, RestoreObjects, RestoredObjects, Snapshot};
 use crate::bucket::{
     BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
     ListBuckets, SweepProgress, Versioning,
@@ -96,6 +97,21 @@ impl Engine {
     /// and touches no file.
     pub fn failure(&self) -> Option<EngineFailure> {
         crate::status::failure(&self.store)
+    }
+
+    /// The whole store as it is now, to make a backup of; one at a time. Up to `hold_max` bytes of
+    /// what is deleted from now on are kept for it.
+    pub fn snapshot(&self, hold_max: u64) -> Result<Snapshot, BackupError> {
+        Snapshot::take(&self.store, hold_max)
+    }
+
+    /// Brings objects of a backup back. Nothing that is there is replaced.
+    pub async fn restore_objects(
+        &self,
+        restore: RestoreObjects<'_>,
+        progress: &Progress,
+    ) -> Result<RestoredObjects, BackupError> {
+        backup::restore_objects(&self.store, restore, progress).await
     }
 
     /// Creates a bucket.

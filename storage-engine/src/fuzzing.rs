@@ -49,6 +49,7 @@ pub fn touched(bytes: &[u8]) -> Option<Touched> {
 fn touched_by(command: Command) -> Touched {
     match command {
         Command::Audited(_, command) => touched_by(*command),
+        Command::RestoreVersion(restore) => touched_by(restore.version.command()),
         Command::OpenBucket { bucket }
         | Command::SealBucket { bucket }
         | Command::DropBucket { bucket }

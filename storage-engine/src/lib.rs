@@ -11,6 +11,7 @@
 
 pub mod audit;
 mod background;
+pub mod backup;
 pub mod bucket;
 mod check;
 mod commit;

@@ -75,6 +75,10 @@ pub struct Limits {
     pub sweep_rows: u32,
     /// The most events that a group keeps for readers of its feed.
     pub feed_keep: u64,
+    /// The most bytes of a backup's pack, unless it has only one extent.
+    pub pack_max: usize,
+    /// About how many rows a chunk of a backup has; four times as many in the table of extents.
+    pub chunk_rows: u64,
     /// A bug that a test planted; none outside such tests.
     pub planted: Planted,
 }
@@ -143,6 +147,8 @@ impl Limits {
             remember_completion: Duration::from_hours(24),
             sweep_rows: 1_000,
             feed_keep: 1_000_000,
+            pack_max: 64 << 20,
+            chunk_rows: 8_192,
             planted: Planted::default(),
         };
         limits.with_segments_of(segment_len)
@@ -158,6 +164,7 @@ impl Limits {
             checkpoint_bytes: self.checkpoint_bytes.min(share),
             overlay_max: self.overlay_max.min(8 * share),
             queue_bytes: self.queue_bytes.min(4 * share),
+            pack_max: self.pack_max.min(16 * share),
             ..self
         }
     }

@@ -30,6 +30,8 @@ pub enum PlantedBug {
     DropBeyondMoment,
     /// The entry of the audit is stored although its command was refused.
     EntryWithoutChange,
+    /// Extents are collected although a running backup has not copied them yet.
+    RecycleUnderBackup,
 }
 
 /// Which bug is planted, if any.

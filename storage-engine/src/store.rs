@@ -1,16 +1,18 @@
 //! The state that every use case works on: indexes, log and drive, and the counters for new ids.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use coffer_types::{BucketId, ExtentId, GroupId, Rand, WriterEpoch};
 use tokio::sync::OnceCell;
 
-use crate::commit::{CheckpointState, DumpBook, LocalLog};
+use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog};
 use crate::damage::FailedReads;
 use crate::drive::LocalDrive;
 use crate::encryption::Sealer;
+use crate::format::identity::Identity;
+use crate::format::store_key::StoreKey;
 use crate::index::{Index, IndexView};
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
@@ -34,6 +36,8 @@ pub(crate) struct Store {
 pub(crate) struct Shared {
     pub(crate) world: World,
     pub(crate) limits: Limits,
+    pub(crate) identity: Identity,
+    pub(crate) key: StoreKey,
     pub(crate) sealer: Sealer,
     /// By group number.
     pub(crate) indexes: Vec<Index>,
@@ -43,6 +47,7 @@ pub(crate) struct Shared {
     pub(crate) checkpoints: Arc<CheckpointState>,
     pub(crate) dump_book: DumpBook,
     pub(crate) read_gate: ReadGate,
+    pub(crate) hold: Mutex<Option<Hold>>,
     pub(crate) failed_reads: FailedReads,
     pub(crate) md5_pool: Md5Pool,
     pub(crate) epoch: WriterEpoch,
@@ -88,6 +93,19 @@ impl Store {
 
     pub(crate) fn rand(&self) -> &dyn Rand {
         &*self.shared.world.rand
+    }
+
+    pub(crate) fn identity(&self) -> &Identity {
+        &self.shared.identity
+    }
+
+    pub(crate) fn key(&self) -> &StoreKey {
+        &self.shared.key
+    }
+
+    /// What the running backup holds, if one runs. Lock it before the machines.
+    pub(crate) fn hold(&self) -> MutexGuard<'_, Option<Hold>> {
+        self.shared.hold.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn sealer(&self) -> &Sealer {

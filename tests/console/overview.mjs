@@ -33,14 +33,8 @@ walk("each thing that needs somebody has its next step", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
   const needs = page.getByRole("region", { name: "What needs you" });
-  const backup = needs.getByRole("button", { name: "How to back up" });
-  await backup.click();
-  const dialog = page.getByRole("dialog");
-  await dialog.getByText("aws s3 sync").first().waitFor();
-  await look(page, "backup");
-  await page.keyboard.press("Escape");
-  await dialog.waitFor({ state: "hidden" });
-  assert.ok(await backup.evaluate((button) => button === document.activeElement), "focus returns");
+  await needs.getByText("There is no backup").waitFor();
+  assert.equal(await needs.getByRole("link", { name: "Back up" }).getAttribute("href"), "/backups");
   // Nobody is on the way between two programs of one machine.
   assert.equal(await needs.getByRole("button", { name: "Set up TLS" }).count(), 0);
 });

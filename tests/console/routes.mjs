@@ -12,6 +12,7 @@ export const ROUTES = [
   ["sessions", "/sessions", "Sessions"],
   ["metrics", "/traffic", "Metrics"],
   ["audit", "/audit", "Audit"],
+  ["backups", "/backups", "Backups"],
   ["settings", "/settings", "Settings"],
   ["welcome", "/welcome", "Welcome"],
   ["gallery", "/gallery", /./],

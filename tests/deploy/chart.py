@@ -90,6 +90,12 @@ class Chart(Case):
         ]:
             self.assertIn(word, helm("template", "default", "--set", mistake, code=1))
 
+    def test_a_rollback_does_not_touch_the_root_key(self):
+        self.assertNotIn("kind: Secret", helm("template", "default", "--no-hooks"))
+
+    def test_the_command_line_wins_over_a_file(self):
+        self.assertIn("https://set", helm("template", "tls", "--set", "settings.management.url=https://set"))
+
     def test_each_value_has_a_comment(self):
         text = (CHART / "values.yaml").read_text()
         # The fields of these two are those of Kubernetes.

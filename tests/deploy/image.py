@@ -2,9 +2,11 @@
 and are skipped where a container or a volume is named `coffer` already."""
 
 import concurrent.futures
+import contextlib
 import json
 import os
 import re
+import resource
 import shutil
 import socket
 import subprocess
@@ -106,6 +108,18 @@ class Image(Case):
         docker("start", name)
         until(lambda: "replayed 0 commands" in docker("logs", name))
 
+    def test_strangers_cannot_fill_its_memory(self):
+        name = self.container("--memory", "256m", "--memory-swap", "256m")
+        self.ready()
+        resource.setrlimit(resource.RLIMIT_NOFILE, (4096, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
+        with contextlib.ExitStack() as connections:
+            for _ in range(3000):
+                with contextlib.suppress(OSError):
+                    connection = connections.enter_context(socket.create_connection(("127.0.0.1", self.port), 1))
+                    connection.sendall(b"GET / HTTP/1.1\r\nlong: " + b"x" * 100_000)
+            self.ready()
+        self.assertFalse(inspect(name)["State"]["OOMKilled"])
+
     def test_it_works_in_128_mib_and_asks_for_more(self):
         name = self.container("--memory", "128m", "--memory-swap", "128m", *KEY)
         s3, body = self.client(), os.urandom(32 << 20)
@@ -139,7 +153,7 @@ class Pages(Case):
 
     def signs_in(self, said):
         url, secret = re.search(r"(http\S+)/signin#(\S+)", said).groups()
-        self.assertIn(".wasm", get(f"{url}/signin"))
+        self.assertIn(".wasm", run("curl", "-sS", "-H", "accept: text/html", f"{url}/signin"))
         answer = run("curl", "-isS", "-H", "x-coffer-console: 1", "--json", json.dumps({"secret": secret}),
                      f"{url}/api/v1/session/link")
         self.assertIn("set-cookie", answer)

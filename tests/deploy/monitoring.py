@@ -5,7 +5,7 @@ import re
 import shutil
 from urllib.parse import quote
 
-from common import ROOT, Case, free_port, get, needs, replaced, run, until
+from common import ACCESS, COFFER, ROOT, SECRET, Case, free_port, get, needs, replaced, run, until
 
 FOLDER = ROOT / "docs/monitoring"
 
@@ -18,6 +18,8 @@ class Monitoring(Case):
     def serve_a_request(self):
         self.serve()
         self.aws(f"http://{self.s3}", "s3", "mb", "s3://first")
+        key = {"COFFER_ACCESS_KEY": ACCESS, "COFFER_SECRET_KEY": SECRET}
+        run(COFFER, "backup", self.folder / "b", "--endpoint", f"http://{self.console}", env=key)
 
     @needs("promtool")
     def test_each_rule_has_a_test_and_passes_it(self):

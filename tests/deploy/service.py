@@ -1,6 +1,7 @@
 """The unit under a real systemd, and every command of docs/operations as it is written."""
 
 import os
+import re
 import tempfile
 import unittest
 from pathlib import Path
@@ -15,6 +16,17 @@ def page(name):
 # The two lines that the pages expect in a shell.
 SHELL = "".join(page("install")[2].splitlines(keepends=True)[:2])
 HAS_THE_OBJECT = "aws s3 cp s3://first/README.md - | cmp - README.md"
+# A second Coffer as https://s3.example.com, with the bucket `far`.
+OTHER_BUILDING = """
+echo 127.0.0.1 s3.example.com >> /etc/hosts
+echo FARAWAY:the-secret-of-the-other-building > /root/far.key
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=far -out /root/far.pem -keyout /root/far.pem.key \\
+    -addext subjectAltName=DNS:s3.example.com,DNS:localhost -addext basicConstraints=CA:FALSE
+cat /root/far.pem >> /etc/ssl/certs/ca-certificates.crt
+systemd-run --service-type notify coffer serve /srv/far --root-key-file /root/far.key --listen 127.0.0.1:443 \\
+    --management-listen 127.0.0.1:444 --tls-cert /root/far.pem --tls-key /root/far.pem.key
+coffer api POST /api/v1/buckets '{"name": "far"}' --endpoint https://localhost:444 --credentials /root/far.key
+"""
 
 
 @needs("systemd-analyze")
@@ -94,6 +106,7 @@ class Pages(Case):
         self.type(*lose, code=1)
         self.assertIn("anna", self.type(with_copy, users))
         self.type("systemctl reset-failed", *lose, code=1)
+        self.assertIn("belongs to user", self.type("coffer serve /var/lib/coffer", code=1))
         self.assertIn("belongs to user", self.type("coffer reset-store-key /var/lib/coffer --yes", code=1))
         self.assertRegex(self.type(*without), "(?s)Users deleted: 1.*ResetStoreKey.*user/anna")
         self.assertNotIn("anna", self.type(HAS_THE_OBJECT, users))
@@ -104,6 +117,15 @@ class Pages(Case):
         self.boot()
         self.assertIn("Nothing is wrong", self.type("useradd --system takes-the-id", new, shell=""))
         self.type(HAS_THE_OBJECT)
+
+    def test_backup(self):
+        first, nightly, far, bucket, drill, from_far = page("backup")
+        self.assertIn("All backups are whole", self.type(first, nightly))
+        self.type(OTHER_BUILDING, far, "aws s3 rb --force s3://first", bucket, HAS_THE_OBJECT,
+                  "aws s3 ls s3://first-before/README.md", "coffer backup cancel")
+        for lines in (drill, re.sub("coffer restore .*\n", from_far, drill)):
+            self.type("systemctl stop coffer", "rm -r /var/lib/coffer/*", "systemctl reset-failed")
+            self.assertIn("Nothing is wrong", self.type(lines, HAS_THE_OBJECT, "coffer backup"))
 
     def test_sizing(self):
         self.assertIn("coffer_versions 1", self.type(*page("sizing")))

@@ -86,6 +86,13 @@ actions! {
     GetOverview(Service): "coffer:GetOverview";
     ListMetrics(Service): "coffer:ListMetrics";
     ListSettings(Service): "coffer:ListSettings";
+    ListBackups(Service): "coffer:ListBackups";
+    // Copies everything of all accounts to a place that the caller chooses.
+    CreateBackup(Service): "coffer:CreateBackup";
+    VerifyBackups(Service): "coffer:VerifyBackups";
+    RestoreBucket(Service): "coffer:RestoreBucket";
+    CancelBackupJob(Service): "coffer:CancelBackupJob";
+    SetBackupRemote(Service): "coffer:SetBackupRemote";
     ListAuditEntries(Service): "coffer:ListAuditEntries";
     ListSessions(Service): "coffer:ListSessions";
     RevokeSession(Service): "coffer:RevokeSession";

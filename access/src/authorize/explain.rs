@@ -105,9 +105,18 @@ impl Access {
 
     /// Whether somebody could be allowed an action on anything at all, so that it is worth offering.
     pub fn could(&self, principal: &Principal, action: &str) -> bool {
-        let only_root =
-            [action::GetOverview.name(), action::ListMetrics.name(), action::ListSettings.name()]
-                .contains(&action);
+        let only_root = [
+            action::GetOverview.name(),
+            action::ListMetrics.name(),
+            action::ListSettings.name(),
+            action::ListBackups.name(),
+            action::CreateBackup.name(),
+            action::VerifyBackups.name(),
+            action::RestoreBucket.name(),
+            action::CancelBackupJob.name(),
+            action::SetBackupRemote.name(),
+        ]
+        .contains(&action);
         if only_root && !principal.account().is_some_and(|account| account.root) {
             return false;
         }

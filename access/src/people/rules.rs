@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::engine::Asker;
 use coffer_types::{AuditTopic, BucketId};
 
 use super::{Inner, People};
@@ -12,7 +13,7 @@ use crate::action::{Action, BucketSetting, DeleteBucket};
 use crate::policy::PolicyError;
 use crate::record::{self, BUCKET_RULES};
 use crate::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
-use crate::{Authorized, DocumentStore, documents};
+use crate::{Authorized, DocumentStore, Entry, documents};
 
 /// Why the rules of a bucket were not changed.
 #[derive(Debug, thiserror::Error)]
@@ -53,6 +54,17 @@ impl SeenPolicy {
 }
 
 impl<S: DocumentStore> People<S> {
+    /// Gives a bucket the rules that it had in a backup, unless it has a policy.
+    pub(crate) async fn restore_rules(
+        &self,
+        bucket: BucketRef,
+        saved: BucketRules,
+        by: (Asker, Entry),
+    ) -> Result<(), RulesError> {
+        let change = |now: BucketRules| Ok(if now.policy.is_some() { now } else { saved });
+        self.0.in_order(move |people| people.store_rules(bucket, by, change)).await
+    }
+
     /// Replaces the policy of a bucket.
     pub async fn put_bucket_policy(
         &self,
@@ -125,7 +137,8 @@ impl<S: DocumentStore> People<S> {
         proof: Authorized<BucketSetting, BucketRef>,
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send + 'static,
     ) -> Result<(), RulesError> {
-        self.0.in_order(move |people| people.store_rules(proof, change)).await
+        let by = (proof.asker(), self.0.access.entry(AuditTopic::Buckets, &proof));
+        self.0.in_order(move |people| people.store_rules(proof.into_input(), by, change)).await
     }
 }
 
@@ -148,10 +161,10 @@ impl<S: DocumentStore> Inner<S> {
 
     async fn store_rules(
         self: Arc<Self>,
-        proof: Authorized<BucketSetting, BucketRef>,
+        bucket: BucketRef,
+        (asker, mut entry): (Asker, Entry),
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send,
     ) -> Result<(), RulesError> {
-        let bucket = proof.input();
         // Whoever is allowed something on a bucket has looked it up.
         let Some(id) = bucket.id() else {
             return Ok(());
@@ -163,9 +176,8 @@ impl<S: DocumentStore> Inner<S> {
         }
         let bytes = record::encode_rules(bucket.name(), &after);
         let put = documents::write(BUCKET_RULES, record::name_of(id), bytes);
-        let mut entry = self.access.entry(AuditTopic::Buckets, &proof);
         (entry.before, entry.after) = (before.properties(), after.properties());
-        self.store.asked_by(proof.asker()).commit(vec![put], &entry).await?;
+        self.store.asked_by(asker).commit(vec![put], &entry).await?;
         self.access.change(|directory| {
             Arc::make_mut(&mut directory.rules).insert(id, Arc::new(after));
         });

@@ -15,9 +15,12 @@
 //! | `bucket_rules`, the bucket's id | 1 | no |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
 //! | `settings`, `last-start` | 1 | no |
+//! | `backup`, its target | 1 | no |
+//! | `backup_remote`, `s3` | 1 | yes |
 
 mod access_key;
 mod account;
+mod backup;
 mod bucket_rules;
 mod entry;
 mod group;
@@ -38,6 +41,7 @@ use crate::policy::PolicyError;
 
 pub(crate) use self::access_key::{decode_access_key, encode_access_key};
 pub(crate) use self::account::{decode_account, encode_account};
+pub(crate) use self::backup::{decode_last, decode_remote, encode_last, encode_remote};
 pub(crate) use self::bucket_rules::{bucket_of, decode_rules, encode_rules, name_of};
 pub(crate) use self::entry::{decode_entry, encode_entry, trail};
 pub(crate) use self::group::{decode_group, encode_group};
@@ -63,6 +67,10 @@ pub(crate) const SESSION: &str = "session";
 pub(crate) const LINK: &str = "signin_link";
 /// Document kind of the settings that the server last started with.
 pub(crate) const SETTINGS: &str = "settings";
+/// Document kind of the last backup to each target.
+pub(crate) const BACKUP: &str = "backup";
+/// Document kind of the endpoint and the key for backups to S3.
+pub(crate) const BACKUP_REMOTE: &str = "backup_remote";
 
 /// Document kind of what buckets say about access.
 pub(crate) const BUCKET_RULES: &str = "bucket_rules";
@@ -73,7 +81,7 @@ pub(crate) const DELETED_DEFAULT: &str = "deleted-default";
 pub(crate) const PUBLIC_ACCESS: &str = "publicAccessBlock";
 
 /// The kinds that hold secrets.
-pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER];
+pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER, BACKUP_REMOTE];
 
 /// The name of the document of something that has a name within its account.
 pub(crate) fn name_in(account: AccountId, name: &impl Display) -> String {

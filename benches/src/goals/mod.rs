@@ -6,6 +6,7 @@
 //! (GET) of CPU for each request of 4 KiB; a reading of such a goal includes how many times as much
 //! plain hyper took here, right before it.
 
+mod backup_section;
 mod before_section;
 mod checksums_section;
 mod console_section;
@@ -184,6 +185,44 @@ pub const GOALS: &[Goal] = &[
         "ms",
     ),
     goal(
+        "backup-large",
+        "backup of 10 GiB in 100,000 objects: times the server CPU of reading them over S3",
+        AtMost(0.7),
+        "x",
+    ),
+    goal(
+        "backup-large-bytes",
+        "the next one, after 1 % of the keys were overwritten: bytes of the first",
+        AtMost(3.0),
+        "%",
+    ),
+    goal("backup-large-cpu", "the same: server CPU of the first", AtMost(3.0), "%"),
+    goal(
+        "backup-large-p99",
+        "S3 PUT 4 KiB during such a first backup: times the p99 without",
+        AtMost(1.5),
+        "x",
+    ),
+    goal(
+        "backup-small",
+        "backup of 1 M objects of 4 KiB: times the server CPU of reading them over S3",
+        AtMost(0.7),
+        "x",
+    ),
+    goal(
+        "backup-small-bytes",
+        "the next one, after 1 % of the keys were overwritten: bytes of the first",
+        AtMost(3.0),
+        "%",
+    ),
+    goal("backup-small-cpu", "the same: server CPU of the first", AtMost(3.0), "%"),
+    goal(
+        "backup-small-p99",
+        "S3 PUT 4 KiB during such a first backup: times the p99 without",
+        AtMost(1.5),
+        "x",
+    ),
+    goal(
         "rebuild-20m",
         "`coffer rebuild-index` with 20 M objects of 100 bytes: highest resident memory",
         AtMost(500.0),
@@ -284,7 +323,7 @@ impl Bench {
     /// Measures all that is wanted. A section that fails leaves its goals unmeasured.
     pub fn measure(&self) -> Report {
         let mut report = Report::new(|name| self.wants(name));
-        let sections: [(&str, &[&str], Section); 12] = [
+        let sections: [(&str, &[&str], Section); 13] = [
             ("engine", engine_section::NAMES, engine_section::measure),
             ("objects", object_section::NAMES, object_section::measure),
             ("uploads", uploads_section::NAMES, uploads_section::measure),
@@ -296,6 +335,7 @@ impl Bench {
             ("GET of large objects", large_gets_section::NAMES, large_gets_section::measure),
             ("PUT of large objects", large_puts_section::NAMES, large_puts_section::measure),
             ("a million keys", million_section::NAMES, million_section::measure),
+            ("backups", backup_section::NAMES, backup_section::measure),
             ("indexes built anew", rebuild_section::NAMES, rebuild_section::measure),
         ];
         for (title, names, section) in sections {
@@ -338,6 +378,7 @@ mod tests {
             large_gets_section::NAMES,
             large_puts_section::NAMES,
             million_section::NAMES,
+            backup_section::NAMES,
             rebuild_section::NAMES,
         ]
         .concat();

@@ -1,13 +1,16 @@
 //! S3 requests: formats and signs their heads, and makes single calls that prepare a run.
 
-use std::cell::RefCell;
+use std::fmt;
 use std::net::SocketAddr;
 use std::rc::Rc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
+
+use coffer_mgmt_api::signature::{self, Signer, Unsigned};
+use coffer_runtime::SystemClock;
+use coffer_types::Clock;
 
 use super::http::{Connection, ExchangeError, Sink};
 use super::listing::error_code;
-use super::sigv4::{self, EMPTY_SHA256, Signed, Signer, UNSIGNED_PAYLOAD, UNSIGNED_TRAILER};
 
 /// The key pair that signs requests.
 #[derive(Clone)]
@@ -91,7 +94,6 @@ struct Inner {
     host: String,
     signer: Option<Signer>,
     signing: PayloadSigning,
-    date: RefCell<(u64, String)>,
 }
 
 /// Why a single call failed.
@@ -134,7 +136,6 @@ impl Client {
                 host: endpoint.address.to_string(),
                 signer,
                 signing,
-                date: RefCell::new((0, String::new())),
             }),
         }
     }
@@ -162,31 +163,19 @@ impl Client {
             }
         }
         if let Some(signer) = &inner.signer {
-            let hash;
-            let payload = match inner.signing {
-                _ if chunked => UNSIGNED_TRAILER,
-                PayloadSigning::Unsigned => UNSIGNED_PAYLOAD,
-                PayloadSigning::Signed if body.is_empty() => EMPTY_SHA256,
-                PayloadSigning::Signed => {
-                    hash = sigv4::payload_sha256(body);
-                    &hash
-                }
+            let body = match inner.signing {
+                _ if chunked => "STREAMING-UNSIGNED-PAYLOAD-TRAILER",
+                PayloadSigning::Unsigned => "UNSIGNED-PAYLOAD",
+                PayloadSigning::Signed => &signature::hash(body),
             };
-            inner.refresh_date();
-            let date = &inner.date.borrow().1;
-            let host = &inner.host;
-            let authorization =
-                signer.authorization(Signed { method, path, query, host, payload, date, headers });
-            for part in [
-                "x-amz-content-sha256: ",
-                payload,
-                "\r\nx-amz-date: ",
-                date,
-                "\r\nauthorization: ",
-                &authorization,
-                "\r\n",
-            ] {
-                out.extend_from_slice(part.as_bytes());
+            let (target, host) = (&format!("{path}?{query}"), &inner.host);
+            let unsigned = Unsigned { method, target, host, headers, body };
+            let signed =
+                signer.sign(unsigned, SystemClock::new().wall()).expect("a request of ours");
+            for (name, value) in signed.into_pairs() {
+                for part in [name, ": ", &value, "\r\n"] {
+                    out.extend_from_slice(part.as_bytes());
+                }
             }
         }
         out.extend_from_slice(b"\r\n");
@@ -235,14 +224,15 @@ impl Client {
     }
 }
 
-impl Inner {
-    /// Formats the date once a second.
-    fn refresh_date(&self) {
-        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
-        let now = now.map_or(0, |since| since.as_secs());
-        let mut cached = self.date.borrow_mut();
-        if cached.0 != now {
-            *cached = (now, sigv4::amz_date(now));
+/// Percent-encodes everything except unreserved characters; slashes only if `slashes` is set.
+pub(super) fn uri_encode(text: &str, slashes: bool, out: &mut String) {
+    for byte in text.bytes() {
+        match byte {
+            b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' => {
+                out.push(char::from(byte));
+            }
+            b'/' if !slashes => out.push('/'),
+            _ => fmt::write(out, format_args!("%{byte:02X}")).expect("a String takes any text"),
         }
     }
 }

@@ -12,7 +12,6 @@ mod keys;
 mod listing;
 mod measurement;
 mod sending;
-mod sigv4;
 mod uploads;
 mod worker;
 

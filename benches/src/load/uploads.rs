@@ -6,9 +6,9 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use memchr::memmem;
 
+use super::client::uri_encode;
 use super::client::{CallError, Client, Request};
 use super::listing::element;
-use super::sigv4::uri_encode;
 
 /// An upload that was begun.
 #[derive(Clone, Debug)]

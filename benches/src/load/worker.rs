@@ -6,12 +6,12 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use super::board::{Board, Step};
+use super::client::uri_encode;
 use super::client::{Client, Request};
 use super::http::{Connection, ExchangeError, Sink};
 use super::keys::Contents;
 use super::listing::{Page, error_code};
 use super::sending::Claim;
-use super::sigv4::uri_encode;
 use super::{Kind, Plan};
 use crate::latency::Latencies;
 

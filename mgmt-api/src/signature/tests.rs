@@ -12,8 +12,9 @@ const BODY: &[u8] = br#"{"prefix":"a/"}"#;
 const HOST: &str = "127.0.0.1:9001";
 
 fn signed(now: Timestamp) -> SignedHeaders {
-    let unsigned = Unsigned { method: "POST", path: PATH, query: QUERY, host: HOST, body: BODY };
-    sign(unsigned, KEY, SECRET, now)
+    let (target, body) = (&format!("{PATH}?{QUERY}"), &hash(BODY));
+    let unsigned = Unsigned { method: "POST", target, host: HOST, headers: &[], body };
+    Signer::new(KEY, SECRET, REGION, SERVICE).sign(unsigned, now).expect("a request")
 }
 
 fn head(signed: &SignedHeaders) -> Head<'_> {

@@ -3,6 +3,7 @@
 
 mod access_keys;
 mod audit;
+mod backups;
 mod bucket;
 mod buckets;
 mod create_bucket;

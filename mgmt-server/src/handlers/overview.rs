@@ -35,7 +35,7 @@ fn urgency(need: &Need) -> u8 {
         Need::Damaged { .. } => 1,
         Need::DriveFull { .. } => 2,
         Need::NotEncrypted => 3,
-        Need::OneCopy => 4,
+        Need::Backup { .. } | Need::OneCopy => 4,
         Need::KeysUnused { .. } => 5,
     }
 }

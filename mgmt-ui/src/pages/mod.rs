@@ -1,6 +1,7 @@
 //! The pages, one route each, and the shell around them.
 
 pub(crate) mod audit;
+pub(crate) mod backups;
 pub(crate) mod bucket;
 pub(crate) mod buckets;
 pub(crate) mod connect;

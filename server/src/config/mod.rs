@@ -6,6 +6,7 @@
 //! Nothing is guessed: an unknown key, a text that is not understood, and values that contradict
 //! each other are all reported at once, each with the place it was written.
 
+mod backup;
 mod env;
 mod file;
 mod layers;
@@ -21,6 +22,7 @@ mod tests;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+pub(crate) use backup::{BackupSettings, Location};
 pub(crate) use layers::{Origin, Problem};
 pub(crate) use settings::{ListenerLimits, LogFormat, Settings, TlsFiles};
 #[cfg(test)]
@@ -33,6 +35,8 @@ pub(crate) use table::{
 use layers::Layers;
 use table::{CONFIG_VARIABLE, Setting};
 
+/// The folder that commands other than `serve` use if none is named or configured.
+pub(crate) const USUAL_DRIVE: &str = "./data";
 /// The file that is read if none is named.
 const DEFAULT_FILE: &str = "coffer.toml";
 

@@ -9,6 +9,7 @@ use coffer_storage_engine::audit::Retention;
 use coffer_types::Network;
 use zeroize::Zeroizing;
 
+use super::BackupSettings;
 use crate::body::Pace;
 use crate::endpoint::Endpoint;
 
@@ -102,6 +103,8 @@ pub(crate) struct Settings {
     pub(crate) upload_budget: usize,
     /// How much of the audit is kept.
     pub(crate) audit: Retention,
+    /// Where and when backups are made.
+    pub(crate) backup: BackupSettings,
     /// Each setting as it was written, and where. No secret is among them.
     pub(crate) shown: Vec<coffer_mgmt_api::Setting>,
     /// Accounts to create at startup.

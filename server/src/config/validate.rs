@@ -17,7 +17,7 @@ use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
 use super::settings::{ListenerLimits, LogFormat, Settings, TlsFiles};
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
-use super::{shown, value};
+use super::{BackupSettings, shown, value};
 use crate::endpoint::Endpoint;
 use crate::failure::unreadable;
 use crate::{credentials, known_names};
@@ -65,6 +65,7 @@ pub(super) fn settings(
             age: layers.value("audit.max_age", audit_age),
             entries: layers.value("audit.max_entries", audit_entries),
         },
+        backup: BackupSettings::of(&mut layers),
         shown: shown::all(&layers),
     };
     if settings.s3_listen == settings.management_listen && settings.s3_listen.port() != 0 {

@@ -11,8 +11,8 @@ use clap::Args;
 use coffer_mgmt_api::{BODY_MAX, ENDPOINTS, Line, Needs};
 use hyper::Uri;
 
-use super::failure::CallError;
 use super::{RemoteArgs, runtime};
+use crate::dial::CallError;
 use crate::failure::Failure;
 use crate::output::print;
 

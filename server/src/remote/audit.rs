@@ -8,7 +8,7 @@ use coffer_types::{AuditTopic, Timestamp};
 
 use super::{RemoteArgs, runtime};
 use crate::failure::Failure;
-use crate::output::print;
+use crate::output::{print, utc};
 
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
@@ -68,8 +68,7 @@ fn as_json(entry: &AuditEntry) -> String {
 }
 
 fn as_text(entry: &AuditEntry) -> String {
-    let seconds = i64::try_from(entry.time.as_secs()).unwrap_or(i64::MAX);
-    let time = jiff::Timestamp::from_second(seconds).unwrap_or(jiff::Timestamp::MAX);
+    let time = utc(entry.time);
     let nobody = if entry.request_id.is_some() { "(anonymous)" } else { "(server)" };
     let who = entry.user.as_deref().or(entry.access_key.as_deref()).unwrap_or(nobody);
     let address = entry.address.as_deref().unwrap_or("-");
@@ -88,7 +87,7 @@ fn topic(text: &str) -> Result<AuditTopic, String> {
     AuditTopic::named(text).ok_or_else(|| format!("the topics are {}", names()))
 }
 
-fn time(text: &str) -> Result<Timestamp, &'static str> {
+pub(super) fn time(text: &str) -> Result<Timestamp, &'static str> {
     let in_utc = |_| jiff::tz::Offset::UTC.to_timestamp(text.parse()?);
     let time = text.parse::<jiff::Timestamp>().or_else(in_utc);
     let time = time.map_err(|_| "write it as in 2026-12-24 or 2026-12-24T18:00+01:00")?;

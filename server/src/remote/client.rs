@@ -3,22 +3,24 @@
 //! Invariants: a call ends within [`PATIENCE`]; of an answer no more than [`ANSWER_MAX`] bytes are
 //! read; an answer that does not come from the management API is recognised.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use coffer_access::Credentials;
-use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Unsigned, sign};
+use coffer_mgmt_api::signature::{
+    BODY_HEADER, DATE_HEADER, REGION, SERVICE, Signer, Unsigned, hash,
+};
 use coffer_mgmt_api::{
     CONSOLE_ACTS, CONSOLE_HEADER, JSON_TYPE, PROBLEM_TYPE, Problem, body, has_fields, target,
 };
-use coffer_types::Timestamp;
+use coffer_runtime::SystemClock;
+use coffer_types::Clock;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{self, HeaderValue};
 use hyper::{Request, Response, StatusCode};
 use tokio_rustls::TlsConnector;
 
-use super::dialer::Dialer;
-use super::failure::CallError;
+use crate::dial::{CallError, Dialer};
 use crate::endpoint::Endpoint;
 
 /// Time for a call, from connecting to the last byte of its answer.
@@ -83,9 +85,9 @@ impl Client {
         body: Vec<u8>,
     ) -> Result<Request<Full<Bytes>>, CallError> {
         let host = &self.dialer.endpoint.authority;
-        let (plain, query) = path.split_once('?').unwrap_or((path, ""));
-        let unsigned = Unsigned { method, path: plain, query, host, body: &body };
-        let signed = sign(unsigned, &self.key.access_key, self.key.secret.expose(), now());
+        let unsigned = Unsigned { method, target: path, host, headers: &[], body: &hash(&body) };
+        let signer = Signer::new(&self.key.access_key, self.key.secret.expose(), REGION, SERVICE);
+        let signed = signer.sign(unsigned, SystemClock::new().wall()).ok_or(CallError::Key)?;
         let mut authorization =
             HeaderValue::try_from(signed.authorization).map_err(|_| CallError::Key)?;
         authorization.set_sensitive(true);
@@ -130,9 +132,4 @@ impl Client {
         problem.status = status.as_u16();
         Err(CallError::Problem(problem))
     }
-}
-
-fn now() -> Timestamp {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Timestamp::from_millis(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }

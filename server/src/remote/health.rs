@@ -1,5 +1,6 @@
 //! `coffer health`: the readiness probe, for images that have neither a shell nor curl.
 
+use std::path::Path;
 use std::time::Duration;
 
 use http_body_util::{BodyExt, Full, Limited};
@@ -7,9 +8,9 @@ use hyper::body::Bytes;
 use hyper::{Request, header};
 use serde::Deserialize;
 
-use super::dialer::Dialer;
-use super::failure::CallError;
-use super::{runtime, tls};
+use super::runtime;
+use crate::config::{ENDPOINT_VARIABLE, Settings, USUAL_DRIVE};
+use crate::dial::{CallError, Dialer, tls};
 use crate::endpoint::Endpoint;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -27,8 +28,12 @@ struct Health {
 }
 
 /// Carries the command out. `/healthz` has the status of `/readyz`, and says why.
-pub(crate) fn health(endpoints: &Endpoints, json: bool) -> Result<(), Failure> {
-    let url = endpoints.nearest_management();
+pub(crate) fn health(settings: &Settings, json: bool) -> Result<(), Failure> {
+    let of = |drive: &Path| Endpoints::find(settings, drive).nearest_management().to_owned();
+    let url = &match settings.drives.first() {
+        Some(drive) => of(drive),
+        None => std::env::var(ENDPOINT_VARIABLE).unwrap_or_else(|_| of(Path::new(USUAL_DRIVE))),
+    };
     let endpoint = Endpoint::parse(url)?;
     let tls = endpoint.tls.then(tls::trusting_anybody).transpose()?;
     let dialer = Dialer { address: endpoint.clone(), endpoint, tls };

@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 
 use coffer_access::{Credentials, Secret};
 
-use crate::config::{ACCESS_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE};
+use crate::config::{
+    ACCESS_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE, USUAL_DRIVE,
+};
 use crate::credentials;
 use crate::failure::Failure;
 
@@ -27,7 +29,8 @@ pub(super) fn find(
     }
     // Inside a container, commands have the environment of the server.
     let of_server = || {
-        let drive = variable("COFFER_DRIVES").map(|drive| credentials::path(Path::new(&drive)));
+        let drive = variable("COFFER_DRIVES").unwrap_or_else(|| USUAL_DRIVE.to_owned());
+        let drive = [credentials::path(Path::new(&drive))];
         let files = variable("COFFER_ROOT_KEY_FILE").map(PathBuf::from).into_iter().chain(drive);
         files.flat_map(|file| credentials::read_file(&file)).next()
     };

@@ -8,14 +8,14 @@
 
 mod api;
 mod audit;
+mod backup;
 mod client;
-mod dialer;
 mod empty;
-mod failure;
 mod health;
+mod job;
 mod keys;
+mod restore;
 mod signin;
-mod tls;
 
 use std::path::PathBuf;
 
@@ -24,12 +24,15 @@ use tokio::runtime::{Builder, Runtime};
 
 pub(crate) use self::api::{ApiArgs, api};
 pub(crate) use self::audit::{AuditArgs, audit};
+pub(crate) use self::backup::{BackupArgs, backup};
 pub(crate) use self::empty::{EmptyArgs, empty};
 pub(crate) use self::health::health;
+pub(crate) use self::restore::RestoreArgs;
 pub(crate) use self::signin::signin;
 
 use self::client::Client;
 use crate::config::CA_VARIABLE;
+use crate::dial::tls;
 use crate::endpoint::Endpoint;
 use crate::failure::Failure;
 

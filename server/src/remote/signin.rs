@@ -10,9 +10,9 @@ use std::path::Path;
 use coffer_mgmt_api::CreateSignInLink;
 
 use super::client::Client;
-use super::failure::CallError;
-use super::{keys, runtime, tls};
+use super::{keys, runtime};
 use crate::config::Settings;
+use crate::dial::{CallError, tls};
 use crate::endpoint::Endpoint;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;

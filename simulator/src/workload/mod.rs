@@ -1,6 +1,7 @@
 //! What clients do, and what they may expect: random operations under one seed, each announced to
 //! the histories before it begins and judged by them when it is answered.
 
+mod backups;
 pub(crate) mod body;
 mod choice;
 mod choose_parts;
@@ -12,6 +13,7 @@ mod parts;
 mod session;
 mod space;
 
+pub(crate) use backups::{Backups, Picture, picture};
 pub(crate) use choice::Kind;
 pub(crate) use client::{Client, OWNER, seen};
 pub(crate) use observe::observe;

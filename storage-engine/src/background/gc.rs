@@ -1,19 +1,20 @@
 //! Garbage collection: deletes the shards of extents that nothing refers to, then their `gc` rows.
 //!
 //! Order, each step durable before the next: the command that put the row into `gc` is in the log;
-//! readers that might have seen the extent are done; the shards are removed from the drive index;
-//! the drive index is checkpointed; a command removes the rows. A crash between two steps repeats
-//! the earlier ones, which then find nothing to do.
+//! readers that might have seen the extent are done, and so is a backup that has it;
+//! the shards are removed from the drive index; the drive index is checkpointed; a command removes
+//! the rows. A crash between two steps repeats the earlier ones, which then find nothing to do.
 
+use std::ops::Bound;
 use std::time::Duration;
 
-use coffer_types::ExtentId;
+use coffer_types::{ExtentId, GroupId};
 
-use crate::index::IndexView;
 use crate::metadata::MetadataError;
 use crate::metadata::command::Command;
-use crate::metadata::query;
-use crate::metadata::tables::{GC, parse_gc_key};
+use crate::metadata::tables::{GC, gc_key, parse_gc_key};
+use crate::model::all_groups;
+use crate::planted::PlantedBug;
 use crate::store::Store;
 
 /// Rows of one command: below the 4,000 rows that a command may change.
@@ -41,7 +42,7 @@ pub(crate) async fn run(store: Store) {
 pub(crate) async fn collect_all(store: &Store) -> Result<bool, MetadataError> {
     let mut found = Vec::new();
     for group in store.data_groups() {
-        let rows = due(&store.view(group), store)?;
+        let rows = due(store, group)?;
         if !rows.is_empty() {
             found.push((group, rows));
         }
@@ -66,17 +67,36 @@ pub(crate) async fn collect_all(store: &Store) -> Result<bool, MetadataError> {
     Ok(collected)
 }
 
-fn due(view: &IndexView, store: &Store) -> Result<Vec<(u64, ExtentId)>, MetadataError> {
-    let mut rows = Vec::new();
-    for row in query::with_prefix(view, GC, &[]) {
-        let (key, _) = row?;
-        let row = parse_gc_key(&key).ok_or(MetadataError::Row { table: "gc" })?;
-        if !store.drive().is_leased(row.1) {
-            rows.push(row);
+/// The next rows of a group that neither a reader nor a backup needs.
+fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataError> {
+    // Locked before the view is taken: a backup that begins later needs none of these rows.
+    let mut hold = store.hold();
+    if let Some(hold) = &mut *hold {
+        let indexes = all_groups().map(|group| store.index(group));
+        hold.enforce(indexes, store.local().drive.pool().is_roomy());
+    }
+    let ignored = store.limits().planted.is(PlantedBug::RecycleUnderBackup);
+    let mut hold = hold.as_mut().filter(|hold| hold.released().is_none() && !ignored);
+    let after = hold.as_ref().and_then(|hold| hold.last_kept(group));
+    let after = after.map(|(sequence, extent)| gc_key(sequence, extent));
+    let after = after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
+    let (view, mut rows) = (store.view(group), Vec::new());
+    for row in view.range(GC, after, Bound::Unbounded) {
+        let row = parse_gc_key(&row?.0).ok_or(MetadataError::Row { table: "gc" })?;
+        match &mut hold {
+            Some(hold) if hold.needs(group, row) => hold.keep(group, row, stored(store, row.1)),
+            _ if store.drive().is_leased(row.1) => {}
+            _ => rows.push(row),
         }
         if rows.len() == ROWS_MAX {
             break;
         }
     }
     Ok(rows)
+}
+
+/// The bytes of an extent that has no row any more.
+fn stored(store: &Store, extent: ExtentId) -> u64 {
+    let fragments = store.local().drive.shards().fragments(extent, 0).unwrap_or_default();
+    fragments.iter().map(|(_, location)| u64::from(location.len)).sum()
 }

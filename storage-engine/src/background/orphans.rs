@@ -4,6 +4,8 @@
 //! closed in the log, no command can name it for the first time, and each group's `extents` table
 //! shows whether one did. No clock is involved, so an upload that takes two days is safe.
 
+use std::time::Duration;
+
 use coffer_types::{ExtentId, GroupId, WriterEpoch};
 
 use crate::error::chain;
@@ -63,6 +65,10 @@ async fn drop_unknown(store: &Store, extents: &[(ExtentId, GroupId)]) -> Result<
         }
     }
     if !unknown.is_empty() {
+        // An extent that was deleted since a running backup began looks like an orphan.
+        while store.hold().as_ref().is_some_and(|hold| hold.released().is_none()) {
+            store.sleep(Duration::from_secs(1)).await;
+        }
         tracing::debug!(extents = unknown.len(), "orphaned shards are being deleted");
         store.drive().release(&unknown).await?;
     }

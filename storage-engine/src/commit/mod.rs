@@ -9,8 +9,10 @@
 
 mod checkpoint;
 mod dump_book;
+mod hold;
 mod local_log;
 
 pub(crate) use checkpoint::{CheckpointState, Checkpoints, checkpoint_all, relieve};
 pub(crate) use dump_book::{DumpBook, KeptDumps, file_len, group_name};
+pub(crate) use hold::{Hold, Released};
 pub(crate) use local_log::{LocalLog, LogApplier, Machines, SharedMachines, lock};

@@ -224,6 +224,24 @@ impl OsFile {
 }
 
 impl File for OsFile {
+    fn write_uncached(&self, bytes: &[u8]) -> io::Result<()> {
+        let flags = rustix::fs::fcntl_getfl(&self.fd)?;
+        let mut done = 0;
+        if rustix::fs::fcntl_setfl(&self.fd, flags | OFlags::DIRECT).is_ok() {
+            // A piece at a time, so that a flush of the log on the same device waits for little. If
+            // the file system refuses, for the alignment of the buffer or for any other reason, the
+            // ordinary write below does the rest, or has the error.
+            for piece in bytes.as_chunks::<{ 1 << 20 }>().0 {
+                if rustix::io::pwrite(&self.fd, piece, done as u64) != Ok(piece.len()) {
+                    break;
+                }
+                done += piece.len();
+            }
+            rustix::fs::fcntl_setfl(&self.fd, flags)?;
+        }
+        self.write_all_at(&mut [IoSlice::new(&bytes[done..])], done as u64)
+    }
+
     fn write_all_at(&self, slices: &mut [IoSlice<'_>], mut offset: u64) -> io::Result<()> {
         let mut rest = slices;
         // Skip leading empty slices: if all of them are empty, writing 0 bytes is not a failure.

@@ -28,6 +28,28 @@ pub enum DriveRefused {
         /// The folder.
         folder: PathBuf,
     },
+    /// A restore has begun in the folder, and not ended.
+    #[error(
+        "a restore into {} is running or was interrupted: wait for it, or run `coffer restore` \
+         again",
+        folder.display()
+    )]
+    Unfinished {
+        /// The folder.
+        folder: PathBuf,
+    },
+    /// The folder for a restore is not empty.
+    #[error(
+        "{} is not empty, it has {name:?}: restore into an empty folder, or bring a bucket back \
+         into a running store with --bucket; nothing was changed",
+        folder.display()
+    )]
+    NotEmpty {
+        /// The folder.
+        folder: PathBuf,
+        /// What is in it.
+        name: String,
+    },
     /// The folder holds something else.
     #[error(
         "{} contains {name:?}, which does not belong to a store: name an empty folder; nothing was \

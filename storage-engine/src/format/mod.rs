@@ -13,6 +13,7 @@
 //!   header of another drive, another segment or an earlier generation of the same segment never
 //!   parses.
 
+pub mod backup;
 pub mod batch;
 pub mod command_header;
 pub mod dump;

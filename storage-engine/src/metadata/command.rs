@@ -15,6 +15,7 @@ use coffer_types::{
 use serde::{Deserialize, Serialize};
 
 mod drop_up_to;
+mod restore_version;
 mod write_batch;
 
 use crate::model::{
@@ -23,6 +24,7 @@ use crate::model::{
 };
 
 pub(crate) use drop_up_to::DropUpTo;
+pub(crate) use restore_version::{RestoreVersion, Restored};
 pub(crate) use write_batch::{DocumentWrite, Write};
 
 /// A new extent of a command. Its shards are durable already, or are in the same batch.
@@ -333,6 +335,8 @@ pub enum Command {
         /// The number of the first entry that stays.
         before: u64,
     },
+    /// Data group: a version comes back from a backup.
+    RestoreVersion(Box<RestoreVersion>),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -400,6 +404,7 @@ impl Command {
             Self::PutVersion(put) => Some(put.bucket),
             Self::BeginUpload(upload) => Some(upload.bucket),
             Self::CopyVersion(copy) => Some(copy.bucket),
+            Self::RestoreVersion(restore) => Some(restore.version.place().0),
             Self::Audited(_, command) => command.writes_to(),
             _ => None,
         }
@@ -433,6 +438,7 @@ impl Command {
             | Self::PutPart(_)
             | Self::CompleteUpload(_)
             | Self::CopyVersion(_)
+            | Self::RestoreVersion(_)
             | Self::OpenFeed { .. } => false,
         }
     }

@@ -93,6 +93,12 @@ pub trait File: Send + Sync + Debug {
     /// Writes all the slices one after the other at an offset, growing the file where needed.
     fn write_all_at(&self, slices: &mut [IoSlice<'_>], offset: u64) -> io::Result<()>;
 
+    /// Fills a new file with bytes that will not be read soon: past the page cache if possible, so
+    /// that they displace nothing there. They still have to be flushed.
+    fn write_uncached(&self, bytes: &[u8]) -> io::Result<()> {
+        self.write_all_at(&mut [IoSlice::new(bytes)], 0)
+    }
+
     /// Allocates the space of a range that was never written, so that no later write to it fails
     /// for lack of space. The file grows to the end of the range, which reads as zeros. Zeros are
     /// only written if the file system cannot allocate space without that.

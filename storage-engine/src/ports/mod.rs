@@ -10,6 +10,7 @@ mod drive;
 mod file_system;
 mod runtime;
 pub mod suite;
+mod target;
 
 pub use drive::{
     Drive, DriveError, DriveStatus, Fragment, LaneNumber, ReadError, Receipt, ShardRange,
@@ -18,6 +19,7 @@ pub use drive::{
 pub(crate) use file_system::write_zeros;
 pub use file_system::{File, FileLock, FileSystem, FolderId, OpenMode, Space};
 pub use runtime::{BlockingTask, Runtime, Task};
+pub use target::Target;
 
 pub use crate::format::shard_row::ShardKey;
 

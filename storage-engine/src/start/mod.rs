@@ -33,7 +33,7 @@ use tokio::sync::OnceCell;
 
 use crate::background;
 use crate::bucket::BucketError;
-use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines};
+use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines, Released};
 use crate::damage::FailedReads;
 use crate::documents;
 use crate::drive::health::DriveHealth;
@@ -89,8 +89,19 @@ pub(crate) struct Load {
     /// it is, and a loss is accepted only so that the check can continue: no index may skip it for
     /// good.
     pub(crate) only_checks: bool,
-    /// Whether an empty or missing folder is formatted as a drive.
-    pub(crate) may_format: bool,
+    /// What the folder may hold.
+    pub(crate) expects: Expects,
+}
+
+/// What the folder of a drive may hold.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Expects {
+    /// A store.
+    Store,
+    /// A store, or nothing: then it is formatted.
+    StoreOrNothing,
+    /// Only the mark of the restore that formats it.
+    Restore,
 }
 
 impl Load {
@@ -102,7 +113,7 @@ impl Load {
             rebuild: BTreeSet::new(),
             rebuild_shards: false,
             only_checks: false,
-            may_format: false,
+            expects: Expects::Store,
         }
     }
 }
@@ -114,8 +125,12 @@ pub(crate) async fn open(
 ) -> Result<(Store, StartReport), OpenError> {
     let (tasks, world) = Tasks::of(&world);
     let load_world = world.clone();
-    let load =
-        move || load_explained(Load { may_format: true, ..Load::of(load_world.clone(), config) });
+    let load = move || {
+        load_explained(Load {
+            expects: Expects::StoreOrNothing,
+            ..Load::of(load_world.clone(), config)
+        })
+    };
     let mut loaded = blocking(&world, load).await??;
     if !loaded.losses.is_empty() {
         loaded = blocking(&world, move || accepted::settle(loaded)).await??;
@@ -151,10 +166,13 @@ pub(crate) fn load_explained(how: Load) -> Result<Loaded, OpenError> {
 
 /// Reads everything that a start needs. Blocks.
 pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
-    let Load { world, config, rebuild, rebuild_shards, only_checks, may_format } = load;
+    let Load { world, config, rebuild, rebuild_shards, only_checks, expects } = load;
     let (root, given_key) = (config.only_drive()?, config.given_key());
     let limits = limits(&world, &config.sizes, root)?;
-    let may_rebuild = rebuild_shards;
+    if expects != Expects::Restore {
+        layout::refuse_unfinished(&*world.file_system, root).map_err(|error| refused(&error))?;
+    }
+    let (may_format, may_rebuild) = (expects != Expects::Store, rebuild_shards);
     let open = OpenDrive { root, given_key, limits: &limits, may_format, may_rebuild };
     let mut drive = open_drive(&world, &open).map_err(|error| refused(&error))?;
     let world = World { file_system: Arc::new(drive.folder.clone()), ..world };
@@ -332,6 +350,9 @@ fn serve(loaded: Loaded, tasks: Tasks) -> Result<(Store, StartReport), OpenError
     let [next_extent, next_bucket] = [(); 2].map(|()| AtomicU64::new(first_counter(&world)));
     let store = Store::new(Shared {
         sealer: Sealer::new(drive.store_key.as_bytes()),
+        key: drive.store_key,
+        identity: drive.identity,
+        hold: Mutex::default(),
         md5_pool: Md5Pool::new(Arc::clone(&world.runtime)),
         world,
         limits,
@@ -402,6 +423,9 @@ pub(crate) async fn close(store: &Store) -> Result<(), MetadataError> {
 async fn stop(store: &Store) -> Result<(), MetadataError> {
     let tasks = store.tasks();
     tasks.close();
+    if let Some(hold) = &mut *store.hold() {
+        hold.release(Released::Closing);
+    }
     // The writers are closed before the tasks end, because they may still need new segments, which
     // tasks prepare.
     store.log().close().await;

@@ -27,6 +27,7 @@ const PEOPLE_TESTS: usize = 3;
 const KEY_TESTS: usize = 2;
 const POLICY_TESTS: usize = 3;
 const NARROW_TESTS: usize = 1;
+const BACKUP_TESTS: usize = 1;
 const HAPPENED_TESTS: usize = 4;
 const KEYBOARD_TESTS: usize = 2;
 const SCALE_TESTS: usize = 2;
@@ -131,6 +132,11 @@ fn somebody_who_may_use_one_folder() {
 #[test]
 fn what_happened() {
     plays("happened", HAPPENED_TESTS);
+}
+
+#[test]
+fn backups() {
+    plays("backups", BACKUP_TESTS);
 }
 
 #[test]

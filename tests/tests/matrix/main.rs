@@ -66,6 +66,7 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         | "ListAccessKeys" | "ListMetrics" | "ListSettings" | "ListAuditEntries" => {
             (String::new(), String::new())
         }
+        _ if line.path.starts_with(BACKUPS) => (String::new(), about_backups(server, &line.name)),
         "RevokeSession" => {
             let me = Visitor::signed_in(server, access, secret).ask("GET", "/api/v1/me", "").json();
             (me["session"].as_str().expect("an id").to_owned(), String::new())
@@ -141,6 +142,30 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
     }
 }
 
+const BACKUPS: &str = "/api/v1/backups";
+
+/// The body of a valid request, once there is a backup and no job runs.
+fn about_backups(server: &Server, name: &str) -> String {
+    let state = || manage(server, &server.keys, "GET", &format!("{BACKUPS}/state"), "").json();
+    if state()["target"].is_null() {
+        server.create_bucket("saved");
+        let target = server.drive.with_file_name("backups");
+        coffer_tests::remote(server, &server.keys, &["backup", &target.to_string_lossy()]);
+    }
+    while state()["jobs"][0]["state"] == "running" {
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+    let body = match name {
+        "CreateBackup" | "VerifyBackups" => "{}",
+        "RestoreBucket" => r#"{"bucket": "saved"}"#,
+        "SetBackupRemote" => {
+            r#"{"url": "http://a", "region": "r", "accessKey": "k", "secret": "s"}"#
+        }
+        _ => "",
+    };
+    body.to_owned()
+}
+
 /// The status that a caller has to get for a valid request about the root account.
 fn expected(line: &Line, caller: Caller) -> u16 {
     let needs_nothing = line.needs == "nothing";
@@ -171,6 +196,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
             // The server's state, and a bucket of the root account.
             None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
+            None if line.path.starts_with(BACKUPS) => 403,
             Some(name) if name.starts_with("bucket}") => 403,
             // Other accounts do not learn whether there is such a user, or anything else.
             Some(_) => 404,

@@ -29,7 +29,7 @@ const FLOORS: &[&[&str]] = &[
     // Use cases, and what runs in the background.
     &["audit", "background", "bucket", "documents", "feed", "multipart", "object", "status"],
     // Opening a store, and checking one that is closed.
-    &["check", "start"],
+    &["backup", "check", "start"],
     // The public API.
     &["engine"],
     // Entry points for the tests of other crates.

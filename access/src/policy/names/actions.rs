@@ -95,8 +95,9 @@ actions! {
         SubmitMultiRegionAccessPointRoutes UpdateAccessGrantsLocation UpdateJobPriority
         UpdateJobStatus UpdateStorageLensGroup;
     "coffer" on Bucket: EmptyBucket ListBucketSweeps;
-    "coffer" on Other: CreateSignInLink GetOverview ListAuditEntries ListMetrics ListSessions
-        ListSettings RevokeSession;
+    "coffer" on Other: CancelBackupJob CreateBackup CreateSignInLink GetOverview ListAuditEntries
+        ListBackups ListMetrics ListSessions ListSettings RestoreBucket RevokeSession
+        SetBackupRemote VerifyBackups;
     // What the administration of users, groups, policies and keys needs.
     "iam" on Other:
         AddUserToGroup AttachGroupPolicy AttachUserPolicy ChangePassword CreateAccessKey CreateGroup

@@ -1,12 +1,13 @@
 //! The figures. One that could not be read says so; it is never shown as zero.
 
 use coffer_mgmt_api::{BucketSize, Drive, Forecast, Stored, Traffic};
+use coffer_types::Timestamp;
 use leptos::prelude::*;
 
 use crate::icon::{self, icon};
 use crate::parts;
 use crate::session::Session;
-use crate::{format, text};
+use crate::{browser, format, text};
 
 /// How full the drive is, and when it will be full.
 pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
@@ -99,7 +100,7 @@ fn table(buckets: &[BucketSize]) -> AnyView {
 }
 
 /// What is stored in all, and where.
-pub(super) fn store(stored: Option<&Stored>) -> AnyView {
+pub(super) fn store(stored: Option<&Stored>, backup: Option<Timestamp>) -> AnyView {
     let place = Session::get().me.with_untracked(|me| me.as_ref().map(|me| me.server.clone()));
     let mut facts = Vec::new();
     if let Some(stored) = stored {
@@ -107,6 +108,8 @@ pub(super) fn store(stored: Option<&Stored>) -> AnyView {
         facts.push((text::objects(), format::count(stored.objects)));
         facts.push((text::all_versions(), format::bytes(stored.bytes)));
     }
+    let age = backup.map_or_else(text::never, |then| format::ago(browser::now(), then));
+    facts.push((text::last_backup(), age));
     if let Some(place) = place {
         facts.push((text::address(), place.s3));
         facts.push((text::region(), place.region));

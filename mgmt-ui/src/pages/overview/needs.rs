@@ -3,7 +3,7 @@
 use coffer_mgmt_api::Need;
 use leptos::prelude::*;
 
-use crate::pages::keys;
+use crate::pages::{backups, keys};
 use crate::parts::{self, Dialog, Mood};
 use crate::{format, text};
 
@@ -42,13 +42,19 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::NotEncrypted => {
             (text::not_encrypted(), shown(text::not_encrypted_why()), text::set_up_tls())
         }
-        Need::OneCopy => (text::one_copy(), shown(text::one_copy_why()), text::how_to_back_up()),
+        Need::OneCopy => (text::one_copy(), shown(text::one_copy_why()), text::back_up()),
+        Need::Backup { why } => (text::backup_needs_you(), parts::words(why), text::back_up()),
         Need::KeysUnused { keys } => {
             (text::keys_unused(keys.len()), shown(text::keys_unused_why()), text::show_keys())
         }
     };
-    let way_out = if matches!(need, Need::KeysUnused { .. }) {
-        view! { <a class="btn" href=keys::PATH>{way_out}</a> }.into_any()
+    let page = match need {
+        Need::KeysUnused { .. } => Some(keys::PATH),
+        Need::OneCopy | Need::Backup { .. } => Some(backups::PATH),
+        _ => None,
+    };
+    let way_out = if let Some(page) = page {
+        view! { <a class="btn" href=page>{way_out}</a> }.into_any()
     } else {
         let explain = move |_| help.set(Some(need.clone()));
         view! { <button class="btn" type="button" on:click=explain>{way_out}</button> }.into_any()
@@ -65,9 +71,8 @@ pub(super) fn explain(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::Damaged { found, .. } => (text::what_to_do(), (list(found), check()).into_any()),
         Need::DriveFull { .. } => (text::free_space(), free_space()),
         Need::NotEncrypted => (text::set_up_tls(), tls()),
-        Need::OneCopy => (text::how_to_back_up(), back_up()),
         // Its way out is a page.
-        Need::KeysUnused { .. } => return ().into_any(),
+        Need::KeysUnused { .. } | Need::OneCopy | Need::Backup { .. } => return ().into_any(),
     };
     parts::dialog(Dialog { title, inside, does: None }, move |_| help.set(None))
 }
@@ -92,11 +97,6 @@ fn tls() -> AnyView {
         parts::lines(text::tls_proxy(), proxy),
     )
         .into_any()
-}
-
-fn back_up() -> AnyView {
-    let line = parts::aws("sync s3://BUCKET FOLDER");
-    (parts::lines(text::copy_bucket(), line), paragraph(shown(text::copy_folder()))).into_any()
 }
 
 fn list(entries: Vec<String>) -> AnyView {

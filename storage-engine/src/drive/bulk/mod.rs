@@ -114,6 +114,13 @@ impl Bulk {
         self.send(lane, vec![Queued { fragment, from: None }]).await
     }
 
+    /// Queues fragments for one batch.
+    pub(crate) async fn append_all(&self, all: Vec<Fragment>) -> Result<Receipt, DriveError> {
+        self.admit(WriteClass::Normal)?;
+        let queued = all.into_iter().map(|fragment| Queued { fragment, from: None });
+        self.send(LaneNumber(0), queued.collect()).await
+    }
+
     /// Queues copies of live shards for one batch.
     pub(crate) async fn append_copies(&self, copies: Vec<Queued>) -> Result<Receipt, DriveError> {
         self.admit(WriteClass::Reserve)?;

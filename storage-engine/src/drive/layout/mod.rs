@@ -8,6 +8,7 @@
 //! lock            locked in addition to the folder itself
 //! credentials*    reserved for the server
 //! endpoints       written by the server while it runs
+//! restore.unfinished   exists while a backup is restored to the folder
 //! seg/<id>.seg    segments; the id as 8 hexadecimal digits
 //! idx/            index databases
 //! dump/           dumps of the indexes
@@ -30,6 +31,7 @@ pub(super) mod folder;
 mod identity;
 mod lost_key;
 pub(super) mod new_segment;
+mod restoring;
 
 use std::io::{self, IoSlice};
 use std::path::{Path, PathBuf};
@@ -50,6 +52,7 @@ use crate::ports::{File, FileLock, FileSystem, OpenMode, World};
 
 pub use self::identity::{keep, named_drive};
 pub(crate) use self::lost_key::replace_lost_key;
+pub(crate) use self::restoring::{Restoring, refuse_unfinished};
 
 const ID: &str = "drive.id";
 const ID_COPY: &str = "drive.id.copy";
@@ -62,9 +65,10 @@ const DUMPS: &str = "dump";
 const CREDENTIALS: &str = "credentials";
 const ENDPOINTS: &str = "endpoints";
 const TRAFFIC: &str = "traffic.jsonl";
+const RESTORING: &str = "restore.unfinished";
 const TEMPORARY: &str = ".tmp";
 /// What file systems and desktops leave in any folder.
-const LITTER: [&str; 4] = ["lost+found", ".DS_Store", "Thumbs.db", "desktop.ini"];
+pub(crate) const LITTER: [&str; 4] = ["lost+found", ".DS_Store", "Thumbs.db", "desktop.ini"];
 /// No small file of ours is longer; a longer one is damage.
 const SMALL_FILE_MAX: u64 = 1 << 20;
 
@@ -259,7 +263,7 @@ fn check_ours(fs: &dyn FileSystem, paths: &DrivePaths) -> Result<(), DriveRefuse
     for name in fs.list_dir(root).map_err(DriveRefused::io("list", root))? {
         let ours = match name.strip_suffix(TEMPORARY).unwrap_or(&name) {
             ID | ID_COPY | STORE_KEY | LOCK | LOG_END | ENDPOINTS | TRAFFIC | SEGMENTS
-            | INDEXES | DUMPS => true,
+            | INDEXES | DUMPS | RESTORING => true,
             other => other.starts_with(CREDENTIALS) || LITTER.contains(&other),
         };
         if !ours {
@@ -327,14 +331,15 @@ fn read_key(
 
 fn create_root(fs: &dyn FileSystem, paths: &DrivePaths) -> Result<(), DriveRefused> {
     let root = paths.root();
+    let parent = root.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if fs.exists(root).map_err(DriveRefused::io("access", root))? {
+        // Whoever has made it may have been killed before its name was durable. The parent need not
+        // be readable, though.
+        let _ = fs.sync_dir(parent);
         return Ok(());
     }
     fs.create_dir(root).map_err(DriveRefused::io("create", root))?;
-    match root.parent().filter(|parent| !parent.as_os_str().is_empty()) {
-        Some(parent) => fs.sync_dir(parent).map_err(DriveRefused::io("sync", parent)),
-        None => fs.sync_dir(Path::new(".")).map_err(DriveRefused::io("sync", root)),
-    }
+    fs.sync_dir(parent).map_err(DriveRefused::io("sync", parent))
 }
 
 /// Both locks that keep other processes out.

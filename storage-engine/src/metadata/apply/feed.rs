@@ -98,6 +98,7 @@ fn change(command: &Command, outcome: &Outcome) -> Option<Change> {
             prefix: asked.prefix.clone(),
             up_to: asked.up_to,
         },
+        (Command::RestoreVersion(it), _) => return change(&it.version.command(), outcome),
         (Command::Audited(_, command), _) => return change(command, outcome),
         _ => return None,
     })

@@ -12,6 +12,7 @@ mod document;
 mod drop;
 mod extent;
 pub(crate) mod feed;
+mod restore;
 mod sweep;
 mod upload;
 mod version;
@@ -116,6 +117,7 @@ fn change(
         Command::DropUpTo(asked) => drop::up_to(tables, at, asked),
         Command::WriteBatch(writes) => document::batch(tables, at, writes),
         Command::TrimAudit { trail, before } => audit::trim(tables, *trail, *before),
+        Command::RestoreVersion(restore) => restore::version(tables, at, restore),
         Command::Audited(entry, command) => {
             let outcome = change(tables, at, command)?;
             if outcome.took_effect() || tables.planted.is(PlantedBug::EntryWithoutChange) {

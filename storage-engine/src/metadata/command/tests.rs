@@ -133,6 +133,21 @@ fn a_checksum_of_the_wrong_length_is_refused() {
     assert!(Command::decode(&shorter).is_err());
 }
 
+#[test]
+fn golden_bytes_of_restored_versions() {
+    let head = [2, 24, 1, 7, 9];
+    let (after, modified, put) = (Some(VersionSeq(7)), Timestamp::from_millis(9), put(0));
+    let bucket = BucketId { epoch: WriterEpoch(3), counter: 4 };
+    let marker = Restored::Marker(bucket, ObjectKey::parse("k").expect("a key"));
+    let whole = [&[0], &Command::PutVersion(put.clone()).encode()[2..]].concat();
+    for (version, rest) in [(Restored::Whole(put), whole), (marker, vec![2, 3, 4, 1, b'k'])] {
+        let command =
+            Command::RestoreVersion(Box::new(RestoreVersion { after, modified, version }));
+        assert_eq!(command.encode(), [&head[..], &rest].concat());
+        assert_eq!(Command::decode(&command.encode()).expect("decodes"), command);
+    }
+}
+
 proptest! {
     #[test]
     fn decoding_survives_any_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..256)) {

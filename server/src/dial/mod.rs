@@ -1,4 +1,7 @@
-//! Sends one request on a connection of its own, with or without TLS.
+//! Connections to other servers, with or without TLS: for the command line, and for backups.
+
+mod failure;
+pub(crate) mod tls;
 
 use http_body_util::Full;
 use hyper::body::{Bytes, Incoming};
@@ -10,30 +13,40 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use super::failure::CallError;
+pub(crate) use self::failure::CallError;
 use crate::endpoint::Endpoint;
 
+/// A connection.
+pub(crate) type Sender = http1::SendRequest<Full<Bytes>>;
+
 /// The way to one server.
-pub(super) struct Dialer {
+pub(crate) struct Dialer {
     /// The name that requests and its certificate have.
-    pub(super) endpoint: Endpoint,
+    pub(crate) endpoint: Endpoint,
     /// Where it connects to.
-    pub(super) address: Endpoint,
-    pub(super) tls: Option<TlsConnector>,
+    pub(crate) address: Endpoint,
+    pub(crate) tls: Option<TlsConnector>,
 }
 
 impl Dialer {
     /// Connects, and sends the request.
-    pub(super) async fn exchange(
+    pub(crate) async fn exchange(
         &self,
         request: Request<Full<Bytes>>,
     ) -> Result<Response<Incoming>, CallError> {
+        let sent = self.connect().await?.send_request(request).await;
+        sent.map_err(|error| CallError::of_http(&self.endpoint, &error))
+    }
+
+    pub(crate) async fn connect(&self) -> Result<Sender, CallError> {
         let Endpoint { host, port, .. } = &self.address;
         let stream = TcpStream::connect((host.as_str(), *port))
             .await
             .map_err(|error| CallError::Unreachable(self.address.url(), error.to_string()))?;
+        // Without it, only time is lost.
+        let _ = stream.set_nodelay(true);
         let Some(tls) = &self.tls else {
-            return self.speak(stream, request).await;
+            return self.speak(stream).await;
         };
         let name = ServerName::try_from(self.endpoint.host.clone())
             .map_err(|error| CallError::Unreachable(self.endpoint.url(), error.to_string()))?;
@@ -41,19 +54,17 @@ impl Dialer {
             .connect(name, stream)
             .await
             .map_err(|error| CallError::of_handshake(&self.endpoint, &error))?;
-        self.speak(stream, request).await
+        self.speak(stream).await
     }
 
     async fn speak(
         &self,
         stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-        request: Request<Full<Bytes>>,
-    ) -> Result<Response<Incoming>, CallError> {
+    ) -> Result<Sender, CallError> {
         let broken = |error| CallError::of_http(&self.endpoint, &error);
-        let (mut sender, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
+        let (sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
         // This task ends with the connection. Its errors also make the request fail.
         tokio::spawn(connection);
-        sender.send_request(request).await.map_err(broken)
+        Ok(sender)
     }
 }

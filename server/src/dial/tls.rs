@@ -26,7 +26,7 @@ use crate::failure::Failure;
 
 /// Connects to servers whose certificate is in the file `ca`, or was issued by one in it. Without a
 /// file, the certificates of this machine are used.
-pub(super) fn connector(ca: Option<&Path>) -> Result<TlsConnector, Failure> {
+pub(crate) fn connector(ca: Option<&Path>) -> Result<TlsConnector, Failure> {
     let provider = Arc::new(crypto::aws_lc_rs::default_provider());
     let config = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()
@@ -46,7 +46,7 @@ pub(super) fn connector(ca: Option<&Path>) -> Result<TlsConnector, Failure> {
 
 /// Connects to any server, as the probes of Kubernetes do. Only for requests without a secret: a
 /// certificate hardly ever names the loopback address.
-pub(super) fn trusting_anybody() -> Result<TlsConnector, Failure> {
+pub(crate) fn trusting_anybody() -> Result<TlsConnector, Failure> {
     let provider = Arc::new(crypto::aws_lc_rs::default_provider());
     let anybody = Arc::new(Anybody(provider.signature_verification_algorithms));
     let config = ClientConfig::builder_with_provider(provider)

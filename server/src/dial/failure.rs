@@ -11,7 +11,7 @@ use crate::failure::{Failure, chain};
 
 /// A call that failed.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum CallError {
+pub(crate) enum CallError {
     /// No server listens there, or the host name does not resolve.
     #[error(
         "no server answers at {0} ({1}): start it, or name the URL of its management port with \
@@ -54,7 +54,7 @@ pub(super) enum CallError {
 
 impl CallError {
     /// From an error of a TLS handshake.
-    pub(super) fn of_handshake(endpoint: &Endpoint, error: &io::Error) -> Self {
+    pub(crate) fn of_handshake(endpoint: &Endpoint, error: &io::Error) -> Self {
         let inner = error.get_ref().and_then(|error| error.downcast_ref::<rustls::Error>());
         match inner {
             Some(rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType)) => {
@@ -68,7 +68,7 @@ impl CallError {
     }
 
     /// From an error of the protocol.
-    pub(super) fn of_http(endpoint: &Endpoint, error: &hyper::Error) -> Self {
+    pub(crate) fn of_http(endpoint: &Endpoint, error: &hyper::Error) -> Self {
         if error.is_parse() {
             Self::NotHttp(endpoint.url())
         } else {
@@ -77,12 +77,12 @@ impl CallError {
     }
 
     /// From an error of an answer's body.
-    pub(super) fn of_body(endpoint: &Endpoint, error: &dyn Error) -> Self {
+    pub(crate) fn of_body(endpoint: &Endpoint, error: &dyn Error) -> Self {
         Self::Broken(endpoint.url(), chain(error))
     }
 
     /// Whether the same call may succeed in a while: the server may be restarting or overloaded.
-    pub(super) fn may_pass(&self) -> bool {
+    pub(crate) fn may_pass(&self) -> bool {
         match self {
             Self::Unreachable(..) | Self::Slow(..) | Self::Broken(..) => true,
             Self::Problem(problem) => problem.status == 503,
@@ -91,7 +91,7 @@ impl CallError {
     }
 
     /// Whether the server says that there is no such bucket.
-    pub(super) fn no_bucket(&self) -> bool {
+    pub(crate) fn no_bucket(&self) -> bool {
         matches!(self, Self::Problem(problem) if problem.kind.ends_with(":no-such-bucket"))
     }
 }

@@ -1,0 +1,184 @@
+//! What backups have to do with accounts: their entries in the audit, the sealed key for S3, the
+//! list of people that stays readable without the store key, and whose a restored bucket is.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::sync::Arc;
+
+use coffer_storage_engine::Engine;
+use coffer_storage_engine::backup::{Backup, BackupError};
+use coffer_storage_engine::bucket::{
+    BucketError, BucketInfo, BucketStats, CreateBucket, Versioning,
+};
+use coffer_storage_engine::documents::DocumentError;
+use coffer_types::{AuditTopic, BucketName, Timestamp};
+
+use crate::account::KeyOrigin;
+use crate::action::{self, Action};
+use crate::directory::each;
+use crate::entry::{Entry, properties};
+use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES};
+use crate::{
+    Access, AccessError, Authorized, Credentials, DocumentStore, People, Server, documents,
+};
+
+/// Where `s3://` targets are.
+#[derive(Clone, Debug)]
+pub struct Remote {
+    /// The endpoint.
+    pub url: String,
+    /// The region to sign for.
+    pub region: String,
+    /// The key to sign with.
+    pub key: Credentials,
+}
+
+/// The last backups to a target.
+#[derive(Clone, Copy, Debug)]
+pub struct LastBackup {
+    /// The moment that the last one shows.
+    pub made: Timestamp,
+    /// The same for the last one of which no damage is known.
+    pub good: Option<Timestamp>,
+}
+
+impl LastBackup {
+    /// Those of all targets.
+    pub fn all(engine: &Engine) -> Result<BTreeMap<String, Self>, AccessError> {
+        each(engine, BACKUP, |it| Ok((it.name.clone(), record::decode_last(&it.bytes)?)))
+    }
+
+    /// Remembers it for later starts.
+    pub async fn store(self, engine: &Engine, target: &str) -> Result<(), DocumentError> {
+        engine
+            .put_document(documents::write(BACKUP, target, record::encode_last(self)))
+            .await
+            .map(drop)
+    }
+}
+
+/// The records around backups.
+pub struct BackupBook {
+    engine: Engine,
+    access: Arc<Access>,
+    people: People,
+}
+
+impl BackupBook {
+    /// For this store.
+    pub fn new(engine: Engine, access: Arc<Access>, people: People) -> Self {
+        Self { engine, access, people }
+    }
+
+    /// Writes to the audit who begins or stops a job. A drive that is full or failing needs its
+    /// backup most, so then the entry goes to the log alone.
+    pub async fn audit<A: Action>(&self, proof: &Authorized<A, Server>, job: String) {
+        let after = properties([("job", job)]);
+        let entry = Entry { after, ..self.access.entry(AuditTopic::Settings, proof) };
+        if self.engine.asked_by(proof.asker()).commit(Vec::new(), &entry).await.is_err() {
+            entry.log();
+        }
+    }
+
+    /// Where `s3://` targets are, if that was set.
+    pub fn remote(&self) -> Result<Option<Remote>, AccessError> {
+        let mut all: Vec<_> =
+            each(&self.engine, BACKUP_REMOTE, |it| record::decode_remote(&it.bytes))?;
+        Ok(all.pop())
+    }
+
+    /// Sets it.
+    pub async fn set_remote(
+        &self,
+        set: &Authorized<action::SetBackupRemote, Server>,
+        remote: &Remote,
+    ) -> Result<(), AccessError> {
+        let shown = |Remote { url, key, .. }: &Remote| {
+            properties([("url", url.clone()), ("access key", key.access_key.clone())])
+        };
+        let before = self.remote()?.as_ref().map(shown).unwrap_or_default();
+        let entry =
+            Entry { before, after: shown(remote), ..self.access.entry(AuditTopic::Settings, set) };
+        let put = documents::write(BACKUP_REMOTE, "s3", record::encode_remote(remote));
+        Ok(self.engine.asked_by(set.asker()).commit(vec![put], &entry).await?)
+    }
+
+    /// A line for each user and access key that somebody would have to make again if the store key
+    /// were lost. There is no secret in them.
+    pub fn people(&self) -> Vec<String> {
+        fn list(names: &[impl ToString]) -> String {
+            names.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+        }
+        let directory = self.access.snapshot();
+        let users = directory.users.values().map(|user| {
+            let (groups, policies) = (list(&user.groups), list(&user.policies));
+            let (name, account) = (&user.name, &user.account.name);
+            format!("user {name} of account {account}: groups [{groups}], policies [{policies}]")
+        });
+        let keys = directory.keys.values();
+        let keys = keys.filter(|key| !matches!(key.origin, KeyOrigin::Root | KeyOrigin::Bootstrap));
+        let keys = keys.map(|key| {
+            let user = key.user.as_ref().and_then(|id| directory.users.get(id));
+            let holder =
+                user.map_or_else(|| key.account.name.to_string(), |it| it.name.to_string());
+            format!("access key {} of {holder}: {:?}", key.id, key.terms.about)
+        });
+        let mut lines: Vec<_> = users.chain(keys).collect();
+        lines.sort();
+        lines
+    }
+
+    /// The bucket that objects of `saved` come back into. If it is missing or empty, it is set up as
+    /// the saved one was before any object is in it. It gets the saved policy only under its own
+    /// name, which the policy names.
+    pub async fn bucket_for(
+        &self,
+        restore: &Authorized<action::RestoreBucket, Server>,
+        (backup, saved): (&Backup, &BucketInfo),
+        name: BucketName,
+    ) -> Result<BucketInfo, BackupError> {
+        let entry = self.access.entry(AuditTopic::Buckets, restore);
+        // The backup of another store has accounts that this one lacks.
+        let is_ours = self.access.account(saved.owner).is_some();
+        let owner = if is_ours { saved.owner } else { entry.owner };
+        let entry = Entry { owner, target: format!("bucket/{name}"), ..entry };
+        let engine = self.engine.asked_by(restore.asker());
+        let create = CreateBucket { name: name.clone(), owner, location: saved.location.clone() };
+        let rules = backup.document(BUCKET_RULES, &record::name_of(saved.id)).await?;
+        let made = engine.audited(record::encode_entry(&entry)).create_bucket(create).await;
+        // Clients that had written to the old bucket write to the new one at once.
+        let is_new = made.is_ok();
+        let made = match made {
+            Err(BucketError::Exists { .. }) => engine.bucket(&name),
+            made => made,
+        };
+        let mut bucket = made.map_err(refused)?;
+        if bucket.owner != owner {
+            return Err(BackupError::Store(format!(
+                "the bucket {name} belongs to another account than the one in the backup: restore \
+                 under another name"
+            )));
+        }
+        if !is_new && engine.bucket_stats(&name).map_err(refused)? != BucketStats::default() {
+            return Ok(bucket);
+        }
+        if is_ours
+            && name == saved.name
+            && bucket.id != saved.id
+            && let Some(rules) = rules
+        {
+            let (rules, by) =
+                (record::decode_rules(&rules).map_err(refused)?, (restore.asker(), entry));
+            self.people.restore_rules((&bucket).into(), rules, by).await.map_err(refused)?;
+        }
+        if saved.versioning != Versioning::Off {
+            bucket.versioning = Versioning::Enabled;
+            engine.set_versioning(&(&bucket).into(), bucket.versioning).await.map_err(refused)?;
+        }
+        Ok(bucket)
+    }
+}
+
+fn refused(error: impl Error) -> BackupError {
+    BackupError::Store(error.to_string())
+}

@@ -1,0 +1,83 @@
+//! The three forms of the page. Each is a few texts that become one request.
+
+use coffer_mgmt_api::{CreateBackup, Hidden, RestoreBucket, SetBackupRemote};
+use coffer_types::BucketName;
+use leptos::prelude::*;
+
+use super::Page;
+use crate::api::Question;
+use crate::parts::{self, Field, Input, Sending, Sheet};
+use crate::text;
+
+#[derive(Clone)]
+pub(super) enum Form {
+    /// With the usual target.
+    Create(String),
+    /// From the backup with this number.
+    Restore(u64),
+    Remote,
+}
+
+pub(super) fn sheet(form: Form, page: Page) -> AnyView {
+    let (page, fields) = (Page { sending: Sending::new(), ..page }, [(); 4].map(|()| Field::new()));
+    let first = |id, label, help| Input { help, first: true, ..Input::new(id, label) };
+    let optional = |id, label, help| Input { help, optional: true, ..Input::new(id, label) };
+    let hidden = |input| Input { fill: "new-password", ..input };
+    let (title, does, inputs) = match &form {
+        Form::Create(target) => {
+            fields[0].value.set(target.clone());
+            let target = first("target", text::target(), text::target_why());
+            let passphrase = optional("passphrase", text::passphrase(), text::passphrase_why());
+            (text::back_up(), text::back_up(), vec![target, hidden(passphrase)])
+        }
+        Form::Restore(number) => {
+            let bucket = first("bucket", text::bucket(), text::restore_why());
+            let prefix = optional("prefix", text::key_prefix(), text::prefix_why());
+            let name = optional("into", text::other_name(), String::new());
+            (text::restore_from(number), text::restore(), vec![bucket, prefix, name])
+        }
+        Form::Remote => {
+            fields[1].value.set("us-east-1".to_owned());
+            let url = first("url", text::address(), text::remote_why());
+            let (region, key) =
+                (Input::new("region", text::region()), Input::new("key", text::access_key()));
+            let secret = hidden(Input::new("secret", text::its_secret()));
+            (text::remote(), text::save(), vec![url, region, key, secret])
+        }
+    };
+    let mut inside = vec![parts::alert(page.sending.failed)];
+    inside.extend(fields.into_iter().zip(inputs).map(|(field, input)| parts::field(field, input)));
+    let submit = move || {
+        if let Some(question) = question(&form, &fields) {
+            page.send(question);
+        }
+    };
+    let sheet = Sheet { title, inside: inside.into_any(), does };
+    parts::sheet(sheet, page.sending.works, submit, move || page.form.set(None))
+}
+
+/// `None` if a field says what is wrong with it.
+fn question(form: &Form, [one, two, three, four]: &[Field; 4]) -> Option<Question> {
+    Some(match form {
+        Form::Create(_) => {
+            let passphrase =
+                Some(two.value.get_untracked()).filter(|it| !it.is_empty()).map(Hidden::new);
+            Question::of(&(), &CreateBackup { target: Some(one.trimmed()), passphrase })
+        }
+        Form::Restore(number) => {
+            let (bucket, prefix) = (one.read(BucketName::parse)?, two.value.get_untracked());
+            let into = if three.trimmed().is_empty() {
+                None
+            } else {
+                Some(three.read(BucketName::parse)?)
+            };
+            let (target, number, at) = (None, Some(*number), None);
+            Question::of(&(), &RestoreBucket { target, number, at, bucket, prefix, into })
+        }
+        Form::Remote => {
+            let (url, region, access_key) = (one.trimmed(), two.trimmed(), three.trimmed());
+            let secret = Hidden::new(four.trimmed());
+            Question::of(&(), &SetBackupRemote { url, region, access_key, secret })
+        }
+    })
+}

@@ -1,0 +1,38 @@
+//! Backups as this process makes them: targets, jobs and the schedule. What a backup is, the engine
+//! knows ([`coffer_storage_engine::backup`]).
+//!
+//! ```text
+//! management API ─► desk ─┬─► Backups ─► a job on a thread of its own ─► engine ─► folder, or s3
+//!               schedule ─┘       └─► Life: the last good one, for health and metrics
+//! ```
+
+mod desk;
+mod jobs;
+mod s3;
+mod service;
+pub(crate) mod words;
+
+use std::sync::Arc;
+
+use coffer_access::Remote;
+use coffer_runtime::system_world;
+use coffer_storage_engine::backup::{FolderTarget, Repository};
+
+pub(crate) use self::service::Backups;
+use crate::config::Location;
+
+/// The backups at a location. Call it inside a tokio runtime.
+pub(crate) fn repository(
+    location: &Location,
+    remote: Option<&Remote>,
+) -> Result<Repository, String> {
+    Ok(Repository::new(match location {
+        Location::Folder(path) => {
+            Arc::new(FolderTarget::new(system_world().file_system, path.clone()))
+        }
+        Location::S3(bucket, prefix) => {
+            let unknown = "it is not known where s3:// is: give --s3-url and --s3-key-file";
+            Arc::new(s3::S3Target::new(remote.ok_or(unknown)?, bucket, prefix)?)
+        }
+    }))
+}

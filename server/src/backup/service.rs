@@ -1,0 +1,239 @@
+//! The backups of the running store: which were made, which is due, and whether all is well.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use coffer_access::{Access, AccessError, BackupBook, LastBackup, People};
+use coffer_mgmt_api::JobState;
+use coffer_runtime::SystemClock;
+use coffer_storage_engine::Engine;
+use coffer_storage_engine::backup::{BackupError, BackupOptions, Progress, Repository, Which};
+use coffer_types::{Clock, Timestamp};
+use tokio::sync::Semaphore;
+
+use super::jobs::Jobs;
+use super::words::{self, Ended};
+use crate::config::{BackupSettings, Location, Settings};
+use crate::health::BackupHealth;
+
+/// A scheduled backup that has failed is tried again after this time, at the latest.
+const RETRY: Duration = Duration::from_mins(15);
+/// How often the schedule looks at the clock, at least.
+const LOOK_EVERY: Duration = Duration::from_secs(20);
+/// Without a schedule, a backup is overdue after this time.
+const WEEK: Duration = Duration::from_hours(7 * 24);
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Backups(pub(super) Arc<Service>);
+
+pub(super) struct Service {
+    pub(super) engine: Engine,
+    pub(super) book: BackupBook,
+    pub(super) jobs: Jobs,
+    /// Listings at once: each has a thread, and keeps it if the target hangs.
+    pub(super) listings: Semaphore,
+    access: Arc<Access>,
+    settings: BackupSettings,
+    /// The settings that are not at their defaults, a line each.
+    set: Vec<String>,
+    drive: PathBuf,
+    known: Mutex<Known>,
+}
+
+struct Known {
+    /// By target.
+    last: BTreeMap<String, LastBackup>,
+    /// What went wrong with the last backup to the usual target.
+    failure: Option<String>,
+}
+
+pub(super) fn now() -> Timestamp {
+    SystemClock::new().wall()
+}
+
+impl Backups {
+    pub(crate) fn new(
+        (engine, access, people): (Engine, Arc<Access>, People),
+        settings: &Settings,
+        drive: &Path,
+    ) -> Result<Self, AccessError> {
+        let set = settings.shown.iter().filter(|setting| setting.source.is_some());
+        Ok(Self(Arc::new(Service {
+            known: Mutex::new(Known { last: LastBackup::all(&engine)?, failure: None }),
+            book: BackupBook::new(engine.clone(), Arc::clone(&access), people),
+            jobs: Jobs::default(),
+            listings: Semaphore::new(4),
+            set: set.map(|it| format!("{}{} = {}", words::SETTING, it.key, it.value)).collect(),
+            settings: settings.backup.clone(),
+            drive: drive.canonicalize().unwrap_or_else(|_| drive.to_owned()),
+            engine,
+            access,
+        })))
+    }
+
+    /// Makes the backups of the schedule, if there is one, until it is dropped.
+    pub(crate) async fn follow_schedule(self) {
+        let BackupSettings { target: Some(target), schedule: Some(schedule), .. } =
+            &self.0.settings
+        else {
+            return;
+        };
+        // When the last attempt began, and the last backup before it.
+        let mut tried: Option<(Instant, Option<Timestamp>)> = None;
+        loop {
+            let made = self.0.last(target).map(|last| last.made);
+            let rests = tried.is_some_and(|(began, before)| {
+                before == made && began.elapsed() < RETRY.min(schedule.period())
+            });
+            if !rests && self.0.next().is_some_and(|next| next <= now()) {
+                let title = format!("Scheduled backup to {target}");
+                let (service, target) = (Arc::clone(&self.0), target.clone());
+                let options =
+                    BackupOptions { continues: made.is_some(), ..BackupOptions::default() };
+                let work = async move |progress: &Progress| {
+                    service.back_up(&target, options, progress).await
+                };
+                if self.0.jobs.begin(title, now(), work).is_ok() {
+                    tried = Some((Instant::now(), made));
+                }
+            }
+            tokio::time::sleep(LOOK_EVERY.min(schedule.period() / 4)).await;
+        }
+    }
+
+    /// Stops the running job, and does not wait for it.
+    pub(crate) fn stop(&self) {
+        self.0.jobs.cancel();
+    }
+
+    pub(crate) fn health(&self) -> BackupHealth {
+        let known = self.0.known();
+        let good = known.last.values().filter_map(|last| last.good).max();
+        let age_seconds = good.map(|good| now().as_secs().saturating_sub(good.as_secs()));
+        let most = self.0.settings.schedule.map_or(WEEK, |schedule| 2 * schedule.period() + RETRY);
+        let overdue = age_seconds.filter(|age| *age > most.as_secs());
+        let overdue =
+            overdue.map(|age| format!("the last good backup is {} old", words::span(age)));
+        let newest = known.last.iter().max_by_key(|(_, last)| last.made);
+        let damaged = newest.filter(|(_, last)| last.good != Some(last.made));
+        let damaged =
+            damaged.map(|(target, _)| format!("the last backup to {target} is not whole"));
+        let problem = known.failure.clone().or(damaged).or(overdue);
+        BackupHealth { good, age_seconds, failing: problem.is_some(), problem }
+    }
+}
+
+impl Service {
+    /// The target of the settings, or else that of the last backup.
+    pub(super) fn usual(&self) -> Option<Location> {
+        self.settings.target.clone().or_else(|| {
+            Location::parse(self.known().last.iter().max_by_key(|(_, last)| last.made)?.0).ok()
+        })
+    }
+
+    pub(super) fn next(&self) -> Option<Timestamp> {
+        let made = self.last(self.settings.target.as_ref()?).map(|last| last.made);
+        self.settings.schedule.map(|schedule| schedule.next(made, now()))
+    }
+
+    pub(super) fn repository(&self, target: &Location) -> Result<Repository, BackupError> {
+        let remote = self.book.remote().map_err(|error| BackupError::Store(error.to_string()))?;
+        super::repository(target, remote.as_ref()).map_err(BackupError::Store)
+    }
+
+    pub(super) async fn back_up(
+        &self,
+        target: &Location,
+        options: BackupOptions,
+        progress: &Progress,
+    ) -> Result<Ended, BackupError> {
+        let ended = self.try_back_up(target, options, progress).await;
+        // A mistyped target is no reason for an alarm.
+        if self.usual().as_ref() == Some(target) {
+            self.known().failure = match &ended {
+                Ok((JobState::Done, _)) => None,
+                Ok((_, damaged)) => Some(damaged.clone()),
+                Err(error) => Some(format!("the last backup to {target} has failed: {error}")),
+            };
+        }
+        ended
+    }
+
+    async fn try_back_up(
+        &self,
+        target: &Location,
+        options: BackupOptions,
+        progress: &Progress,
+    ) -> Result<Ended, BackupError> {
+        if self.is_inside(target) {
+            let text = "the target is inside this store, and would be lost with it: name another";
+            return Err(BackupError::Store(text.to_owned()));
+        }
+        let repository = self.repository(target)?;
+        let snapshot = self.engine.snapshot(self.settings.hold_max)?;
+        let notes = [self.book.people(), self.set.clone()].concat();
+        let options = BackupOptions { keep: self.settings.keep, notes, ..options };
+        let made = snapshot.back_up(&repository, options, progress).await?;
+        let time = made.summary.time;
+        let good = (made.summary.lacking == 0).then_some(time).or_else(|| self.last(target)?.good);
+        self.note(target, LastBackup { made: time, good }).await;
+        Ok(words::made(&made))
+    }
+
+    pub(super) async fn verify(
+        &self,
+        target: &Location,
+        progress: &Progress,
+    ) -> Result<Ended, BackupError> {
+        let repository = self.repository(target)?;
+        let verified = repository.verify(progress).await;
+        let newest = match &verified {
+            Ok(verified) => verified.whole.last().copied(),
+            Err(BackupError::NoBackup) => None,
+            Err(_) => return verified.map(|it| words::verified(&it)),
+        };
+        if let Some(last) = self.last(target) {
+            let good = match newest {
+                Some(number) => Some(repository.find(Which::Number(number)).await?.summary().time),
+                None => None,
+            };
+            self.note(target, LastBackup { good: good.min(Some(last.made)), ..last }).await;
+        }
+        verified.map(|it| words::verified(&it))
+    }
+
+    /// Whether a backup would go into the drive's folder, or into a bucket of this very store.
+    fn is_inside(&self, target: &Location) -> bool {
+        match target {
+            Location::Folder(path) => {
+                let existing = path.ancestors().find_map(|path| path.canonicalize().ok());
+                existing.is_some_and(|path| path.starts_with(&self.drive))
+            }
+            Location::S3(bucket, _) => {
+                let remote = self.book.remote().ok().flatten();
+                let is_ours =
+                    remote.is_some_and(|it| self.access.key(&it.key.access_key).is_some());
+                is_ours && self.engine.bucket(bucket).is_ok()
+            }
+        }
+    }
+
+    async fn note(&self, target: &Location, last: LastBackup) {
+        self.known().last.insert(target.to_string(), last);
+        // A drive that is full or has failed raises its own alarm.
+        if let Err(error) = last.store(&self.engine, &target.to_string()).await {
+            tracing::info!(%error, "after a restart the store will not remember this backup");
+        }
+    }
+
+    fn last(&self, target: &Location) -> Option<LastBackup> {
+        self.known().last.get(&target.to_string()).copied()
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,170 @@
+//! Where and when backups are made.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use coffer_types::{BucketName, Timestamp};
+
+use super::layers::Layers;
+use super::value;
+
+const DAY: Duration = Duration::from_hours(24);
+
+/// The section `backup`.
+#[derive(Clone, Debug)]
+pub(crate) struct BackupSettings {
+    pub(crate) target: Option<Location>,
+    /// Only with a target.
+    pub(crate) schedule: Option<Schedule>,
+    pub(crate) keep: usize,
+    pub(crate) hold_max: u64,
+}
+
+impl BackupSettings {
+    pub(super) fn of(layers: &mut Layers) -> Self {
+        let target = layers.optional("backup.target", Location::parse);
+        let schedule = layers.optional("backup.schedule", Schedule::parse);
+        if schedule.is_some() && layers.path("backup.target").is_none() {
+            layers.problem(layers.origin("backup.schedule"), "backup.schedule needs backup.target");
+        }
+        let keep = layers.value("backup.keep", value::count);
+        Self {
+            target,
+            schedule,
+            keep,
+            hold_max: layers.value("backup.hold_max", value::size) as u64,
+        }
+    }
+}
+
+/// A target of backups.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Location {
+    /// An absolute path.
+    Folder(PathBuf),
+    /// A bucket, and a prefix that is empty or ends with a slash.
+    S3(BucketName, String),
+}
+
+impl Location {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+        if text.len() > 512 || text.contains(char::is_control) {
+            return Err("a target has at most 512 bytes, and no control characters".to_owned());
+        }
+        let Some(rest) = text.strip_prefix("s3://") else {
+            let path = Some(Path::new(text)).filter(|path| path.is_absolute());
+            let refused = || format!("{text:?} is neither an absolute path nor s3://bucket/prefix");
+            return Ok(Self::Folder(path.ok_or_else(refused)?.components().collect()));
+        };
+        let mut parts = rest.split('/').filter(|part| !part.is_empty());
+        let bucket = BucketName::parse(parts.next().unwrap_or("")).map_err(|it| it.to_string())?;
+        let prefix: String = parts.flat_map(|part| [part, "/"]).collect();
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
+        if !prefix.chars().all(is_plain) || prefix.contains("./") {
+            return Err(format!(
+                "the prefix of {text:?} may have only letters, digits and - _ . /"
+            ));
+        }
+        Ok(Self::S3(bucket, prefix))
+    }
+
+    /// As somebody has typed it: a path may be relative to the working folder.
+    pub(crate) fn typed(text: &str) -> Result<Self, String> {
+        if text.contains("://") {
+            return Self::parse(text);
+        }
+        Self::parse(&std::path::absolute(text).map_err(|it| it.to_string())?.to_string_lossy())
+    }
+}
+
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Folder(path) => path.display().fmt(f),
+            Self::S3(bucket, prefix) => write!(f, "s3://{bucket}/{prefix}"),
+        }
+    }
+}
+
+/// When backups are made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Schedule {
+    /// So long after midnight, UTC.
+    Daily(Duration),
+    /// So long after the last one.
+    Every(Duration),
+}
+
+impl Schedule {
+    fn parse(text: &str) -> Result<Self, String> {
+        let daily = || {
+            let (hour, minute) = text.split_once(':')?;
+            let (hour, minute): (u64, u64) = (hour.parse().ok()?, minute.parse().ok()?);
+            (hour < 24 && minute < 60).then(|| Self::Daily(Duration::from_mins(hour * 60 + minute)))
+        };
+        let spans = Duration::from_secs(1)..=DAY * 365;
+        let every = || value::span(text).ok().filter(|span| spans.contains(span)).map(Self::Every);
+        daily().or_else(every).ok_or_else(|| {
+            format!("{text:?} is neither a time of the day such as 02:30 nor a span such as 6 h")
+        })
+    }
+
+    pub(crate) fn period(self) -> Duration {
+        match self {
+            Self::Daily(_) => DAY,
+            Self::Every(span) => span,
+        }
+    }
+
+    /// When the next backup is due. The first one, one that was missed, and one after a backup from
+    /// the future, whose clock was wrong, are due now.
+    pub(crate) fn next(self, last: Option<Timestamp>, now: Timestamp) -> Timestamp {
+        let Some(last) = last.filter(|last| *last <= now) else { return now };
+        let next = match self {
+            Self::Every(span) => last.plus(span),
+            Self::Daily(time) => {
+                let midnight = last.as_secs() - last.as_secs() % DAY.as_secs();
+                let that_day = Timestamp::from_millis(midnight * 1_000).plus(time);
+                if that_day > last { that_day } else { that_day.plus(DAY) }
+            }
+        };
+        next.max(now)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_backup_follows_the_last() {
+        let hour = |hours: u64| Timestamp::from_millis(hours * 3_600_000);
+        for (schedule, last, now, next) in [
+            ("02:00", None, 30, 30),
+            ("02:00", Some(25), 25, 26),
+            ("02:00", Some(26), 27, 50),
+            ("02:00", Some(26), 80, 80),
+            ("6 h", Some(26), 27, 32),
+            ("6 h", Some(9_000), 27, 27),
+        ] {
+            let parsed = Schedule::parse(schedule).expect(schedule);
+            assert_eq!(parsed.next(last.map(hour), hour(now)), hour(next), "{schedule} {last:?}");
+        }
+        for wrong in ["24:00", "0 s", "daily", "0 2 * * *"] {
+            assert!(Schedule::parse(wrong).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn a_target_has_one_spelling() {
+        for (text, shown) in
+            [("/a//b/", "/a/b"), ("s3://far", "s3://far/"), ("s3://far/a//b", "s3://far/a/b/")]
+        {
+            assert_eq!(Location::parse(text).expect(text).to_string(), shown);
+        }
+        for wrong in ["", "b", "s3://", "s3://far/../x", "s3://far/a?b", "https://far/a", "/a\0"] {
+            assert!(Location::parse(wrong).is_err(), "{wrong}");
+        }
+    }
+}

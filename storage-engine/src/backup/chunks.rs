@@ -1,0 +1,116 @@
+//! Tables in chunks. A chunk ends after a key with a certain hash, wherever it began. So a change
+//! alters only the chunk that it is in, and the others are in the target already.
+
+use std::ops::Bound;
+
+use bytes::Bytes;
+use coffer_types::{ExtentId, GroupId};
+
+use super::repository::{ROWS, Repository, path};
+use super::{Backup, BackupError};
+use crate::format::backup::{Blob, Chunk, Extent};
+use crate::format::dump::{Block, DumpError, DumpHeader, DumpReader, DumpWriter};
+use crate::format::{Position, crc64};
+use crate::index::{IndexView, TableId};
+use crate::metadata::MetadataError;
+use crate::metadata::rows::{ExtentRow, Row};
+use crate::metadata::tables::{EXTENTS, table_name};
+
+/// A chunk also ends after so many bytes of rows.
+const BYTES_MAX: usize = 4 << 20;
+
+/// The next chunk of a table, of about `rows` rows, and its file; `None` at the end.
+pub(super) fn cut(
+    view: &IndexView,
+    table: TableId,
+    after: Option<&[u8]>,
+    rows: u64,
+) -> Result<Option<(Chunk, Bytes)>, BackupError> {
+    let from = after.map_or(Bound::Unbounded, Bound::Excluded);
+    let mut range = view.range(table, from, Bound::Unbounded).peekable();
+    if range.peek().is_none() {
+        return Ok(None);
+    }
+    // These rows are short, and a pack ends with its chunk.
+    let rows = if table == EXTENTS { 4 * rows } else { rows };
+    let table = table_name(table).to_owned();
+    let header = DumpHeader {
+        name: String::new(),
+        position: Position::default(),
+        tables: vec![table.clone()],
+    };
+    let mut dump = DumpWriter::new(Vec::new(), &header).map_err(BackupError::store)?;
+    let (mut first, mut last, mut bytes) = (None, Vec::new(), 0);
+    for row in range {
+        let (key, value) = row.map_err(BackupError::store)?;
+        dump.push(0, &key, &value).map_err(BackupError::store)?;
+        first.get_or_insert_with(|| key.to_vec());
+        (*key).clone_into(&mut last);
+        bytes += key.len() + value.len();
+        // A CRC is linear, and many keys are counters: the product mixes its bits.
+        if bytes >= BYTES_MAX || crc64(&key).wrapping_mul(0x9e37_79b9_7f4a_7c15) <= u64::MAX / rows
+        {
+            break;
+        }
+    }
+    let file = dump.finish().map_err(BackupError::store)?.0;
+    let first = first.unwrap_or_default();
+    Ok(Some((Chunk { table, first, last, rows: Blob::of(&file), packed: None }, file.into())))
+}
+
+/// An extent, from its row.
+pub(super) fn extent(key: &[u8], value: &[u8]) -> Result<Extent, MetadataError> {
+    let id = key.try_into().map_err(|_| MetadataError::Row { table: "extents" })?;
+    let ExtentRow { len, crc64, .. } = ExtentRow::decode(value)?;
+    Ok(Extent { id: ExtentId::from_bytes(id), len, crc64 })
+}
+
+/// The rows of a chunk.
+pub(super) struct Table(Vec<Block>);
+
+impl Table {
+    pub(super) fn rows(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
+        self.0.iter().flat_map(Block::rows)
+    }
+
+    pub(super) fn parse(chunk: &Chunk, file: &[u8]) -> Result<Self, BackupError> {
+        let blocks = DumpReader::open(file)
+            .and_then(|mut dump| std::iter::from_fn(|| dump.next_block().transpose()).collect());
+        blocks.map(Self).map_err(|error| match error {
+            DumpError::NewerVersion { .. } => BackupError::Newer,
+            _ => BackupError::Damaged(path((ROWS, chunk.rows))),
+        })
+    }
+}
+
+impl Repository {
+    pub(super) async fn table(&self, chunk: &Chunk) -> Result<Table, BackupError> {
+        Table::parse(chunk, &self.read((ROWS, chunk.rows)).await?)
+    }
+}
+
+impl Backup {
+    /// The chunks of a table that may have keys with this prefix.
+    pub(super) fn chunks(&self, group: GroupId, table: TableId, prefix: &[u8]) -> Vec<&Chunk> {
+        let all = self.manifest.groups.get(usize::from(group.0)).map_or(&[][..], |it| &it.chunks);
+        let may_have = |chunk: &&Chunk| {
+            let begins_before = *chunk.first <= *prefix || chunk.first.starts_with(prefix);
+            chunk.table == table_name(table) && begins_before && *prefix <= *chunk.last
+        };
+        all.iter().filter(may_have).collect()
+    }
+
+    /// The row with this key.
+    pub(super) async fn row<R: Row>(
+        &self,
+        group: GroupId,
+        key: &[u8],
+    ) -> Result<Option<R>, BackupError> {
+        let Some(chunk) = self.chunks(group, R::TABLE, key).first().copied() else {
+            return Ok(None);
+        };
+        let table = self.repository.table(chunk).await?;
+        let found = table.rows().find(|(found, _)| *found == key);
+        Ok(found.map(|(_, value)| R::decode(value)).transpose()?)
+    }
+}

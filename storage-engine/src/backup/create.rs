@@ -1,0 +1,188 @@
+//! Making a backup. The rows are copied first, because an index file grows as long as an old view of
+//! it exists; the extents to copy are then read from those copies.
+
+use std::ops::Bound;
+
+use coffer_types::{ExtentId, GroupId};
+use zeroize::Zeroizing;
+
+use super::packs::Packer;
+use super::repository::{Listed, ROWS, files_of, if_whole, path};
+use super::writer::Writer;
+use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
+use crate::format::backup::{Blob, Chunk, Manifest, Rows, Summary};
+use crate::index::{Position, TableId};
+use crate::metadata::query;
+use crate::metadata::rows::{Row, StatsRow};
+use crate::metadata::tables::{EXTENTS, TABLES};
+use crate::model::all_groups;
+
+/// How to make a backup.
+#[derive(Default)]
+pub struct BackupOptions {
+    /// How many backups the target keeps, this one included; 0 for all.
+    pub keep: usize,
+    /// Whether to refuse an empty target, because it should have backups: its mount may be missing.
+    pub continues: bool,
+    /// If there is one, the store key goes along under it.
+    pub passphrase: Option<Zeroizing<String>>,
+    /// See [`Summary::notes`].
+    pub notes: Vec<String>,
+}
+
+/// A backup that is durable.
+#[derive(Debug)]
+pub struct Made {
+    /// Its number in its target.
+    pub number: u64,
+    /// What it holds.
+    pub summary: Summary,
+    /// Why older backups were not removed, if they were not.
+    pub not_pruned: Option<BackupError>,
+}
+
+impl Snapshot {
+    /// Copies to the target what it lacks. Whatever an attempt has copied counts for the next one.
+    pub async fn back_up(
+        self,
+        repository: &Repository,
+        options: BackupOptions,
+        progress: &Progress,
+    ) -> Result<Made, BackupError> {
+        let store = self.store.clone();
+        let mut writer = Writer::open(repository, &store, !options.continues).await?;
+        let mut made = self.commit(&mut writer, &options, progress).await;
+        if let Ok(made) = &mut made {
+            progress.begin(Stage::Pruning, 0);
+            made.not_pruned = prune::prune(&mut writer, options.keep, true).await.err();
+        }
+        writer.unlock().await;
+        made
+    }
+
+    async fn commit(
+        &self,
+        writer: &mut Writer<'_>,
+        options: &BackupOptions,
+        progress: &Progress,
+    ) -> Result<Made, BackupError> {
+        let repository = writer.repository;
+        writer.lock().await?;
+        let listed = repository.listed().await?;
+        let mut last = None;
+        for listed in &listed {
+            last = if_whole(repository.manifest(*listed).await)?;
+            if last.is_some() {
+                break;
+            }
+        }
+        // So that a lower `keep` makes room in a full target. If it fails, so does the later one.
+        if options.keep > 0 && listed.len() > options.keep {
+            let _ = prune::prune(writer, options.keep, false).await;
+        }
+        writer.look().await?;
+        let mut manifest = self.copy(writer, last.as_ref(), progress).await?;
+        if let Some(passphrase) = &options.passphrase {
+            passphrase::save(repository, &self.store, passphrase).await?;
+        }
+        writer.lock().await?;
+        writer.look().await?;
+        if let Some(gone) = manifest.chunks().flat_map(files_of).find(|file| !writer.has(*file)) {
+            return Err(BackupError::Changed(path(gone)));
+        }
+        manifest.summary.notes.clone_from(&options.notes);
+        let (bytes, number) = (manifest.encode(), listed.first().map_or(1, |it| it.number + 1));
+        let name = Listed { number, blob: Blob::of(&bytes) }.path();
+        repository.target.put(&name, bytes.into()).await?;
+        Ok(Made { number, summary: manifest.summary, not_pruned: None })
+    }
+
+    /// Copies rows and extents, and returns the manifest that names them.
+    async fn copy(
+        &self,
+        writer: &mut Writer<'_>,
+        last: Option<&Manifest>,
+        progress: &Progress,
+    ) -> Result<Manifest, BackupError> {
+        progress.begin(Stage::Rows, 0);
+        let (mut summary, new_bytes) = (self.summary()?, self.bytes_since(last)?);
+        let mut groups = Vec::new();
+        for group in all_groups() {
+            groups.push(self.copy_rows(writer, group, last, progress).await?);
+            self.held(|hold| hold.rows_copied(group))?;
+        }
+        let mut packer = Packer::new(self, writer, last, progress).await?;
+        progress.begin(Stage::Bytes, new_bytes.saturating_sub(packer.unfinished_bytes));
+        for (group, rows) in all_groups().zip(&mut groups) {
+            for chunk in &mut rows.chunks {
+                chunk.packed = packer.pack(group, chunk).await?;
+                summary.lacking += chunk.packed.as_ref().map_or(0, |packed| packed.lacking);
+            }
+        }
+        // If the hold has ended by now, nothing is missed.
+        let _ = self.held(|hold| hold.copies_from(GroupId(u16::MAX), self.newer));
+        summary.written = writer.written;
+        let identity = self.store.identity();
+        let (features, store, key) = (identity.incompatible, identity.store, identity.store_key.0);
+        Ok(Manifest { features, store, key, newer: self.newer, summary, groups })
+    }
+
+    async fn copy_rows(
+        &self,
+        writer: &mut Writer<'_>,
+        group: GroupId,
+        last: Option<&Manifest>,
+        progress: &Progress,
+    ) -> Result<Rows, BackupError> {
+        let Position { term, index, .. } = self.view(group)?.position();
+        // Only within one process does a position prove the rows: a copy of the store counts alike.
+        let process = |id: ExtentId| (id.epoch, id.counter >> 32);
+        if let Some(last) = last.filter(|last| process(last.newer) == process(self.newer))
+            && let rows = &last.groups[usize::from(group.0)]
+            && (rows.term, rows.index) == (term, index)
+            && rows.chunks.iter().all(|chunk| writer.has((ROWS, chunk.rows)))
+        {
+            return Ok(rows.clone());
+        }
+        let (mut all, rows) = (Vec::<Chunk>::new(), self.store.limits().chunk_rows);
+        for table in (0..).take(TABLES.len()).map(TableId) {
+            let mut after = None;
+            loop {
+                let cut = chunks::cut(&self.view(group)?, table, after.as_deref(), rows)?;
+                let Some((chunk, file)) = cut else { break };
+                writer.put_as((ROWS, chunk.rows), file).await?;
+                progress.advance(chunk.rows.len);
+                after = Some(chunk.last.clone());
+                all.push(chunk);
+            }
+        }
+        Ok(Rows { term, index, chunks: all })
+    }
+
+    fn summary(&self) -> Result<Summary, BackupError> {
+        let mut summary = Summary { time: self.time, ..Summary::default() };
+        for group in self.store.data_groups() {
+            summary.buckets += query::load(&self.view(GroupId::SYSTEM)?, group.0)?.buckets;
+            let view = self.view(group)?;
+            let mut rows = query::with_prefix(&view, StatsRow::TABLE, &[]);
+            while let Some((_, StatsRow { counts, .. })) = query::next_row(&mut rows)? {
+                summary.objects += counts.objects;
+                summary.bytes += counts.bytes;
+            }
+        }
+        Ok(summary)
+    }
+
+    /// About how many bytes were stored since the last backup.
+    fn bytes_since(&self, last: Option<&Manifest>) -> Result<u64, BackupError> {
+        let Some(last) = last else { return Ok(self.store.drive().status().live_bytes) };
+        let (from, mut bytes) = (last.newer.to_bytes(), 0);
+        for group in self.store.data_groups() {
+            for row in self.view(group)?.range(EXTENTS, Bound::Included(&from), Bound::Unbounded) {
+                let (key, value) = row.map_err(BackupError::store)?;
+                bytes += chunks::extent(&key, &value)?.len;
+            }
+        }
+        Ok(bytes)
+    }
+}

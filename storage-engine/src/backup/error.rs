@@ -1,0 +1,135 @@
+//! Why a backup, a verification or a restore has ended early: a sentence each, with what to do.
+
+use std::io;
+
+use coffer_types::BucketName;
+
+use crate::commit::Released;
+use crate::error::{OpenError, chain};
+use crate::metadata::MetadataError;
+
+/// Why it has ended early.
+#[derive(Debug, thiserror::Error)]
+pub enum BackupError {
+    /// The target has refused, or cannot be reached.
+    #[error("the target cannot be used ({0}): {advice}", advice = advice(.0))]
+    Target(io::Error),
+    /// The target has other files.
+    #[error(
+        "the target has {0:?} and is no backup of Coffer: name an empty one; nothing was changed"
+    )]
+    NotOurs(String),
+    /// The target has the backups of another store.
+    #[error("the target has the backups of another store: name an empty one; nothing was changed")]
+    OtherStore,
+    /// The target is empty, although it had backups.
+    #[error(
+        "the target is empty, although backups were made to it: mount it again, or make a backup \
+         by hand to begin anew"
+    )]
+    Emptied,
+    /// No backup is the one that was asked for.
+    #[error("there is no such backup: check the target, and see `coffer backup list`")]
+    NoBackup,
+    /// The backup has no such bucket.
+    #[error("backup {1} has no bucket {0}: choose an older one with --at or --number")]
+    NoBucket(BucketName, u64),
+    /// A file is missing or has changed.
+    #[error(
+        "the file {0} of the backup is missing or damaged: `coffer backup verify` tells which \
+         backups are whole"
+    )]
+    Damaged(String),
+    /// A pack is missing or has changed, and a whole store is being restored.
+    #[error(
+        "the file {0} of the backup is missing or damaged: `coffer backup verify` tells which \
+         backups are whole, and --accept-loss restores all objects that are"
+    )]
+    DamagedPack(String),
+    /// Files that this backup had written or counted on are gone.
+    #[error(
+        "{0} was removed from the target or changed while the backup ran: keep others from writing \
+         there, and back up again"
+    )]
+    Changed(String),
+    /// A newer version has written it.
+    #[error("a newer version of Coffer has written this backup: use that version")]
+    Newer,
+    /// This store makes a backup already.
+    #[error("a backup of this store is running: wait for its end")]
+    Running,
+    /// A copy of this store writes to the target.
+    #[error(
+        "a copy of this store is writing to the target: if it was killed, wait 15 minutes or \
+         remove {0} there"
+    )]
+    Locked(String),
+    /// Too much was deleted meanwhile.
+    #[error(
+        "more was deleted or overwritten during the backup than backup.hold_max lets the store \
+         keep for it: back up again, which goes on from here, or raise that setting"
+    )]
+    HeldTooMuch,
+    /// The drive needs the space of what was deleted meanwhile.
+    #[error(
+        "the drive is nearly full, and needs the space of what was deleted during the backup: back \
+         up again, which goes on from here"
+    )]
+    NoRoom,
+    /// It was cancelled, or the store closes.
+    #[error("it was stopped before its end; the next attempt goes on from here")]
+    Stopped,
+    /// The passphrase does not open the key.
+    #[error("the passphrase does not open the store key of this backup")]
+    Passphrase,
+    /// The store has refused.
+    #[error("{0}")]
+    Store(String),
+}
+
+fn advice(error: &io::Error) -> &'static str {
+    use io::ErrorKind::{
+        NotFound, PermissionDenied, QuotaExceeded, ReadOnlyFilesystem, StorageFull,
+    };
+    match error.kind() {
+        StorageFull | QuotaExceeded => "make room there or lower backup.keep, then try again",
+        PermissionDenied | ReadOnlyFilesystem => "let Coffer read and write there, then try again",
+        NotFound => "see that it exists and is mounted, then try again",
+        io::ErrorKind::InvalidInput | io::ErrorKind::InvalidData => "check its address and its key",
+        _ => "try again when it works",
+    }
+}
+
+impl BackupError {
+    pub(super) fn store(error: impl std::error::Error) -> Self {
+        Self::Store(chain(&error))
+    }
+}
+
+impl From<io::Error> for BackupError {
+    fn from(error: io::Error) -> Self {
+        Self::Target(error)
+    }
+}
+
+impl From<MetadataError> for BackupError {
+    fn from(error: MetadataError) -> Self {
+        Self::store(error)
+    }
+}
+
+impl From<OpenError> for BackupError {
+    fn from(error: OpenError) -> Self {
+        Self::store(error)
+    }
+}
+
+impl From<Released> for BackupError {
+    fn from(why: Released) -> Self {
+        match why {
+            Released::TooMuch => Self::HeldTooMuch,
+            Released::NoRoom => Self::NoRoom,
+            Released::Closing => Self::Stopped,
+        }
+    }
+}

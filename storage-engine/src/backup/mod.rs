@@ -1,0 +1,41 @@
+//! Backups of a running store, and the ways back from them.
+//!
+//! ```text
+//! Engine::snapshot ─► Snapshot::back_up ─► rows in chunks ─► extents in packs ─► manifest ─► prune
+//!
+//! Repository::find ─► Backup ─┬─► restore_drive            the whole store, into an empty folder
+//!                             └─► bucket ─► Engine::restore_objects         into a running store
+//! ```
+//!
+//! Every backup is complete by itself, and shares with the others whatever files they have in
+//! common. [`crate::format::backup`] has the files, `docs/decisions/0027-backups.md` the reasons.
+//! All of this blocks and computes: run it on a thread of its own.
+
+mod chunks;
+mod create;
+mod error;
+mod folder;
+mod objects;
+mod packs;
+mod passphrase;
+mod progress;
+mod prune;
+mod repository;
+mod restore;
+mod saved;
+mod snapshot;
+mod verify;
+mod writer;
+
+pub use self::create::{BackupOptions, Made};
+pub use self::error::BackupError;
+pub use self::folder::FolderTarget;
+pub use self::objects::{RestoreObjects, RestoredObjects};
+pub use self::progress::{Progress, Stage};
+pub use self::repository::{Backup, Repository, Which};
+pub use self::saved::SavedBucket;
+pub use self::snapshot::Snapshot;
+pub use self::verify::Verified;
+pub use crate::format::backup::Summary;
+
+pub(crate) use self::objects::restore_objects;

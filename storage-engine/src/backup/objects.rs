@@ -1,0 +1,317 @@
+//! Brings objects of a backup back into a running store. They keep their bytes, parts, entity tags,
+//! dates and metadata; their versions get new ids.
+//!
+//! Nothing that is there is replaced or hidden. So clients may write meanwhile, and a restore that
+//! was interrupted is finished by the next one.
+
+use std::pin::pin;
+
+use coffer_types::{ObjectKey, UploadId, VersionSeq};
+use futures::stream::{FuturesOrdered, StreamExt};
+use tokio::sync::Semaphore;
+
+use super::saved::{Contents, History, SavedBucket};
+use super::{Backup, BackupError, Progress, Stage};
+use crate::bucket::{BucketInfo, Versioning};
+use crate::metadata::command::{
+    Command, Completion, NewPart, NewUpload, Outcome, PartBytes, PutVersion, RestoreVersion,
+    Restored,
+};
+use crate::metadata::rows::{ExtentRun, PartRow, PartsRef, VersionRow};
+use crate::metadata::tables::{
+    PARTS, VERSIONS, parse_version_key, parts_prefix, version_key_stem, version_prefix,
+};
+use crate::metadata::{Applied, query};
+use crate::model::{Asker, WriteCondition};
+use crate::object::intake::{self, Taken};
+use crate::object::{ObjectError, find};
+use crate::ports::SmallShard;
+use crate::store::Store;
+
+/// Keys that are restored at once, so that they share flushes.
+const AT_ONCE: usize = 32;
+/// Damaged keys that are named.
+const NAMED_MAX: usize = 100;
+
+/// What to bring back.
+pub struct RestoreObjects<'a> {
+    /// From which backup.
+    pub backup: &'a Backup,
+    /// From which of its buckets.
+    pub from: &'a SavedBucket,
+    /// What the keys begin with.
+    pub prefix: &'a str,
+    /// Into which bucket. Unless it keeps versions, only the current ones come back.
+    pub into: &'a BucketInfo,
+}
+
+/// What has become of the keys.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct RestoredObjects {
+    /// Keys that came back.
+    pub restored: u64,
+    /// Keys that were as in the backup.
+    pub same: u64,
+    /// Keys that were written since the backup, and stay as they are.
+    pub newer: u64,
+    /// Keys whose bytes are damaged in the backup.
+    pub damaged: u64,
+    /// The first of those.
+    pub damaged_keys: Vec<ObjectKey>,
+}
+
+enum Fate {
+    Restored,
+    Same,
+    Newer,
+    Damaged(ObjectKey),
+}
+
+pub(crate) async fn restore_objects(
+    store: &Store,
+    restore: RestoreObjects<'_>,
+    progress: &Progress,
+) -> Result<RestoredObjects, BackupError> {
+    let RestoreObjects { backup, from, prefix, into } = restore;
+    let stem = version_key_stem(from.info.id, prefix.as_bytes());
+    let chunks = backup.chunks(from.info.group, VERSIONS, &stem);
+    let (mut keys, mut bytes) = (Vec::new(), 0);
+    for chunk in &chunks {
+        backup.histories(from, (chunk, &stem), &mut keys).await?;
+        bytes += keys.drain(..).map(|(_, versions)| size(&versions)).sum::<u64>();
+    }
+    progress.begin(Stage::Bytes, bytes);
+    let mut done = RestoredObjects::default();
+    for (at, chunk) in chunks.iter().enumerate() {
+        backup.histories(from, (chunk, &stem), &mut keys).await?;
+        // The next chunk may have more versions of the last key.
+        let open = keys.pop_if(|_| at + 1 < chunks.len());
+        let contents = Contents::of(backup, &from.info, &keys).await?;
+        let memory = Semaphore::new(store.limits().pack_max);
+        Restorer { store, into, contents, memory, progress }.all(&keys, &mut done).await?;
+        keys = open.into_iter().collect();
+    }
+    Ok(done)
+}
+
+fn size(versions: &[VersionRow]) -> u64 {
+    versions.iter().map(|version| version.size).sum()
+}
+
+/// The versions to add, if a key has those that are `present`. Both lists have the newest first.
+fn missing<'v>(saved: &'v [VersionRow], present: &[VersionRow]) -> Result<&'v [VersionRow], Fate> {
+    let same = |(one, other): (&VersionRow, &VersionRow)| {
+        (one.modified, &one.etag) == (other.modified, &other.etag)
+    };
+    if present.len() < saved.len() && saved.iter().rev().zip(present.iter().rev()).all(same) {
+        return Ok(&saved[..saved.len() - present.len()]);
+    }
+    let current = |all: &[VersionRow]| all.first().is_some_and(|newest| !newest.delete_marker);
+    match (current(saved), current(present)) {
+        (true, false) => Ok(&saved[..1]),
+        (false, false) => Err(Fate::Same),
+        (true, true) if same((&saved[0], &present[0])) => Err(Fate::Same),
+        (_, true) => Err(Fate::Newer),
+    }
+}
+
+struct Restorer<'a> {
+    store: &'a Store,
+    into: &'a BucketInfo,
+    contents: Contents<'a>,
+    /// Bytes of extents that may be in memory.
+    memory: Semaphore,
+    progress: &'a Progress,
+}
+
+impl Restorer<'_> {
+    async fn all(&self, keys: &[History], done: &mut RestoredObjects) -> Result<(), BackupError> {
+        let (mut keys, mut running) = (keys.iter(), FuturesOrdered::new());
+        loop {
+            for (key, versions) in keys.by_ref().take(AT_ONCE - running.len()) {
+                running.push_back(self.key(key, versions));
+            }
+            match running.next().await.transpose()? {
+                None => return Ok(()),
+                Some(Fate::Restored) => done.restored += 1,
+                Some(Fate::Same) => done.same += 1,
+                Some(Fate::Newer) => done.newer += 1,
+                Some(Fate::Damaged(key)) => {
+                    done.damaged += 1;
+                    done.damaged_keys.push(key);
+                    done.damaged_keys.truncate(NAMED_MAX);
+                }
+            }
+        }
+    }
+
+    async fn key(&self, key: &ObjectKey, all: &[VersionRow]) -> Result<Fate, BackupError> {
+        let (mut after, present) = self.present(key).map_err(BackupError::store)?;
+        let saved = match self.into.versioning {
+            Versioning::Enabled => all,
+            _ => &all[..usize::from(!all[0].delete_marker)],
+        };
+        let missing = missing(saved, &present);
+        self.progress.advance(size(all) - missing.as_ref().map_or(0, |missing| size(missing)));
+        let (missing, mut fate) = match missing {
+            Ok(missing) => (missing, Fate::Restored),
+            Err(fate) => return Ok(fate),
+        };
+        for version in missing.iter().rev() {
+            match self.version(key, version, after).await {
+                Ok(None) => return Ok(Fate::Newer),
+                Ok(added) => after = added,
+                Err(BackupError::Damaged(_)) => fate = Fate::Damaged(key.clone()),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(fate)
+    }
+
+    /// The versions that the key has, and the position of the newest.
+    fn present(
+        &self,
+        key: &ObjectKey,
+    ) -> Result<(Option<VersionSeq>, Vec<VersionRow>), ObjectError> {
+        let target = find::target(self.store, &self.into.into())?;
+        let prefix = version_prefix(target.bucket, key.as_bytes());
+        let mut rows = query::with_prefix(&target.view, VERSIONS, &prefix);
+        let (mut newest, mut all) = (None, Vec::new());
+        while let Some((row, version)) = query::next_row(&mut rows)?
+            && let Some((_, seq)) = parse_version_key(&row)
+            && seq.0 > target.row.floor(key)
+        {
+            newest.get_or_insert(seq);
+            all.push(version);
+        }
+        Ok((newest, all))
+    }
+
+    /// Adds a version after that one, and returns its position; `None` if a client came first.
+    async fn version(
+        &self,
+        key: &ObjectKey,
+        row: &VersionRow,
+        after: Option<VersionSeq>,
+    ) -> Result<Option<VersionSeq>, BackupError> {
+        let (bucket, modified) = (self.into.id, row.modified);
+        let commit = |version, small| async move {
+            let command =
+                Command::RestoreVersion(Box::new(RestoreVersion { after, modified, version }));
+            let applied = self.propose(command, small).await?;
+            Ok(applied.outcome.took_effect().then_some(VersionSeq(applied.index)))
+        };
+        if row.delete_marker {
+            return commit(Restored::Marker(bucket, key.clone()), None).await;
+        }
+        let VersionRow { size, etag, headers, user_metadata, checksums, class, .. } = row.clone();
+        let Some(parts) = &row.parts else {
+            let Taken { extents, small, written, .. } = self.take(&row.extents, size).await?;
+            written.hand_over();
+            let (key, condition) = (key.clone(), WriteCondition::default());
+            let put = PutVersion {
+                bucket,
+                key,
+                size,
+                etag,
+                headers,
+                user_metadata,
+                checksums,
+                extents,
+                condition,
+                class,
+            };
+            return commit(Restored::Whole(put), small).await;
+        };
+        let begin =
+            NewUpload { bucket, key: key.clone(), headers, user_metadata, checksum: None, class };
+        let upload = UploadId(self.propose(Command::BeginUpload(begin), None).await?.index);
+        let added = match self.parts(key, upload, row, parts).await {
+            Ok(completion) => commit(Restored::Parts(completion), None).await,
+            Err(error) => Err(error),
+        };
+        if !matches!(added, Ok(Some(_))) {
+            self.propose(Command::AbortUpload { bucket, key: key.clone(), upload }, None).await?;
+        }
+        added
+    }
+
+    /// Puts the parts of a version, and returns what completes their upload.
+    async fn parts(
+        &self,
+        key: &ObjectKey,
+        upload: UploadId,
+        row: &VersionRow,
+        parts: &PartsRef,
+    ) -> Result<Completion, BackupError> {
+        let (bucket, mut changed) = (self.into.id, upload.0);
+        for number in parts.layout.iter().map(|part| part.number).collect::<Vec<_>>() {
+            let saved = self.contents.part(parts.holder, number)?;
+            let Taken { size, extents, small, written, .. } =
+                self.take(&saved.extents, saved.size).await?;
+            written.hand_over();
+            let (etag, crc64, checksums) =
+                (saved.etag.clone(), saved.crc64, saved.checksums.clone());
+            let (key, bytes) = (key.clone(), PartBytes::New(extents));
+            let part = NewPart { bucket, key, upload, number, size, etag, crc64, checksums, bytes };
+            changed = self.propose(Command::PutPart(part), small).await?.index;
+        }
+        // Clients can list the upload, and could have sent parts to it. Any later one changes it.
+        if !self.has_only(upload, parts)? {
+            return Err(BackupError::store(ObjectError::Conflict));
+        }
+        Ok(Completion {
+            bucket,
+            key: key.clone(),
+            upload,
+            changed,
+            layout: parts.layout.clone(),
+            leaves_parts: false,
+            etag: row.etag.clone(),
+            checksums: row.checksums.clone(),
+            checksum_kind: row.checksum_kind,
+            list: [0; 16],
+            remember_ms: 0,
+            condition: WriteCondition::default(),
+        })
+    }
+
+    /// Whether the parts of the upload are exactly the saved ones.
+    fn has_only(&self, upload: UploadId, parts: &PartsRef) -> Result<bool, BackupError> {
+        let view = self.store.view(self.into.group);
+        let mut rows = query::with_prefix(&view, PARTS, &parts_prefix(self.into.id, upload.0));
+        for place in parts.layout.iter() {
+            let saved = self.contents.part(parts.holder, place.number)?;
+            let found = query::next_row::<PartRow>(&mut rows)?;
+            if found.is_none_or(|(_, it)| (it.size, &it.etag) != (saved.size, &saved.etag)) {
+                return Ok(false);
+            }
+        }
+        Ok(rows.next().is_none())
+    }
+
+    async fn take(&self, runs: &[ExtentRun], size: u64) -> Result<Taken, BackupError> {
+        let share = self.contents.longest(runs).min(self.store.limits().pack_max as u64);
+        let _memory = self.memory.acquire_many(share.try_into().expect("a pack is bounded")).await;
+        let body = pin!(self.contents.body(runs));
+        let taken = intake::take(self.store, self.into.group, Some(size), body).await;
+        self.progress.advance(size);
+        taken.map_err(|error| match error {
+            ObjectError::Body(error) => *error.downcast().expect("the error of a saved body"),
+            other => BackupError::store(other),
+        })
+    }
+
+    async fn propose(
+        &self,
+        command: Command,
+        small: Option<SmallShard>,
+    ) -> Result<Applied, BackupError> {
+        let applied =
+            self.store.log().propose(self.into.group, command, small, Asker::default()).await?;
+        if applied.outcome == Outcome::NoBucket {
+            return Err(BackupError::store(ObjectError::NoSuchBucket(self.into.name.clone())));
+        }
+        Ok(applied)
+    }
+}

@@ -1,0 +1,237 @@
+//! Copies extents into packs, a chunk of their table at a time. So memory does not grow with the
+//! store, and a chunk that has not changed costs nothing.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use bytes::BytesMut;
+use coffer_types::{ExtentId, GroupId};
+use futures::TryStreamExt;
+
+use super::repository::{File, PACKS, PLACES, ROWS, UNFINISHED, files_of, if_whole, path};
+use super::writer::Writer;
+use super::{BackupError, Progress, Snapshot, chunks};
+use crate::format::backup::{Blob, Chunk, Extent, Manifest, Packed, Places};
+use crate::format::crc64;
+use crate::limits::{BLOCK_LEN, PAGE_LEN};
+use crate::metadata::tables::{EXTENTS, table_name};
+use crate::ports::{ReadError, ShardRange};
+
+/// What is left of a pack is copied again if it is less than this part of it. Otherwise one small
+/// object could keep a whole pack in the target for ever.
+const SPARSE: u64 = 4;
+/// Bytes are hashed in runs of this length, while the processor still has them in its cache.
+const HASH_RUN: usize = 256 << 10;
+
+/// For each extent of a chunk: its pack, and its offset there.
+type Found = Vec<Option<(Blob, u64)>>;
+
+pub(super) struct Packer<'a, 'w> {
+    snapshot: &'a Snapshot,
+    writer: &'a mut Writer<'w>,
+    last: Option<&'a Manifest>,
+    progress: &'a Progress,
+    /// The places that interrupted backups have left, with the extents that each spans.
+    unfinished: Vec<(GroupId, RangeInclusive<ExtentId>, File)>,
+    /// The bytes of their packs.
+    pub(super) unfinished_bytes: u64,
+    buffer: BytesMut,
+}
+
+impl<'a, 'w> Packer<'a, 'w> {
+    pub(super) async fn new(
+        snapshot: &'a Snapshot,
+        writer: &'a mut Writer<'w>,
+        last: Option<&'a Manifest>,
+        progress: &'a Progress,
+    ) -> Result<Self, BackupError> {
+        let (mut unfinished, mut unfinished_bytes) = (Vec::new(), 0);
+        for blob in writer.repository.blobs(UNFINISHED).await? {
+            let file = (UNFINISHED, blob);
+            let Some(places) = if_whole(writer.repository.places(file).await)? else { continue };
+            let ids = || places.iter().map(|(extent, ..)| extent.id);
+            let span = ids().min().zip(ids().max());
+            unfinished.extend(span.map(|(first, last)| (places.group, first..=last, file)));
+            unfinished_bytes += places.iter().map(|(extent, ..)| extent.len).sum::<u64>();
+        }
+        let buffer = BytesMut::new();
+        Ok(Self { snapshot, writer, last, progress, unfinished, unfinished_bytes, buffer })
+    }
+
+    /// Makes sure that the target has the extents of a chunk; `None` for other tables.
+    pub(super) async fn pack(
+        &mut self,
+        group: GroupId,
+        chunk: &Chunk,
+    ) -> Result<Option<Packed>, BackupError> {
+        if chunk.table != table_name(EXTENTS) {
+            return Ok(None);
+        }
+        let before = self.last.map_or(&[][..], |last| &last.groups[usize::from(group.0)].chunks);
+        if let Some(same) = before.iter().find(|old| old.rows == chunk.rows)
+            && same.packed.as_ref().is_some_and(|packed| packed.lacking == 0)
+            && files_of(same).all(|file| self.writer.has(file))
+        {
+            return Ok(same.packed.clone());
+        }
+        let extents = self.extents(chunk).await?;
+        let mut found = self.find(self.sources(group, chunk, before), &extents).await?;
+        let wanted = wanted(&extents, &found);
+        let mut rest = wanted.as_slice();
+        while let Some(&next) = rest.first() {
+            self.snapshot.held(|hold| hold.copies_from(group, extents[next].id))?;
+            let mut len = 0;
+            let fit = rest.iter().take_while(|at| {
+                len += extents[**at].len;
+                len <= self.snapshot.store.limits().pack_max as u64
+            });
+            let (now, later) = rest.split_at(fit.count().max(1));
+            self.write_pack(group, &extents, now, &mut found).await?;
+            rest = later;
+        }
+        let places = places(group, &extents, &found, 0..extents.len());
+        Ok(Some(Packed {
+            places: self.writer.put(PLACES, places.encode().into()).await?,
+            packs: places.packs.iter().map(|(pack, _)| *pack).collect(),
+            lacking: found.iter().filter(|place| place.is_none()).count() as u64,
+        }))
+    }
+
+    async fn extents(&mut self, chunk: &Chunk) -> Result<Vec<Extent>, BackupError> {
+        let Some(table) = if_whole(self.writer.repository.table(chunk).await)? else {
+            self.writer.distrust((ROWS, chunk.rows)).await?;
+            return Err(BackupError::Changed(path((ROWS, chunk.rows))));
+        };
+        Ok(table.rows().map(|(key, value)| chunks::extent(key, value)).collect::<Result<_, _>>()?)
+    }
+
+    /// The files that may have places for the extents of a chunk.
+    fn sources(&self, group: GroupId, chunk: &Chunk, before: &[Chunk]) -> Vec<File> {
+        let meets = |first: &[u8], last: &[u8]| *first <= *chunk.last && *chunk.first <= *last;
+        let before = before.iter().filter(|old| meets(&old.first, &old.last));
+        let before = before.filter_map(|old| Some((PLACES, old.packed.as_ref()?.places)));
+        let unfinished = self.unfinished.iter().filter(|(of, span, _)| {
+            *of == group && meets(&span.start().to_bytes(), &span.end().to_bytes())
+        });
+        before.chain(unfinished.map(|(.., file)| *file)).collect()
+    }
+
+    async fn find(&mut self, sources: Vec<File>, extents: &[Extent]) -> Result<Found, BackupError> {
+        let mut found = vec![None; extents.len()];
+        for file in sources {
+            let Some(places) = if_whole(self.writer.repository.places(file).await)? else {
+                self.writer.distrust(file).await?;
+                continue;
+            };
+            for (pack, all) in places.packs.iter().filter(|it| self.writer.has((PACKS, it.0))) {
+                for (extent, offset) in all {
+                    if let Ok(at) = extents.binary_search(extent) {
+                        found[at] = Some((*pack, *offset));
+                    }
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Copies some of the extents into a new pack. One that is damaged in the store keeps the place
+    /// that it has, if any.
+    async fn write_pack(
+        &mut self,
+        group: GroupId,
+        extents: &[Extent],
+        which: &[usize],
+        found: &mut Found,
+    ) -> Result<(), BackupError> {
+        self.make_room(which.iter().map(|at| extents[*at].len).sum());
+        let (mut hasher, mut hashed, mut copied) = (blake3::Hasher::new(), 0, Vec::new());
+        for &at in which {
+            let offset = self.buffer.len();
+            if self.append(extents[at]).await? {
+                copied.push((at, offset as u64));
+            } else {
+                self.buffer.truncate(offset);
+            }
+            let runs = self.buffer.len() / HASH_RUN * HASH_RUN;
+            hasher.update(&self.buffer[std::mem::replace(&mut hashed, runs)..runs]);
+            self.progress.advance(extents[at].len);
+        }
+        if copied.is_empty() {
+            return Ok(());
+        }
+        let hash = hasher.update(&self.buffer[hashed..]).finalize().into();
+        let pack = Blob { hash, len: self.buffer.len() as u64 };
+        self.writer.put_as((PACKS, pack), self.buffer.split().freeze()).await?;
+        for (at, offset) in &copied {
+            found[*at] = Some((pack, *offset));
+        }
+        let places = places(group, extents, found, copied.iter().map(|(at, _)| *at));
+        self.writer.put(UNFINISHED, places.encode().into()).await.map(drop)
+    }
+
+    /// The buffer of the last pack is used again. It begins on a page, for writes past the cache.
+    fn make_room(&mut self, len: u64) {
+        let len = usize::try_from(len).expect("a pack is bounded");
+        if !self.buffer.try_reclaim(len + PAGE_LEN) {
+            let most = len.max(self.snapshot.store.limits().pack_max);
+            self.buffer = BytesMut::with_capacity(most + PAGE_LEN);
+        }
+        self.buffer.resize(self.buffer.as_ptr().align_offset(PAGE_LEN), 0);
+        drop(self.buffer.split());
+    }
+
+    /// Reads an extent into the buffer. Returns whether it is whole.
+    async fn append(&mut self, extent: Extent) -> Result<bool, BackupError> {
+        let start = self.buffer.len();
+        let range = ShardRange { extent: extent.id, shard: 0, offset: 0, len: extent.len };
+        match self.read(range).await {
+            Ok(()) => Ok(crc64(&self.buffer[start..]) == extent.crc64),
+            // Without the hold, an extent that is gone was only deleted.
+            Err(ReadError::Absent { .. } | ReadError::Corrupt { .. } | ReadError::Io { .. }) => {
+                self.snapshot.held(|_| false)
+            }
+            Err(error) => self.snapshot.held(|_| Err(BackupError::store(error)))?,
+        }
+    }
+
+    async fn read(&mut self, range: ShardRange) -> Result<(), ReadError> {
+        let drive = self.snapshot.store.drive();
+        if range.len <= BLOCK_LEN as u64 {
+            self.buffer.extend_from_slice(&drive.read(range).await?);
+            return Ok(());
+        }
+        let mut pieces = drive.stream(vec![range]);
+        while let Some(piece) = pieces.try_next().await? {
+            self.buffer.extend_from_slice(&piece);
+        }
+        Ok(())
+    }
+}
+
+/// The extents to copy: those without a place, and those in sparse packs.
+fn wanted(extents: &[Extent], found: &Found) -> Vec<usize> {
+    let mut live = BTreeMap::<Blob, u64>::new();
+    for (extent, place) in extents.iter().zip(found) {
+        if let Some((pack, _)) = place {
+            *live.entry(*pack).or_default() += extent.len;
+        }
+    }
+    live.retain(|pack, live| *live * SPARSE < pack.len);
+    let is_wanted = |at: &usize| found[*at].is_none_or(|(pack, _)| live.contains_key(&pack));
+    (0..extents.len()).filter(is_wanted).collect()
+}
+
+fn places(
+    group: GroupId,
+    extents: &[Extent],
+    found: &Found,
+    which: impl Iterator<Item = usize>,
+) -> Places {
+    let mut packs = BTreeMap::<Blob, Vec<_>>::new();
+    for at in which {
+        if let Some((pack, offset)) = found[at] {
+            packs.entry(pack).or_default().push((extents[at], offset));
+        }
+    }
+    Places { group, packs: packs.into_iter().collect() }
+}

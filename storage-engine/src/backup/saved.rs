@@ -1,0 +1,163 @@
+//! A bucket as a backup has it: its versions, their parts, and their bytes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use bytes::Bytes;
+use coffer_types::{BucketName, ExtentId, GroupId, ObjectKey, PartNumber};
+use futures::stream::{self, BoxStream, StreamExt};
+
+use super::repository::{PACKS, PLACES, if_whole, path};
+use super::{Backup, BackupError};
+use crate::bucket::{BucketInfo, create};
+use crate::format::backup::{Blob, Chunk, Extent};
+use crate::format::crc64;
+use crate::metadata::MetadataError;
+use crate::metadata::rows::{
+    BucketRow, BucketState, DocumentRow, ExtentRun, NameRow, PartRow, Row, VersionRow,
+};
+use crate::metadata::tables::{
+    EXTENTS, PARTS, document_key, parse_part_key, parse_version_key, part_key,
+};
+use crate::object::body::{Body, BodyError, ExpectedDigests};
+
+/// A bucket in a backup.
+pub struct SavedBucket {
+    /// How it was.
+    pub info: BucketInfo,
+    row: BucketRow,
+}
+
+/// A key with its versions, the newest first.
+pub(super) type History = (ObjectKey, Vec<VersionRow>);
+
+impl Backup {
+    /// The bucket that had this name.
+    pub async fn bucket(&self, name: &BucketName) -> Result<SavedBucket, BackupError> {
+        let missing = || BackupError::NoBucket(name.clone(), self.number);
+        let named = self.row::<NameRow>(GroupId::SYSTEM, name.as_str().as_bytes()).await?;
+        let named = named.ok_or_else(missing)?;
+        let row = self.row::<BucketRow>(named.group()?, &named.bucket.to_bytes()).await?;
+        let row = row.filter(|row| row.state == BucketState::Open).ok_or_else(missing)?;
+        Ok(SavedBucket { info: create::info(name.clone(), named, row.versioning)?, row })
+    }
+
+    /// A document that is not sealed.
+    pub async fn document(&self, kind: &str, name: &str) -> Result<Option<Vec<u8>>, BackupError> {
+        let row = self.row::<DocumentRow>(GroupId::SYSTEM, &document_key(kind, name)).await?;
+        Ok(row.filter(|row| !row.sealed).map(|row| row.bytes))
+    }
+
+    /// Appends the versions of a chunk whose rows begin with `stem`.
+    pub(super) async fn histories(
+        &self,
+        bucket: &SavedBucket,
+        (chunk, stem): (&Chunk, &[u8]),
+        all: &mut Vec<History>,
+    ) -> Result<(), BackupError> {
+        let table = self.repository.table(chunk).await?;
+        for (key, value) in table.rows().filter(|(key, _)| key.starts_with(stem)) {
+            let (key, seq) =
+                parse_version_key(key).ok_or(MetadataError::Row { table: "versions" })?;
+            if seq.0 <= bucket.row.floor(&key) {
+                continue;
+            }
+            let version = VersionRow::decode(value)?;
+            match all.last_mut() {
+                Some((last, versions)) if *last == key => versions.push(version),
+                _ => all.push((key, vec![version])),
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The parts and the places of some versions. They are looked up together, so that each file of the
+/// backup is read once for all of them.
+pub(super) struct Contents<'a> {
+    backup: &'a Backup,
+    parts: BTreeMap<(u64, PartNumber), PartRow>,
+    places: BTreeMap<ExtentId, (Extent, Blob, u64)>,
+}
+
+impl<'a> Contents<'a> {
+    pub(super) async fn of(
+        backup: &'a Backup,
+        bucket: &BucketInfo,
+        all: &[History],
+    ) -> Result<Self, BackupError> {
+        let versions: Vec<_> = all.iter().flat_map(|(_, versions)| versions).collect();
+        let mut wanted = BTreeSet::new();
+        for parts in versions.iter().flat_map(|version| &version.parts) {
+            let numbers = parts.layout.iter().map(|part| part.number.get());
+            wanted.extend(numbers.map(|number| part_key(bucket.id, parts.holder, number)));
+        }
+        let mut parts = BTreeMap::new();
+        for chunk in having(backup.chunks(bucket.group, PARTS, &[]), &wanted) {
+            let table = backup.repository.table(chunk).await?;
+            for (key, value) in table.rows().filter(|(key, _)| wanted.contains(*key)) {
+                let (_, holder, number) = parse_part_key(key).expect("made by `part_key`");
+                parts.insert((holder, number), PartRow::decode(value)?);
+            }
+        }
+        let wanted: BTreeSet<_> = (versions.iter().flat_map(|version| &version.extents))
+            .chain(parts.values().flat_map(|part| &part.extents))
+            .map(|run| run.extent.to_bytes().to_vec())
+            .collect();
+        let mut places = BTreeMap::new();
+        for chunk in having(backup.chunks(bucket.group, EXTENTS, &[]), &wanted) {
+            let Some(packed) = &chunk.packed else { continue };
+            let file = if_whole(backup.repository.places((PLACES, packed.places)).await)?;
+            let all = file.iter().flat_map(|file| file.iter().map(|place| (place.0.id, place)));
+            places.extend(all.filter(|(id, _)| wanted.contains(&id.to_bytes()[..])));
+        }
+        Ok(Self { backup, parts, places })
+    }
+
+    pub(super) fn part(&self, holder: u64, number: PartNumber) -> Result<&PartRow, MetadataError> {
+        self.parts.get(&(holder, number)).ok_or(MetadataError::Row { table: "parts" })
+    }
+
+    /// The most bytes that reading these runs has in memory: only a whole extent can be verified.
+    pub(super) fn longest(&self, runs: &[ExtentRun]) -> u64 {
+        let extents = runs.iter().filter_map(|run| self.places.get(&run.extent));
+        extents.map(|(extent, ..)| extent.len).max().unwrap_or(0)
+    }
+
+    /// The bytes of these runs. Its errors are [`BackupError`]s.
+    pub(super) fn body<'b>(&'b self, runs: &[ExtentRun]) -> impl Body + use<'b, 'a> {
+        SavedBody(stream::iter(runs.to_vec()).then(move |run| self.read(run)).boxed())
+    }
+
+    async fn read(&self, run: ExtentRun) -> Result<Bytes, BackupError> {
+        let place = self.places.get(&run.extent);
+        let &(extent, pack, at) = place.ok_or_else(|| BackupError::Damaged(PLACES.to_owned()))?;
+        let name = path((PACKS, pack));
+        let bytes = self.backup.repository.unverified(&name, at..at + extent.len).await?;
+        let cut = || bytes.get(run.offset.try_into().ok()?..)?.get(..run.len.try_into().ok()?);
+        let cut = cut().filter(|_| crc64(&bytes) == extent.crc64);
+        cut.map(|cut| bytes.slice_ref(cut)).ok_or(BackupError::Damaged(name))
+    }
+}
+
+/// The chunks that span any of these keys.
+fn having<'c>(mut chunks: Vec<&'c Chunk>, keys: &BTreeSet<Vec<u8>>) -> Vec<&'c Chunk> {
+    chunks.retain(|it| keys.range(it.first.clone()..).next().is_some_and(|key| *key <= it.last));
+    chunks
+}
+
+struct SavedBody<'a>(BoxStream<'a, Result<Bytes, BackupError>>);
+
+impl Body for SavedBody<'_> {
+    fn poll_piece(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Bytes, BodyError>>> {
+        self.0.poll_next_unpin(context).map_err(BodyError::from)
+    }
+
+    fn expected(self: Pin<&mut Self>) -> Result<ExpectedDigests, BodyError> {
+        Ok(ExpectedDigests::default())
+    }
+}

@@ -1,0 +1,70 @@
+//! Reads every byte of every backup in a target.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+
+use super::repository::{DAMAGED, File, files_of, if_whole, path};
+use super::{BackupError, Progress, Repository, Stage};
+
+/// What a verification has found.
+#[derive(Debug, Default)]
+pub struct Verified {
+    /// The numbers of the backups from which everything can be restored.
+    pub whole: BTreeSet<u64>,
+    /// The numbers of the others.
+    pub damaged: BTreeSet<u64>,
+    /// What is wrong with them, a sentence each.
+    pub problems: Vec<String>,
+    /// Bytes that were read.
+    pub bytes: u64,
+}
+
+impl Repository {
+    /// Compares each file with its name, once however many backups have it. Damaged files are noted
+    /// in the target, so that the next backup does not count on them.
+    pub async fn verify(&self, progress: &Progress) -> Result<Verified, BackupError> {
+        let mut verified = Verified::default();
+        let mut files = BTreeMap::<File, BTreeSet<u64>>::new();
+        for listed in self.listed().await? {
+            let number = listed.number;
+            verified.whole.insert(number);
+            let Some(manifest) = if_whole(self.manifest(listed).await)? else {
+                verified.note([number], format!("{} is damaged", listed.path()));
+                continue;
+            };
+            if manifest.summary.lacking > 0 {
+                let why = format!("backup {number} lacks objects that were damaged in the store");
+                verified.note([number], why);
+            }
+            for file in manifest.chunks().flat_map(files_of) {
+                files.entry(file).or_default().insert(number);
+            }
+        }
+        if verified.whole.is_empty() && verified.damaged.is_empty() {
+            return Err(BackupError::NoBackup);
+        }
+        progress.begin(Stage::Bytes, files.keys().fold(0, |sum, it| sum.saturating_add(it.1.len)));
+        for (file, backups) in files {
+            if if_whole(self.read(file).await)?.is_some() {
+                verified.bytes += file.1.len;
+                progress.advance(file.1.len);
+            } else {
+                verified.note(backups, format!("{} is missing or damaged", path(file)));
+                // A target that is read-only can still be verified.
+                let _ = self.target.put(&path((DAMAGED, file.1)), Bytes::new()).await;
+            }
+        }
+        Ok(verified)
+    }
+}
+
+impl Verified {
+    fn note(&mut self, backups: impl IntoIterator<Item = u64>, problem: String) {
+        for number in backups {
+            self.whole.remove(&number);
+            self.damaged.insert(number);
+        }
+        self.problems.push(problem);
+    }
+}

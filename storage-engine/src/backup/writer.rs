@@ -1,0 +1,161 @@
+//! Writing to a target: whose it is, who writes to it now, and which files it has already.
+//!
+//! A restored or copied store has the id of its original, and may go on with the same target. If
+//! both ran at once, one would prune the files of the other's unfinished backup. So a writer puts a
+//! lock file, and then looks for others: of two at once, at least one sees the other and gives up.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use bytes::Bytes;
+use coffer_types::Timestamp;
+
+use super::BackupError;
+use super::repository::{DAMAGED, File, LOCKS, PACKS, PLACES, ROWS, Repository, if_whole, path};
+use crate::drive::layout::LITTER;
+use crate::format::backup::Blob;
+use crate::store::Store;
+
+const MARKER: &str = "coffer-backup";
+const FORMAT: &str = "Backups of a Coffer store, format 1. `coffer restore` reads them.";
+/// A lock that was not renewed for so long has lost its writer.
+const STALE: Duration = Duration::from_mins(15);
+const RENEW: Duration = Duration::from_mins(1);
+
+/// The one writer of a target.
+pub(super) struct Writer<'a> {
+    pub(super) repository: &'a Repository,
+    store: &'a Store,
+    /// The name of its lock: the same after a restart, another in a copy of the drive.
+    lock: String,
+    /// When the lock was written.
+    renewed: Option<Timestamp>,
+    /// Files that are there, with the right length, and not known to be damaged.
+    present: BTreeSet<File>,
+    damaged: BTreeSet<[u8; 32]>,
+    /// Bytes that it has added.
+    pub(super) written: u64,
+}
+
+impl<'a> Writer<'a> {
+    /// For a target that has the backups of this store, or is empty and `may_begin`.
+    pub(super) async fn open(
+        repository: &'a Repository,
+        store: &'a Store,
+        may_begin: bool,
+    ) -> Result<Self, BackupError> {
+        claim(repository, store, may_begin).await?;
+        let folder = store.world().file_system.folder_id(store.local().drive.paths().root());
+        let lock = format!("{}-{}", store.identity().drive, folder.map_or(0, |id| id.number));
+        let (present, damaged) = Default::default();
+        Ok(Self { repository, store, lock, renewed: None, present, damaged, written: 0 })
+    }
+
+    /// Takes the lock, or renews it if that is due.
+    pub(super) async fn lock(&mut self) -> Result<(), BackupError> {
+        let (target, now) = (&self.repository.target, self.store.world().clock.wall());
+        if self.renewed.is_some_and(|then| (then..then.plus(RENEW)).contains(&now)) {
+            return Ok(());
+        }
+        target.put(&format!("{LOCKS}/{}", self.lock), now.as_millis().to_string().into()).await?;
+        for (name, len) in target.list(LOCKS).await? {
+            if name == self.lock || name.contains('.') {
+                continue;
+            }
+            let path = format!("{LOCKS}/{name}");
+            let text = if_whole(self.repository.unverified(&path, 0..len).await)?;
+            let then = text.and_then(|text| str::from_utf8(&text).ok()?.parse().ok());
+            if then
+                .is_some_and(|then| u128::from(now.as_millis().abs_diff(then)) < STALE.as_millis())
+            {
+                return Err(BackupError::Locked(path));
+            }
+            target.remove(&path).await?;
+        }
+        self.renewed = Some(now);
+        Ok(())
+    }
+
+    pub(super) async fn unlock(self) {
+        // A lock that stays is this writer's own next time, and stale for others soon.
+        let _ = self.repository.target.remove(&format!("{LOCKS}/{}", self.lock)).await;
+    }
+
+    /// Finds out which files are there.
+    pub(super) async fn look(&mut self) -> Result<(), BackupError> {
+        self.damaged = self.repository.blobs(DAMAGED).await?.iter().map(|blob| blob.hash).collect();
+        self.present.clear();
+        for folder in [ROWS, PLACES, PACKS] {
+            let blobs = self.repository.blobs(folder).await?.into_iter();
+            let whole = blobs.filter(|blob| !self.damaged.contains(&blob.hash));
+            self.present.extend(whole.map(|blob| (folder, blob)));
+        }
+        Ok(())
+    }
+
+    pub(super) fn has(&self, file: File) -> bool {
+        self.present.contains(&file)
+    }
+
+    /// Notes that a file is damaged, so that it is written again.
+    pub(super) async fn distrust(&mut self, file: File) -> Result<(), BackupError> {
+        self.present.remove(&file);
+        self.damaged.insert(file.1.hash);
+        Ok(self.repository.target.put(&path((DAMAGED, file.1)), Bytes::new()).await?)
+    }
+
+    /// Writes a file, unless it is there.
+    pub(super) async fn put(
+        &mut self,
+        folder: &'static str,
+        bytes: Bytes,
+    ) -> Result<Blob, BackupError> {
+        let blob = Blob::of(&bytes);
+        self.put_as((folder, blob), bytes).await?;
+        Ok(blob)
+    }
+
+    /// The same for bytes whose hash is known.
+    pub(super) async fn put_as(&mut self, file: File, bytes: Bytes) -> Result<(), BackupError> {
+        self.lock().await?;
+        if self.has(file) {
+            return Ok(());
+        }
+        self.repository.target.put(&path(file), bytes).await?;
+        if self.damaged.remove(&file.1.hash) {
+            self.repository.target.remove(&path((DAMAGED, file.1))).await?;
+        }
+        self.written += file.1.len;
+        self.present.insert(file);
+        Ok(())
+    }
+
+    pub(super) async fn remove(&mut self, path: &str) -> Result<(), BackupError> {
+        self.lock().await?;
+        Ok(self.repository.target.remove(path).await?)
+    }
+}
+
+/// Makes sure that the target is this store's. A marker that is lost or damaged is written again if
+/// a manifest names the store.
+async fn claim(repository: &Repository, store: &Store, may_begin: bool) -> Result<(), BackupError> {
+    let ours = format!("{FORMAT}\nstore {}\n", store.identity().store);
+    let mut names = repository.target.list("").await?;
+    names.retain(|(name, _)| !LITTER.contains(&name.as_str()) && *name != format!("{MARKER}.tmp"));
+    let marker = if_whole(repository.unverified(MARKER, 0..ours.len() as u64).await)?;
+    if marker.as_ref().is_some_and(|marker| *marker == ours) {
+        return Ok(());
+    }
+    match (repository.listed().await?.first(), names.pop()) {
+        (Some(newest), _) => {
+            if repository.manifest(*newest).await?.store != store.identity().store {
+                return Err(BackupError::OtherStore);
+            }
+        }
+        (None, _) if marker.is_some() => return Err(BackupError::OtherStore),
+        (None, Some((name, _))) => return Err(BackupError::NotOurs(name)),
+        (None, None) if !may_begin => return Err(BackupError::Emptied),
+        (None, None) => {}
+    }
+    Ok(repository.target.put(MARKER, ours.into()).await?)
+}

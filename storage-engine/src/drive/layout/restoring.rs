@@ -1,0 +1,74 @@
+//! A folder into which a backup is being restored. A file says so, from before the first byte until
+//! after the last. As long as it exists nothing serves the folder, and the next restore empties it.
+
+use std::io;
+use std::path::Path;
+
+use super::{
+    DrivePaths, ID, ID_COPY, LITTER, OpenedDrive, RESTORING, STORE_KEY, create_root, keep,
+    list_if_there, replace_file,
+};
+use crate::drive::refused::DriveRefused;
+use crate::ports::{FileLock, FileSystem, OpenMode};
+
+/// Refuses a folder that holds half a store.
+pub(crate) fn refuse_unfinished(fs: &dyn FileSystem, root: &Path) -> Result<(), DriveRefused> {
+    if fs.exists(&root.join(RESTORING)).map_err(DriveRefused::io("access", root))? {
+        return Err(DriveRefused::Unfinished { folder: root.to_owned() });
+    }
+    Ok(())
+}
+
+/// Keeps other restores out of the folder.
+pub(crate) struct Restoring {
+    _lock: Box<dyn FileLock>,
+}
+
+impl Restoring {
+    /// Takes a folder that is missing, empty, or was left by an interrupted restore.
+    pub(crate) fn begin(fs: &dyn FileSystem, root: &Path) -> Result<Self, DriveRefused> {
+        let (paths, marker) = (DrivePaths::new(root), root.join(RESTORING));
+        let failed = DriveRefused::io("write to", root);
+        let lock = |path| {
+            let lock = fs.try_lock(path).map_err(&failed)?;
+            lock.ok_or_else(|| DriveRefused::Locked { folder: root.to_owned() })
+        };
+        create_root(fs, &paths)?;
+        let _folder = lock(root)?;
+        let names = list_if_there(fs, root)?;
+        if !names.iter().any(|name| name == RESTORING) {
+            if let Some(name) = names.iter().find(|name| !LITTER.contains(&name.as_str())) {
+                return Err(DriveRefused::NotEmpty { folder: root.to_owned(), name: name.clone() });
+            }
+            fs.open(&marker, OpenMode::CreateNew).map_err(&failed)?;
+        }
+        let restoring = Self { _lock: lock(&marker)? };
+        for folder in [paths.segments(), paths.indexes(), paths.dumps()] {
+            for name in list_if_there(fs, &folder)? {
+                fs.remove_file(&folder.join(name)).map_err(&failed)?;
+            }
+        }
+        for name in names.iter().filter(|name| [ID, ID_COPY, STORE_KEY].contains(&name.as_str())) {
+            fs.remove_file(&root.join(name)).map_err(&failed)?;
+        }
+        super::sync_folders(fs, &paths)?;
+        Ok(restoring)
+    }
+
+    /// The commit point of a restore. Everything else has to be durable.
+    pub(crate) fn finish(
+        self,
+        fs: &dyn FileSystem,
+        drive: &OpenedDrive,
+        writes_key: bool,
+    ) -> io::Result<()> {
+        let root = drive.paths.root();
+        if writes_key {
+            replace_file(fs, root, STORE_KEY, &drive.store_key.encode())?;
+        }
+        keep(fs, &drive.paths, &drive.identity)?;
+        fs.remove_file(&root.join(RESTORING))?;
+        drop(self);
+        fs.sync_dir(root)
+    }
+}

@@ -1,0 +1,202 @@
+//! The files of a backup target.
+//!
+//! ```text
+//! coffer-backup          text: the format, and the store that the target belongs to
+//! backups/NUMBER-HASH    a manifest: one backup. Written last, so it is the commit point
+//! rows/HASH              a chunk: consecutive rows of one table, as a dump without a position
+//! places/HASH            for a chunk of the table `extents`: the pack and offset of each
+//! packs/HASH             the bytes of extents, one after the other, and nothing else
+//! unfinished/HASH        the places of one pack, until a manifest has it
+//! damaged/HASH           empty: the file of this hash does not have it any more
+//! keys/ID                a store key, under a passphrase
+//! locks/WRITER           text: when this writer was last seen
+//! ```
+//!
+//! HASH is the BLAKE3 of the file's content in hexadecimal. Manifests and places are four bytes of
+//! magic, a version byte, and postcard of the structures below: **the order of fields is on disk**.
+
+use coffer_types::{ExtentId, GroupId, StoreId, Timestamp};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::{Fields, FormatError};
+
+const VERSION: u8 = 1;
+const MANIFEST: [u8; 4] = *b"CBAK";
+const PLACES: [u8; 4] = *b"CPLC";
+
+/// A file, by its content.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Blob {
+    /// BLAKE3 of its bytes.
+    pub hash: [u8; 32],
+    /// How many they are.
+    pub len: u64,
+}
+
+impl Blob {
+    /// The file with these bytes.
+    pub fn of(bytes: &[u8]) -> Self {
+        Self { hash: blake3::hash(bytes).into(), len: bytes.len() as u64 }
+    }
+
+    /// The file with this name and length, if the name is a hash.
+    pub fn named(name: &str, len: u64) -> Option<Self> {
+        let blob = Self { hash: blake3::Hash::from_hex(name).ok()?.into(), len };
+        (blob.name() == name).then_some(blob)
+    }
+
+    /// Its name in its folder.
+    pub fn name(&self) -> String {
+        blake3::Hash::from(self.hash).to_string()
+    }
+}
+
+/// One backup.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Manifest {
+    /// The incompatible feature bits of the drive: a program has to know them to read the rows.
+    pub features: u64,
+    /// The store.
+    pub store: StoreId,
+    /// The id of the key that has sealed its secrets.
+    pub key: [u8; 8],
+    /// The first id that no extent has. It also tells the process that made the backup.
+    pub newer: ExtentId,
+    /// What people want to know about it.
+    pub summary: Summary,
+    /// By group number.
+    pub groups: Vec<Rows>,
+}
+
+/// A backup in figures.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Summary {
+    /// The moment that it shows.
+    pub time: Timestamp,
+    /// Buckets.
+    pub buckets: u64,
+    /// Keys with a current version.
+    pub objects: u64,
+    /// Logical bytes of all versions.
+    pub bytes: u64,
+    /// Bytes that it added to the target.
+    pub written: u64,
+    /// Extents that it lacks, because they are damaged in the store.
+    pub lacking: u64,
+    /// What the caller wants to be readable without the store key.
+    pub notes: Vec<String>,
+}
+
+/// The index of a group.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rows {
+    /// The term of its last command.
+    pub term: u64,
+    /// The index of that command.
+    pub index: u64,
+    /// Table after table, in the order of their keys.
+    pub chunks: Vec<Chunk>,
+}
+
+/// Consecutive rows of one table.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Chunk {
+    /// The name of the table.
+    pub table: String,
+    /// The first key.
+    pub first: Vec<u8>,
+    /// The last key.
+    pub last: Vec<u8>,
+    /// Its file in `rows/`.
+    pub rows: Blob,
+    /// In the table `extents`: where their bytes are.
+    pub packed: Option<Packed>,
+}
+
+/// The bytes of the extents of a chunk.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Packed {
+    /// Its file in `places/`.
+    pub places: Blob,
+    /// The packs that this file names, so that pruning need not read it.
+    pub packs: Vec<Blob>,
+    /// Extents that have no place.
+    pub lacking: u64,
+}
+
+/// Where extents of a group are.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Places {
+    /// The group.
+    pub group: GroupId,
+    /// Each pack with extents in it, and their offsets.
+    pub packs: Vec<(Blob, Vec<(Extent, u64)>)>,
+}
+
+/// An extent. Copies of a store could give an id to other bytes, so all three have to match.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Extent {
+    /// Its id.
+    pub id: ExtentId,
+    /// Its length.
+    pub len: u64,
+    /// Plain CRC-64/NVME of its bytes.
+    pub crc64: u64,
+}
+
+impl Manifest {
+    /// Its bytes.
+    pub fn encode(&self) -> Vec<u8> {
+        encode(MANIFEST, self)
+    }
+
+    /// From its bytes.
+    pub fn parse(bytes: &[u8]) -> Result<Self, FormatError> {
+        let manifest: Self = parse(MANIFEST, bytes)?;
+        let fits = |rows: &Rows| rows.term < u32::MAX.into() && rows.index < 1 << 62;
+        manifest.groups.iter().all(fits).then_some(manifest).ok_or(FormatError::Field("position"))
+    }
+
+    /// The chunks of all groups.
+    pub fn chunks(&self) -> impl Iterator<Item = &Chunk> {
+        self.groups.iter().flat_map(|rows| &rows.chunks)
+    }
+}
+
+impl Places {
+    /// Its bytes.
+    pub fn encode(&self) -> Vec<u8> {
+        encode(PLACES, self)
+    }
+
+    /// From its bytes. Every extent lies within its pack.
+    pub fn parse(bytes: &[u8]) -> Result<Self, FormatError> {
+        let places: Self = parse(PLACES, bytes)?;
+        let fits = |(extent, pack, at): (Extent, Blob, u64)| {
+            at.checked_add(extent.len).is_some_and(|end| at < end && end <= pack.len)
+        };
+        if places.iter().all(fits) { Ok(places) } else { Err(FormatError::Field("offset")) }
+    }
+
+    /// Each extent with its pack and its offset there.
+    pub fn iter(&self) -> impl Iterator<Item = (Extent, Blob, u64)> {
+        self.packs.iter().flat_map(|(pack, all)| all.iter().map(|(it, at)| (*it, *pack, *at)))
+    }
+}
+
+fn encode(magic: [u8; 4], value: &impl Serialize) -> Vec<u8> {
+    postcard::to_extend(value, [&magic[..], &[VERSION]].concat()).expect("only plain fields")
+}
+
+fn parse<T: DeserializeOwned>(magic: [u8; 4], bytes: &[u8]) -> Result<T, FormatError> {
+    let mut fields = Fields::new(bytes);
+    if fields.array()? != magic {
+        return Err(FormatError::Magic);
+    }
+    match (fields.u8()?, postcard::take_from_bytes(&bytes[fields.at()..])) {
+        (VERSION, Ok((value, []))) => Ok(value),
+        (VERSION, _) => Err(FormatError::Field("content")),
+        (newer, _) => Err(FormatError::Version(newer)),
+    }
+}

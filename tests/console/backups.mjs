@@ -1,0 +1,48 @@
+// Backups: the first one, a verification, and a bucket that comes back.
+
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+
+import { ANNA, call, expect, heading, look, signIn, walk } from "./browser.mjs";
+
+walk("from no backup to a bucket that is back", async (open) => {
+  const folder = await mkdtemp(`${tmpdir()}/backups-`);
+  const page = await open("/");
+  await signIn(page, ANNA);
+  await page.getByRole("link", { name: "Back up" }).click();
+  await heading(page, "Backups");
+  const dialog = page.getByRole("dialog");
+  const send = async (fields, name) => {
+    for (const [label, text] of Object.entries(fields)) {
+      await dialog.getByLabel(label, { exact: true }).fill(text);
+    }
+    await dialog.getByRole("button", { name }).click();
+  };
+
+  await page.getByRole("button", { name: "Back up" }).click();
+  expect(page, /status of 400/);
+  await send({ Target: "somewhere" }, "Back up");
+  await dialog.getByText("neither an absolute path").waitFor();
+  await look(page, "form");
+  await send({ Target: folder, Passphrase: "twelve letters or more" }, "Back up");
+  await page.getByText(/Backup 1 of .* is made/).waitFor();
+  await page.getByRole("button", { name: "Verify" }).click();
+  await page.getByText("All backups are whole").waitFor();
+
+  await page.getByRole("button", { name: "Restore from backup 1" }).click();
+  await send({ Bucket: "photos", "Under another name": "again" }, "Restore");
+  await page.getByText(/Keys restored from backup 1 .*: [1-9]/).waitFor();
+  const listed = (bucket) => call(page, "GET", `/api/v1/buckets/${bucket}/objects`);
+  assert.deepEqual(await listed("again"), await listed("photos"));
+
+  await page.getByRole("button", { name: "S3 endpoint" }).click();
+  await send({ Address: "https://far.test", "Access key": "KEY", Secret: "secret" }, "Save");
+  await page.getByText("https://far.test").waitFor();
+  await look(page, "page");
+
+  await page.getByRole("link", { name: "Overview" }).click();
+  await page.getByText("Last good backup").waitFor();
+  assert.equal(await page.getByText(/There is no backup|^Never$/).count(), 0);
+  await rm(folder, { recursive: true });
+});

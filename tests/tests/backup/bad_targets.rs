@@ -1,0 +1,221 @@
+//! Targets that are wrong, full, slow, gone or changed: a sentence each, and the store goes on.
+
+use std::io::{self, Read, Write};
+use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::sync::{Arc, Mutex};
+use std::{fs, thread};
+
+use coffer_tests::{files_in, pattern};
+
+use crate::{Site, flip, until};
+
+#[test]
+fn what_is_no_target_of_this_store_is_left_alone() {
+    let (site, other) = (Site::new(), Site::new());
+    site.run("backup", 1, "name a target");
+    site.run("backup .", 1, "is no backup of Coffer");
+    site.run("backup data/b", 1, "inside this store");
+    site.run("backup no/such/folder", 1, "see that it exists");
+    site.run("backup s3://far", 1, "--s3-url");
+    site.run(&format!("backup s3://far {}", site.as_remote()), 1, "inside this store");
+    site.run(&format!("backup s3://missing {}", other.as_remote()), 1, "NoSuchBucket");
+    other.run(&format!("backup {}", site.at("b").display()), 0, "");
+    site.run("backup b", 1, "another store");
+    assert_eq!(site.server.figure("coffer_backup_exists"), 0);
+    site.run("api GET /api/v1/overview", 0, "oneCopy");
+    assert!(!site.run("backup status --json", 0, "http").contains(&other.server.keys.secret));
+}
+
+#[test]
+fn a_restore_takes_only_an_empty_folder() {
+    let mut site = Site::new().with_photos();
+    site.run("restore b new --store-key-file KEY", 1, "no such backup");
+    site.run("backup b", 0, "");
+    site.run("restore b data --store-key-file KEY", 1, "in use by another process");
+    site.server.stop();
+    site.run("restore b data --store-key-file KEY", 1, "is not empty");
+    site.run("restore b b --store-key-file KEY", 1, "is not empty");
+    site.run("check data", 0, "Nothing is wrong");
+}
+
+#[test]
+fn damage_is_found_and_the_next_backup_mends_it() {
+    let site = Site::new().with_photos();
+    site.run("backup b", 0, "");
+    flip(&site.largest("b/packs"));
+    site.run("restore b back --store-key-file KEY", 1, "--accept-loss");
+    site.run(
+        "serve back --listen 127.0.0.1:0 --management-listen 127.0.0.1:0",
+        1,
+        "was interrupted",
+    );
+    site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer check back");
+    assert!(site.run("check back", 3, "parts").contains("1 problem"));
+    site.run("restore b --bucket photos --as again", 3, "among them [\"parts\"]");
+    assert!(!site.ok("GET", "/again?uploads=", b"").text().contains("<Upload>"));
+
+    site.run("backup verify b", 3, "Damaged backups: [1]");
+    assert_eq!(site.server.figure("coffer_backup_exists"), 0);
+    site.run("backup b", 0, "");
+    site.run("backup verify b", 0, "whole (2)");
+    // What is missing needs no verification to be noticed.
+    fs::remove_dir_all(site.at("b/packs")).expect("ours");
+    fs::remove_file(site.at("b/coffer-backup")).expect("ours");
+    site.run("backup b", 0, "");
+    site.run("backup verify b", 0, "whole (3)");
+
+    flip(&files_in(&site.at("b/backups")).into_iter().max().expect("the newest"));
+    site.run("restore b older --store-key-file KEY", 1, "backups/000003-");
+    site.run("restore b older --store-key-file KEY --number 2", 0, "Backup 2 of");
+}
+
+#[test]
+fn a_backup_of_a_newer_version_is_refused() {
+    let site = Site::new();
+    site.run("backup b", 0, "");
+    let name = format!("b/backups/000002-{}", blake3::hash(b"CBAK\x02"));
+    fs::write(site.at(&name), b"CBAK\x02").expect("ours");
+    for line in ["restore b new --store-key-file KEY", "backup b", "backup verify b"] {
+        site.run(line, 1, "a newer version of Coffer");
+    }
+}
+
+/// What becomes of a pack on its way to a target.
+#[derive(Clone, Copy, PartialEq)]
+enum Way {
+    Open,
+    Stalled,
+    Refused(&'static str, &'static str),
+}
+
+/// A site whose backups go through a relay, which lets the first pack pass and counts all.
+struct Relayed {
+    site: Site,
+    far: Site,
+    relay: Arc<Mutex<(Way, usize)>>,
+}
+
+impl Relayed {
+    /// Three buckets, which get a pack each. The backup has begun, and waits at its second pack.
+    fn stalled(settings: &str) -> Self {
+        let (site, far) = (Site::with(|_| settings.to_owned()), Site::new());
+        for (seed, bucket) in (0..).zip(["one", "two", "three"]) {
+            site.server.create_bucket(bucket);
+            site.ok("PUT", &format!("/{bucket}/k"), &pattern(seed, 20_000));
+        }
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+        let (from, to) = (listener.local_addr().expect("a port"), far.server.s3);
+        let flags = far.as_remote().replace(&to.to_string(), &from.to_string());
+        let relay = Arc::new(Mutex::new((Way::Stalled, 0)));
+        let shared = Arc::clone(&relay);
+        thread::spawn(move || {
+            for (client, relay) in listener.incoming().flatten().zip(std::iter::repeat(shared)) {
+                thread::spawn(move || pass(client, to, &relay));
+            }
+        });
+        site.run(&format!("backup status {flags}"), 0, "");
+        site.run(r#"api POST /api/v1/backups {"target":"s3://far"}"#, 0, "running");
+        let relayed = Self { site, far, relay };
+        until(|| relayed.packs() == 2);
+        relayed
+    }
+
+    fn packs(&self) -> usize {
+        self.relay.lock().expect("no panic").1
+    }
+
+    /// Changes the way, and waits for the end of the job.
+    #[track_caller]
+    fn ends(&self, way: Way, words: &str) {
+        self.relay.lock().expect("no panic").0 = way;
+        until(|| !self.site.run("backup status", 0, "").contains("Running"));
+        self.site.run("backup status", 0, words);
+    }
+}
+
+fn pass(mut client: TcpStream, to: SocketAddr, relay: &Mutex<(Way, usize)>) -> io::Result<()> {
+    let mut server = TcpStream::connect(to)?;
+    let (mut answers, mut back) = (server.try_clone()?, client.try_clone()?);
+    thread::spawn(move || io::copy(&mut answers, &mut back).and(back.shutdown(Shutdown::Both)));
+    let (mut bytes, relay) = (vec![0; 1 << 16], || relay.lock().expect("no panic"));
+    while let len @ 1.. = client.read(&mut bytes)? {
+        let is_pack = bytes[..len].starts_with(b"PUT /far/packs/");
+        relay().1 += usize::from(is_pack);
+        if is_pack && relay().1 > 1 {
+            until(|| relay().0 != Way::Stalled);
+            let way = relay().0;
+            if let Way::Refused(status, code) = way {
+                let body = format!("<Error><Code>{code}</Code></Error>");
+                let head = format!("HTTP/1.1 {status} No\r\nconnection: close\r\ncontent-length");
+                write!(client, "{head}: {}\r\n\r\n{body}", body.len())?;
+                return io::copy(&mut client, &mut io::sink()).map(drop);
+            }
+        }
+        server.write_all(&bytes[..len])?;
+    }
+    Ok(())
+}
+
+#[test]
+fn a_backup_that_was_cut_short_goes_on_where_it_was() {
+    let mut it = Relayed::stalled("");
+    it.site.run("backup b", 1, "another job is running (Backup to s3://far/)");
+    it.ends(Way::Refused("507", "Full"), "make room there");
+    it.ends(Way::Refused("403", "AccessDenied"), "");
+    it.site.run("backup s3://far", 1, "let Coffer read and write there");
+    it.site.server.kill();
+    it.site.serve("data");
+    it.ends(Way::Open, "");
+    let before = it.packs();
+    it.site.run("backup s3://far", 0, "Backup 1 of");
+    assert_eq!(it.packs() - before, 2, "the first pack is not sent again");
+    it.site.run("backup verify", 0, "whole (1)");
+}
+
+#[test]
+fn a_target_that_hangs_holds_up_neither_a_cancel_nor_a_stop() {
+    let mut it = Relayed::stalled("");
+    it.site.run("backup cancel", 0, "");
+    it.ends(Way::Stalled, "was stopped before its end");
+    it.site.run(r#"api POST /api/v1/backups {"target":"s3://far"}"#, 0, "running");
+    until(|| it.packs() == 3);
+    it.site.server.stop();
+}
+
+#[test]
+fn a_target_that_is_emptied_or_gone_half_way_gets_no_backup() {
+    let it = Relayed::stalled("");
+    it.far.run("empty far --prefix packs/ --yes", 0, "");
+    it.ends(Way::Open, "was removed from the target");
+    it.site.run("backup list s3://far", 1, "there are no backups");
+
+    let mut it = Relayed::stalled("");
+    it.far.server.kill();
+    it.ends(Way::Open, "the target cannot be used");
+    assert_eq!(it.site.server.figure("coffer_backup_exists"), 0);
+}
+
+#[test]
+fn what_is_deleted_is_kept_for_a_backup_up_to_a_bound() {
+    for (bound, kept, words) in [("30 kB", 40_000, "is made"), ("10 kB", 20_000, "backup.hold_max")]
+    {
+        let it = Relayed::stalled(&format!("backup.hold_max = \"{bound}\""));
+        it.site.ok("DELETE", "/three/k", b"");
+        // This one is copied already. When it is gone, a round of collection has seen both.
+        it.site.ok("DELETE", "/one/k", b"");
+        until(|| it.site.server.figure("coffer_live_bytes") <= kept);
+        it.ends(Way::Open, words);
+        until(|| it.site.server.figure("coffer_live_bytes") == 20_000);
+    }
+}
+
+#[test]
+fn two_copies_of_a_store_do_not_write_to_a_target_at_once() {
+    let site = Site::new();
+    site.run("backup b", 0, "");
+    let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_millis();
+    fs::write(site.at("b/locks/a-copy"), now.to_string()).expect("ours");
+    site.run("backup b", 1, "remove locks/a-copy");
+    fs::write(site.at("b/locks/a-copy"), (now - 16 * 60_000).to_string()).expect("ours");
+    site.run("backup b", 0, "Backup 2 of");
+}

@@ -1,0 +1,64 @@
+//! A bucket, or a part of it, comes back into the running store.
+
+use std::thread;
+use std::time::Duration;
+
+use crate::Site;
+
+#[test]
+fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
+    let mut site = Site::new().with_photos();
+    let photos = site.photos_in("photos");
+    site.server.create_bucket("other");
+    site.run("backup b", 0, "");
+    let listed = site.run("backup list", 0, "");
+    let time = listed.split_whitespace().find(|word| word.ends_with('Z')).expect("a time");
+    site.run("empty photos --yes", 0, "");
+    site.ok("DELETE", "/photos", b"");
+    thread::sleep(Duration::from_secs(1));
+    site.run("backup b", 0, "");
+    site.run("restore b --bucket photos", 1, "backup 2 has no bucket photos");
+    site.run("restore b --bucket photos --at 2001-01-01", 1, "no such backup");
+
+    let line = format!("restore b --bucket photos --at {time}");
+    let written = thread::scope(|scope| {
+        let restore = scope.spawn(|| site.run(&line, 0, &format!("from backup 1 of {time}: 5.")));
+        let numbers = (0..).take_while(|_| !restore.is_finished());
+        let paths = numbers.flat_map(|n| ["other", "photos"].map(|it| format!("/{it}/new/{n}")));
+        paths.filter(|path| site.ask("PUT", path, b"new").status == 200).collect::<Vec<_>>()
+    });
+    site.server.kill();
+    site.serve("data");
+    assert_eq!(site.photos_in("photos"), photos);
+    assert!(
+        written.iter().all(|path| site.ok("GET", path, b"").text() == "new") && !written.is_empty()
+    );
+    let versions = site.ok("GET", "/photos?versions=", b"").text();
+    assert_eq!(["a/small<", "<DeleteMarker>"].map(|it| versions.matches(it).count()), [2, 1]);
+    assert_eq!(site.ask("PUT", "/photos/closed/x", b"").status, 403, "the policy is back");
+    site.run("audit --action RestoreBucket", 0, "bucket/photos");
+    site.server.stop();
+    site.run("check data", 0, "Nothing is wrong");
+}
+
+#[test]
+fn nothing_that_is_there_is_replaced() {
+    let site = Site::new().with_photos();
+    let photos = site.photos_in("photos");
+    site.run("backup b", 0, "");
+    site.ok("PUT", "/photos/a/small", b"newer");
+    site.ok("DELETE", "/photos/b/large", b"");
+    site.run(
+        "restore b --bucket photos",
+        0,
+        ": 1. There already: 3. Written since, and left as they are: 1",
+    );
+    assert_eq!(site.ok("GET", "/photos/a/small", b"").text(), "newer");
+    assert_eq!(site.seen("/photos/b/large"), photos[2]);
+
+    site.run("restore b --bucket photos --prefix a/ --as before", 0, ": 2.");
+    assert_eq!(site.seen("/before/a/small"), photos[0]);
+    assert_eq!(site.ask("GET", "/before/parts", b"").status, 404);
+    site.run("restore b --bucket photos --as before", 0, ": 3. There already: 2.");
+    assert_eq!(site.photos_in("before"), photos);
+}

@@ -1,0 +1,163 @@
+//! The whole store comes back.
+
+use std::sync::Mutex;
+use std::{fs, thread};
+
+use coffer_tests::{Keys, Request, Signer, bytes_in, flip_a_byte, manage, pattern};
+use serde_json::json;
+
+use crate::{Site, until};
+
+/// The key of a user who may only read.
+fn reader(site: &Site) -> Keys {
+    let anna = json!({ "name": "anna", "policies": ["readonly"] }).to_string();
+    let made = manage(&site.server, &site.server.keys, "POST", "/api/v1/users", &anna);
+    assert_eq!(made.status, 201, "{}", made.text());
+    Keys::made(&site.server, &json!({ "user": "anna" }))
+}
+
+fn status_for(site: &Site, keys: &Keys, method: &str) -> u16 {
+    let (mut connection, signer) =
+        (site.server.connect(), Signer::new(keys, &site.server.s3.to_string()));
+    connection.send(&signer.head(&Request::new(method, "/photos/a/small"))).expect("it is taken");
+    connection.receive().expect("an answer").status
+}
+
+fn drill(target: &str) {
+    let mut site = Site::new().with_photos();
+    let (photos, anna, root) = (site.photos_in("photos"), reader(&site), site.server.keys.clone());
+    site.server.create_bucket("churn");
+    let acknowledged = Mutex::new(Vec::new());
+    let so_far = || acknowledged.lock().expect("no panic").clone();
+    let before: Vec<(String, String)> = thread::scope(|scope| {
+        let backup = scope.spawn(|| {
+            until(|| so_far().len() >= 100);
+            let before = so_far();
+            site.run(&format!("backup {target}"), 0, "Backup 1 of");
+            before
+        });
+        for number in (0..).take_while(|_| !backup.is_finished()) {
+            let body = pattern(number, if number % 10 == 0 { 200_000 } else { 3_000 });
+            site.ok("PUT", &format!("/churn/{}", number % 7), &body);
+            let path = format!("/photos/load/{}", number % 40);
+            let put = site.ok("PUT", &path, &body);
+            let version =
+                format!("{path}?versionId={}", put.header("x-amz-version-id").expect("an id"));
+            let seen = site.seen(&version);
+            acknowledged.lock().expect("no panic").push((version, seen));
+        }
+        backup.join().expect("the backup")
+    });
+    let later = site.ok("PUT", "/photos/later", b"not in the backup");
+    site.server.kill();
+    fs::remove_dir_all(site.at("data")).expect("ours");
+
+    site.run(&format!("backup verify {target}"), 0, "All backups are whole (1)");
+    site.run(&format!("restore {target} data"), 2, "--store-key-file");
+    site.run(&format!("restore {target} data --store-key-file KEY"), 0, "coffer serve data");
+    site.serve("data");
+    assert_eq!((site.photos_in("photos"), &site.server.keys.secret), (photos, &root.secret));
+    for (version, seen) in before {
+        assert_eq!(site.seen(&version), seen, "{version}");
+    }
+    assert_eq!([status_for(&site, &anna, "GET"), status_for(&site, &anna, "DELETE")], [200, 403]);
+    assert_eq!(site.ask("PUT", "/photos/closed/x", b"").status, 403);
+    assert_eq!(site.ask("GET", "/photos/later", b"").status, 404);
+    let next = site.ok("PUT", "/photos/later", b"ids of the lost store are not given again");
+    assert!(next.header("x-amz-version-id") > later.header("x-amz-version-id"));
+
+    // It knows its target and the way there, and copies nothing twice.
+    site.run("backup", 0, "Backup 2 of");
+    assert!(site.json("backup list --json")["backups"][0]["written"].as_u64() < Some(200_000));
+    site.server.stop();
+    site.run("check data", 0, "Nothing is wrong");
+}
+
+#[test]
+fn a_store_under_load_comes_back_from_a_folder() {
+    drill("b");
+}
+
+#[test]
+fn a_store_under_load_comes_back_from_another_coffer() {
+    let far = Site::new();
+    drill(&format!("s3://far/of/us {}", far.as_remote()));
+}
+
+#[test]
+fn secrets_come_back_only_with_their_key() {
+    let mut site = Site::new().with_photos();
+    let (photos, anna, root) = (site.photos_in("photos"), reader(&site), site.server.keys.clone());
+    fs::write(site.at("words"), "twelve letters or more\n").expect("ours");
+    fs::write(site.at("wrong"), "ab".repeat(32)).expect("ours");
+    site.run("backup b", 0, "");
+    assert!(!site.at("b/keys").exists());
+    site.run("backup b --passphrase-file words", 0, "");
+    site.server.stop();
+
+    site.run("restore b one", 2, "--passphrase-file");
+    site.run("restore b one --store-key-file wrong", 2, "not the store key");
+    site.run("restore b one --passphrase-file wrong", 1, "does not open");
+    assert!(!site.at("one").exists());
+    site.run("restore b one --passphrase-file words --number 1", 0, "Backup 1 of");
+    site.serve("one");
+    assert_eq!(status_for(&site, &anna, "GET"), 200);
+
+    let said = site.run("restore b two --without-store-key", 0, "user anna of account root");
+    assert!(said.contains("readonly") && said.contains(&anna.access), "{said}");
+    site.serve("two");
+    assert_eq!(site.photos_in("photos"), photos);
+    assert_eq!([status_for(&site, &anna, "GET"), status_for(&site, &root, "GET")], [403, 403]);
+}
+
+#[test]
+fn the_schedule_keeps_a_few_and_tells_when_it_fails() {
+    let settings = "[backup]\nschedule = \"1 s\"\nkeep = 2\ntarget = ";
+    let site = Site::with(|folder| format!("{settings}\"{}/b\"", folder.display())).with_photos();
+    until(|| site.at("b/packs").exists() && bytes_in(&site.at("b/packs")) > 5 << 20);
+    // One small object does not keep its pack.
+    site.run("empty photos --prefix parts --yes", 0, "");
+    site.run("empty photos --prefix b/ --yes", 0, "");
+    until(|| bytes_in(&site.at("b/packs")) < 10_000);
+    until(|| site.json("backup list --json")["backups"].as_array().map(Vec::len) == Some(2));
+    assert_eq!(site.health()["failing"], false);
+    assert!(site.server.figure("coffer_backup_age_seconds") < 600);
+
+    fs::rename(site.at("b"), site.at("unmounted")).expect("ours");
+    until(|| site.run("api GET /api/v1/overview", 0, "").contains("mount it again"));
+    assert_eq!(site.server.figure("coffer_backup_failing"), 1);
+    fs::rename(site.at("unmounted"), site.at("b")).expect("nothing was begun in its place");
+    until(|| site.health()["failing"] == false);
+}
+
+#[test]
+fn a_damaged_object_is_left_out_and_the_backup_is_not_called_good() {
+    let mut site = Site::new().with_photos();
+    site.server.stop();
+    flip_a_byte(&site.at("data"), &pattern(900_000, 900_000)[1_000..1_064]);
+    site.serve("data");
+    site.server.announce("photos");
+    site.server.announce("a damaged shard");
+    site.run("backup b", 3, "lacks objects");
+    assert_eq!(site.health(), json!({ "age_seconds": null, "failing": true }));
+    site.run("restore b back --store-key-file KEY", 3, "coffer check back");
+    assert!(site.run("check back", 3, "b/large").contains("1 problem"));
+    site.run("empty photos --prefix b/ --yes", 0, "");
+    site.run("backup b", 0, "");
+    assert_eq!(site.health()["failing"], false);
+}
+
+/// `golden/` was written by the first version that made backups.
+#[test]
+fn a_backup_of_the_first_format_is_restored() {
+    let mut site = Site::new();
+    std::os::unix::fs::symlink(
+        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/backup/golden"),
+        site.at("b"),
+    )
+    .expect("ours");
+    fs::write(site.at("words"), "the golden passphrase").expect("ours");
+    site.run("restore b old --passphrase-file words", 0, "objects: 1");
+    site.serve("old");
+    assert_eq!(site.ok("GET", "/golden/hello", b"").text(), "hello, later versions");
+}
