@@ -128,15 +128,15 @@ impl BackupBook {
         lines
     }
 
-    /// The bucket that objects of `saved` come back into. If it is missing or empty, it is set up as
-    /// the saved one was before any object is in it. It gets the saved policy only under its own
-    /// name, which the policy names.
+    /// The bucket that objects of `saved` come back into. One that is created under its own name,
+    /// which its policy names, gets that policy before any object. Who may use a bucket that exists
+    /// is never changed. If `saved` had a policy, this also returns whether that is in effect.
     pub async fn bucket_for(
         &self,
         restore: &Authorized<action::RestoreBucket, Server>,
         (backup, saved): (&Backup, &BucketInfo),
         name: BucketName,
-    ) -> Result<BucketInfo, BackupError> {
+    ) -> Result<(BucketInfo, Option<bool>), BackupError> {
         let entry = self.access.entry(AuditTopic::Buckets, restore);
         // The backup of another store has accounts that this one lacks.
         let is_ours = self.access.account(saved.owner).is_some();
@@ -145,8 +145,8 @@ impl BackupBook {
         let engine = self.engine.asked_by(restore.asker());
         let create = CreateBucket { name: name.clone(), owner, location: saved.location.clone() };
         let rules = backup.document(BUCKET_RULES, &record::name_of(saved.id)).await?;
+        let rules = rules.map(|bytes| record::decode_rules(&bytes)).transpose().map_err(refused)?;
         let made = engine.audited(record::encode_entry(&entry)).create_bucket(create).await;
-        // Clients that had written to the old bucket write to the new one at once.
         let is_new = made.is_ok();
         let made = match made {
             Err(BucketError::Exists { .. }) => engine.bucket(&name),
@@ -159,23 +159,19 @@ impl BackupBook {
                  under another name"
             )));
         }
-        if !is_new && engine.bucket_stats(&name).map_err(refused)? != BucketStats::default() {
-            return Ok(bucket);
-        }
-        if is_ours
-            && name == saved.name
-            && bucket.id != saved.id
-            && let Some(rules) = rules
-        {
-            let (rules, by) =
-                (record::decode_rules(&rules).map_err(refused)?, (restore.asker(), entry));
+        if let Some(rules) = rules.clone().filter(|_| is_new && is_ours && name == saved.name) {
+            let by = (restore.asker(), entry);
             self.people.restore_rules((&bucket).into(), rules, by).await.map_err(refused)?;
         }
-        if saved.versioning != Versioning::Off {
+        // Clients that wrote to the old bucket may have written to the new one by now.
+        let is_fresh =
+            is_new || engine.bucket_stats(&name).map_err(refused)? == BucketStats::default();
+        if is_fresh && saved.versioning != Versioning::Off {
             bucket.versioning = Versioning::Enabled;
             engine.set_versioning(&(&bucket).into(), bucket.versioning).await.map_err(refused)?;
         }
-        Ok(bucket)
+        let now = self.access.rules_of(bucket.id).policy_tag();
+        Ok((bucket, rules.and_then(|rules| rules.policy_tag()).map(|then| Some(then) == now)))
     }
 }
 

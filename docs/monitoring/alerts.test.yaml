@@ -111,3 +111,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="CofferNoBackup"}', value: 1}
           - {labels: '{alertname="CofferBackupFailing"}', value: 1}
+
+  - name: a large upload that does not fit
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x20}
+      - {series: 'coffer_drive_total_bytes', values: 1000x20}
+      - {series: 'coffer_drive_available_bytes', values: 10x20}
+      - {series: 'coffer_drive_reusable_bytes', values: 10x20}
+      - {series: 'coffer_s3_requests_total{status="503"}', values: 1 2x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="CofferWritesRefused"}', value: 1}

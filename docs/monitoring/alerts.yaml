@@ -21,7 +21,11 @@ groups:
           summary: "Coffer runs but does not serve. `coffer health` says why."
 
       - alert: CofferWritesRefused
-        expr: coffer_writes_refused == 1
+        # On a drive with a little room, only large uploads fail.
+        expr: |
+          coffer_writes_refused == 1
+          or sum without (op, status) (increase(coffer_s3_requests_total{status="503"}[15m])) > 0
+          and coffer:room_bytes / coffer_drive_total_bytes < 0.15
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -31,7 +35,7 @@ groups:
         expr: coffer_damaged > 0
         labels: {severity: critical}
         annotations:
-          summary: "Stored data is damaged. The console names the objects: restore them, and test the drive."
+          summary: "Stored data is damaged. The console names the objects: delete and restore them, and test the drive."
 
       - alert: CofferNoBackup
         expr: coffer_backup_exists == 0

@@ -93,12 +93,14 @@ pub struct Backup {
 
 /// Begins a backup. It has every write that was acknowledged before.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreateBackup {
     /// Where to.
     pub target: Option<String>,
     /// If there is one, the store key goes along under it. At least 12 characters.
     pub passphrase: Option<Hidden>,
+    /// Use the target although it was emptied, or another copy of this store has used it last.
+    pub take_over: bool,
 }
 
 /// Begins to read every byte of a target.

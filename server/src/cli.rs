@@ -221,27 +221,30 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
         }),
         Command::Config(ConfigCommand::Check(args)) => config_check(&args.flags()),
         Command::Check { drive, json } => {
-            let (loaded, drive) = load_for_drive(drive, log)?;
+            let (loaded, drive) = load_for_drive(&drive.flags().without_root_key(), log)?;
             offline::check(&loaded.settings, &drive, json)
         }
         Command::RebuildIndex { drive, accept_loss } => {
-            let (mut loaded, drive) = load_for_drive(drive, log)?;
+            let (mut loaded, drive) = load_for_drive(&drive.flags().without_root_key(), log)?;
             loaded.settings.accept_loss |= accept_loss;
             offline::rebuild_index(&loaded.settings, &drive)
         }
         Command::ResetStoreKey { drive, yes } => {
-            let (loaded, drive) = load_for_drive(drive, log)?;
+            let (loaded, drive) = load_for_drive(&drive.flags().without_root_key(), log)?;
             offline::reset_store_key(&loaded.settings, &drive, yes)
         }
-        Command::Health { drive, json } => remote::health(&load(&drive.flags())?.settings, json),
+        Command::Health { drive, json } => {
+            let is_named = drive.drive.is_some();
+            remote::health(&load(&drive.flags().without_root_key())?.settings, is_named, json)
+        }
         Command::Env(drive) => {
-            let (loaded, drive) = load_for_drive(drive, log)?;
+            let (loaded, drive) = load_for_drive(&drive.flags(), log)?;
             print(&shell::exports(&loaded.settings, &drive)?)
         }
         Command::Audit(args) => remote::audit(*args),
         Command::Api(args) => remote::api(&args),
         Command::Signin { drive, ca } => {
-            let (loaded, drive) = load_for_drive(drive, log)?;
+            let (loaded, drive) = load_for_drive(&drive.flags(), log)?;
             remote::signin(&loaded.settings, &drive, ca.as_deref())
         }
     }
@@ -251,8 +254,8 @@ fn load(flags: &Flags) -> Result<Loaded, Failure> {
     config::load(flags, std::env::vars_os()).map_err(|problems| Failure::usage(lines(&problems)))
 }
 
-fn load_for_drive(args: DriveArgs, log: &Outlet) -> Result<(Loaded, PathBuf), Failure> {
-    let loaded = load(&args.flags())?;
+fn load_for_drive(flags: &Flags, log: &Outlet) -> Result<(Loaded, PathBuf), Failure> {
+    let loaded = load(flags)?;
     begin_log(&loaded, log)?;
     let drive = match loaded.settings.drives.as_slice() {
         [drive] => drive.clone(),

@@ -87,6 +87,11 @@ impl Endpoints {
         Self::of(settings, settings.s3_listen, settings.management_listen)
     }
 
+    /// Whether a server runs on this drive, and has said where.
+    pub(crate) fn are_published(drive: &Path) -> bool {
+        read(drive).is_ok_and(|found| found.is_some())
+    }
+
     /// Writes them to the drive's folder, for other commands to read.
     pub(crate) fn publish(&self, drive: &Path) -> io::Result<Published> {
         let temporary = drive.join(TEMPORARY);

@@ -47,11 +47,12 @@ pub(crate) fn reset_store_key(settings: &Settings, drive: &Path, yes: bool) -> R
     let Some(Forgotten { access_keys, users }) =
         block_on(wire_up::reset_store_key(settings, drive))??
     else {
-        return Err(Failure::failed("the key of this store is not lost; nothing was changed"));
+        return Err(Failure::failed("the key of this store is not lost; nothing was deleted"));
     };
     print(&format!(
         "The store has a new key: keep a copy of it apart from the data.\nUsers deleted: {users}; \
-         `coffer audit --topic identity` has their names and policies.\nAccess keys deleted: {}\n\
+         `coffer audit --topic identity` has those that were changed while it was kept.\n\
+         Access keys deleted: {}\n\
          The next start makes a new root key, unless one is configured.\n",
         access_keys.join(", ")
     ))

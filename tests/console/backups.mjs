@@ -32,7 +32,7 @@ walk("from no backup to a bucket that is back", async (open) => {
 
   await page.getByRole("button", { name: "Restore from backup 1" }).click();
   await send({ Bucket: "photos", "Under another name": "again" }, "Restore");
-  await page.getByText(/Keys restored from backup 1 .*: [1-9]/).waitFor();
+  await page.getByText(/Keys restored: [1-9]/).waitFor();
   const listed = (bucket) => call(page, "GET", `/api/v1/buckets/${bucket}/objects`);
   assert.deepEqual(await listed("again"), await listed("photos"));
 

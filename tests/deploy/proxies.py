@@ -22,7 +22,7 @@ class Proxy:
         self.names = {f"{name}.example.com": f"localhost:{port}" for name, port in zip(("s3", "console"), self.ports)}
         self.url, self.console_url = (f"https://{name}" for name in self.names.values())
         [settings] = blocks("docs/operations/proxy.md", "toml")
-        (self.folder / "coffer.toml").write_text(replaced(settings, self.names))
+        (self.folder / "coffer.toml").write_text(replaced(settings, {f"//{old}": f"//{new}" for old, new in self.names.items()}))
         self.cert = self.folder / "cert.pem"
         certificate(self.cert, self.folder / "key.pem")
         self.trust = ssl.create_default_context(cafile=self.cert)
@@ -87,6 +87,12 @@ class Proxy:
 @needs("nginx")
 class Nginx(Proxy, Case):
     sample, refusal = "nginx.conf", ["100", "403"]
+
+    def test_a_host_name_below_the_domain_names_a_bucket(self):
+        answer = run("curl", "-sS", "--cacert", self.cert, "--aws-sigv4", "aws:amz:us-east-1:s3",
+                     "--user", f"{ACCESS}:{SECRET}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                     "-H", "Host: missing.s3.example.com", f"{self.url}/first")
+        self.assertIn("NoSuchBucket", answer)
 
     def configure(self, sample):
         for port in self.ports:

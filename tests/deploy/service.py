@@ -69,6 +69,9 @@ class Pages(Case):
     def test_install(self):
         old_key = self.type("coffer env /var/lib/coffer")
         self.assertIn("730 d", self.type(*page("install")[3:]))
+        files = self.type("cat /etc/coffer/*")
+        self.assertTrue(self.type("set +e", page("install")[0], "cat /etc/coffer/*").endswith(files), "pasted again")
+        self.assertIn("no server is ready", self.type("coffer health /typo", code=1))
         self.assertIn("InvalidAccessKeyId", self.type("aws s3 ls", shell=old_key, code=255))
         self.type("systemctl reload coffer", "test ! -e /var/lib/coffer/credentials")
         self.type("systemctl kill --signal KILL coffer", "until coffer health; do sleep 0.2; done", HAS_THE_OBJECT)
@@ -85,6 +88,8 @@ class Pages(Case):
         upgrade, old_binary, old_copy = page("upgrade")
         self.type(upgrade, "aws s3 mb s3://newer", old_binary, "aws s3 ls s3://newer", old_copy, HAS_THE_OBJECT)
         self.assertNotIn("newer", self.type("aws s3 ls"))
+        self.type("systemctl reset-failed", "aws s3 mb s3://between", upgrade, old_copy, "aws s3 ls s3://between")
+        self.assertEqual(len(self.type("ls -d /var/lib/coffer.after.*/seg").split()), 2)
 
     def test_full_drive(self):
         put = "aws s3api put-object --bucket logs --body /mnt/log --key"

@@ -57,11 +57,11 @@ fn store(bench: &Bench, objects: u64, size: usize) -> anyhow::Result<[(f64, Stri
 
     fs::remove_dir_all(&target)?;
     cpu_of(&server, || Ok(()))?;
-    let mut puts = Plan { first: objects, duration: Some(Duration::from_secs(1)), ..puts };
-    let alone = p99(&server, &mut puts, |round| round < 7)?;
+    let mut puts = Plan { first: objects, duration: Some(Duration::from_secs(4)), ..puts };
+    let alone = p99(&server, &mut puts, |round| round < 3)?;
     let beside = thread::scope(|scope| {
         let backup = scope.spawn(back_up);
-        let beside = p99(&server, &mut puts, |round| round < 15 && !backup.is_finished());
+        let beside = p99(&server, &mut puts, |round| round < 3 && !backup.is_finished());
         backup.join().expect("it does not panic").and(beside)
     })?;
     server.stop()?;
@@ -69,7 +69,7 @@ fn store(bench: &Bench, objects: u64, size: usize) -> anyhow::Result<[(f64, Stri
         (first / reading, format!("{first:.2} and {reading:.2} CPU-s")),
         (100.0 * added as f64 / all as f64, format!("{} of {} MiB", added >> 20, all >> 20)),
         (100.0 * second / first, format!("{second:.2} CPU-s")),
-        (beside / alone, format!("{beside:.1} and {alone:.1} ms, medians of rounds of 1 s")),
+        (beside / alone, format!("{beside:.1} and {alone:.1} ms, medians of rounds of 4 s")),
     ])
 }
 
@@ -99,7 +99,7 @@ fn p99(server: &Server, puts: &mut Plan, goes_on: impl Fn(usize) -> bool) -> any
 fn back_up(bench: &Bench, server: &Server, target: &Path) -> anyhow::Result<()> {
     let key = server.management().credentials.as_ref().context("the server has a key")?;
     let output = Command::new(&bench.binary)
-        .arg("backup")
+        .args(["backup", "--take-over"])
         .arg(target)
         .env("COFFER_ENDPOINT", format!("http://{}", server.management().address))
         .envs([("COFFER_ACCESS_KEY", &key.access_key), ("COFFER_SECRET_KEY", &key.secret_key)])

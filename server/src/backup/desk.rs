@@ -94,7 +94,8 @@ impl BackupDesk for Backups {
             return Err(BackupRefusal::Field("passphrase", why));
         }
         let with = if passphrase.is_some() { ", with the store key" } else { "" };
-        let options = BackupOptions { passphrase, ..BackupOptions::default() };
+        let options =
+            BackupOptions { passphrase, takes_over: create.take_over, ..BackupOptions::default() };
         self.begin(
             allowed,
             format!("Backup to {target}{with}"),
@@ -131,10 +132,11 @@ impl BackupDesk for Backups {
         self.begin(allowed, title, async move |service, allowed, progress| {
             let backup = &service.repository(&target)?.find(which).await?;
             let from = &backup.bucket(&bucket).await?;
-            let into = &service.book.bucket_for(&allowed, (backup, &from.info), name).await?;
+            let (into, has_policy) =
+                &service.book.bucket_for(&allowed, (backup, &from.info), name).await?;
             let restore = RestoreObjects { backup, from, prefix: &prefix, into };
             let done = service.engine.restore_objects(restore, progress).await?;
-            Ok(words::restored(backup.number, backup.summary(), &done))
+            Ok(words::restored(backup.number, backup.summary(), &done, *has_policy))
         })
     }
 

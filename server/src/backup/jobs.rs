@@ -49,10 +49,14 @@ impl Jobs {
         work: impl AsyncFnOnce(&Progress) -> Result<Ended, BackupError> + Send + 'static,
     ) -> Result<BackupJob, BackupRefusal> {
         let mut jobs = self.lock();
-        if let Some(Job { title, ended: None, .. }) = jobs.front() {
+        if let Some(Job { title, ended: None, abort, .. }) = jobs.front() {
+            let way_out = if abort.is_aborted() {
+                "it stops as soon as its target answers; if that hangs, restart the server"
+            } else {
+                "wait for its end, or stop it with `coffer backup cancel`"
+            };
             return Err(BackupRefusal::NotNow(format!(
-                "another job is running ({title}): wait for its end, or stop it with `coffer backup \
-                 cancel`"
+                "another job is running ({title}): {way_out}"
             )));
         }
         let began =

@@ -1,6 +1,7 @@
 //! A prefix in a bucket of any S3 endpoint as the target of backups. It needs ListObjectsV2,
 //! GetObject, PutObject and DeleteObject, with the bucket in the path.
 
+use std::cmp::Ordering;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -198,7 +199,13 @@ impl Target for S3Target {
         Box::pin(async move {
             let len = range.end - range.start;
             let bytes = self.call(Call { range, ..self.on("GET", name) }).await?;
-            if bytes.len() as u64 == len { Ok(bytes) } else { Err(ErrorKind::UnexpectedEof.into()) }
+            match (bytes.len() as u64).cmp(&len) {
+                Ordering::Equal => Ok(bytes),
+                Ordering::Less => Err(ErrorKind::UnexpectedEof.into()),
+                Ordering::Greater => {
+                    Err(io::Error::new(ErrorKind::InvalidData, "it ignores Range"))
+                }
+            }
         })
     }
 

@@ -91,8 +91,7 @@ impl Backups {
             if !rests && self.0.next().is_some_and(|next| next <= now()) {
                 let title = format!("Scheduled backup to {target}");
                 let (service, target) = (Arc::clone(&self.0), target.clone());
-                let options =
-                    BackupOptions { continues: made.is_some(), ..BackupOptions::default() };
+                let options = BackupOptions::default();
                 let work = async move |progress: &Progress| {
                     service.back_up(&target, options, progress).await
                 };
@@ -175,7 +174,8 @@ impl Service {
         let repository = self.repository(target)?;
         let snapshot = self.engine.snapshot(self.settings.hold_max)?;
         let notes = [self.book.people(), self.set.clone()].concat();
-        let options = BackupOptions { keep: self.settings.keep, notes, ..options };
+        let continues = self.last(target).is_some() && !options.takes_over;
+        let options = BackupOptions { keep: self.settings.keep, continues, notes, ..options };
         let made = snapshot.back_up(&repository, options, progress).await?;
         let time = made.summary.time;
         let good = (made.summary.lacking == 0).then_some(time).or_else(|| self.last(target)?.good);

@@ -70,14 +70,14 @@ pub(crate) fn holds(number: u64, summary: &Summary) -> String {
     format!("Backup {number} of {time} (buckets: {buckets}, objects: {objects}, {size})")
 }
 
-pub(super) fn made(Made { number, summary, not_pruned }: &Made) -> Ended {
-    let mut text = vec![format!(
-        "{} is made; {} were copied.",
-        holds(*number, summary),
-        bytes(summary.written)
-    )];
+pub(super) fn made(Made { number, summary, has_key, not_pruned }: &Made) -> Ended {
+    let (backup, copied) = (holds(*number, summary), bytes(summary.written));
+    let with = if *has_key { "with" } else { "without" };
+    let mut text = vec![format!("{backup} is made, {with} the store key; {copied} were copied.")];
     if summary.lacking > 0 {
-        text.push(format!("{LACKS}: the console names them; delete or replace them."));
+        text.push(format!(
+            "{LACKS}: the console or `coffer check` names them; delete or replace them."
+        ));
     }
     text.extend(not_pruned.iter().map(|why| format!("Older backups were not removed: {why}.")));
     (if text.len() == 1 { JobState::Done } else { JobState::Damaged }, text.join(" "))
@@ -100,15 +100,24 @@ pub(crate) fn verified(verified: &Verified) -> Ended {
     (JobState::Damaged, text)
 }
 
-pub(super) fn restored(number: u64, summary: &Summary, done: &RestoredObjects) -> Ended {
-    let RestoredObjects { restored, same, newer, damaged, damaged_keys } = done;
+pub(super) fn restored(
+    number: u64,
+    summary: &Summary,
+    done: &RestoredObjects,
+    has_policy: Option<bool>,
+) -> Ended {
+    let RestoredObjects { restored, same, left_out, newer, damaged, damaged_keys } = done;
     let from = format!("backup {number} of {}", utc(summary.time));
-    let mut text = vec![format!("Keys restored from {from}: {restored}.")];
+    let mut text = vec![format!("From {from}. Keys restored: {restored}.")];
     text.extend((*same > 0).then(|| format!("There already: {same}.")));
-    text.extend((*newer > 0).then(|| {
-        format!(
-            "Written since, and left as they are: {newer}; restore under another name to get these."
-        )
+    text.extend((*newer > 0).then(|| format!("Changed since, and left as they are: {newer}.")));
+    text.extend((*left_out > 0).then(|| format!("Versions that did not come back: {left_out}.")));
+    if newer + left_out > 0 {
+        text.push("A restore under a new name brings everything.".to_owned());
+    }
+    text.extend(has_policy.map(|has| {
+        let how = if has { "in effect" } else { "not in effect: check who may use the bucket" };
+        format!("The bucket policy of the backup is {how}.")
     }));
     if restored + same + newer + damaged == 0 {
         text.push("It has no such keys: check the prefix, or choose an older backup.".to_owned());

@@ -49,6 +49,14 @@ pub(crate) struct Flags {
     pub(crate) values: Vec<(&'static str, Vec<String>)>,
 }
 
+impl Flags {
+    /// For commands that do not need the root key, and may run as a user who cannot read its file.
+    pub(crate) fn without_root_key(mut self) -> Self {
+        self.values.push(("root_key_file", vec![String::new()]));
+        self
+    }
+}
+
 /// Settings, and where they were read.
 pub(crate) struct Loaded {
     /// The settings.

@@ -25,6 +25,10 @@ pub(crate) struct BackupArgs {
     /// Let the store key go along, under the passphrase in this file; once for a target is enough
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
+    /// Use the target although it was emptied, or this store was restored, moved or copied since its
+    /// last backup there
+    #[arg(long)]
+    take_over: bool,
     #[command(flatten)]
     on: TargetArgs,
 }
@@ -72,12 +76,18 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
             }
             let passphrase = args.passphrase_file.as_deref().map(secret_in).transpose()?;
             let passphrase = passphrase.map(|text| Hidden::new(text.as_str()));
-            let job = &args.on.job;
-            job.follow(job.call(&CreateBackup { target: args.on.named(), passphrase })?)
+            let (job, take_over) = (&args.on.job, args.take_over);
+            job.set_remote(true)?;
+            job.follow(job.call(&CreateBackup {
+                target: args.on.named(),
+                passphrase,
+                take_over,
+            })?)
         }
         Some(Other::List(on)) => list(&on),
         Some(Other::Verify(on)) => verify(&on),
         Some(Other::Status(job)) => {
+            job.set_remote(false)?;
             let state = job.call(&GetBackupState {})?;
             print(&if job.json { json(&state) } else { status(state) })
         }

@@ -27,10 +27,15 @@ struct Health {
     damaged: u64,
 }
 
-/// Carries the command out. `/healthz` has the status of `/readyz`, and says why.
-pub(crate) fn health(settings: &Settings, json: bool) -> Result<(), Failure> {
+/// Carries the command out; the drive `is_named` on its line, or only by the settings.
+/// `/healthz` has the status of `/readyz`, and says why.
+pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<(), Failure> {
     let of = |drive: &Path| Endpoints::find(settings, drive).nearest_management().to_owned();
     let url = &match settings.drives.first() {
+        // The usual port may be that of another store.
+        Some(drive) if is_named && !Endpoints::are_published(drive) => {
+            return Err(Failure::failed(format!("no server is ready on {}", drive.display())));
+        }
         Some(drive) => of(drive),
         None => std::env::var(ENDPOINT_VARIABLE).unwrap_or_else(|_| of(Path::new(USUAL_DRIVE))),
     };

@@ -61,15 +61,25 @@ impl JobArgs {
         Ok(asked.is_err_and(|error| error.may_pass()))
     }
 
-    /// Calls the server, after telling it the way to S3 if one is given.
-    pub(super) fn call<E: Endpoint<At = ()>>(&self, request: &E) -> Result<E::Answer, Failure> {
-        let (client, runtime) = (self.server.client()?, runtime()?);
-        if let Some(Remote { url, region, key }) = self.remote()? {
-            let (secret, access_key) = (Hidden::new(key.secret.expose()), key.access_key);
-            runtime
-                .block_on(client.call(&(), &SetBackupRemote { url, region, access_key, secret }))?;
+    /// Tells the server the way to S3, if one is given. Only a backup `replaces` the one that it has:
+    /// the schedule depends on it.
+    pub(super) fn set_remote(&self, replaces: bool) -> Result<(), Failure> {
+        let Some(Remote { url, region, key }) = self.remote()? else { return Ok(()) };
+        match self.call(&GetBackupState {})?.remote.filter(|_| !replaces) {
+            Some(known) if known == url.trim_end_matches('/') => Ok(()),
+            Some(known) => Err(Failure::usage(format!(
+                "the server has one endpoint for s3://, {known}: leave --s3-url out, or change it \
+                 in the console"
+            ))),
+            None => {
+                let (secret, access_key) = (Hidden::new(key.secret.expose()), key.access_key);
+                self.call(&SetBackupRemote { url, region, access_key, secret })
+            }
         }
-        Ok(runtime.block_on(client.call(&(), request))?)
+    }
+
+    pub(super) fn call<E: Endpoint<At = ()>>(&self, request: &E) -> Result<E::Answer, Failure> {
+        Ok(runtime()?.block_on(self.server.client()?.call(&(), request))?)
     }
 
     /// Shows a job of the server until it ends.

@@ -70,12 +70,13 @@ impl RestoreArgs {
         if let Some(bucket) = self.bucket {
             let (target, prefix) = (Some(self.source.to_string()), self.prefix.unwrap_or_default());
             let restore = RestoreBucket { target, number, at, bucket, prefix, into: self.into };
+            self.job.set_remote(false)?;
             return self.job.follow(self.job.call(&restore)?);
         }
         let drive = self.drive.as_deref().expect("required without a bucket");
         offline::as_owner(drive)?;
         let values = self.store_key_file.iter().map(|file| ("store_key_file", vec![file.clone()]));
-        let settings = load(&Flags { config: None, values: values.collect() })?;
+        let settings = load(&Flags { config: None, values: values.collect() }.without_root_key())?;
         let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
         self.job.end(self.job.locally(&self.source, async |repository, progress| {
             self.whole(&repository.find(which).await?, settings, drive, progress).await
@@ -90,14 +91,13 @@ impl RestoreArgs {
         progress: &Progress,
     ) -> Result<Ended, Failure> {
         if let Some(file) = &self.passphrase_file
-            && backup.has_key().await?
+            && backup.has_key()
         {
-            settings.store_key =
-                Some(Zeroizing::new(*backup.key(&secret_in(file)?).await?.as_bytes()));
+            settings.store_key = Some(Zeroizing::new(*backup.key(&secret_in(file)?)?.as_bytes()));
         }
         let opens = settings.store_key.clone().map(|key| backup.opens_with(&StoreKey::new(key)));
         if opens != Some(true) && !self.without_store_key {
-            return Err(ask_for_key(opens.is_some(), backup.has_key().await?));
+            return Err(ask_for_key(opens.is_some(), backup.has_key()));
         }
         // A key that the settings name stays away from the drive, as it does for a server.
         let writes_key = self.store_key_file.is_some() || self.passphrase_file.is_some();
@@ -159,6 +159,10 @@ fn told(backup: &Backup, drive: &Path, has_secrets: bool, lacking: u64) -> Ended
         );
     }
     lines.push(format!("Start it with: coffer serve {drive}"));
+    lines.push(
+        "If it replaces the old store, `coffer backup --take-over` goes on with its backups."
+            .to_owned(),
+    );
     if lacking == 0 {
         return (JobState::Done, lines.join("\n"));
     }

@@ -15,8 +15,8 @@ use coffer_storage_engine::bucket::{BucketInfo, ListBuckets};
 use coffer_storage_engine::object::VersionInfo;
 use coffer_storage_engine::object::list::{ListEntry, ListVersions};
 use coffer_storage_engine::ports::{Target, World};
-use futures::FutureExt;
 use futures::future::BoxFuture;
+use futures::{FutureExt, TryFutureExt};
 
 use super::client::{Client, OWNER};
 use crate::place::TARGET;
@@ -45,7 +45,12 @@ impl Backups {
 
     pub(crate) fn repository(ports: &World, delay: Duration) -> Repository {
         let folder = FolderTarget::new(Arc::clone(&ports.file_system), TARGET.into());
-        Repository::new(Arc::new(Slow { folder, ports: ports.clone(), delay }))
+        Repository::new(Arc::new(Slow {
+            folder,
+            ports: ports.clone(),
+            delay,
+            fresh: Mutex::default(),
+        }))
     }
 
     /// What the backup with these notes has to hold.
@@ -74,7 +79,7 @@ impl Backups {
         let mut session = client.session.lock();
         match made {
             Err(BackupError::HeldTooMuch) if hold_max < u64::MAX => {}
-            Err(BackupError::Target(_)) if session.may_fail => {}
+            Err(BackupError::Target(_) | BackupError::Index(_)) if session.may_fail => {}
             Err(error) if !client.watch.is_over() => session.violated(format!("backup: {error}")),
             _ => {}
         }
@@ -141,11 +146,18 @@ struct Slow {
     folder: FolderTarget,
     ports: World,
     delay: Duration,
+    /// The manifest that was just written: listings lag, and lack it.
+    fresh: Mutex<String>,
 }
 
 impl Target for Slow {
     fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, io::Result<Vec<(String, u64)>>> {
-        self.folder.list(folder)
+        let fresh = self.fresh.lock().expect("a panic ends the run").clone();
+        let listed = self.folder.list(folder).map_ok(move |mut names| {
+            names.retain(|(name, _)| *name != fresh);
+            names
+        });
+        listed.boxed()
     }
 
     fn get<'a>(&'a self, name: &'a str, range: Range<u64>) -> BoxFuture<'a, io::Result<Bytes>> {
@@ -153,6 +165,9 @@ impl Target for Slow {
     }
 
     fn put<'a>(&'a self, name: &'a str, bytes: Bytes) -> BoxFuture<'a, io::Result<()>> {
+        if let Some(manifest) = name.strip_prefix("backups/") {
+            manifest.clone_into(&mut self.fresh.lock().expect("a panic ends the run"));
+        }
         self.ports.runtime.sleep(self.delay).then(|()| self.folder.put(name, bytes)).boxed()
     }
 

@@ -42,7 +42,7 @@ pub(super) fn cut(
     let mut dump = DumpWriter::new(Vec::new(), &header).map_err(BackupError::store)?;
     let (mut first, mut last, mut bytes) = (None, Vec::new(), 0);
     for row in range {
-        let (key, value) = row.map_err(BackupError::store)?;
+        let (key, value) = row.map_err(MetadataError::from)?;
         dump.push(0, &key, &value).map_err(BackupError::store)?;
         first.get_or_insert_with(|| key.to_vec());
         (*key).clone_into(&mut last);

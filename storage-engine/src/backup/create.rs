@@ -7,14 +7,14 @@ use coffer_types::{ExtentId, GroupId};
 use zeroize::Zeroizing;
 
 use super::packs::Packer;
-use super::repository::{Listed, ROWS, files_of, if_whole, path};
+use super::repository::{Listed, ROWS, files_of, path};
 use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
 use crate::format::backup::{Blob, Chunk, Manifest, Rows, Summary};
 use crate::index::{Position, TableId};
-use crate::metadata::query;
 use crate::metadata::rows::{Row, StatsRow};
 use crate::metadata::tables::{EXTENTS, TABLES};
+use crate::metadata::{MetadataError, query};
 use crate::model::all_groups;
 
 /// How to make a backup.
@@ -24,6 +24,8 @@ pub struct BackupOptions {
     pub keep: usize,
     /// Whether to refuse an empty target, because it should have backups: its mount may be missing.
     pub continues: bool,
+    /// Whether to go on although another copy of the store has made the last backup.
+    pub takes_over: bool,
     /// If there is one, the store key goes along under it.
     pub passphrase: Option<Zeroizing<String>>,
     /// See [`Summary::notes`].
@@ -37,6 +39,8 @@ pub struct Made {
     pub number: u64,
     /// What it holds.
     pub summary: Summary,
+    /// Whether it has the store key, under a passphrase.
+    pub has_key: bool,
     /// Why older backups were not removed, if they were not.
     pub not_pruned: Option<BackupError>,
 }
@@ -51,11 +55,7 @@ impl Snapshot {
     ) -> Result<Made, BackupError> {
         let store = self.store.clone();
         let mut writer = Writer::open(repository, &store, !options.continues).await?;
-        let mut made = self.commit(&mut writer, &options, progress).await;
-        if let Ok(made) = &mut made {
-            progress.begin(Stage::Pruning, 0);
-            made.not_pruned = prune::prune(&mut writer, options.keep, true).await.err();
-        }
+        let made = self.commit(&mut writer, options, progress).await;
         writer.unlock().await;
         made
     }
@@ -63,38 +63,47 @@ impl Snapshot {
     async fn commit(
         &self,
         writer: &mut Writer<'_>,
-        options: &BackupOptions,
+        options: BackupOptions,
         progress: &Progress,
     ) -> Result<Made, BackupError> {
         let repository = writer.repository;
         writer.lock().await?;
-        let listed = repository.listed().await?;
-        let mut last = None;
-        for listed in &listed {
-            last = if_whole(repository.manifest(*listed).await)?;
-            if last.is_some() {
-                break;
-            }
+        let mut listed = repository.listed().await?;
+        let last = repository.first_whole(&listed).await?;
+        if options.continues && listed.is_empty() {
+            return Err(BackupError::Emptied);
+        }
+        if !options.takes_over && last.as_ref().is_some_and(|last| last.writer != writer.name) {
+            return Err(BackupError::OtherCopy);
+        }
+        writer.look().await?;
+        if let Some(last) = &last {
+            writer.sample(last).await?;
         }
         // So that a lower `keep` makes room in a full target. If it fails, so does the later one.
         if options.keep > 0 && listed.len() > options.keep {
-            let _ = prune::prune(writer, options.keep, false).await;
+            let _ = prune::prune(writer, &listed, options.keep, false).await;
+            writer.look().await?;
+            listed.truncate(options.keep);
         }
-        writer.look().await?;
         let mut manifest = self.copy(writer, last.as_ref(), progress).await?;
-        if let Some(passphrase) = &options.passphrase {
-            passphrase::save(repository, &self.store, passphrase).await?;
-        }
+        let sealed =
+            options.passphrase.map(|passphrase| passphrase::seal(&self.store, &passphrase));
+        manifest.sealed_key =
+            sealed.or_else(|| last.filter(|it| it.key == manifest.key)?.sealed_key);
+        manifest.summary.notes = options.notes;
         writer.lock().await?;
         writer.look().await?;
         if let Some(gone) = manifest.chunks().flat_map(files_of).find(|file| !writer.has(*file)) {
             return Err(BackupError::Changed(path(gone)));
         }
-        manifest.summary.notes.clone_from(&options.notes);
         let (bytes, number) = (manifest.encode(), listed.first().map_or(1, |it| it.number + 1));
-        let name = Listed { number, blob: Blob::of(&bytes) }.path();
-        repository.target.put(&name, bytes.into()).await?;
-        Ok(Made { number, summary: manifest.summary, not_pruned: None })
+        listed.insert(0, Listed { number, blob: Blob::of(&bytes) });
+        repository.target.put(&listed[0].path(), bytes.into()).await?;
+        progress.begin(Stage::Pruning, 0);
+        let not_pruned = prune::prune(writer, &listed, options.keep, true).await.err();
+        let has_key = manifest.sealed_key.is_some();
+        Ok(Made { number, summary: manifest.summary, has_key, not_pruned })
     }
 
     /// Copies rows and extents, and returns the manifest that names them.
@@ -124,7 +133,8 @@ impl Snapshot {
         summary.written = writer.written;
         let identity = self.store.identity();
         let (features, store, key) = (identity.incompatible, identity.store, identity.store_key.0);
-        Ok(Manifest { features, store, key, newer: self.newer, summary, groups })
+        let (sealed_key, writer, newer) = (None, writer.name.clone(), self.newer);
+        Ok(Manifest { features, store, key, sealed_key, writer, newer, summary, groups })
     }
 
     async fn copy_rows(
@@ -179,7 +189,7 @@ impl Snapshot {
         let (from, mut bytes) = (last.newer.to_bytes(), 0);
         for group in self.store.data_groups() {
             for row in self.view(group)?.range(EXTENTS, Bound::Included(&from), Bound::Unbounded) {
-                let (key, value) = row.map_err(BackupError::store)?;
+                let (key, value) = row.map_err(MetadataError::from)?;
                 bytes += chunks::extent(&key, &value)?.len;
             }
         }

@@ -24,10 +24,19 @@ pub enum BackupError {
     OtherStore,
     /// The target is empty, although it had backups.
     #[error(
-        "the target is empty, although backups were made to it: mount it again, or make a backup \
-         by hand to begin anew"
+        "the backups that were made to the target are not there: mount it again, or begin anew \
+         with `coffer backup --take-over`"
     )]
     Emptied,
+    /// Another copy of the store has made the last backup.
+    #[error(
+        "the last backup there is of another copy of this store, whose backups this one would \
+         prune: if this one was restored or moved in its place, run `coffer backup --take-over`"
+    )]
+    OtherCopy,
+    /// A manifest that is to be kept cannot be read.
+    #[error("{0} is damaged, so it is not known what it needs: put it back, or remove that file")]
+    Unknown(String),
     /// No backup is the one that was asked for.
     #[error("there is no such backup: check the target, and see `coffer backup list`")]
     NoBackup,
@@ -82,6 +91,9 @@ pub enum BackupError {
     /// The passphrase does not open the key.
     #[error("the passphrase does not open the store key of this backup")]
     Passphrase,
+    /// The view of an index is gone, as after a checkpoint that has failed.
+    #[error("an index of the store cannot be read ({0}): see `coffer health`, and try again")]
+    Index(String),
     /// The store has refused.
     #[error("{0}")]
     Store(String),
@@ -114,7 +126,10 @@ impl From<io::Error> for BackupError {
 
 impl From<MetadataError> for BackupError {
     fn from(error: MetadataError) -> Self {
-        Self::store(error)
+        match error {
+            MetadataError::Index(error) => Self::Index(chain(&*error)),
+            other => Self::store(other),
+        }
     }
 }
 

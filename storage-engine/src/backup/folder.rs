@@ -2,6 +2,7 @@
 
 use std::future::poll_fn;
 use std::io;
+use std::io::ErrorKind::{IsADirectory, NotFound, PermissionDenied};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -33,9 +34,13 @@ impl FolderTarget {
         let mut files = Vec::with_capacity(names.len());
         for name in names {
             let len = self.fs.open(&path.join(&name), OpenMode::Read).and_then(|file| file.len());
-            // Folders, which only the top has, may not open.
-            let len = if_there(len).or_else(|e| folder.is_empty().then_some(None).ok_or(e))?;
-            files.push((name, len.unwrap_or(0)));
+            // Folders and the files of other users may not open, and others may be gone by now.
+            let len = len.or_else(|error| match error.kind() {
+                NotFound | IsADirectory | PermissionDenied => Ok(0),
+                _ if folder.is_empty() => Ok(0),
+                _ => Err(error),
+            });
+            files.push((name, len?));
         }
         Ok(files)
     }
@@ -113,7 +118,7 @@ fn parent(path: &Path) -> &Path {
 
 fn if_there<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) if error.kind() == NotFound => Ok(None),
         other => other.map(Some),
     }
 }

@@ -4,9 +4,10 @@
 //! Nothing that is there is replaced or hidden. So clients may write meanwhile, and a restore that
 //! was interrupted is finished by the next one.
 
+use std::collections::BTreeSet;
 use std::pin::pin;
 
-use coffer_types::{ObjectKey, UploadId, VersionSeq};
+use coffer_types::{ObjectKey, Timestamp, UploadId, VersionSeq};
 use futures::stream::{FuturesOrdered, StreamExt};
 use tokio::sync::Semaphore;
 
@@ -52,7 +53,9 @@ pub struct RestoredObjects {
     pub restored: u64,
     /// Keys that were as in the backup.
     pub same: u64,
-    /// Keys that were written since the backup, and stay as they are.
+    /// Versions of the other keys that the bucket lacks: it keeps none, or has newer ones.
+    pub left_out: u64,
+    /// Keys that were changed since the backup, and stay as they are.
     pub newer: u64,
     /// Keys whose bytes are damaged in the backup.
     pub damaged: u64,
@@ -81,6 +84,8 @@ pub(crate) async fn restore_objects(
         bytes += keys.drain(..).map(|(_, versions)| size(&versions)).sum::<u64>();
     }
     progress.begin(Stage::Bytes, bytes);
+    let position = backup.manifest.groups[usize::from(from.info.group.0)].index;
+    let original = if into.id == from.info.id { position } else { 0 };
     let mut done = RestoredObjects::default();
     for (at, chunk) in chunks.iter().enumerate() {
         backup.histories(from, (chunk, &stem), &mut keys).await?;
@@ -88,7 +93,9 @@ pub(crate) async fn restore_objects(
         let open = keys.pop_if(|_| at + 1 < chunks.len());
         let contents = Contents::of(backup, &from.info, &keys).await?;
         let memory = Semaphore::new(store.limits().pack_max);
-        Restorer { store, into, contents, memory, progress }.all(&keys, &mut done).await?;
+        Restorer { store, into, original, contents, memory, progress }
+            .all(&keys, &mut done)
+            .await?;
         keys = open.into_iter().collect();
     }
     Ok(done)
@@ -98,12 +105,22 @@ fn size(versions: &[VersionRow]) -> u64 {
     versions.iter().map(|version| version.size).sum()
 }
 
+/// What tells a version from the others of its key, without its id.
+fn mark(version: &VersionRow) -> (Timestamp, String) {
+    (version.modified, version.etag.to_etag().to_string())
+}
+
 /// The versions to add, if a key has those that are `present`. Both lists have the newest first.
-fn missing<'v>(saved: &'v [VersionRow], present: &[VersionRow]) -> Result<&'v [VersionRow], Fate> {
-    let same = |(one, other): (&VersionRow, &VersionRow)| {
-        (one.modified, &one.etag) == (other.modified, &other.etag)
-    };
-    if present.len() < saved.len() && saved.iter().rev().zip(present.iter().rev()).all(same) {
+/// Only if a restore `may_have_begun` does a history get the rest of its versions: otherwise
+/// somebody has removed them, to make an older one current.
+fn missing<'v>(
+    saved: &'v [VersionRow],
+    present: &[VersionRow],
+    may_have_begun: bool,
+) -> Result<&'v [VersionRow], Fate> {
+    let same = |(one, other)| mark(one) == mark(other);
+    let is_begun = may_have_begun && saved.iter().rev().zip(present.iter().rev()).all(same);
+    if is_begun && present.len() < saved.len() {
         return Ok(&saved[..saved.len() - present.len()]);
     }
     let current = |all: &[VersionRow]| all.first().is_some_and(|newest| !newest.delete_marker);
@@ -118,6 +135,8 @@ fn missing<'v>(saved: &'v [VersionRow], present: &[VersionRow]) -> Result<&'v [V
 struct Restorer<'a> {
     store: &'a Store,
     into: &'a BucketInfo,
+    /// Versions up to this position were in that bucket at the backup.
+    original: u64,
     contents: Contents<'a>,
     /// Bytes of extents that may be in memory.
     memory: Semaphore,
@@ -131,12 +150,15 @@ impl Restorer<'_> {
             for (key, versions) in keys.by_ref().take(AT_ONCE - running.len()) {
                 running.push_back(self.key(key, versions));
             }
-            match running.next().await.transpose()? {
-                None => return Ok(()),
-                Some(Fate::Restored) => done.restored += 1,
-                Some(Fate::Same) => done.same += 1,
-                Some(Fate::Newer) => done.newer += 1,
-                Some(Fate::Damaged(key)) => {
+            let Some((fate, left_out)) = running.next().await.transpose()? else { return Ok(()) };
+            if matches!(fate, Fate::Restored | Fate::Same) {
+                done.left_out += left_out as u64;
+            }
+            match fate {
+                Fate::Restored => done.restored += 1,
+                Fate::Same => done.same += 1,
+                Fate::Newer => done.newer += 1,
+                Fate::Damaged(key) => {
                     done.damaged += 1;
                     done.damaged_keys.push(key);
                     done.damaged_keys.truncate(NAMED_MAX);
@@ -145,27 +167,27 @@ impl Restorer<'_> {
         }
     }
 
-    async fn key(&self, key: &ObjectKey, all: &[VersionRow]) -> Result<Fate, BackupError> {
+    /// Also returns how many of its versions the bucket still lacks.
+    async fn key(&self, key: &ObjectKey, all: &[VersionRow]) -> Result<(Fate, usize), BackupError> {
         let (mut after, present) = self.present(key).map_err(BackupError::store)?;
         let saved = match self.into.versioning {
             Versioning::Enabled => all,
             _ => &all[..usize::from(!all[0].delete_marker)],
         };
-        let missing = missing(saved, &present);
-        self.progress.advance(size(all) - missing.as_ref().map_or(0, |missing| size(missing)));
-        let (missing, mut fate) = match missing {
-            Ok(missing) => (missing, Fate::Restored),
-            Err(fate) => return Ok(fate),
-        };
+        let missing = missing(saved, &present, after.is_none_or(|newest| newest.0 > self.original));
+        let (missing, mut fate) =
+            missing.map_or_else(|fate| (&[][..], fate), |it| (it, Fate::Restored));
+        self.progress.advance(size(all) - size(missing));
         for version in missing.iter().rev() {
             match self.version(key, version, after).await {
-                Ok(None) => return Ok(Fate::Newer),
+                Ok(None) => return Ok((Fate::Newer, 0)),
                 Ok(added) => after = added,
                 Err(BackupError::Damaged(_)) => fate = Fate::Damaged(key.clone()),
                 Err(error) => return Err(error),
             }
         }
-        Ok(fate)
+        let has: BTreeSet<_> = present.iter().chain(missing).map(mark).collect();
+        Ok((fate, all.iter().filter(|it| !it.delete_marker && !has.contains(&mark(it))).count()))
     }
 
     /// The versions that the key has, and the position of the newest.

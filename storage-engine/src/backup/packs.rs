@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
 use bytes::BytesMut;
 use coffer_types::{ExtentId, GroupId};
@@ -22,6 +23,10 @@ use crate::ports::{ReadError, ShardRange};
 const SPARSE: u64 = 4;
 /// Bytes are hashed in runs of this length, while the processor still has them in its cache.
 const HASH_RUN: usize = 256 << 10;
+/// Above a command a millisecond, a backup rests so many times as long as it works.
+const REST: u32 = 3;
+/// A pack that takes longer has waited for its target, not for the drive.
+const REST_MAX: Duration = Duration::from_secs(2);
 
 /// For each extent of a chunk: its pack, and its offset there.
 type Found = Vec<Option<(Blob, u64)>>;
@@ -86,7 +91,9 @@ impl<'a, 'w> Packer<'a, 'w> {
                 len <= self.snapshot.store.limits().pack_max as u64
             });
             let (now, later) = rest.split_at(fit.count().max(1));
+            let began = self.moment();
             self.write_pack(group, &extents, now, &mut found).await?;
+            self.give_way(began).await;
             rest = later;
         }
         let places = places(group, &extents, &found, 0..extents.len());
@@ -95,6 +102,22 @@ impl<'a, 'w> Packer<'a, 'w> {
             packs: places.packs.iter().map(|(pack, _)| *pack).collect(),
             lacking: found.iter().filter(|place| place.is_none()).count() as u64,
         }))
+    }
+
+    /// The time, and the commands that the store has applied by now.
+    fn moment(&self) -> (Duration, u64) {
+        let store = &self.snapshot.store;
+        let applied = store.data_groups().map(|group| store.view(group).position().index);
+        (store.world().clock.monotonic(), applied.sum())
+    }
+
+    /// Rests after a pack during which clients were busy writing: they wait for the same drive.
+    async fn give_way(&self, (began, before): (Duration, u64)) {
+        let (now, applied) = self.moment();
+        let took = now.saturating_sub(began);
+        if u128::from(applied - before) > took.as_millis() {
+            self.snapshot.store.sleep((took * REST).min(REST_MAX)).await;
+        }
     }
 
     async fn extents(&mut self, chunk: &Chunk) -> Result<Vec<Extent>, BackupError> {
@@ -190,6 +213,7 @@ impl<'a, 'w> Packer<'a, 'w> {
             Err(ReadError::Absent { .. } | ReadError::Corrupt { .. } | ReadError::Io { .. }) => {
                 self.snapshot.held(|_| false)
             }
+            Err(ReadError::Index(why)) => self.snapshot.held(|_| Err(BackupError::Index(why)))?,
             Err(error) => self.snapshot.held(|_| Err(BackupError::store(error)))?,
         }
     }

@@ -1,14 +1,13 @@
-//! The store key in a target, under a passphrase. It is saved once, and opens all backups that this
-//! key has sealed; the passphrase is kept nowhere.
+//! The store key under a passphrase. Each manifest takes it over from the one before, so the
+//! passphrase is given once and kept nowhere.
 //!
-//! The file is a version byte (1), a salt of 16 bytes, and the key as a sealed value
+//! It is a version byte (1), a salt of 16 bytes, and the key as a sealed value
 //! ([`crate::encryption`]). What seals it is Argon2id of the passphrase, with 32 MiB and 6 passes.
 
 use argon2::{Algorithm, Argon2, Params, Version};
 use zeroize::Zeroizing;
 
-use super::repository::KEYS;
-use super::{Backup, BackupError, Repository};
+use super::{Backup, BackupError};
 use crate::encryption::Sealer;
 use crate::format::store_key::StoreKey;
 use crate::store::Store;
@@ -16,44 +15,28 @@ use crate::store::Store;
 const VERSION: u8 = 1;
 const SALT: usize = 16;
 
-pub(super) async fn save(
-    repository: &Repository,
-    store: &Store,
-    passphrase: &str,
-) -> Result<(), BackupError> {
+pub(super) fn seal(store: &Store, passphrase: &str) -> Vec<u8> {
     let (key, mut salt) = (store.key(), [0; SALT]);
     store.rand().fill(&mut salt);
     let sealed = sealer(passphrase, &salt).seal(&key.id().0, key.as_bytes(), store.rand());
-    let file = [&[VERSION], &salt[..], &sealed].concat();
-    Ok(repository.target.put(&format!("{KEYS}/{}", name(key.id().0)), file.into()).await?)
+    [&[VERSION], &salt[..], &sealed].concat()
 }
 
 impl Backup {
-    /// Whether its store key is in the target, under a passphrase.
-    pub async fn has_key(&self) -> Result<bool, BackupError> {
-        Ok(self.key_file().await?.is_some())
+    /// Whether it has its store key, under a passphrase.
+    pub fn has_key(&self) -> bool {
+        self.manifest.sealed_key.is_some()
     }
 
     /// That key.
-    pub async fn key(&self, passphrase: &str) -> Result<StoreKey, BackupError> {
-        let (name, len) = self.key_file().await?.ok_or(BackupError::Passphrase)?;
-        let file = self.repository.unverified(&format!("{KEYS}/{name}"), 0..len).await?;
-        let open = || {
-            let (salt, sealed) = file.strip_prefix(&[VERSION])?.split_first_chunk()?;
+    pub fn key(&self, passphrase: &str) -> Result<StoreKey, BackupError> {
+        let open = |bytes: &[u8]| {
+            let (salt, sealed) = bytes.strip_prefix(&[VERSION])?.split_first_chunk()?;
             let key = sealer(passphrase, salt).open(&self.manifest.key, sealed).ok()?;
             Some(StoreKey::new(Zeroizing::new(key.as_slice().try_into().ok()?)))
         };
-        open().ok_or(BackupError::Passphrase)
+        self.manifest.sealed_key.as_deref().and_then(open).ok_or(BackupError::Passphrase)
     }
-
-    async fn key_file(&self) -> Result<Option<(String, u64)>, BackupError> {
-        let files = self.repository.target.list(KEYS).await?;
-        Ok(files.into_iter().find(|(found, _)| *found == name(self.manifest.key)))
-    }
-}
-
-fn name(id: [u8; 8]) -> String {
-    format!("{:016x}", u64::from_be_bytes(id))
 }
 
 fn sealer(passphrase: &str, salt: &[u8; SALT]) -> Sealer {

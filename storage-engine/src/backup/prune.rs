@@ -4,34 +4,39 @@
 use std::collections::BTreeSet;
 
 use super::BackupError;
-use super::repository::{BACKUPS, DAMAGED, PACKS, PLACES, ROWS, UNFINISHED, files_of, if_whole};
+use super::repository::{
+    BACKUPS, DAMAGED, Listed, PACKS, PLACES, ROWS, UNFINISHED, files_of, if_whole,
+};
 use super::writer::Writer;
-use crate::format::backup::Blob;
+use crate::format::backup::{Blob, Manifest};
 
-/// Keeps the newest `keep` backups, and the newest that lacks nothing. What interrupted backups have
-/// left is kept, too, until one `has_finished`.
+/// Keeps the newest `keep` backups, and the newest that is whole. What interrupted backups have left
+/// is kept, too, until one `has_finished`. The `known` ones count even if a listing that lags lacks
+/// them.
 pub(super) async fn prune(
     writer: &mut Writer<'_>,
+    known: &[Listed],
     keep: usize,
     has_finished: bool,
 ) -> Result<(), BackupError> {
     let repository = writer.repository;
-    let (mut needed, mut has_complete) = (BTreeSet::new(), false);
-    for (newer, listed) in repository.listed().await?.into_iter().enumerate() {
-        let manifest = if keep == 0 || newer < keep {
-            // If it is not known what this one needs, nothing may go.
-            Some(repository.manifest(listed).await?)
-        } else if has_complete {
-            None
+    let all: BTreeSet<_> = [&repository.listed().await?, known].concat().into_iter().collect();
+    let (mut needed, mut has_whole) = (BTreeSet::new(), false);
+    for (newer, listed) in all.into_iter().rev().enumerate() {
+        let is_new = keep == 0 || newer < keep;
+        let manifest = if_whole(repository.manifest(listed).await)?;
+        let files: Vec<_> = manifest.iter().flat_map(Manifest::chunks).flat_map(files_of).collect();
+        let is_whole = match manifest {
+            Some(it) => it.summary.lacking == 0 && files.iter().all(|file| writer.has(*file)),
+            None if is_new => return Err(BackupError::Unknown(listed.path())),
+            None => false,
+        };
+        if is_new || (is_whole && !has_whole) {
+            has_whole |= is_whole;
+            needed.extend(files.iter().map(|(_, blob)| blob.hash));
         } else {
-            if_whole(repository.manifest(listed).await)?.filter(|it| it.summary.lacking == 0)
-        };
-        let Some(manifest) = manifest else {
             writer.remove(&listed.path()).await?;
-            continue;
-        };
-        has_complete |= manifest.summary.lacking == 0;
-        needed.extend(manifest.chunks().flat_map(files_of).map(|(_, blob)| blob.hash));
+        }
     }
     if has_finished {
         sweep(writer, UNFINISHED, &BTreeSet::new()).await?;

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use coffer_types::Timestamp;
 
 use super::BackupError;
+use crate::drive::is_media_error;
 use crate::format::FormatError;
 use crate::format::backup::{Blob, Chunk, Manifest, Places, Summary};
 use crate::format::identity::KNOWN_INCOMPATIBLE;
@@ -21,7 +22,6 @@ pub(super) const PLACES: &str = "places";
 pub(super) const PACKS: &str = "packs";
 pub(super) const UNFINISHED: &str = "unfinished";
 pub(super) const DAMAGED: &str = "damaged";
-pub(super) const KEYS: &str = "keys";
 pub(super) const LOCKS: &str = "locks";
 
 /// No file of ours is longer, so a longer one is not read into memory.
@@ -139,6 +139,19 @@ impl Repository {
         Ok(all)
     }
 
+    /// The first of these that can be read.
+    pub(super) async fn first_whole(
+        &self,
+        all: &[Listed],
+    ) -> Result<Option<Manifest>, BackupError> {
+        for listed in all {
+            if let Some(manifest) = if_whole(self.manifest(*listed).await)? {
+                return Ok(Some(manifest));
+            }
+        }
+        Ok(None)
+    }
+
     pub(super) async fn manifest(&self, listed: Listed) -> Result<Manifest, BackupError> {
         let path = listed.path();
         let manifest = parsed(Manifest::parse(&self.verified(&path, listed.blob).await?), path)?;
@@ -177,6 +190,8 @@ impl Repository {
         }
         self.target.get(path, range).await.map_err(|error| match error.kind() {
             NotFound | UnexpectedEof => damaged(),
+            // A bad sector. Trying again would not help, and must not be what stops a restore.
+            _ if is_media_error(&error) => damaged(),
             _ => error.into(),
         })
     }

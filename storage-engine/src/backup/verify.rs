@@ -50,12 +50,33 @@ impl Repository {
                 verified.bytes += file.1.len;
                 progress.advance(file.1.len);
             } else {
-                verified.note(backups, format!("{} is missing or damaged", path(file)));
-                // A target that is read-only can still be verified.
-                let _ = self.target.put(&path((DAMAGED, file.1)), Bytes::new()).await;
+                self.report(file, backups, &mut verified).await?;
             }
         }
         Ok(verified)
+    }
+
+    /// Reports a file that these backups need, unless a server has pruned them meanwhile.
+    async fn report(
+        &self,
+        file: File,
+        mut backups: BTreeSet<u64>,
+        verified: &mut Verified,
+    ) -> Result<(), BackupError> {
+        let left: BTreeSet<_> = self.listed().await?.iter().map(|listed| listed.number).collect();
+        if left.is_empty() {
+            return Err(BackupError::NoBackup);
+        }
+        verified.whole.retain(|number| left.contains(number));
+        backups.retain(|number| left.contains(number));
+        if !backups.is_empty() {
+            let advice = match self.target.put(&path((DAMAGED, file.1)), Bytes::new()).await {
+                Ok(()) => "",
+                Err(_) => ", and that cannot be noted in the target: move the file out of it first",
+            };
+            verified.note(backups, format!("{} is missing or damaged{advice}", path(file)));
+        }
+        Ok(())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Writing to a target: whose it is, who writes to it now, and which files it has already.
 //!
-//! A restored or copied store has the id of its original, and may go on with the same target. If
+//! A restored or copied store has the id of its original, and may take its target over. If
 //! both ran at once, one would prune the files of the other's unfinished backup. So a writer puts a
 //! lock file, and then looks for others: of two at once, at least one sees the other and gives up.
 
@@ -11,9 +11,11 @@ use bytes::Bytes;
 use coffer_types::Timestamp;
 
 use super::BackupError;
-use super::repository::{DAMAGED, File, LOCKS, PACKS, PLACES, ROWS, Repository, if_whole, path};
+use super::repository::{
+    DAMAGED, File, LOCKS, PACKS, PLACES, ROWS, Repository, files_of, if_whole, path,
+};
 use crate::drive::layout::LITTER;
-use crate::format::backup::Blob;
+use crate::format::backup::{Blob, Manifest};
 use crate::store::Store;
 
 const MARKER: &str = "coffer-backup";
@@ -21,13 +23,15 @@ const FORMAT: &str = "Backups of a Coffer store, format 1. `coffer restore` read
 /// A lock that was not renewed for so long has lost its writer.
 const STALE: Duration = Duration::from_mins(15);
 const RENEW: Duration = Duration::from_mins(1);
+/// Bytes of earlier metadata that each backup reads again.
+const SAMPLE: u64 = 4 << 20;
 
 /// The one writer of a target.
 pub(super) struct Writer<'a> {
     pub(super) repository: &'a Repository,
     store: &'a Store,
-    /// The name of its lock: the same after a restart, another in a copy of the drive.
-    lock: String,
+    /// The same after a restart, another in a copy of the drive.
+    pub(super) name: String,
     /// When the lock was written.
     renewed: Option<Timestamp>,
     /// Files that are there, with the right length, and not known to be damaged.
@@ -46,9 +50,9 @@ impl<'a> Writer<'a> {
     ) -> Result<Self, BackupError> {
         claim(repository, store, may_begin).await?;
         let folder = store.world().file_system.folder_id(store.local().drive.paths().root());
-        let lock = format!("{}-{}", store.identity().drive, folder.map_or(0, |id| id.number));
+        let name = format!("{}-{}", store.identity().drive, folder.map_or(0, |id| id.number));
         let (present, damaged) = Default::default();
-        Ok(Self { repository, store, lock, renewed: None, present, damaged, written: 0 })
+        Ok(Self { repository, store, name, renewed: None, present, damaged, written: 0 })
     }
 
     /// Takes the lock, or renews it if that is due.
@@ -57,9 +61,11 @@ impl<'a> Writer<'a> {
         if self.renewed.is_some_and(|then| (then..then.plus(RENEW)).contains(&now)) {
             return Ok(());
         }
-        target.put(&format!("{LOCKS}/{}", self.lock), now.as_millis().to_string().into()).await?;
+        target
+            .put(&format!("{LOCKS}/{}.lock", self.name), now.as_millis().to_string().into())
+            .await?;
         for (name, len) in target.list(LOCKS).await? {
-            if name == self.lock || name.contains('.') {
+            if name.strip_suffix(".lock").is_none_or(|writer| writer == self.name) {
                 continue;
             }
             let path = format!("{LOCKS}/{name}");
@@ -78,7 +84,7 @@ impl<'a> Writer<'a> {
 
     pub(super) async fn unlock(self) {
         // A lock that stays is this writer's own next time, and stale for others soon.
-        let _ = self.repository.target.remove(&format!("{LOCKS}/{}", self.lock)).await;
+        let _ = self.repository.target.remove(&format!("{LOCKS}/{}.lock", self.name)).await;
     }
 
     /// Finds out which files are there.
@@ -89,6 +95,25 @@ impl<'a> Writer<'a> {
             let blobs = self.repository.blobs(folder).await?.into_iter();
             let whole = blobs.filter(|blob| !self.damaged.contains(&blob.hash));
             self.present.extend(whole.map(|blob| (folder, blob)));
+        }
+        Ok(())
+    }
+
+    /// Reads some of the metadata of a backup again, from a random file on. A damaged pack costs its
+    /// objects, but a damaged chunk would spoil every later backup.
+    pub(super) async fn sample(&mut self, last: &Manifest) -> Result<(), BackupError> {
+        let mut files: Vec<_> = last.chunks().flat_map(files_of).collect();
+        files.retain(|file| file.0 != PACKS && self.has(*file));
+        let first = self.store.rand().next_u64().checked_rem(files.len() as u64).unwrap_or(0);
+        files.rotate_left(first.try_into().expect("an index"));
+        let mut bytes = 0;
+        while bytes < SAMPLE
+            && let Some(file) = files.pop()
+        {
+            bytes += file.1.len;
+            if if_whole(self.repository.read(file).await)?.is_none() {
+                self.distrust(file).await?;
+            }
         }
         Ok(())
     }
@@ -157,5 +182,7 @@ async fn claim(repository: &Repository, store: &Store, may_begin: bool) -> Resul
         (None, None) if !may_begin => return Err(BackupError::Emptied),
         (None, None) => {}
     }
-    Ok(repository.target.put(MARKER, ours.into()).await?)
+    repository.target.put(MARKER, ours.into()).await?;
+    // Otherwise a verification by another user would make this folder, and own it.
+    Ok(repository.target.put(&format!("{DAMAGED}/none"), Bytes::new()).await?)
 }

@@ -21,6 +21,7 @@ pub(crate) mod testing;
 mod tests;
 
 pub use os_file::OsFileSystem;
+pub(crate) use os_file::is_media_error;
 pub use refused::DriveRefused;
 
 pub(crate) use local::LocalDrive;

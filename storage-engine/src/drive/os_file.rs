@@ -59,6 +59,12 @@ fn failure(action: &'static str, path: &Path, cause: impl Into<io::Error>) -> io
     io::Error::new(kind, Failure { action, path: path.to_owned(), cause })
 }
 
+/// Whether the device has answered `EIO`, for which `ErrorKind` has no kind.
+pub(crate) fn is_media_error(error: &io::Error) -> bool {
+    let failure = error.get_ref().and_then(|inner| inner.downcast_ref::<Failure>());
+    failure.is_some_and(|it| Errno::from_io_error(&it.cause) == Some(Errno::IO))
+}
+
 /// The file system of the operating system.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OsFileSystem;

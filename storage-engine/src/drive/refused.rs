@@ -185,6 +185,16 @@ pub enum DriveRefused {
          it is lost for good, see `coffer reset-store-key --help`"
     )]
     WrongKey,
+    /// Another store key is given, and the right one is on the drive.
+    #[error(
+        "the store key is not the one that this drive was formatted with, which is in {}: give \
+         that one, or none",
+        path.display()
+    )]
+    KeyOnDrive {
+        /// Where the right one is.
+        path: PathBuf,
+    },
     /// The file system refused.
     #[error("cannot {action} {}", path.display())]
     Io {

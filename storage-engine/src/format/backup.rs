@@ -8,8 +8,7 @@
 //! packs/HASH             the bytes of extents, one after the other, and nothing else
 //! unfinished/HASH        the places of one pack, until a manifest has it
 //! damaged/HASH           empty: the file of this hash does not have it any more
-//! keys/ID                a store key, under a passphrase
-//! locks/WRITER           text: when this writer was last seen
+//! locks/WRITER.lock      text: when this writer was last seen
 //! ```
 //!
 //! HASH is the BLAKE3 of the file's content in hexadecimal. Manifests and places are four bytes of
@@ -61,6 +60,10 @@ pub struct Manifest {
     pub store: StoreId,
     /// The id of the key that has sealed its secrets.
     pub key: [u8; 8],
+    /// That key under a passphrase, if it goes along.
+    pub sealed_key: Option<Vec<u8>>,
+    /// Which copy of the store has made it.
+    pub writer: String,
     /// The first id that no extent has. It also tells the process that made the backup.
     pub newer: ExtentId,
     /// What people want to know about it.

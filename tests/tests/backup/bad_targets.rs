@@ -39,6 +39,21 @@ fn a_restore_takes_only_an_empty_folder() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_file_on_a_bad_sector_counts_as_damaged() {
+    let site = Site::new().with_photos();
+    site.run("backup b", 0, "");
+    let pack = site.largest("b/packs");
+    fs::remove_file(&pack).expect("ours");
+    // Reading the start of this file fails with EIO.
+    std::os::unix::fs::symlink("/proc/self/mem", &pack).expect("ours");
+    site.run("backup verify b", 3, "Damaged backups: [1]");
+    site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer check back");
+    site.run("backup b", 0, "");
+    site.run("backup verify b", 0, "whole (2)");
+}
+
+#[test]
 fn damage_is_found_and_the_next_backup_mends_it() {
     let site = Site::new().with_photos();
     site.run("backup b", 0, "");
@@ -67,6 +82,53 @@ fn damage_is_found_and_the_next_backup_mends_it() {
     flip(&files_in(&site.at("b/backups")).into_iter().max().expect("the newest"));
     site.run("restore b older --store-key-file KEY", 1, "backups/000003-");
     site.run("restore b older --store-key-file KEY --number 2", 0, "Backup 2 of");
+    site.run("backup b", 3, "remove that file");
+}
+
+#[test]
+fn a_backup_does_not_build_on_damaged_metadata() {
+    let site = Site::new().with_photos();
+    site.run("backup b", 0, "");
+    flip(&site.largest("b/rows"));
+    flip(&site.largest("b/places"));
+    site.run("backup b", 0, "");
+    site.run("restore b back --store-key-file KEY", 0, "Backup 2 of");
+}
+
+#[test]
+fn a_missing_mount_is_not_taken_for_a_new_target() {
+    let site = Site::new();
+    site.run("backup b", 0, "");
+    fs::rename(site.at("b"), site.at("unmounted")).expect("ours");
+    site.run("backup", 1, "mount it again");
+    site.run("backup --take-over", 0, "Backup 1 of");
+}
+
+#[test]
+fn making_room_spares_the_last_whole_backup() {
+    let mut site = Site::new();
+    site.run("backup b", 0, "");
+    site = site.with_photos();
+    site.run("backup b", 0, "");
+    let pack = site.largest("b/packs");
+    fs::remove_file(&pack).expect("ours");
+    // The next backup fails when it writes this pack again.
+    fs::create_dir(pack.with_extension("tmp")).expect("ours");
+    site.server.stop();
+    fs::write(site.at("settings.toml"), "backup.keep = 1").expect("ours");
+    site.serve("data");
+    site.run("backup b", 1, "the target cannot be used");
+    site.run("backup verify b", 3, "whole: [1]");
+}
+
+#[test]
+fn a_restore_leaves_the_endpoint_of_backups_alone() {
+    let (site, far) = (Site::new(), Site::new());
+    let flags = far.as_remote();
+    site.run(&format!("backup s3://far {flags}"), 0, "");
+    let other = flags.replace(&far.server.endpoint(), &site.server.endpoint());
+    site.run(&format!("restore s3://far --bucket any {other}"), 2, "has one endpoint");
+    site.run("backup", 0, "Backup 2 of");
 }
 
 #[test]
@@ -213,9 +275,10 @@ fn what_is_deleted_is_kept_for_a_backup_up_to_a_bound() {
 fn two_copies_of_a_store_do_not_write_to_a_target_at_once() {
     let site = Site::new();
     site.run("backup b", 0, "");
+    fs::create_dir(site.at("b/locks/@eaDir")).expect("as some file servers do");
     let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_millis();
-    fs::write(site.at("b/locks/a-copy"), now.to_string()).expect("ours");
+    fs::write(site.at("b/locks/a-copy.lock"), now.to_string()).expect("ours");
     site.run("backup b", 1, "remove locks/a-copy");
-    fs::write(site.at("b/locks/a-copy"), (now - 16 * 60_000).to_string()).expect("ours");
+    fs::write(site.at("b/locks/a-copy.lock"), (now - 16 * 60_000).to_string()).expect("ours");
     site.run("backup b", 0, "Backup 2 of");
 }

@@ -22,7 +22,7 @@ fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
 
     let line = format!("restore b --bucket photos --at {time}");
     let written = thread::scope(|scope| {
-        let restore = scope.spawn(|| site.run(&line, 0, &format!("from backup 1 of {time}: 5.")));
+        let restore = scope.spawn(|| site.run(&line, 0, &format!("{time}. Keys restored: 5.")));
         let numbers = (0..).take_while(|_| !restore.is_finished());
         let paths = numbers.flat_map(|n| ["other", "photos"].map(|it| format!("/{it}/new/{n}")));
         paths.filter(|path| site.ask("PUT", path, b"new").status == 200).collect::<Vec<_>>()
@@ -51,7 +51,7 @@ fn nothing_that_is_there_is_replaced() {
     site.run(
         "restore b --bucket photos",
         0,
-        ": 1. There already: 3. Written since, and left as they are: 1",
+        ": 1. There already: 3. Changed since, and left as they are: 1",
     );
     assert_eq!(site.ok("GET", "/photos/a/small", b"").text(), "newer");
     assert_eq!(site.seen("/photos/b/large"), photos[2]);
@@ -61,4 +61,32 @@ fn nothing_that_is_there_is_replaced() {
     assert_eq!(site.ask("GET", "/before/parts", b"").status, 404);
     site.run("restore b --bucket photos --as before", 0, ": 3. There already: 2.");
     assert_eq!(site.photos_in("before"), photos);
+}
+
+#[test]
+fn what_was_rolled_back_since_the_backup_stays_so() {
+    let site = Site::new().with_photos();
+    let bad = [site.ok("PUT", "/photos/a/small", b"bad"), site.ok("DELETE", "/photos/parts", b"")];
+    site.run("backup b", 0, "");
+    for (key, version) in ["a/small", "parts"].into_iter().zip(bad) {
+        let id = version.header("x-amz-version-id").expect("an id");
+        site.ok("DELETE", &format!("/photos/{key}?versionId={id}"), b"");
+    }
+    let photos = site.photos_in("photos");
+    site.run("restore b --bucket photos", 0, "Keys restored: 0.");
+    assert_eq!(site.photos_in("photos"), photos);
+}
+
+#[test]
+fn a_bucket_that_exists_keeps_its_settings_and_that_is_said() {
+    let site = Site::new().with_photos();
+    site.run("backup b", 0, "");
+    site.run("empty photos --yes", 0, "");
+    site.ok("DELETE", "/photos", b"");
+    site.server.create_bucket("photos");
+    site.run("restore b --bucket photos --prefix none", 0, "policy of the backup is not in effect");
+    assert_eq!(site.ask("GET", "/photos?policy=", b"").status, 404);
+    site.server.create_bucket("plain");
+    site.ok("PUT", "/plain/its-own", b"");
+    site.run("restore b --bucket photos --as plain", 0, "Versions that did not come back: 2");
 }

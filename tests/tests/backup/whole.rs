@@ -67,7 +67,8 @@ fn drill(target: &str) {
     assert!(next.header("x-amz-version-id") > later.header("x-amz-version-id"));
 
     // It knows its target and the way there, and copies nothing twice.
-    site.run("backup", 0, "Backup 2 of");
+    site.run("backup", 1, "--take-over");
+    site.run("backup --take-over", 0, "Backup 2 of");
     assert!(site.json("backup list --json")["backups"][0]["written"].as_u64() < Some(200_000));
     site.server.stop();
     site.run("check data", 0, "Nothing is wrong");
@@ -90,16 +91,16 @@ fn secrets_come_back_only_with_their_key() {
     let (photos, anna, root) = (site.photos_in("photos"), reader(&site), site.server.keys.clone());
     fs::write(site.at("words"), "twelve letters or more\n").expect("ours");
     fs::write(site.at("wrong"), "ab".repeat(32)).expect("ours");
-    site.run("backup b", 0, "");
-    assert!(!site.at("b/keys").exists());
-    site.run("backup b --passphrase-file words", 0, "");
+    site.run("backup b", 0, "without the store key");
+    site.run("backup b --passphrase-file words", 0, "with the store key");
+    site.run("backup b", 0, "with the store key");
     site.server.stop();
 
     site.run("restore b one", 2, "--passphrase-file");
     site.run("restore b one --store-key-file wrong", 2, "not the store key");
     site.run("restore b one --passphrase-file wrong", 1, "does not open");
     assert!(!site.at("one").exists());
-    site.run("restore b one --passphrase-file words --number 1", 0, "Backup 1 of");
+    site.run("restore b one --passphrase-file words", 0, "Backup 3 of");
     site.serve("one");
     assert_eq!(status_for(&site, &anna, "GET"), 200);
 

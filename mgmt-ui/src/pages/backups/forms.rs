@@ -62,7 +62,10 @@ fn question(form: &Form, [one, two, three, four]: &[Field; 4]) -> Option<Questio
         Form::Create(_) => {
             let passphrase =
                 Some(two.value.get_untracked()).filter(|it| !it.is_empty()).map(Hidden::new);
-            Question::of(&(), &CreateBackup { target: Some(one.trimmed()), passphrase })
+            Question::of(
+                &(),
+                &CreateBackup { target: Some(one.trimmed()), passphrase, take_over: false },
+            )
         }
         Form::Restore(number) => {
             let (bucket, prefix) = (one.read(BucketName::parse)?, two.value.get_untracked());

@@ -198,6 +198,10 @@ pub fn open_drive(world: &World, open: &OpenDrive<'_>) -> Result<OpenedDrive, Dr
             sync_folders(fs, &paths)?;
             let store_key = read_key(fs, &paths, open)?;
             if store_key.id() != identity.store_key {
+                let own = read_key(fs, &paths, &OpenDrive { given_key: None, ..open.clone() });
+                if own.is_ok_and(|own| own.id() == identity.store_key) {
+                    return Err(DriveRefused::KeyOnDrive { path: paths.store_key() });
+                }
                 return Err(DriveRefused::WrongKey);
             }
             (*identity, store_key, mended, false)
