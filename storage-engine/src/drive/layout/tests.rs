@@ -289,7 +289,7 @@ fn an_identity_lost_with_its_copy_is_made_anew_from_the_segments() {
     let refused = open(&world).expect_err("nobody asked for it");
     assert!(words(&refused).contains("`coffer rebuild-index /drive`"), "{refused}");
     let other = Some(StoreKey::new(Zeroizing::new([7; 32])));
-    assert!(matches!(open_or_rebuild(&world, other, true), Err(DriveRefused::WrongKey)));
+    assert!(matches!(open_or_rebuild(&world, other, true), Err(DriveRefused::KeyOnDrive { .. })));
     let opened = open_or_rebuild(&world, None, true).expect("the segments tell");
     assert!(opened.mended.is_some());
     let Identity { store, node, .. } = opened.identity;
@@ -335,9 +335,10 @@ fn an_identity_of_another_store_is_refused_and_a_rebuild_goes_by_the_segments() 
 fn a_missing_or_wrong_key_is_refused() {
     let world = TestWorld::new();
     let key = open(&world).expect("an empty folder").store_key;
-    let wrong = StoreKey::new(Zeroizing::new([7; 32]));
-    assert!(matches!(open_with(&world, Some(wrong)), Err(DriveRefused::WrongKey)));
+    let with_wrong_key = || open_with(&world, Some(StoreKey::new(Zeroizing::new([7; 32]))));
+    assert!(matches!(with_wrong_key(), Err(DriveRefused::KeyOnDrive { .. })));
     world.disk.remove(&DrivePaths::new(ROOT).store_key());
+    assert!(matches!(with_wrong_key(), Err(DriveRefused::WrongKey)));
     assert!(matches!(open(&world), Err(DriveRefused::KeyMissing { .. })));
     open_with(&world, Some(key)).expect("given from outside");
 }
