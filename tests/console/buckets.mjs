@@ -116,6 +116,8 @@ walk("a bucket is made, filled, emptied and deleted", async (open) => {
   await page.getByRole("dialog").getByRole("button", { name: "Empty" }).click();
   await page.getByText("There is nothing here yet").waitFor();
   await bucket.getByText("0 B", { exact: true }).waitFor();
+  // A refresh of the page may cross the deletion.
+  expect(page, /status of 404 .*\/buckets\/notes/);
   await bucket.getByRole("button", { name: "Delete bucket" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Delete", exact: true }).click();
   await heading(page, "Buckets");

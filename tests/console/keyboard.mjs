@@ -24,14 +24,14 @@ walk("three letters lead to a bucket, a person or an action", async (open) => {
     await page.locator(".palette").waitFor({ state: "detached" });
   };
   await go("pho", "photos");
-  await go("bkp", "backups");
+  await go("lgs", "logs");
   await go("ann", "People");
   await page.goBack();
-  await heading(page, "backups");
+  await heading(page, "logs");
 
   await find("");
   const first = async () => (await palette.getByRole("option").allInnerTexts()).slice(0, 4);
-  await becomes(first, ["anna", "backups", "photos", "Overview"]);
+  await becomes(first, ["anna", "logs", "photos", "Overview"]);
   await look(page, "palette");
   await page.keyboard.type("new bu");
   await page.keyboard.press("Enter");
@@ -46,7 +46,7 @@ walk("keys lead to pages, through rows, and to the question before deleting", as
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "hidden" });
   await page.keyboard.type("gb");
-  await page.getByRole("link", { name: "backups" }).press("ArrowDown");
+  await page.getByRole("link", { name: "backups", exact: true }).press("ArrowDown");
   await page.keyboard.press("Enter");
   await page.getByRole("link", { name: "2026-12-01.txt" }).press("ArrowDown");
   await page.keyboard.press("Space");
