@@ -201,6 +201,9 @@ struct Run {
     rot: bool,
     /// In one run of eight, and where faults are aimed at them.
     backups: Option<Backups>,
+    /// In one run of five, all faults while serving are failed flushes of uploads. Few of those lose
+    /// bytes that are read later, so it takes many to find an error that is ignored.
+    fails_flushes: bool,
     cuts_left: u64,
     formatted: bool,
     stopped_by: Fault,
@@ -252,6 +255,7 @@ impl Run {
         let backs_up = !options.rot && (wanted || (options.places.is_empty() && seed % 8 == 7));
         Self {
             backups: backs_up.then(|| Backups::new(seed)),
+            fails_flushes: !options.rot && options.places.is_empty() && !backs_up && seed % 5 == 1,
             world,
             session: SessionHandle::new(seed, options.operations, kind, &limits),
             limits,
@@ -482,6 +486,9 @@ impl Run {
     fn aim_while_serving(&mut self) {
         if self.cuts_left == 0 {
             return;
+        }
+        if self.fails_flushes {
+            return self.aim(Place::Upload, Fault::SyncError);
         }
         let serving = |place: &Place| match place {
             Place::FirstStart | Place::Recovery | Place::Restore => false,
