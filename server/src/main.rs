@@ -24,6 +24,7 @@ mod open_files;
 mod outlet;
 mod output;
 mod overview;
+mod owner;
 mod page;
 mod process;
 mod remote;

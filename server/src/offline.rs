@@ -2,21 +2,19 @@
 //! using.
 
 use std::future::Future;
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use coffer_access::Forgotten;
-use rustix::fs::{Access, access};
 
 use crate::config::Settings;
 use crate::failure::Failure;
 use crate::output::print;
-use crate::serve;
 use crate::wire_up::{self, CheckReport};
+use crate::{owner, serve};
 
 /// Checks everything on the drive.
 pub(crate) fn check(settings: &Settings, drive: &Path, json: bool) -> Result<(), Failure> {
-    as_owner(&drive.join("seg"))?;
+    owner::check_drive(drive)?;
     let report = block_on(wire_up::check(settings, drive))??;
     print(&told(&report, json)?)?;
     match report.problems.len() {
@@ -28,7 +26,7 @@ pub(crate) fn check(settings: &Settings, drive: &Path, json: bool) -> Result<(),
 
 /// Rebuilds the index.
 pub(crate) fn rebuild_index(settings: &Settings, drive: &Path) -> Result<(), Failure> {
-    as_owner(&drive.join("seg"))?;
+    owner::check_drive(drive)?;
     let rebuilt = block_on(wire_up::rebuild_index(settings, drive))??;
     let drive = drive.display();
     let first = format!("The index of {drive} was rebuilt from its dumps and its log.\n");
@@ -43,7 +41,7 @@ pub(crate) fn reset_store_key(settings: &Settings, drive: &Path, yes: bool) -> R
              objects, groups and policies stay. Add --yes if the store key is lost for good",
         ));
     }
-    as_owner(&drive.join("seg"))?;
+    owner::check_drive(drive)?;
     let Some(Forgotten { access_keys, users }) =
         block_on(wire_up::reset_store_key(settings, drive))??
     else {
@@ -56,20 +54,6 @@ pub(crate) fn reset_store_key(settings: &Settings, drive: &Path, yes: bool) -> R
          The next start makes a new root key, unless one is configured.\n",
         access_keys.join(", ")
     ))
-}
-
-/// Refuses root in the folder of another user, who could not open the files that root leaves there.
-pub(crate) fn as_owner(folder: &Path) -> Result<(), Failure> {
-    let owner = folder.metadata().map_or(0, |folder| folder.uid());
-    let is_root = rustix::process::geteuid().is_root();
-    if owner == 0 || !is_root || access(folder, Access::WRITE_OK).is_err() {
-        return Ok(());
-    }
-    Err(Failure::failed(format!(
-        "{} belongs to user {owner}, who could not open files that root writes there: run this as \
-         that user (setpriv --reuid {owner} COMMAND, or docker's --user), or change the owner",
-        folder.display()
-    )))
 }
 
 fn told(report: &CheckReport, json: bool) -> Result<String, Failure> {

@@ -38,7 +38,7 @@ use crate::senders::Senders;
 use crate::shutdown::{Stage, Stopper, Stopping, hear_signals, stages};
 use crate::tls::Certificate;
 use crate::wire_up::{self, Gateway, Store};
-use crate::{console, memory, offline, supervisor};
+use crate::{console, memory, owner, supervisor};
 use coffer_runtime::SystemRand;
 
 /// Threads for blocking work: reads that miss the page cache, digests of large bodies.
@@ -64,7 +64,7 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
 pub(crate) fn run(settings: &Settings, log: &Outlet) -> Result<(), Failure> {
     let drive = the_drive(settings)?;
     look_at(drive)?;
-    offline::as_owner(&drive.join("seg"))?;
+    owner::check_drive(drive)?;
     let shares = open_files::share(memory::connections(settings.limits.connections))?;
     memory::check();
     let runtime = runtime()?;

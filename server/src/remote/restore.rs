@@ -19,7 +19,7 @@ use crate::backup::words::{self, Ended, SETTING};
 use crate::config::{Flags, Location, Settings};
 use crate::failure::Failure;
 use crate::shell::quoted;
-use crate::{offline, wire_up};
+use crate::{owner, wire_up};
 
 #[derive(Args)]
 pub(crate) struct RestoreArgs {
@@ -74,7 +74,7 @@ impl RestoreArgs {
             return self.job.follow(self.job.call(&restore)?);
         }
         let drive = self.drive.as_deref().expect("required without a bucket");
-        offline::as_owner(drive)?;
+        owner::check_folder(drive)?;
         let values = self.store_key_file.iter().map(|file| ("store_key_file", vec![file.clone()]));
         let settings = load(&Flags { config: None, values: values.collect() }.without_root_key())?;
         let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
