@@ -23,17 +23,13 @@ fn a_running_upload_finishes_and_nothing_is_replayed() {
     }
 
     let body = pattern(99, 3 << 20);
-    let put = Request::new("PUT", "/bucket/under-way").length(body.len());
-    let mut upload = server.connect();
-    upload.send(&server.signer().head(&put)).expect("sent");
-    let (first, second) = body.split_at(1 << 20);
-    upload.send(first).expect("sent");
-    thread::sleep(Duration::from_millis(300));
+    let (mut upload, rest) = half_an_upload(&server, &body);
     server.ask_to_stop();
+    server.until_said("stopping");
     thread::sleep(Duration::from_millis(500));
     let ready = plain_get(server.management, "/readyz");
     assert!(ready.is_none_or(|r| r.status == 503), "still ready while stopping");
-    upload.send(second).expect("a running request may finish");
+    upload.send(&rest).expect("a running request may finish");
     assert_eq!(upload.receive().expect("an answer").status, 200);
     let status = server.wait(Duration::from_secs(30));
     assert_eq!(status.code(), Some(0));
@@ -85,7 +81,8 @@ fn a_kill_after_a_write_is_replayed() {
 fn a_signal_that_is_sent_twice_is_meant_once() {
     let folder = tempfile::tempdir().expect("a folder");
     let mut server = Launch::on(&folder.path().join("drive")).start();
-    let (mut upload, rest) = half_an_upload(&server);
+    server.create_bucket("bucket");
+    let (mut upload, rest) = half_an_upload(&server, &pattern(7, 2 << 20));
     server.ask_to_stop();
     server.until_said("stopping");
     server.ask_to_stop();
@@ -100,9 +97,11 @@ fn a_signal_that_is_sent_twice_is_meant_once() {
 fn who_asks_again_does_not_want_to_wait() {
     let folder = tempfile::tempdir().expect("a folder");
     let mut server = Launch::on(&folder.path().join("drive")).start();
-    let _hangs = half_an_upload(&server);
+    server.create_bucket("bucket");
+    let _hangs = half_an_upload(&server, &pattern(7, 2 << 20));
     server.announce("stopped at once");
     server.ask_to_stop();
+    server.until_said("stopping");
     thread::sleep(Duration::from_millis(1_100));
     server.ask_to_stop();
     assert_eq!(server.wait(Duration::from_secs(5)).code(), Some(1));
@@ -140,15 +139,16 @@ fn a_start_that_hangs_on_its_drive_ends_when_asked() {
     assert_eq!(server.wait(Duration::from_secs(5)).code(), Some(0));
 }
 
-/// An upload whose second half is yet to be sent.
-fn half_an_upload(server: &Server) -> (Connection, Vec<u8>) {
-    server.create_bucket("bucket");
-    let body = pattern(7, 2 << 20);
+/// A running upload, and the half that is yet to be sent. The kernel takes bytes for a connection
+/// that the server has not even accepted, so only `100 Continue` proves that the request runs.
+fn half_an_upload(server: &Server, body: &[u8]) -> (Connection, Vec<u8>) {
     let put = Request::new("PUT", "/bucket/under-way").length(body.len());
     let mut upload = server.connect();
-    upload.send(&server.signer().head(&put)).expect("sent");
-    upload.send(&body[..1 << 20]).expect("sent");
-    (upload, body[1 << 20..].to_vec())
+    upload.send(&server.signer().head(&put.header("expect", "100-continue"))).expect("sent");
+    assert_eq!(upload.receive().expect("an interim answer").status, 100);
+    let (first, rest) = body.split_at(body.len() / 2);
+    upload.send(first).expect("sent");
+    (upload, rest.to_vec())
 }
 
 /// The number after the word "replayed" in the log of a start.
