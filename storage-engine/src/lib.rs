@@ -21,6 +21,7 @@ pub mod drive;
 mod encryption;
 pub mod engine;
 mod error;
+mod extents;
 pub mod feed;
 pub mod format;
 #[doc(hidden)]

@@ -70,7 +70,7 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
     status.write_refusal = failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store));
     status.damage = store.local().drive.shards().gone();
     status.damage.extend(store.failed_reads().sentences(|version| find::exists(store, version)));
-    let drive = store.drive().status();
+    let drive = store.extents().status();
     if let Some(space) = drive.space {
         status.drive_total = space.total;
         status.drive_available = space.available;

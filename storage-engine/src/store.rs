@@ -1,16 +1,17 @@
-//! The state that every use case works on: indexes, log and drive, and the counters for new ids.
+//! The state that every use case works on: indexes, log and extents, and the counters for new ids.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use coffer_types::{BucketId, ExtentId, GroupId, Rand, WriterEpoch};
+use coffer_types::{BucketId, GroupId, Rand, WriterEpoch};
 use tokio::sync::OnceCell;
 
 use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog};
 use crate::damage::FailedReads;
 use crate::drive::LocalDrive;
 use crate::encryption::Sealer;
+use crate::extents::Extents;
 use crate::format::identity::Identity;
 use crate::format::store_key::StoreKey;
 use crate::index::{Index, IndexView};
@@ -18,7 +19,7 @@ use crate::limits::Limits;
 use crate::md5::Md5Pool;
 use crate::metadata::{Command, MetadataError, MetadataLog, Outcome};
 use crate::model::{Asker, AuditEntry, all_groups};
-use crate::ports::{Drive, FileLock, SmallShard, World, WriteClass};
+use crate::ports::{FileLock, SmallShard, World};
 use crate::read_gate::ReadGate;
 use crate::tasks::Tasks;
 
@@ -42,7 +43,7 @@ pub(crate) struct Shared {
     /// By group number.
     pub(crate) indexes: Vec<Index>,
     pub(crate) log: Arc<dyn MetadataLog>,
-    pub(crate) drive: Arc<dyn Drive>,
+    pub(crate) extents: Arc<Extents>,
     pub(crate) local: Local,
     pub(crate) checkpoints: Arc<CheckpointState>,
     pub(crate) dump_book: DumpBook,
@@ -51,7 +52,6 @@ pub(crate) struct Shared {
     pub(crate) failed_reads: FailedReads,
     pub(crate) md5_pool: Md5Pool,
     pub(crate) epoch: WriterEpoch,
-    pub(crate) next_extent: AtomicU64,
     pub(crate) next_bucket: AtomicU64,
     pub(crate) dumps: AtomicU64,
     pub(crate) tasks: Tasks,
@@ -112,14 +112,9 @@ impl Store {
         &self.shared.sealer
     }
 
-    /// The drive that holds the bytes.
-    pub(crate) fn drive(&self) -> &dyn Drive {
-        &*self.shared.drive
-    }
-
-    /// The same, as a shared reference that the caller can keep.
-    pub(crate) fn shared_drive(&self) -> Arc<dyn Drive> {
-        Arc::clone(&self.shared.drive)
+    /// The bytes of objects.
+    pub(crate) fn extents(&self) -> &Arc<Extents> {
+        &self.shared.extents
     }
 
     /// The implementations behind the ports in this process, for startup, background work and
@@ -198,18 +193,6 @@ impl Store {
         all_groups().skip(1)
     }
 
-    pub(crate) fn next_extent_id(&self) -> ExtentId {
-        let counter = self.shared.next_extent.fetch_add(1, Ordering::Relaxed);
-        ExtentId { epoch: self.shared.epoch, counter }
-    }
-
-    /// The id that this start gave to its first extent, or to a later one.
-    #[cfg(test)]
-    pub(crate) fn extent_of_this_start(&self, number: u64) -> ExtentId {
-        let first = self.shared.next_extent.load(Ordering::Relaxed) >> 32 << 32;
-        ExtentId { epoch: self.shared.epoch, counter: first + number }
-    }
-
     pub(crate) fn next_bucket_id(&self) -> BucketId {
         let counter = self.shared.next_bucket.fetch_add(1, Ordering::Relaxed);
         BucketId { epoch: self.shared.epoch, counter }
@@ -253,7 +236,7 @@ impl Store {
     /// Fails if the drive is full or has failed. This refuses an upload before its body is
     /// received.
     pub(crate) fn refuse_if_full(&self) -> Result<(), MetadataError> {
-        Ok(self.shared.drive.admit(WriteClass::Normal)?)
+        Ok(self.shared.extents.admit()?)
     }
 
     pub(crate) async fn sleep(&self, duration: Duration) {

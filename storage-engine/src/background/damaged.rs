@@ -17,7 +17,7 @@ use crate::drive::shards::{Location, ShardKey};
 use crate::error::chain;
 use crate::metadata::rows::{Row, VersionRow};
 use crate::metadata::{MetadataError, query};
-use crate::ports::{ReadError, ShardRange};
+use crate::ports::{Drive, ReadError, ShardRange};
 use crate::store::Store;
 use crate::tasks::blocking;
 
@@ -78,7 +78,7 @@ async fn turn(store: &Store, named: &mut BTreeSet<ShardKey>) -> Result<(), Strin
 async fn read(store: &Store, key: ShardKey, location: &Location) -> Result<(), ReadError> {
     let ShardKey { extent, shard, .. } = key;
     let (offset, len) = (location.shard_offset.into(), location.len.into());
-    store.drive().read(ShardRange { extent, shard, offset, len }).await.map(drop)
+    store.local().drive.read(ShardRange { extent, shard, offset, len }).await.map(drop)
 }
 
 /// Reports every version that refers to one of these extents. Blocks.

@@ -146,7 +146,7 @@ async fn retire(store: &Store) -> Result<(), String> {
         let scanned = store.local().drive.shards().insert(&to, &[]);
         scanned.map_err(|error| chain(&error))?;
     }
-    let durable = store.drive().checkpoint().await;
+    let durable = store.extents().checkpoint().await;
     durable.map_err(|error| chain(&error))?;
     let log = Arc::clone(&store.local().log.segments);
     let retired = blocking(store.world(), move || log.retire(&segments)).await;

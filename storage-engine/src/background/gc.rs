@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use coffer_types::{ExtentId, GroupId};
 
+use crate::extents::ONLY_SHARD;
 use crate::metadata::MetadataError;
 use crate::metadata::command::Command;
 use crate::metadata::tables::{GC, gc_key, parse_gc_key};
@@ -53,12 +54,12 @@ pub(crate) async fn collect_all(store: &Store) -> Result<bool, MetadataError> {
     store.read_gate().passed().await;
     for (_, rows) in &mut found {
         // If a reader still holds a lease on an extent, that extent waits for a later round.
-        rows.retain(|(_, extent)| !store.drive().is_leased(*extent));
+        rows.retain(|(_, extent)| !store.extents().is_leased(*extent));
         let extents: Vec<_> = rows.iter().map(|(_, extent)| *extent).collect();
         // A row may only be deleted after its shards.
-        store.drive().release(&extents).await?;
+        store.extents().release(&extents).await?;
     }
-    store.drive().checkpoint().await?;
+    store.extents().checkpoint().await?;
     let mut collected = false;
     for (group, rows) in found.into_iter().filter(|(_, rows)| !rows.is_empty()) {
         collected = true;
@@ -85,7 +86,7 @@ fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataEr
         let row = parse_gc_key(&row?.0).ok_or(MetadataError::Row { table: "gc" })?;
         match &mut hold {
             Some(hold) if hold.needs(group, row) => hold.keep(group, row, stored(store, row.1)),
-            _ if store.drive().is_leased(row.1) => {}
+            _ if store.extents().is_leased(row.1) => {}
             _ => rows.push(row),
         }
         if rows.len() == ROWS_MAX {
@@ -97,6 +98,6 @@ fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataEr
 
 /// The bytes of an extent that has no row any more.
 fn stored(store: &Store, extent: ExtentId) -> u64 {
-    let fragments = store.local().drive.shards().fragments(extent, 0).unwrap_or_default();
+    let fragments = store.local().drive.shards().fragments(extent, ONLY_SHARD).unwrap_or_default();
     fragments.iter().map(|(_, location)| u64::from(location.len)).sum()
 }

@@ -70,7 +70,7 @@ async fn drop_unknown(store: &Store, extents: &[(ExtentId, GroupId)]) -> Result<
             store.sleep(Duration::from_secs(1)).await;
         }
         tracing::debug!(extents = unknown.len(), "orphaned shards are being deleted");
-        store.drive().release(&unknown).await?;
+        store.extents().release(&unknown).await?;
     }
     Ok(())
 }

@@ -185,7 +185,7 @@ impl Snapshot {
 
     /// About how many bytes were stored since the last backup.
     fn bytes_since(&self, last: Option<&Manifest>) -> Result<u64, BackupError> {
-        let Some(last) = last else { return Ok(self.store.drive().status().live_bytes) };
+        let Some(last) = last else { return Ok(self.store.extents().status().live_bytes) };
         let (from, mut bytes) = (last.newer.to_bytes(), 0);
         for group in self.store.data_groups() {
             for row in self.view(group)?.range(EXTENTS, Bound::Included(&from), Bound::Unbounded) {

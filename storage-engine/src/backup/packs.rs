@@ -12,11 +12,13 @@ use futures::TryStreamExt;
 use super::repository::{File, PACKS, PLACES, ROWS, UNFINISHED, files_of, if_whole, path};
 use super::writer::Writer;
 use super::{BackupError, Progress, Snapshot, chunks};
+use crate::extents::Opened;
 use crate::format::backup::{Blob, Chunk, Extent, Manifest, Packed, Places};
 use crate::format::crc64;
-use crate::limits::{BLOCK_LEN, PAGE_LEN};
+use crate::limits::PAGE_LEN;
+use crate::metadata::rows::ExtentRun;
 use crate::metadata::tables::{EXTENTS, table_name};
-use crate::ports::{ReadError, ShardRange};
+use crate::ports::ReadError;
 
 /// What is left of a pack is copied again if it is less than this part of it. Otherwise one small
 /// object could keep a whole pack in the target for ever.
@@ -206,8 +208,7 @@ impl<'a, 'w> Packer<'a, 'w> {
     /// Reads an extent into the buffer. Returns whether it is whole.
     async fn append(&mut self, extent: Extent) -> Result<bool, BackupError> {
         let start = self.buffer.len();
-        let range = ShardRange { extent: extent.id, shard: 0, offset: 0, len: extent.len };
-        match self.read(range).await {
+        match self.read(ExtentRun { extent: extent.id, offset: 0, len: extent.len }).await {
             Ok(()) => Ok(crc64(&self.buffer[start..]) == extent.crc64),
             // Without the hold, an extent that is gone was only deleted.
             Err(ReadError::Absent { .. } | ReadError::Corrupt { .. } | ReadError::Io { .. }) => {
@@ -218,15 +219,14 @@ impl<'a, 'w> Packer<'a, 'w> {
         }
     }
 
-    async fn read(&mut self, range: ShardRange) -> Result<(), ReadError> {
-        let drive = self.snapshot.store.drive();
-        if range.len <= BLOCK_LEN as u64 {
-            self.buffer.extend_from_slice(&drive.read(range).await?);
-            return Ok(());
-        }
-        let mut pieces = drive.stream(vec![range]);
-        while let Some(piece) = pieces.try_next().await? {
-            self.buffer.extend_from_slice(&piece);
+    async fn read(&mut self, run: ExtentRun) -> Result<(), ReadError> {
+        match self.snapshot.store.extents().open(&[run]).await? {
+            Opened::Whole(bytes) => self.buffer.extend_from_slice(&bytes),
+            Opened::Pieces(mut pieces) => {
+                while let Some(piece) = pieces.try_next().await? {
+                    self.buffer.extend_from_slice(&piece);
+                }
+            }
         }
         Ok(())
     }

@@ -8,6 +8,7 @@ use super::repository::{PACKS, PLACES, if_whole, path};
 use super::{Backup, BackupError, Progress, Stage};
 use crate::drive::bulk::Bulk;
 use crate::drive::layout::Restoring;
+use crate::extents::ONLY_SHARD;
 use crate::format::backup::{Blob, Extent, Packed};
 use crate::format::batch::BatchBuilder;
 use crate::format::{block_checksums, crc64};
@@ -186,7 +187,7 @@ fn fragments(
     (0..).zip((0..bytes.len()).step_by(most)).map(move |(fragment, start)| {
         let payload = bytes.slice(start..bytes.len().min(start + most));
         Fragment {
-            key: ShardKey { extent: extent.id, shard: 0, fragment },
+            key: ShardKey { extent: extent.id, shard: ONLY_SHARD, fragment },
             group,
             shard_offset: u32::try_from(start).expect("an extent is bounded"),
             last: start + payload.len() == bytes.len(),

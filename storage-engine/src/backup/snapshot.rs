@@ -26,7 +26,7 @@ impl Snapshot {
             return Err(BackupError::Running);
         }
         let machines = commit::lock(&store.local().log.machines);
-        let newer = store.next_extent_id();
+        let newer = store.extents().next_id();
         *hold = Some(Hold::of(&machines.states.indexes(), newer, hold_max));
         Ok(Self { store: store.clone(), time: store.world().clock.wall(), newer })
     }

@@ -43,7 +43,7 @@ fn filled(documents: u64) -> (TestWorld, Vec<ExtentId>) {
     let mut extents = Vec::new();
     for number in 0..documents {
         let bytes = bytes::Bytes::from(number.to_string());
-        let extent = store.next_extent_id();
+        let extent = store.extents().next_id();
         let small = SmallShard { extent, checksums: block_checksums(&bytes), bytes };
         let document = Command::PutDocument {
             kind: "kind".to_owned(),

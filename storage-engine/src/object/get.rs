@@ -10,9 +10,10 @@ use super::find::{self, Found};
 use super::{ObjectError, ReadCondition, VersionId, VersionInfo};
 use crate::bucket::BucketRef;
 use crate::damage::DamagedVersion;
+use crate::extents::Opened;
 use crate::metadata::query;
 use crate::metadata::rows::{ExtentRun, cut};
-use crate::ports::{ReadError, ShardRange};
+use crate::ports::ReadError;
 use crate::store::Store;
 
 /// Which bytes of an object to read.
@@ -130,20 +131,14 @@ pub(crate) async fn open(
     runs: &[ExtentRun],
     version: impl Fn() -> DamagedVersion,
 ) -> Result<ByteStream, ObjectError> {
-    let place = |run: &ExtentRun| {
-        let ExtentRun { extent, offset, len } = *run;
-        ShardRange { extent, shard: 0, offset, len }
-    };
-    Ok(match runs {
-        [] => empty(),
-        [only] if only.len <= crate::limits::BLOCK_LEN as u64 => {
-            let read = store.drive().read(place(only)).await;
-            let bytes = read.map_err(|error| failed(store, &version(), error))?;
-            stream::once(std::future::ready(Ok(bytes))).boxed()
-        }
-        _ => {
+    if runs.is_empty() {
+        return Ok(stream::empty().boxed());
+    }
+    let opened = store.extents().open(runs).await;
+    Ok(match opened.map_err(|error| failed(store, &version(), error))? {
+        Opened::Whole(bytes) => stream::once(std::future::ready(Ok(bytes))).boxed(),
+        Opened::Pieces(body) => {
             let (store, version) = (store.clone(), version());
-            let body = store.drive().stream(runs.iter().map(place).collect());
             body.map(move |piece| piece.map_err(|error| failed(&store, &version, error))).boxed()
         }
     })
@@ -162,10 +157,6 @@ fn failed(store: &Store, version: &DamagedVersion, error: ReadError) -> ObjectEr
     let error = ObjectError::from(error);
     store.failed_reads().note(version, &error);
     error
-}
-
-fn empty() -> ByteStream {
-    stream::empty::<Result<Bytes, ObjectError>>().boxed()
 }
 
 #[cfg(test)]

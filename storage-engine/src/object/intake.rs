@@ -9,21 +9,18 @@
 use std::pin::Pin;
 
 use bytes::{Bytes, BytesMut};
-use coffer_types::{ChecksumAlgorithm, ExtentId, GroupId};
-use crc_fast::{CrcAlgorithm, Digest};
+use coffer_types::{ChecksumAlgorithm, GroupId};
 
 use super::ObjectError;
 use super::body::{Body, Next, next};
 use super::crc::CombinedCrc;
 use super::digest::{Digests, Verified};
-use crate::limits::{BLOCK_LEN, OBJECT_MAX};
+use crate::extents::{ExtentWriter, Written};
+use crate::limits::OBJECT_MAX;
 use crate::metadata::MetadataError;
 use crate::metadata::command::NewExtent;
-use crate::ports::{Fragment, LaneNumber, Receipt, ShardKey, SmallShard};
+use crate::ports::SmallShard;
 use crate::store::Store;
-
-/// The most bytes of one extent, so that large objects spread over drives one day.
-const EXTENT_MAX: u64 = 64 << 20;
 
 /// A body that was received completely and matches the digests that its sender claimed. Its
 /// fragments are durable; a small body is still in memory.
@@ -33,28 +30,6 @@ pub(crate) struct Taken {
     pub(crate) extents: Vec<NewExtent>,
     pub(crate) small: Option<SmallShard>,
     pub(crate) written: Written,
-}
-
-/// Extents that were written and that no command has named yet. Dropping it releases them.
-pub(crate) struct Written {
-    store: Store,
-    extents: Vec<ExtentId>,
-}
-
-impl Written {
-    /// From here on the extents belong to a command. If it is refused, `apply` puts them into `gc`;
-    /// if it never reaches the log, the next start finds them as orphans.
-    pub(crate) fn hand_over(mut self) {
-        self.extents.clear();
-    }
-}
-
-impl Drop for Written {
-    fn drop(&mut self) {
-        if !self.extents.is_empty() {
-            self.store.drive().abandon(std::mem::take(&mut self.extents));
-        }
-    }
 }
 
 /// Receives a body.
@@ -111,36 +86,14 @@ pub(crate) async fn take_with(
 
 struct Intake<'s> {
     store: &'s Store,
-    group: GroupId,
     digests: Digests,
     waiting: Pieces,
-    extent: Option<OpenExtent>,
-    extents: Vec<NewExtent>,
-    receipts: Vec<Receipt>,
-    written: Written,
-}
-
-/// The extent to which fragments are being written.
-struct OpenExtent {
-    id: ExtentId,
-    lane: LaneNumber,
-    len: u64,
-    fragments: u32,
-    crc: Digest,
+    writer: ExtentWriter,
 }
 
 impl<'s> Intake<'s> {
     fn new(store: &'s Store, group: GroupId, digests: Digests) -> Self {
-        Self {
-            store,
-            group,
-            digests,
-            waiting: Pieces::default(),
-            extent: None,
-            extents: Vec::new(),
-            receipts: Vec::new(),
-            written: Written { store: store.clone(), extents: Vec::new() },
-        }
+        Self { store, digests, waiting: Pieces::default(), writer: store.extents().writer(group) }
     }
 
     async fn push(&mut self, piece: Bytes) -> Result<(), ObjectError> {
@@ -157,34 +110,8 @@ impl<'s> Intake<'s> {
     }
 
     async fn append(&mut self, pieces: Pieces, is_end: bool) -> Result<(), MetadataError> {
-        let mut extent = self.extent.take().unwrap_or_else(|| {
-            let id = self.store.next_extent_id();
-            self.written.extents.push(id);
-            let lane = self.store.drive().choose_lane();
-            let crc = Digest::new(CrcAlgorithm::Crc64Nvme);
-            OpenExtent { id, lane, len: 0, fragments: 0, crc }
-        });
         self.digests.update_md5(self.store, &pieces.list).await?;
-        let key = ShardKey { extent: extent.id, shard: 0, fragment: extent.fragments };
-        for piece in &pieces.list {
-            extent.crc.update(piece);
-        }
-        let shard_offset = u32::try_from(extent.len).expect("an extent is bounded");
-        extent.len += pieces.len as u64;
-        extent.fragments += 1;
-        let last = is_end || extent.len + self.store.limits().fragment_max as u64 > EXTENT_MAX;
-        let checksums = block_checksums(&pieces.list);
-        let payload = pieces.list;
-        let group = self.group;
-        let fragment = Fragment { key, group, shard_offset, last, payload, checksums };
-        let appended = self.store.drive().append(extent.lane, fragment).await;
-        self.receipts.push(appended?);
-        if last {
-            self.extents.push(new_extent(extent.id, extent.len, extent.crc.finalize()));
-        } else {
-            self.extent = Some(extent);
-        }
-        Ok(())
+        Ok(self.writer.append(pieces.list, is_end).await?)
     }
 
     async fn finish(
@@ -193,34 +120,19 @@ impl<'s> Intake<'s> {
         expected: &super::body::ExpectedDigests,
     ) -> Result<Taken, ObjectError> {
         let rest = std::mem::take(&mut self.waiting);
-        let is_small = self.written.extents.is_empty() && rest.len <= self.store.limits().small_max;
+        let is_small = self.writer.is_empty() && rest.len <= self.store.limits().small_max;
         let mut small = None;
         if is_small && rest.len > 0 {
             let bytes = rest.join();
             self.digests.update_md5(self.store, std::slice::from_ref(&bytes)).await?;
-            let extent = self.store.next_extent_id();
-            let crc64 = crate::format::crc64(&bytes);
-            self.extents.push(new_extent(extent, bytes.len() as u64, crc64));
-            small = Some(SmallShard {
-                extent,
-                checksums: crate::format::block_checksums(&bytes),
-                bytes,
-            });
+            small = Some(self.writer.small(bytes));
         } else if rest.len > 0 {
             self.append(rest, true).await?;
         }
-        if !self.receipts.is_empty() {
-            let flushed = self.store.drive().flush(self.receipts).await;
-            flushed.map_err(MetadataError::from)?;
-        }
-        let verified = self.digests.verify(expected, crc64_of(&self.extents)).await?;
-        Ok(Taken { size, verified, extents: self.extents, small, written: self.written })
+        let (extents, written) = self.writer.flush().await.map_err(MetadataError::from)?;
+        let verified = self.digests.verify(expected, crc64_of(&extents)).await?;
+        Ok(Taken { size, verified, extents, small, written })
     }
-}
-
-/// An extent on one drive: one copy, no erasure code.
-fn new_extent(id: ExtentId, len: u64, crc64: u64) -> NewExtent {
-    NewExtent { id, geometry: 0, code: 0, drives: vec![0], len, crc64 }
 }
 
 /// The CRC64 of the bytes of extents in order.
@@ -274,32 +186,6 @@ impl Pieces {
     }
 }
 
-/// The plain checksum of each 64 KiB block of a payload that consists of several pieces.
-fn block_checksums(pieces: &[Bytes]) -> Vec<u64> {
-    let new = || Digest::new(CrcAlgorithm::Crc64Nvme);
-    let mut checksums = Vec::new();
-    let mut digest = new();
-    let mut room = BLOCK_LEN;
-    for piece in pieces {
-        let mut left = &piece[..];
-        while !left.is_empty() {
-            let (now, later) = left.split_at(left.len().min(room));
-            digest.update(now);
-            room -= now.len();
-            left = later;
-            if room == 0 {
-                checksums.push(digest.finalize());
-                digest = new();
-                room = BLOCK_LEN;
-            }
-        }
-    }
-    if room < BLOCK_LEN {
-        checksums.push(digest.finalize());
-    }
-    checksums
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -307,16 +193,6 @@ mod tests {
     use super::*;
 
     proptest! {
-        #[test]
-        fn checksums_do_not_depend_on_the_pieces(
-            cuts in proptest::collection::vec(1..100_000_usize, 1..6),
-        ) {
-            let whole: Vec<u8> = (0..cuts.iter().sum::<usize>()).map(|i| u8::try_from(i % 251).expect("small")).collect();
-            let mut bytes = Bytes::from(whole.clone());
-            let pieces: Vec<_> = cuts.iter().map(|cut| bytes.split_to(*cut)).collect();
-            prop_assert_eq!(block_checksums(&pieces), crate::format::block_checksums(&whole));
-        }
-
         #[test]
         fn taking_splits_without_losing(
             lens in proptest::collection::vec(0..50_usize, 0..8), at in 0..200_usize,

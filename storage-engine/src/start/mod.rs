@@ -28,7 +28,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 
-use coffer_types::{GroupId, NodeId};
+use coffer_types::{ExtentId, GroupId, NodeId};
 use tokio::sync::OnceCell;
 
 use crate::background;
@@ -44,6 +44,7 @@ use crate::drive::shards::ShardIndex;
 use crate::drive::{DriveRefused, LocalDrive};
 use crate::encryption::Sealer;
 use crate::error::{OpenError, chain};
+use crate::extents::Extents;
 use crate::format::identity::KNOWN_INCOMPATIBLE;
 use crate::index::CheckpointError;
 use crate::limits::Limits;
@@ -347,8 +348,10 @@ fn serve(loaded: Loaded, tasks: Tasks) -> Result<(Store, StartReport), OpenError
         runtime: Arc::clone(&world.runtime),
         makes_room: AtomicBool::new(false),
     });
-    let [next_extent, next_bucket] = [(); 2].map(|()| AtomicU64::new(first_counter(&world)));
+    let first_extent = ExtentId { epoch: started.start.epoch, counter: first_counter(&world) };
     let store = Store::new(Shared {
+        extents: Extents::new(Arc::new(local_drive.clone()), &limits, first_extent),
+        next_bucket: AtomicU64::new(first_counter(&world)),
         sealer: Sealer::new(drive.store_key.as_bytes()),
         key: drive.store_key,
         identity: drive.identity,
@@ -358,15 +361,12 @@ fn serve(loaded: Loaded, tasks: Tasks) -> Result<(Store, StartReport), OpenError
         limits,
         indexes,
         log: log.clone(),
-        drive: Arc::new(local_drive.clone()),
         local: Local { drive: local_drive, log },
         checkpoints: checkpoint_state,
         dump_book,
         read_gate: ReadGate::new(),
         failed_reads: FailedReads::default(),
         epoch: started.start.epoch,
-        next_extent,
-        next_bucket,
         dumps: AtomicU64::new(0),
         tasks,
         closed: OnceCell::new(),

@@ -165,7 +165,7 @@ fn delete(world: &TestWorld, store: &Store, number: u8) {
 fn places(store: &Store) -> Vec<Place> {
     let shards = store.local().drive.shards();
     let place = |number: u8| {
-        let extent = store.extent_of_this_start(number.into());
+        let extent = store.extents().of_this_start(number.into());
         shards.get(ShardKey::whole(extent, 0)).expect("reads").expect("there").place()
     };
     kept().map(place).collect()
@@ -246,7 +246,7 @@ fn nothing_is_applied_behind_a_command_that_could_not_be() {
         // there.
         let bytes = content(1).slice(..100);
         let checksums = block_checksums(&bytes);
-        let small = Some(SmallShard { extent: store.next_extent_id(), bytes, checksums });
+        let small = Some(SmallShard { extent: store.extents().next_id(), bytes, checksums });
         let stuck = store.propose_with(GroupId::SYSTEM, document("stuck"), small);
         let answer = world.runtime.run(stuck);
         assert!(matches!(answer, Err(MetadataError::Row { .. })), "{answer:?}");

@@ -7,6 +7,7 @@ use super::Loaded;
 use crate::damage::DamagedVersion;
 use crate::drive::shards::Location;
 use crate::error::chain;
+use crate::extents::ONLY_SHARD;
 use crate::format::crc64;
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::{ExtentRun, Row, VersionRow};
@@ -61,7 +62,8 @@ pub(crate) fn check_bytes(
 }
 
 fn check_run(loaded: &Loaded, run: &ExtentRun, report: &mut CheckReport) -> Result<(), String> {
-    let fragments = loaded.shards.fragments(run.extent, 0).map_err(|error| chain(&error))?;
+    let fragments =
+        loaded.shards.fragments(run.extent, ONLY_SHARD).map_err(|error| chain(&error))?;
     let mut at = 0;
     for (_, location) in &fragments {
         if u64::from(location.shard_offset) != at {

@@ -22,8 +22,8 @@ const FLOORS: &[&[&str]] = &[
     &["format", "md5", "ports", "shadow", "tasks"],
     // What holds rows and bytes.
     &["drive", "index"],
-    // What rows mean, and how a change becomes durable.
-    &["commit", "metadata"],
+    // What rows mean, where bytes go, and how a change becomes durable.
+    &["commit", "extents", "metadata"],
     // What every use case works on.
     &["store"],
     // Use cases, and what runs in the background.

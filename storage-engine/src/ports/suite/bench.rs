@@ -128,7 +128,7 @@ impl<H: Harm> Bench for LocalBench<H> {
 
 impl<H: Harm> DriveBench for LocalBench<H> {
     fn make(&mut self) -> BoxFuture<'_, Arc<dyn Drive>> {
-        Box::pin(async { self.open().await.shared_drive() })
+        Box::pin(async { Arc::new(self.open().await.local().drive.clone()) as _ })
     }
 
     fn damage(&self, extent: ExtentId, offset: u64) {
@@ -152,6 +152,6 @@ impl<H: Harm> LogBench for LocalBench<H> {
     }
 
     fn drive(&self) -> Arc<dyn Drive> {
-        self.store().shared_drive()
+        Arc::new(self.store().local().drive.clone())
     }
 }

@@ -18,7 +18,7 @@ fn only_damage_is_listed_and_each_object_once() {
         CreateBucket { name: bucket(), owner: AccountId::from_bytes([1; 32]), location: None };
     world.runtime.run(bucket::create::create(&store, wanted)).expect("created");
     put(&world, &store, 1);
-    let extent = store.extent_of_this_start(0);
+    let extent = store.extents().of_this_start(0);
     world.runtime.run(close(&store)).expect("it closes");
     drop(store);
 
@@ -55,7 +55,7 @@ fn damaged_objects_are_listed_until_they_are_overwritten_or_deleted() {
     create_bucket(&world, &store);
     for number in 0..3 {
         put(&world, &store, number);
-        spoil_shard(&world, &store, store.extent_of_this_start(number.into()));
+        spoil_shard(&world, &store, store.extents().of_this_start(number.into()));
         let refused = world.runtime.run(get::get(&store, whole(number))).map(drop);
         assert!(matches!(refused, Err(ObjectError::Unreadable(_))), "{refused:?}");
     }
@@ -98,7 +98,7 @@ fn an_object_that_could_not_be_read_is_not_copied_by_reference() {
     let store = opened(&world);
     create_bucket(&world, &store);
     put(&world, &store, 1);
-    let extent = store.extent_of_this_start(0);
+    let extent = store.extents().of_this_start(0);
     flip(&world, &store, extent);
     copy(&world, &store, 1, 2);
     world.runtime.run(get::get(&store, whole(1))).map(drop).expect_err("damaged");
@@ -126,7 +126,7 @@ fn damage_that_compaction_finds_is_listed_with_the_names_of_its_objects() {
     copy(&world, &store, 0, 100);
     (1..OBJECTS).for_each(|number| put(&world, &store, number));
     for counter in [0, 1] {
-        flip(&world, &store, store.extent_of_this_start(counter));
+        flip(&world, &store, store.extents().of_this_start(counter));
     }
     let damage = || crate::status::read(&store).expect("read").damage;
     assert_eq!(damage(), [""; 0], "nobody has read it yet");
@@ -150,7 +150,7 @@ fn damage_is_remembered_by_later_starts_until_the_bytes_are_intact_again() {
     let mut store = opened(&world);
     create_bucket(&world, &store);
     put(&world, &store, 1);
-    let extent = store.extent_of_this_start(0);
+    let extent = store.extents().of_this_start(0);
     flip(&world, &store, extent);
     world.runtime.run(get::get(&store, whole(1))).err().expect("it is damaged");
     for is_killed in [false, true] {
