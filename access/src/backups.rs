@@ -40,6 +40,8 @@ pub struct LastBackup {
     pub made: Timestamp,
     /// The same for the last one of which no damage is known.
     pub good: Option<Timestamp>,
+    /// Whether a later one was begun and not made.
+    pub unfinished: bool,
 }
 
 impl LastBackup {

@@ -1,4 +1,4 @@
-//! `backup`, version 1: made: milliseconds since 1970 · good: the same, optional.
+//! `backup`, version 1: made: milliseconds since 1970 · good: the same, optional · unfinished: bool.
 //! `backup_remote`, version 1: url · region · access key · secret: text.
 
 use zeroize::Zeroizing;
@@ -8,11 +8,11 @@ use crate::backups::{LastBackup, Remote};
 use crate::{Credentials, Secret};
 
 pub(crate) fn encode_last(last: LastBackup) -> Zeroizing<Vec<u8>> {
-    super::encode(1, &(last.made, last.good))
+    super::encode(1, &(last.made, last.good, last.unfinished))
 }
 
 pub(crate) fn decode_last(bytes: &[u8]) -> Result<LastBackup, RecordError> {
-    super::decode(bytes).map(|(made, good)| LastBackup { made, good })
+    super::decode(bytes).map(|(made, good, unfinished)| LastBackup { made, good, unfinished })
 }
 
 pub(crate) fn encode_remote(Remote { url, region, key }: &Remote) -> Zeroizing<Vec<u8>> {
@@ -30,9 +30,10 @@ mod tests {
 
     #[test]
     fn golden_bytes() {
-        let last = decode_last(&[1, 7, 1, 5]).expect("version 1");
+        let last = decode_last(&[1, 7, 1, 5, 1]).expect("version 1");
         assert_eq!((last.made.as_millis(), last.good.unwrap_or_default().as_millis()), (7, 5));
-        assert_eq!(*encode_last(last), [1, 7, 1, 5]);
+        assert_eq!(*encode_last(last), [1, 7, 1, 5, 1]);
+        assert!(last.unfinished);
         let bytes = b"\x01\x01u\x01r\x01a\x01s";
         let remote = decode_remote(bytes).expect("version 1");
         assert_eq!((&*remote.url, &*remote.region, remote.key.secret.expose()), ("u", "r", "s"));

@@ -61,7 +61,7 @@ impl Backups {
         drive: &Path,
     ) -> Result<Self, AccessError> {
         let set = settings.shown.iter().filter(|setting| setting.source.is_some());
-        Ok(Self(Arc::new(Service {
+        let service = Service {
             known: Mutex::new(Known { last: LastBackup::all(&engine)?, failure: None }),
             book: BackupBook::new(engine.clone(), Arc::clone(&access), people),
             jobs: Jobs::default(),
@@ -71,7 +71,12 @@ impl Backups {
             drive: drive.canonicalize().unwrap_or_else(|_| drive.to_owned()),
             engine,
             access,
-        })))
+        };
+        let is_unfinished = |target: &_| service.last(target).is_some_and(|last| last.unfinished);
+        let unfinished = service.usual().filter(is_unfinished);
+        service.known().failure = unfinished
+            .map(|target| format!("the last backup to {target} has failed or was interrupted"));
+        Ok(Self(Arc::new(service)))
     }
 
     /// Makes the backups of the schedule, if there is one, until it is dropped.
@@ -173,13 +178,17 @@ impl Service {
         }
         let repository = self.repository(target)?;
         let snapshot = self.engine.snapshot(self.settings.hold_max)?;
+        // After the snapshot: a store that is restored from it has no reason for an alarm.
+        if let Some(last) = self.last(target) {
+            self.note(target, LastBackup { unfinished: true, ..last }).await;
+        }
         let notes = [self.book.people(), self.set.clone()].concat();
         let continues = self.last(target).is_some() && !options.takes_over;
         let options = BackupOptions { keep: self.settings.keep, continues, notes, ..options };
         let made = snapshot.back_up(&repository, options, progress).await?;
         let time = made.summary.time;
         let good = (made.summary.lacking == 0).then_some(time).or_else(|| self.last(target)?.good);
-        self.note(target, LastBackup { made: time, good }).await;
+        self.note(target, LastBackup { made: time, good, unfinished: false }).await;
         Ok(words::made(&made))
     }
 

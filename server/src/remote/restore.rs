@@ -106,7 +106,7 @@ impl RestoreArgs {
         let lacking =
             backup.restore_drive(accepting, writes_key, &system_world(), progress).await?;
         let made = backup.summary().time;
-        let last = LastBackup { made, good: (lacking == 0).then_some(made) };
+        let last = LastBackup { made, good: (lacking == 0).then_some(made), unfinished: false };
         self.first_start(config, last).await.map_err(|error| Failure::from_error(&*error))?;
         Ok(told(backup, drive, opens == Some(true), lacking))
     }

@@ -282,3 +282,16 @@ fn two_copies_of_a_store_do_not_write_to_a_target_at_once() {
     fs::write(site.at("b/locks/a-copy.lock"), (now - 16 * 60_000).to_string()).expect("ours");
     site.run("backup b", 0, "Backup 2 of");
 }
+
+#[test]
+fn a_restart_does_not_forget_that_a_backup_has_failed() {
+    let mut site = Site::new();
+    site.run("backup b", 0, "");
+    fs::remove_dir_all(site.at("b")).expect("ours");
+    for (line, code) in [("backup", 1), ("backup --take-over", 0)] {
+        site.run(line, code, "");
+        site.server.kill();
+        site.serve("data");
+        assert_eq!(site.health()["failing"], code != 0, "{line}");
+    }
+}
