@@ -13,6 +13,7 @@ use crate::failure::Failure;
 use crate::outlet::{LAST_WORDS, Outlet};
 use crate::output::print;
 use crate::remote::{ApiArgs, AuditArgs, BackupArgs, EmptyArgs, RestoreArgs};
+use crate::tls::Certificate;
 use crate::{offline, open_files, remote, serve, shell, telemetry};
 
 #[derive(Parser)]
@@ -280,6 +281,10 @@ fn begin_log(loaded: &Loaded, log: &Outlet) -> Result<(), Failure> {
 fn config_check(flags: &Flags) -> Result<(), Failure> {
     let loaded = config::load(flags, std::env::vars_os())
         .map_err(|problems| Failure::found(lines(&problems)))?;
+    if let Some(files) = loaded.settings.tls.clone() {
+        Certificate::load(files)
+            .map_err(|error| Failure::found(Failure::from_error(&error).to_string()))?;
+    }
     let mut lines = vec![match &loaded.file {
         Some(file) => format!(
             "{} is valid. The settings in effect, and where they come from:",

@@ -293,3 +293,10 @@ fn occupied_bytes(folder: &Path) -> u64 {
         })
         .sum()
 }
+
+#[test]
+fn a_check_of_the_settings_reads_the_certificate() {
+    let line = "config check --tls-cert absent.pem --tls-key absent.pem".split(' ');
+    let output = run_for_output(coffer().args(line), PATIENCE);
+    assert!(output.code == Some(3) && output.text.contains("absent.pem"), "{output:?}");
+}
