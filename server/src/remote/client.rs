@@ -18,10 +18,8 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{self, HeaderValue};
 use hyper::{Request, Response, StatusCode};
-use tokio_rustls::TlsConnector;
 
 use crate::dial::{CallError, Dialer};
-use crate::endpoint::Endpoint;
 
 /// Time for a call, from connecting to the last byte of its answer.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -35,16 +33,8 @@ pub(super) struct Client {
 }
 
 impl Client {
-    /// For a server; with `tls` if its URL says so.
-    pub(super) fn new(endpoint: Endpoint, key: Credentials, tls: Option<TlsConnector>) -> Self {
-        Self { dialer: Dialer { address: endpoint.clone(), endpoint, tls }, key }
-    }
-
-    /// Connects to this address, while `Host` and the name in the certificate stay those of the
-    /// URL.
-    #[must_use]
-    pub(super) fn dialling(self, address: Endpoint) -> Self {
-        Self { dialer: Dialer { address, ..self.dialer }, ..self }
+    pub(super) fn new(dialer: Dialer, key: Credentials) -> Self {
+        Self { dialer, key }
     }
 
     /// Calls an endpoint.

@@ -9,11 +9,9 @@ use std::path::Path;
 
 use coffer_mgmt_api::CreateSignInLink;
 
-use super::client::Client;
-use super::{keys, runtime};
+use super::{client, keys, runtime};
 use crate::config::Settings;
-use crate::dial::{CallError, tls};
-use crate::endpoint::Endpoint;
+use crate::dial::CallError;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::print;
@@ -22,14 +20,8 @@ use crate::shell::quoted;
 /// Carries the command out. Only the link goes to standard output, so that
 /// `xdg-open "$(coffer signin)"` opens it.
 pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Result<(), Failure> {
-    let endpoints = Endpoints::find(settings, drive);
-    let console = Endpoint::parse(&endpoints.management)?;
-    let listener = Endpoint::parse(endpoints.nearest_management())?;
-    let variable = |name: &str| std::env::var(name).ok();
-    let key = keys::of_drive(settings.root.as_ref(), drive, variable)?;
-    // A proxy may speak TLS where the listener does not.
-    let tls = if listener.tls { Some(tls::connector(ca)?) } else { None };
-    let client = Client::new(console, key, tls).dialling(listener);
+    let key = || keys::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok());
+    let client = client(Endpoints::find(settings, drive).management_urls(), key, ca)?;
     let asked = runtime()?.block_on(client.call(&(), &CreateSignInLink {}));
     let link = asked.map_err(|error| match error {
         // Its own advice is for commands that can be given the URL.

@@ -162,3 +162,12 @@ fn a_backup_of_the_first_format_is_restored() {
     site.serve("old");
     assert_eq!(site.ok("GET", "/golden/hello", b"").text(), "hello, later versions");
 }
+
+#[test]
+fn a_command_with_the_environment_of_the_server_finds_it() {
+    let site = Site::new();
+    let mut command = coffer_tests::coffer();
+    command.env("COFFER_DRIVES", site.at("data")).arg("backup").arg(site.at("b"));
+    let output = coffer_tests::run_for_output(&mut command, crate::PATIENCE);
+    assert_eq!(output.code, Some(0), "{output:?}");
+}
