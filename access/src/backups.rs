@@ -19,7 +19,7 @@ use crate::directory::each;
 use crate::entry::{Entry, properties};
 use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES};
 use crate::{
-    Access, AccessError, Authorized, Credentials, DocumentStore, People, Server, documents,
+    Access, AccessError, Authorized, Credentials, DocumentStore, People, Server, Store, documents,
 };
 
 /// Where `s3://` targets are.
@@ -72,14 +72,9 @@ impl BackupBook {
         Self { engine, access, people }
     }
 
-    /// Writes to the audit who begins or stops a job. A drive that is full or failing needs its
-    /// backup most, so then the entry goes to the log alone.
+    /// Writes to the audit who begins or stops a job.
     pub async fn audit<A: Action>(&self, proof: &Authorized<A, Server>, job: String) {
-        let after = properties([("job", job)]);
-        let entry = Entry { after, ..self.access.entry(AuditTopic::Settings, proof) };
-        if self.engine.asked_by(proof.asker()).commit(Vec::new(), &entry).await.is_err() {
-            entry.log();
-        }
+        Store::new(self.engine.clone(), Arc::clone(&self.access)).audit_job(proof, job).await;
     }
 
     /// Where `s3://` targets are, if that was set.

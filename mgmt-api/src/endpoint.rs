@@ -34,6 +34,7 @@ use crate::policy::{
     Actions, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DeletePolicy, GetPolicy,
     ListActions, ListPolicies, ListReaders, Policies, Policy, Readers, TriedAccess, TryAccess,
 };
+use crate::scrub::{BeginScrub, CancelScrub, GetScrub, Scrub};
 use crate::session::{
     CreateSignInLink, GetMe, ListSessions, Me, RevokeSession, Sessions, SignIn, SignInByLink,
     SignInLink, SignOut,
@@ -227,6 +228,12 @@ endpoints! {
         Needs::Action("coffer:ListMetrics"), "S3 requests of the last hour, day or month";
     ListSettings: Get "/api/v1/settings", () => 200 Settings,
         Needs::Action("coffer:ListSettings"), "Every setting, with its value and its source";
+    GetScrub: Get "/api/v1/scrub", () => 200 Scrub,
+        Needs::Action("coffer:GetOverview"), "The last pass of the scrub, and the running one";
+    BeginScrub: Post "/api/v1/scrub", () => 202 Scrub,
+        Needs::Action("coffer:BeginScrub"), "Begins to read all that is stored, to find damage";
+    CancelScrub: Delete "/api/v1/scrub", () => 204 (),
+        Needs::Action("coffer:CancelScrub"), "Ends the running pass of the scrub";
     GetBackupState: Get "/api/v1/backups/state", () => 200 BackupState,
         Needs::Action("coffer:ListBackups"), "The schedule of backups, and the last jobs";
     ListBackups: Get "/api/v1/backups", () => 200 Backups,

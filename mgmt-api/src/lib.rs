@@ -23,6 +23,7 @@ mod object;
 mod overview;
 mod policy;
 mod problem;
+mod scrub;
 mod session;
 mod setting;
 #[cfg(feature = "signature")]
@@ -58,6 +59,7 @@ pub use policy::{
     PolicyLine, PolicyPlace, Reader, Readers, TriedAccess, TryAccess,
 };
 pub use problem::{ALREADY_YOURS, PROBLEM_KIND, PROBLEM_TYPE, Problem};
+pub use scrub::{BeginScrub, CancelScrub, GetScrub, Scrub, ScrubPass};
 pub use session::{
     CreateSignInLink, GetMe, ListSessions, Me, PersonKind, Place, RevokeSession, Session, Sessions,
     SignIn, SignInByLink, SignInLink, SignOut,

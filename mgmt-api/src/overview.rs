@@ -26,6 +26,8 @@ pub struct Overview {
     pub stored: Option<Stored>,
     /// The moment that the last good backup shows.
     pub backup: Option<Timestamp>,
+    /// When the last pass of the scrub began that has read everything.
+    pub scrubbed: Option<Timestamp>,
     /// What needs a person, the most urgent first.
     pub needs: Vec<Need>,
 }

@@ -440,6 +440,7 @@ texts! {
     backups = "Backups";
     backups_why = "Each has the whole store at one moment. Only what is new is copied.";
     back_up = "Back up";
+    last_scrub = "Last scrub";
     last_backup = "Last good backup";
     next_backup = "Next backup";
     no_schedule = "Not planned: set backup.schedule";

@@ -12,7 +12,9 @@ use crate::config::{self, CA_VARIABLE, Flags, Loaded, Problem, USUAL_DRIVE};
 use crate::failure::Failure;
 use crate::outlet::{LAST_WORDS, Outlet};
 use crate::output::print;
-use crate::remote::{ApiArgs, AuditArgs, BackupArgs, EmptyArgs, RestoreArgs};
+use crate::remote::{
+    ApiArgs, AuditArgs, BackupArgs, EmptyArgs, RestoreArgs, ScrubArgs, StatusArgs,
+};
 use crate::tls::Certificate;
 use crate::{offline, open_files, remote, serve, shell, telemetry};
 
@@ -34,6 +36,10 @@ enum Command {
     Backup(Box<BackupArgs>),
     /// Bring a backup back: all of it into an empty folder, or a bucket into a running server
     Restore(Box<RestoreArgs>),
+    /// Show how a running server stands, and what needs you; exit code 3 if it is not healthy
+    Status(Box<StatusArgs>),
+    /// Make a running server read and verify all objects now; exit code 3 if one is damaged
+    Scrub(Box<ScrubArgs>),
     /// Check the configuration
     #[command(subcommand)]
     Config(ConfigCommand),
@@ -220,6 +226,8 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
             begin_log(&loaded, log)?;
             Ok(loaded.settings)
         }),
+        Command::Status(args) => remote::status(&args),
+        Command::Scrub(args) => remote::scrub(&args),
         Command::Config(ConfigCommand::Check(args)) => config_check(&args.flags()),
         Command::Check { drive, json } => {
             let (loaded, drive) = load_for_drive(&drive.flags().without_root_key(), log)?;

@@ -146,6 +146,8 @@ pub(crate) struct StoreHealth {
     pub(crate) objects: u64,
     /// Logical bytes of all versions.
     pub(crate) bytes: u64,
+    /// When the last pass of the scrub began that has read everything.
+    pub(crate) scrubbed: Option<Timestamp>,
 }
 
 impl Life {
@@ -290,6 +292,7 @@ impl StoreHealth {
             buckets: status.buckets,
             objects: status.totals.objects,
             bytes: status.totals.bytes,
+            scrubbed: status.scrub.last.map(|pass| pass.began),
         }
     }
 }

@@ -230,6 +230,7 @@ impl Put<'_, '_> {
     }
 
     fn engine(&mut self, status: &EngineStatus) -> Result<(), fmt::Error> {
+        let scrubbed = status.scrub.last.map_or(0, |pass| pass.began.as_secs());
         let refused = u64::from(status.write_refusal.is_some());
         for (name, about, value) in [
             ("writes_refused", "1 while writes are refused or delayed", refused),
@@ -240,6 +241,12 @@ impl Put<'_, '_> {
             ("segments_bulk", "Segments that hold large objects", status.segments_bulk),
             ("segments_free", "Free segments, ready for use", status.segments_free),
             ("live_bytes", "Stored bytes that are in use", status.live_bytes),
+            (
+                "scrub_running",
+                "1 during a pass of the scrub",
+                status.scrub.running.is_some().into(),
+            ),
+            ("scrub_last_timestamp_seconds", "When its last complete pass began, or 0", scrubbed),
             ("buckets", "Buckets", status.buckets),
             ("objects", "Keys with a current version", status.totals.objects),
             ("versions", "Versions, including current ones", status.totals.versions),

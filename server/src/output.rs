@@ -18,3 +18,8 @@ pub(crate) fn utc(time: coffer_types::Timestamp) -> jiff::Timestamp {
     let seconds = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
     jiff::Timestamp::from_second(seconds).unwrap_or(jiff::Timestamp::MAX)
 }
+
+/// A value as one line of JSON.
+pub(crate) fn json(value: &impl serde::Serialize) -> String {
+    serde_json::to_string(value).expect("plain fields always become JSON") + "\n"
+}

@@ -78,6 +78,7 @@ impl Overviews {
             traffic,
             stored: store.and_then(|store| self.stored(store)),
             backup: health.backup.as_ref().and_then(|backup| backup.good),
+            scrubbed: store.and_then(|store| store.scrubbed),
             needs: needs(&health),
         }
     }

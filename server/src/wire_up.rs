@@ -65,6 +65,7 @@ pub(crate) async fn open(settings: &Settings, drive: &Path) -> Result<Store, Fai
     let (engine, report) = Engine::open(engine_config(settings, drive), system_world())
         .await
         .map_err(|error| Failure::of_start(&error))?;
+    engine.start_scrubbing(settings.scrub_every);
     let access = accounts(settings, drive, &engine, &report).await?;
     let door = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());

@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use coffer_storage_engine::{Engine, EngineConfig, Limits, Sizes, StoreKeySource, check};
 use tokio::sync::mpsc;
@@ -241,7 +242,7 @@ impl Run {
             trace: (0, 0),
             failure: None,
         };
-        let limits = Self::limits(&mut rng, options);
+        let mut limits = Self::limits(&mut rng, options);
         let kind = if options.rot {
             Kind::Plain
         } else if options.places.iter().any(|place| place.needs_parts()) {
@@ -253,9 +254,14 @@ impl Run {
         };
         let wanted = options.places.iter().any(|place| place.needs_backups());
         let backs_up = !options.rot && (wanted || (options.places.is_empty() && seed % 8 == 7));
+        let fails_flushes = !options.rot && options.places.is_empty() && !backs_up && seed % 5 == 1;
+        if fails_flushes {
+            // Without early flushes, their errors could not be ignored.
+            limits.write_back = limits.write_back.min(16 << 10);
+        }
         Self {
             backups: backs_up.then(|| Backups::new(seed)),
-            fails_flushes: !options.rot && options.places.is_empty() && !backs_up && seed % 5 == 1,
+            fails_flushes,
             world,
             session: SessionHandle::new(seed, options.operations, kind, &limits),
             limits,
@@ -404,6 +410,11 @@ impl Run {
         self.cuts_left = self.cuts_left.saturating_sub(1);
     }
 
+    /// In one run of ten the scrub runs all the time. Nothing rots there, so it must find nothing.
+    fn scrubs(&self) -> bool {
+        !self.rot && self.report.seed % 10 == 2
+    }
+
     fn config(&self) -> EngineConfig {
         EngineConfig {
             drives: vec![PathBuf::from(DRIVE)],
@@ -438,6 +449,11 @@ impl Run {
         self.report.starts += 1;
         self.report.rebuilt += report.rebuilt_indexes.len() as u64;
         self.world.enter(Phase::Serving);
+        if self.scrubs() {
+            engine.start_scrubbing(Some(Duration::from_millis(200)));
+            // It is refused if a fault has just failed the drive.
+            let _ = engine.begin_scrub();
+        }
         let (session, watch) = (self.session.clone(), self.world.watch());
         Ok(Ended::With(Client { engine, ports, watch, session }))
     }
@@ -522,6 +538,12 @@ impl Run {
         if let Ok(status) = client.engine.status() {
             self.report.checkpoints += status.checkpoints;
             self.report.dumps += status.dumps;
+            let passes = [status.scrub.last, status.scrub.running.map(|running| running.pass)];
+            let found: u64 = passes.iter().flatten().map(|pass| pass.damaged).sum();
+            if self.scrubs() && (found > 0 || !status.damage.is_empty()) {
+                let text = format!("the scrub finds {found} damaged extents: {:?}", status.damage);
+                return Err(Failure::new(FailureKind::Wrong, text));
+            }
         }
         if self.rng.chance(1, 2) {
             let closing = self.part(client.engine.close())?;

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
+use std::time::Duration;
 
 use coffer_types::{AccountId, BucketName, GroupId, UploadId};
 
 use crate::audit::{AuditCursor, AuditEntry, Retention, StoredEntry, Trail};
+use crate::background::scrub;
 use crate::backup::{self, BackupError, Progress, RestoreObjects, RestoredObjects, Snapshot};
 use crate::bucket::{
     BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
@@ -30,6 +32,7 @@ use crate::store::Store;
 use crate::{audit, bucket, documents, feed, multipart, object};
 
 pub use crate::error::OpenError;
+pub use crate::format::scrub::{Pass, Scrub};
 pub use crate::model::Asker;
 pub use crate::object::get::{ByteStream, ObjectRead};
 pub use crate::start::{EngineConfig, Sizes, StartReport, StoreKeySource};
@@ -97,6 +100,26 @@ impl Engine {
     /// and touches no file.
     pub fn failure(&self) -> Option<EngineFailure> {
         crate::status::failure(&self.store)
+    }
+
+    /// Starts the scrub, once. It reads all that is stored `every` so often, and when it is asked to.
+    pub fn start_scrubbing(&self, every: Option<Duration>) {
+        scrub::start(&self.store, every);
+    }
+
+    /// How the scrub stands.
+    pub fn scrub(&self) -> Result<Scrub, MetadataError> {
+        scrub::state(&self.store)
+    }
+
+    /// Asks for a pass of the scrub now. One that was asked for before goes on.
+    pub fn begin_scrub(&self) -> Result<Scrub, MetadataError> {
+        scrub::begin(&self.store, true)
+    }
+
+    /// Ends the running pass of the scrub.
+    pub fn cancel_scrub(&self) -> Result<Scrub, MetadataError> {
+        scrub::cancel(&self.store)
     }
 
     /// The whole store as it is now, to make a backup of; one at a time. Up to `hold_max` bytes of

@@ -4,6 +4,8 @@ use std::sync::atomic::Ordering;
 
 use coffer_types::GroupId;
 
+use crate::background::scrub;
+use crate::format::scrub::Scrub;
 use crate::format::segment::Stream;
 use crate::metadata::MetadataError;
 use crate::metadata::query;
@@ -42,6 +44,8 @@ pub struct EngineStatus {
     pub checkpoints: u64,
     /// Dumps since the start.
     pub dumps: u64,
+    /// How the scrub stands.
+    pub scrub: Scrub,
     /// Buckets in the store.
     pub buckets: u64,
     /// Sum of the counters of all buckets.
@@ -75,6 +79,7 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         status.drive_total = space.total;
         status.drive_available = space.available;
     }
+    status.scrub = scrub::state(store)?;
     status.live_bytes = drive.live_bytes;
     for info in store.local().drive.pool().segments() {
         if info.free {

@@ -86,6 +86,8 @@ actions! {
     GetOverview(Service): "coffer:GetOverview";
     ListMetrics(Service): "coffer:ListMetrics";
     ListSettings(Service): "coffer:ListSettings";
+    BeginScrub(Service): "coffer:BeginScrub";
+    CancelScrub(Service): "coffer:CancelScrub";
     ListBackups(Service): "coffer:ListBackups";
     // Copies everything of all accounts to a place that the caller chooses.
     CreateBackup(Service): "coffer:CreateBackup";

@@ -109,6 +109,8 @@ impl Access {
             action::GetOverview.name(),
             action::ListMetrics.name(),
             action::ListSettings.name(),
+            action::BeginScrub.name(),
+            action::CancelScrub.name(),
             action::ListBackups.name(),
             action::CreateBackup.name(),
             action::VerifyBackups.name(),

@@ -9,17 +9,19 @@
 mod buckets;
 mod defaults;
 mod objects;
+mod scrub;
 mod uploads;
 
 use std::sync::Arc;
 
 use coffer_storage_engine::Engine;
+use coffer_types::AuditTopic;
 
 use crate::action::Action;
 use crate::authorize::Authorized;
 use crate::directory::Access;
-use crate::entry::Entry;
-use crate::record;
+use crate::entry::{Entry, properties};
+use crate::{DocumentStore, Server, record};
 
 /// The engine, for callers that can prove their permission. Cheap to clone.
 #[derive(Clone)]
@@ -32,6 +34,16 @@ impl Store {
     /// Wraps an engine.
     pub fn new(engine: Engine, access: Arc<Access>) -> Self {
         Self { engine, access }
+    }
+
+    /// Writes to the audit who begins or stops a job. A drive that is full or failing needs its
+    /// backup and its scrub most, so then the entry goes to the log alone.
+    pub(crate) async fn audit_job<A: Action>(&self, proof: &Authorized<A, Server>, job: String) {
+        let after = properties([("job", job)]);
+        let entry = Entry { after, ..self.access.entry(AuditTopic::Settings, proof) };
+        if self.changed_by(proof).commit(Vec::new(), &entry).await.is_err() {
+            entry.log();
+        }
     }
 
     /// The engine, for a change that this proof allows. The log records who requested the change.

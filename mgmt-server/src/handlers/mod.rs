@@ -20,6 +20,7 @@ mod policies;
 mod readers;
 mod restore;
 mod revoke_session;
+mod scrub;
 mod sessions;
 mod settings;
 mod sign_in;

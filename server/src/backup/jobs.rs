@@ -35,7 +35,7 @@ struct Job {
 impl Job {
     fn shown(&mut self) -> BackupJob {
         let (_, done, expected) = self.progress.read();
-        let running = || (JobState::Running, self.pace.tell(&self.progress));
+        let running = || (JobState::Running, self.pace.tell(self.progress.read()));
         let (state, message) = self.ended.clone().unwrap_or_else(running);
         BackupJob { began: self.began, title: self.title.clone(), state, message, done, expected }
     }

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use coffer_mgmt_api::{Backup, Backups, JobState};
 use coffer_storage_engine::backup::{
-    BackupError, Made, Progress, Repository, RestoredObjects, Stage, Summary, Verified,
+    BackupError, Made, Repository, RestoredObjects, Stage, Summary, Verified,
 };
 
 use crate::output::utc;
@@ -20,7 +20,7 @@ pub(crate) const SETTING: &str = "setting ";
 /// How a job has ended.
 pub(crate) type Ended = (JobState, String);
 
-/// Watches a [`Progress`], to tell its rate.
+/// Watches the progress of a job, to tell its rate.
 #[derive(Default)]
 pub(crate) struct Pace {
     /// When the present stage was first seen, and its bytes then.
@@ -28,8 +28,7 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
-    pub(crate) fn tell(&mut self, progress: &Progress) -> String {
-        let (stage, done, expected) = progress.read();
+    pub(crate) fn tell(&mut self, (stage, done, expected): (Stage, u64, u64)) -> String {
         self.first.take_if(|(seen, ..)| *seen != stage);
         let (_, since, before) = *self.first.get_or_insert((stage, Instant::now(), done));
         let millis = u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX);

@@ -105,6 +105,8 @@ pub(crate) struct Settings {
     pub(crate) audit: Retention,
     /// Where and when backups are made.
     pub(crate) backup: BackupSettings,
+    /// The time between two scheduled passes of the scrub.
+    pub(crate) scrub_every: Option<Duration>,
     /// Each setting as it was written, and where. No secret is among them.
     pub(crate) shown: Vec<coffer_mgmt_api::Setting>,
     /// Accounts to create at startup.

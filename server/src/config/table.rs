@@ -57,6 +57,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("backup.schedule", None, "").about("When backups are made: at 02:30 UTC, or every 6 h"),
     one("backup.keep", None, "30").about("How many backups a target keeps"),
     one("backup.hold_max", None, "10 GiB").about("Deleted bytes kept for a running backup"),
+    one("scrub.every", None, "30 d").about("How often all that is stored is read, or never"),
     one("limits.connections", None, "4096").about("Connections to the S3 port at once"),
     one("limits.header_bytes", None, "64 KiB").about("The size of a request's line and headers"),
     one("limits.header_timeout", None, "30 s").about("Time for a request's headers to arrive"),

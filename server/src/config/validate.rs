@@ -66,6 +66,7 @@ pub(super) fn settings(
             entries: layers.value("audit.max_entries", audit_entries),
         },
         backup: BackupSettings::of(&mut layers),
+        scrub_every: layers.value("scrub.every", scrub_every),
         shown: shown::all(&layers),
     };
     if settings.s3_listen == settings.management_listen && settings.s3_listen.port() != 0 {
@@ -80,6 +81,17 @@ pub(super) fn settings(
 fn audit_age(text: &str) -> Result<Duration, String> {
     let age = Some(value::span(text)?).filter(|age| *age >= Duration::from_hours(24));
     age.ok_or_else(|| format!("{text:?} is less than a day; write days as in 365 d"))
+}
+
+/// Somebody who writes `1 m` means a month, and `0` never: neither may keep the drive busy.
+fn scrub_every(text: &str) -> Result<Option<Duration>, String> {
+    let every = value::span(text).ok().filter(|every| *every >= Duration::from_hours(1));
+    if every.is_none() && text.trim() != "never" {
+        return Err(format!(
+            "{text:?} is neither never nor a time of at least an hour, as in 30 d"
+        ));
+    }
+    Ok(every)
 }
 
 fn audit_entries(text: &str) -> Result<u64, String> {

@@ -8,7 +8,7 @@ use coffer_types::{AuditTopic, Timestamp};
 
 use super::{RemoteArgs, runtime};
 use crate::failure::Failure;
-use crate::output::{print, utc};
+use crate::output::{self, print, utc};
 
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
@@ -53,7 +53,7 @@ pub(crate) fn audit(args: AuditArgs) -> Result<(), Failure> {
     let mut left = limit.unwrap_or(usize::MAX);
     loop {
         let page = runtime.block_on(client.call(&(), &list))?;
-        let lines = page.entries.iter().take(left).map(if json { as_json } else { as_text });
+        let lines = page.entries.iter().take(left).map(if json { output::json } else { as_text });
         print(&lines.collect::<String>())?;
         left = left.saturating_sub(page.entries.len());
         list.after = page.next;
@@ -61,10 +61,6 @@ pub(crate) fn audit(args: AuditArgs) -> Result<(), Failure> {
             return Ok(());
         }
     }
-}
-
-fn as_json(entry: &AuditEntry) -> String {
-    serde_json::to_string(entry).expect("plain fields always become JSON") + "\n"
 }
 
 fn as_text(entry: &AuditEntry) -> String {

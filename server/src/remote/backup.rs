@@ -8,13 +8,12 @@ use coffer_mgmt_api::{
     Backup, BackupState, CancelBackupJob, CreateBackup, GetBackupState, Hidden, ListBackups,
     VerifyBackups,
 };
-use serde::Serialize;
 
 use super::job::{JobArgs, secret_in};
 use crate::backup::words;
 use crate::config::Location;
 use crate::failure::Failure;
-use crate::output::{print, utc};
+use crate::output::{json, print, utc};
 use crate::page::bytes;
 
 #[derive(Args)]
@@ -149,8 +148,4 @@ fn status(BackupState { target, next, remote, jobs }: BackupState) -> String {
         format!("{}  {:?}  {}: {}\n", utc(job.began), job.state, job.title, job.message)
     });
     facts.into_iter().chain(jobs).collect()
-}
-
-fn json(value: &impl Serialize) -> String {
-    serde_json::to_string(value).expect("plain fields always become JSON") + "\n"
 }

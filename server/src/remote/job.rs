@@ -20,7 +20,7 @@ use crate::failure::{Failure, unreadable};
 use crate::output::print;
 use crate::{backup, credentials, offline};
 
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+pub(super) const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// How often progress is written if it does not go to a terminal.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
@@ -79,7 +79,7 @@ impl JobArgs {
     }
 
     pub(super) fn call<E: Endpoint<At = ()>>(&self, request: &E) -> Result<E::Answer, Failure> {
-        Ok(runtime()?.block_on(self.server.client()?.call(&(), request))?)
+        self.server.call(request)
     }
 
     /// Shows a job of the server until it ends.
@@ -102,7 +102,7 @@ impl JobArgs {
                 let (mut line, mut pace) = (Line::new(), Pace::default());
                 loop {
                     tokio::time::sleep(LOOK_EVERY).await;
-                    line.show(&pace.tell(&watched));
+                    line.show(&pace.tell(watched.read()));
                 }
             });
             let done = work(repository, &progress).await;
@@ -142,16 +142,16 @@ async fn follow(client: &Client, mut job: BackupJob) -> Result<Ended, Failure> {
 }
 
 /// Progress on standard error. Nobody may be reading it.
-struct Line {
+pub(super) struct Line {
     logged: Instant,
 }
 
 impl Line {
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self { logged: Instant::now() }
     }
 
-    fn show(&mut self, text: &str) {
+    pub(super) fn show(&mut self, text: &str) {
         if io::stderr().is_terminal() {
             let _ = write!(io::stderr(), "\r{text}\x1b[K");
         } else if self.logged.elapsed() >= LOG_EVERY && !text.is_empty() {

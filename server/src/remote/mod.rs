@@ -15,7 +15,9 @@ mod health;
 mod job;
 mod keys;
 mod restore;
+mod scrub;
 mod signin;
+mod status;
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +31,9 @@ pub(crate) use self::backup::{BackupArgs, backup};
 pub(crate) use self::empty::{EmptyArgs, empty};
 pub(crate) use self::health::health;
 pub(crate) use self::restore::RestoreArgs;
+pub(crate) use self::scrub::{ScrubArgs, scrub};
 pub(crate) use self::signin::signin;
+pub(crate) use self::status::{StatusArgs, status};
 
 use self::client::Client;
 use crate::config::CA_VARIABLE;
@@ -60,6 +64,13 @@ struct RemoteArgs {
 }
 
 impl RemoteArgs {
+    fn call<E: coffer_mgmt_api::Endpoint<At = ()>>(
+        &self,
+        request: &E,
+    ) -> Result<E::Answer, Failure> {
+        Ok(runtime()?.block_on(self.client()?.call(&(), request))?)
+    }
+
     fn client(&self) -> Result<Client, Failure> {
         // Inside a container, commands have the environment of the server.
         let local = || Endpoints::published(Path::new(&std::env::var_os(DRIVES_VARIABLE)?));

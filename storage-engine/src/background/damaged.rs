@@ -1,8 +1,8 @@
 //! Names the objects that damaged shards belong to, in the log and in the health report.
 //!
-//! Reads, compaction and starts list the damaged shards that they find in the drive index, which
-//! does not know objects. After a start, each listed shard is read again: its bytes may have been
-//! restored since.
+//! Reads, compaction, starts, restores and the scrub list the damaged or missing shards that they
+//! find in the drive index, which does not know objects. After a start, each listed shard is looked
+//! at again: its bytes may have been restored since.
 //!
 //! The metadata tells which bucket refers to a shard, and at which position, but versions are
 //! sorted by key: to find the name, all versions of that bucket are read. That happens only after
@@ -13,11 +13,11 @@ use std::time::Duration;
 
 use coffer_types::{BucketId, ExtentId, GroupId};
 
-use crate::drive::shards::{Location, ShardKey};
+use super::JobError;
+use crate::drive::shards::ShardKey;
 use crate::error::chain;
-use crate::metadata::rows::{Row, VersionRow};
+use crate::metadata::rows::{ExtentRow, Row, VersionRow};
 use crate::metadata::{MetadataError, query};
-use crate::ports::{Drive, ReadError, ShardRange};
 use crate::store::Store;
 use crate::tasks::blocking;
 
@@ -26,59 +26,66 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// How many of them to look at.
 const SHARDS_MAX: usize = 1_000;
 
+/// What was listed, and is reported.
+#[derive(Default)]
+pub(super) struct Named {
+    damaged: BTreeSet<ShardKey>,
+    missing: BTreeSet<ExtentId>,
+}
+
 /// Names what is listed until the store closes.
 pub(crate) async fn run(store: Store) {
-    let mut named = BTreeSet::new();
+    let mut named = Named::default();
     while !store.is_closing() {
         if let Err(error) = turn(&store, &mut named).await
             && !store.is_closing()
         {
+            let error = chain(&*error);
             tracing::warn!(error, "damaged objects could not be named; this will be retried");
         }
         store.sleep(PAUSE).await;
     }
 }
 
-/// Names the objects of the shards that are not in `named` yet. Shards that are intact or deleted
-/// leave the list.
-async fn turn(store: &Store, named: &mut BTreeSet<ShardKey>) -> Result<(), String> {
+/// Names the objects of what is not `named` yet. What is intact or deleted leaves the lists.
+pub(super) async fn turn(store: &Store, named: &mut Named) -> Result<(), JobError> {
     let shards = store.local().drive.shards();
-    let listed = shards.damaged(SHARDS_MAX).map_err(|error| chain(&error))?;
-    if listed.len() == SHARDS_MAX {
+    let (damaged, missing) = (shards.damaged(SHARDS_MAX)?, shards.missing(SHARDS_MAX)?);
+    if damaged.len().max(missing.len()) == SHARDS_MAX {
         store.failed_reads().cut();
     }
-    let mut found = BTreeMap::new();
-    for (key, location) in &listed {
-        let is_there = shards.get(*key).map_err(|error| chain(&error))?.is_some();
-        if is_there && named.contains(key) {
+    let (mut new, mut extents) = (Named::default(), BTreeMap::new());
+    for (key, location) in damaged {
+        if named.damaged.contains(&key) && shards.get(key)?.is_some() {
             continue;
         }
-        match read(store, *key, location).await {
-            Ok(()) | Err(ReadError::Absent { .. }) => {
-                shards.forget_damaged(*key).map_err(|error| chain(&error))?;
-            }
-            Err(ReadError::Corrupt { .. } | ReadError::Io { .. }) => {
-                found.insert(*key, location.group);
+        let drive = store.local().drive.clone();
+        match blocking(store.world(), move || drive.is_damaged(key)).await? {
+            Ok(false) => shards.forget_damaged(key)?,
+            Ok(true) => {
+                new.damaged.insert(key);
+                extents.insert(key.extent, location.group);
             }
             // Nothing is known about the bytes; a later turn reads them again.
-            Err(ReadError::NotNow { .. } | ReadError::Index(_)) => {}
+            Err(_) => {}
         }
     }
-    if found.is_empty() {
-        return Ok(());
+    for (extent, group) in missing {
+        let row = query::get::<ExtentRow>(&store.view(group), &extent.to_bytes())?;
+        if row.is_none_or(|row| super::gc::stored(store, extent) >= row.len) {
+            shards.forget_missing(extent)?;
+        } else if !named.missing.contains(&extent) {
+            new.missing.insert(extent);
+            extents.insert(extent, group);
+        }
     }
-    let extents: BTreeMap<_, _> = found.iter().map(|(key, group)| (key.extent, *group)).collect();
-    let work_store = store.clone();
-    let done = blocking(store.world(), move || name(&work_store, &extents)).await;
-    done.map_err(|error| chain(&error))?.map_err(|error| chain(&error))?;
-    named.extend(found.into_keys());
+    if !extents.is_empty() {
+        let work_store = store.clone();
+        blocking(store.world(), move || name(&work_store, &extents)).await??;
+    }
+    named.damaged.extend(new.damaged);
+    named.missing.extend(new.missing);
     Ok(())
-}
-
-async fn read(store: &Store, key: ShardKey, location: &Location) -> Result<(), ReadError> {
-    let ShardKey { extent, shard, .. } = key;
-    let (offset, len) = (location.shard_offset.into(), location.len.into());
-    store.local().drive.read(ShardRange { extent, shard, offset, len }).await.map(drop)
 }
 
 /// Reports every version that refers to one of these extents. Blocks.

@@ -7,7 +7,8 @@
 //! dumped for little. A group without new commands is dumped a second time as soon as it holds that
 //! much log, because it would hold it for ever otherwise. On a full drive every group that holds
 //! log is dumped, and also if earlier processes left more than a few log segments: each one that is
-//! killed leaves a segment, however little it wrote.
+//! killed leaves a segment, however little it wrote. Dumps that the scrub found damaged are
+//! replaced as soon as there is room.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -65,7 +66,8 @@ pub(crate) fn plan(
         held.iter().any(|segment| segment.last.get(group).is_some_and(|last| *last > dumps.older))
     };
     let is_due = |entry: &(&GroupId, &KeptDumps)| {
-        waits(*entry) > (held_max / 2).max(entry.1.bytes) || (is_full && pins(*entry))
+        let is_needed = if is_full { pins(*entry) } else { entry.1.owed > 0 };
+        is_needed || waits(*entry) > (held_max / 2).max(entry.1.bytes)
     };
     kept.iter().filter(is_due).max_by_key(|entry| waits(*entry)).map(|it| *it.0)
 }
@@ -209,11 +211,11 @@ mod tests {
         assert_eq!(pick(none, none, 700, false), None);
         let large = KeptDumps { bytes: 400, ..none };
         assert_eq!(pick(large, none, 500, false), None, "a large dump waits for more log");
-        let recent = KeptDumps { older: 15, newest: 25, bytes: 0 };
-        let covered = KeptDumps { older: 5, newest: 5, bytes: 0 };
+        let recent = KeptDumps { older: 15, newest: 25, bytes: 0, owed: 0 };
+        let covered = KeptDumps { older: 5, newest: 5, bytes: 0, owed: 0 };
         assert_eq!(pick(recent, covered, 150, false), Some(A));
         assert_eq!(pick(recent, covered, 1_000, true), Some(A), "no room: whoever holds log");
-        let current = KeptDumps { older: 30, newest: 30, bytes: 0 };
+        let current = KeptDumps { older: 30, newest: 30, bytes: 0, owed: 0 };
         assert_eq!(pick(current, none, 1_000, true), Some(B));
         assert_eq!(pick(current, covered, 1_000, true), None);
     }
@@ -222,7 +224,7 @@ mod tests {
     fn a_group_that_stands_still_lets_go_of_the_log() {
         let held = [held(&[(A, 10), (B, 5)]), held(&[(A, 20), (B, 5)]), held(&[(A, 30), (B, 5)])];
         let applied = BTreeMap::from([(A, 30), (B, 5)]);
-        let busy = KeptDumps { older: 30, newest: 30, bytes: 0 };
+        let busy = KeptDumps { older: 30, newest: 30, bytes: 0, owed: 0 };
         let once = KeptDumps::default().add(5, 0);
         let pick = |b, max| plan(&held, &BTreeMap::from([(A, busy), (B, b)]), &applied, max, false);
         assert_eq!(pick(once, 700), None, "it does not hold much yet");

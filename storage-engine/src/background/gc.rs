@@ -96,8 +96,8 @@ fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataEr
     Ok(rows)
 }
 
-/// The bytes of an extent that has no row any more.
-fn stored(store: &Store, extent: ExtentId) -> u64 {
+/// The bytes that the drive has of an extent.
+pub(super) fn stored(store: &Store, extent: ExtentId) -> u64 {
     let fragments = store.local().drive.shards().fragments(extent, ONLY_SHARD).unwrap_or_default();
     fragments.iter().map(|(_, location)| u64::from(location.len)).sum()
 }

@@ -1,5 +1,5 @@
 //! The background jobs: dumps, sweeping of deleted rows, collection of extents that nothing refers
-//! to, naming of damaged objects, checks that the drive is still there.
+//! to, the scrub, naming of damaged objects, checks that the drive is still there.
 //!
 //! Every job can be interrupted anywhere and continues after the next start: what remains to be
 //! done is recorded in tables and in the log, never only in memory.
@@ -9,6 +9,7 @@ pub(crate) mod dump;
 pub(crate) mod gc;
 pub(crate) mod orphans;
 mod presence;
+pub(crate) mod scrub;
 pub(crate) mod sweep;
 
 use std::sync::Arc;
@@ -18,9 +19,12 @@ use crate::error::chain;
 use crate::ports::Task;
 use crate::store::Store;
 
-/// Starts all jobs, but garbage collection only if `collects` is set. When the store closes, each
-/// job is dropped at the point where it waits; blocking work that it has begun still runs to its
-/// end.
+/// Why a turn of a job has failed. It is only logged, and the turn is repeated.
+type JobError = Box<dyn std::error::Error + Send + Sync>;
+
+/// Starts all jobs but the scrub, and garbage collection only if `collects` is set. When the store
+/// closes, each job is dropped at the point where it waits; blocking work that it has begun still
+/// runs to its end.
 pub(crate) fn start(store: &Store, collects: bool) {
     let runtime = &store.world().runtime;
     let tasks = store.tasks();

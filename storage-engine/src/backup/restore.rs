@@ -5,15 +5,17 @@ use bytes::Bytes;
 use coffer_types::GroupId;
 
 use super::repository::{PACKS, PLACES, if_whole, path};
-use super::{Backup, BackupError, Progress, Stage};
+use super::{Backup, BackupError, Progress, Stage, chunks};
 use crate::drive::bulk::Bulk;
 use crate::drive::layout::Restoring;
+use crate::drive::shards::ShardIndex;
 use crate::extents::ONLY_SHARD;
 use crate::format::backup::{Blob, Extent, Packed};
 use crate::format::batch::BatchBuilder;
 use crate::format::{block_checksums, crc64};
 use crate::index::{IndexWriter, Position, TableId, dump};
-use crate::metadata::tables::TABLES;
+use crate::metadata::tables::{EXTENTS, TABLES};
+use crate::model::all_groups;
 use crate::ports::{Fragment, ShardKey, World};
 use crate::start::{self, EngineConfig, Expects, Load, Loaded};
 use crate::tasks::Tasks;
@@ -44,11 +46,31 @@ impl Backup {
         bulk.close().await;
         tasks.end().await;
         let lacking = filled?;
+        if lacking > 0 {
+            self.list_missing(shards).await?;
+        }
         shards.checkpoint_now().and(shards.close()).map_err(BackupError::store)?;
         loaded.drive.identity.store = self.manifest.store;
         let finished = restoring.finish(&*loaded.world.file_system, &loaded.drive, writes_key);
         finished.map_err(BackupError::store)?;
         Ok(lacking)
+    }
+
+    /// So that the restored store says from its first start on which objects it lacks.
+    async fn list_missing(&self, shards: &ShardIndex) -> Result<(), BackupError> {
+        for group in all_groups() {
+            for chunk in self.chunks(group, EXTENTS, &[]) {
+                for (key, value) in self.repository.table(chunk).await?.rows() {
+                    let id = chunks::extent(key, value)?.id;
+                    let found = shards.get(ShardKey::whole(id, ONLY_SHARD));
+                    if found.map_err(BackupError::store)?.is_none() {
+                        shards.note_missing(id, group).map_err(BackupError::store)?;
+                    }
+                }
+                shards.checkpoint_now().map_err(BackupError::store)?;
+            }
+        }
+        Ok(())
     }
 
     async fn restore_rows(

@@ -19,11 +19,13 @@ pub(crate) struct KeptDumps {
     pub(crate) newest: u64,
     /// Size of the newest in bytes.
     pub(crate) bytes: u64,
+    /// How many have to be written until none is left that may be damaged.
+    pub(crate) owed: usize,
 }
 
 impl KeptDumps {
     pub(crate) fn add(self, index: u64, bytes: u64) -> Self {
-        Self { older: self.newest, newest: index, bytes }
+        Self { older: self.newest, newest: index, bytes, owed: self.owed.saturating_sub(1) }
     }
 }
 
@@ -49,7 +51,7 @@ impl DumpBook {
                 Some(file) => file_len(file_system, file)?,
                 None => 0,
             };
-            kept.insert(group, KeptDumps { older, newest, bytes });
+            kept.insert(group, KeptDumps { older, newest, bytes, owed: 0 });
         }
         Ok(Self { kept: Mutex::new(kept) })
     }
@@ -62,6 +64,12 @@ impl DumpBook {
     /// Whether two dumps of each index fit into half a segment of this length.
     pub(crate) fn are_small(&self, segment_len: u64) -> bool {
         4 * all_groups().map(|group| self.of(group).bytes).sum::<u64>() <= segment_len
+    }
+
+    /// Asks for new dumps in place of those that a group has.
+    pub(crate) fn distrust(&self, group: GroupId) {
+        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        kept.entry(group).or_default().owed = dump::KEPT;
     }
 
     pub(crate) fn note(&self, group: GroupId, index: u64, bytes: u64) {

@@ -27,7 +27,7 @@ use crate::ports::{
 /// A drive that is open. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct LocalDrive {
-    world: World,
+    pub(super) world: World,
     limits: Limits,
     pool: Arc<SegmentPool>,
     shards: Arc<ShardIndex>,

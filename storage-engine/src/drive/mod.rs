@@ -19,6 +19,7 @@ mod space;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
+pub(crate) mod verify;
 
 pub use os_file::OsFileSystem;
 pub(crate) use os_file::is_media_error;

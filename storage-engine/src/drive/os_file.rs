@@ -20,9 +20,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use bytes::Bytes;
 use rustix::fs::{Access, Advice, Dir, FallocateFlags, FileType, FlockOperation, Mode, OFlags};
 use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
+use crate::limits::PAGE_LEN;
 use crate::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Space, write_zeros};
 
 /// Mode of files: the owner reads and writes.
@@ -300,6 +302,28 @@ impl File for OsFile {
             rest = &mut rest[read..];
         }
         Ok(())
+    }
+
+    fn read_uncached(&self, offset: u64, len: usize) -> io::Result<Bytes> {
+        // Offset, length and buffer have to be whole pages.
+        let skip = usize::try_from(offset % PAGE_LEN as u64).expect("less than a page");
+        let pages = (skip + len).next_multiple_of(PAGE_LEN);
+        let mut buffer = vec![0; pages + PAGE_LEN];
+        let start = buffer.as_ptr().align_offset(PAGE_LEN);
+        let wanted = start + skip..start + skip + len;
+        let flags = rustix::fs::fcntl_getfl(&self.fd)?;
+        let read = rustix::fs::fcntl_setfl(&self.fd, flags | OFlags::DIRECT).and_then(|()| {
+            let (pages, first) = (&mut buffer[start..start + pages], offset - skip as u64);
+            retry_on_intr(|| rustix::io::pread(&self.fd, &mut *pages, first))
+        });
+        rustix::fs::fcntl_setfl(&self.fd, flags)?;
+        match read {
+            Ok(read) if read >= skip + len => {}
+            // The file is too short, or its file system cannot do this.
+            Ok(_) | Err(Errno::INVAL) => self.read_exact_at(&mut buffer[wanted.clone()], offset)?,
+            Err(errno) => return Err(self.failed("read", errno)),
+        }
+        Ok(Bytes::from(buffer).slice(wanted))
     }
 
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {

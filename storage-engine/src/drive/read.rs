@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 use super::buffers::{Buffer, Buffers};
 use super::leases::{ExtentLease, Leases};
 use super::pool::SegmentPool;
-use super::shards::{Location, ShardIndex, ShardKey};
+use super::shards::{Location, ShardIndex, ShardIndexError, ShardKey};
 use crate::error::chain;
 use crate::format::crc64;
 use crate::limits::BLOCK_LEN;
@@ -31,7 +31,7 @@ pub(super) const PIECE: usize = STREAM_BLOCKS * BLOCK_LEN;
 const ALL_BLOCKS: usize = 512;
 /// How often a place is looked up before giving up. After the second time, it is looked up again
 /// only if it has changed.
-const LOOKUPS: usize = 8;
+pub(super) const LOOKUPS: usize = 8;
 
 /// Reads shards of one drive. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -162,15 +162,14 @@ impl Reader {
         range: ShardRange,
         offset: u64,
     ) -> Result<Option<(ShardKey, Location)>, ReadError> {
-        let index = |error: super::shards::ShardIndexError| ReadError::Index(chain(&error));
         let key = ShardKey::whole(range.extent, range.shard);
         // Most extents have one fragment, or are read from their start.
-        if let Some(location) = self.shards.get(key).map_err(index)?
+        if let Some(location) = self.shards.get(key)?
             && holds(&location, offset)
         {
             return Ok(Some((key, location)));
         }
-        let fragments = self.shards.fragments(range.extent, range.shard).map_err(index)?;
+        let fragments = self.shards.fragments(range.extent, range.shard)?;
         Ok(fragments.into_iter().find(|(_, location)| holds(location, offset)))
     }
 
@@ -196,9 +195,15 @@ impl Reader {
     }
 }
 
+impl From<ShardIndexError> for ReadError {
+    fn from(error: ShardIndexError) -> Self {
+        Self::Index(chain(&error))
+    }
+}
+
 /// What an error of the file system says about the bytes. Without a free file descriptor, for
 /// example, it says nothing about them.
-fn read_error(extent: ExtentId, error: &io::Error) -> ReadError {
+pub(super) fn read_error(extent: ExtentId, error: &io::Error) -> ReadError {
     use io::ErrorKind::{Interrupted, OutOfMemory, ResourceBusy, TimedOut};
     let why = error.to_string();
     match error.kind() {

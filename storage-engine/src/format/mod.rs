@@ -22,6 +22,7 @@ pub mod identity;
 pub mod log_end;
 mod position;
 pub mod record;
+pub mod scrub;
 pub mod segment;
 pub mod shard_row;
 pub mod store_key;

@@ -197,6 +197,25 @@ pub fn newest_intact(
     Ok(survey)
 }
 
+/// Reads all dumps of an index from the device, and returns those that are damaged. One that is
+/// removed meanwhile is not.
+pub fn damaged(
+    file_system: &Arc<dyn FileSystem>,
+    folder: &Path,
+    name: &str,
+) -> io::Result<Vec<(PathBuf, DumpError)>> {
+    let mut damaged = Vec::new();
+    for (_, path) in list(file_system, folder, name)? {
+        let file = match file_system.open(&path, OpenMode::Read) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+            opened => opened?,
+        };
+        file.drop_cache()?;
+        damaged.extend(reader(&file).and_then(DumpReader::verify).err().map(|why| (path, why)));
+    }
+    Ok(damaged)
+}
+
 /// Opens a dump and checks that its header matches its file name.
 fn header_of(
     file_system: &Arc<dyn FileSystem>,

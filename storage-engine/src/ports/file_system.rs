@@ -7,6 +7,8 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
+use bytes::Bytes;
+
 /// How a file is opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenMode {
@@ -114,6 +116,13 @@ pub trait File: Send + Sync + Debug {
 
     /// Fills the buffer from an offset; `UnexpectedEof` if the file is shorter.
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
+
+    /// Reads from the device, past the page cache if possible: a cached page hides what has rotted
+    /// below it. Nobody else may be using this handle. `UnexpectedEof` if the file is shorter.
+    fn read_uncached(&self, offset: u64, len: usize) -> io::Result<Bytes> {
+        let mut bytes = vec![0; len];
+        self.read_exact_at(&mut bytes, offset).map(|()| bytes.into())
+    }
 
     /// Fills as much of the buffer as is already cached in memory, without waiting for a device.
     /// Returns the number of bytes read. If that is less than the buffer, the rest must be read

@@ -5,6 +5,7 @@ mod damaged;
 mod dates;
 mod full;
 mod lives;
+mod scrubbed;
 
 use std::path::PathBuf;
 use std::pin::{Pin, pin};

@@ -2,6 +2,7 @@
 
 mod bad_targets;
 mod bucket;
+mod damage;
 mod whole;
 
 use std::fs;

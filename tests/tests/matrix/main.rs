@@ -66,6 +66,7 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         | "ListAccessKeys" | "ListMetrics" | "ListSettings" | "ListAuditEntries" => {
             (String::new(), String::new())
         }
+        _ if line.path == SCRUB => (String::new(), String::new()),
         _ if line.path.starts_with(BACKUPS) => (String::new(), about_backups(server, &line.name)),
         "RevokeSession" => {
             let me = Visitor::signed_in(server, access, secret).ask("GET", "/api/v1/me", "").json();
@@ -142,6 +143,7 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
     }
 }
 
+const SCRUB: &str = "/api/v1/scrub";
 const BACKUPS: &str = "/api/v1/backups";
 
 /// The body of a valid request, once there is a backup and no job runs.
@@ -196,7 +198,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
             // The server's state, and a bucket of the root account.
             None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
-            None if line.path.starts_with(BACKUPS) => 403,
+            None if line.path == SCRUB || line.path.starts_with(BACKUPS) => 403,
             Some(name) if name.starts_with("bucket}") => 403,
             // Other accounts do not learn whether there is such a user, or anything else.
             Some(_) => 404,

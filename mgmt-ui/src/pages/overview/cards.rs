@@ -100,7 +100,11 @@ fn table(buckets: &[BucketSize]) -> AnyView {
 }
 
 /// What is stored in all, and where.
-pub(super) fn store(stored: Option<&Stored>, backup: Option<Timestamp>) -> AnyView {
+pub(super) fn store(
+    stored: Option<&Stored>,
+    backup: Option<Timestamp>,
+    scrubbed: Option<Timestamp>,
+) -> AnyView {
     let place = Session::get().me.with_untracked(|me| me.as_ref().map(|me| me.server.clone()));
     let mut facts = Vec::new();
     if let Some(stored) = stored {
@@ -108,8 +112,9 @@ pub(super) fn store(stored: Option<&Stored>, backup: Option<Timestamp>) -> AnyVi
         facts.push((text::objects(), format::count(stored.objects)));
         facts.push((text::all_versions(), format::bytes(stored.bytes)));
     }
-    let age = backup.map_or_else(text::never, |then| format::ago(browser::now(), then));
-    facts.push((text::last_backup(), age));
+    for (what, then) in [(text::last_backup(), backup), (text::last_scrub(), scrubbed)] {
+        facts.push((what, then.map_or_else(text::never, |then| format::ago(browser::now(), then))));
+    }
     if let Some(place) = place {
         facts.push((text::address(), place.s3));
         facts.push((text::region(), place.region));

@@ -34,7 +34,7 @@ pub(crate) fn view(
         Some(_) => (text::state_unknown(), Mood::Warning, text::no_news()),
         None => state(&overview),
     };
-    let Overview { began, start, drive, traffic, stored, backup, needs, .. } = overview;
+    let Overview { began, start, drive, traffic, stored, backup, scrubbed, needs, .. } = overview;
     let up = browser::now().as_millis().saturating_sub(began.as_millis());
     let start = start.map(|start| {
         text::last_start(format::count(start.milliseconds), format::count(start.replayed))
@@ -56,7 +56,7 @@ pub(crate) fn view(
             {cards::answer_time(traffic)}
             {needs::card(needs, help)}
             {cards::largest(stored.as_ref())}
-            {cards::store(stored.as_ref(), backup)}
+            {cards::store(stored.as_ref(), backup, scrubbed)}
         </div>
     }
     .into_any()

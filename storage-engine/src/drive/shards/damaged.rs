@@ -1,9 +1,11 @@
-//! The list of damaged shards, which tells the metadata side for which objects to report damage.
+//! The lists of damaged and of missing shards, which tell for which objects to report damage.
 
 use std::ops::Bound;
 
-use super::table::{DAMAGED, ShardIndex, ShardIndexError, decode};
-use crate::format::shard_row::{Location, ShardKey};
+use coffer_types::{ExtentId, GroupId};
+
+use super::table::{DAMAGED, MISSING, ShardIndex, ShardIndexError, decode};
+use crate::format::shard_row::{Location, RowError, ShardKey};
 
 impl ShardIndex {
     /// Lists a shard as damaged.
@@ -29,6 +31,38 @@ impl ShardIndex {
     pub(crate) fn forget_damaged(&self, key: ShardKey) -> Result<(), ShardIndexError> {
         self.change(|change| {
             change.transaction().remove(DAMAGED, &key.to_bytes());
+            Ok(())
+        })
+    }
+
+    /// Lists an extent of which this drive should have bytes that it has no place for.
+    pub(crate) fn note_missing(
+        &self,
+        extent: ExtentId,
+        group: GroupId,
+    ) -> Result<(), ShardIndexError> {
+        self.change(|change| {
+            change.transaction().put(MISSING, &extent.to_bytes(), &group.0.to_le_bytes());
+            Ok(())
+        })
+    }
+
+    /// The first `most` extents of that list.
+    pub(crate) fn missing(&self, most: usize) -> Result<Vec<(ExtentId, GroupId)>, ShardIndexError> {
+        let (view, mut listed) = (self.index.view(), Vec::new());
+        for row in view.range(MISSING, Bound::Unbounded, Bound::Unbounded).take(most) {
+            let (extent, group) = row?;
+            let parts = (*extent).try_into().ok().zip((*group).try_into().ok());
+            let (extent, group) = parts.ok_or(RowError::Malformed)?;
+            listed.push((ExtentId::from_bytes(extent), GroupId(u16::from_le_bytes(group))));
+        }
+        Ok(listed)
+    }
+
+    /// Removes an extent from that list.
+    pub(crate) fn forget_missing(&self, extent: ExtentId) -> Result<(), ShardIndexError> {
+        self.change(|change| {
+            change.transaction().remove(MISSING, &extent.to_bytes());
             Ok(())
         })
     }

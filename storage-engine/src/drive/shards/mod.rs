@@ -10,8 +10,10 @@
 //! segments  segment ─► generation, scanned offset, live counts       (segment_row.rs)
 //! suspects  extent ─► ()      found after a scanned offset, epoch already reconciled
 //! damaged   extent, shard, fragment ─► Location    found damaged, by a start or since
+//! missing   extent ─► group u16 little-endian      the group has it, this drive does not
 //! meta      "reconciled" ─► version u8, writer epoch u32 little-endian
 //!           "filled" ─► version u8      every segment was scanned into it
+//!           "scrub" ─► Scrub                                         (format/scrub.rs)
 //! ```
 //!
 //! Invariants:
@@ -37,6 +39,7 @@ mod change;
 mod checkpoint;
 mod damaged;
 mod reconcile;
+mod scrub;
 mod segment_row;
 mod table;
 

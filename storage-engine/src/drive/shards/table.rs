@@ -25,10 +25,11 @@ pub(super) const SEGMENTS: TableId = TableId(1);
 pub(super) const SUSPECTS: TableId = TableId(2);
 pub(super) const META: TableId = TableId(3);
 pub(super) const DAMAGED: TableId = TableId(4);
+pub(super) const MISSING: TableId = TableId(5);
 /// A key in `meta`, set once a start has scanned every segment into the index. Without it the index
 /// is incomplete: the start that filled it was interrupted.
 const FILLED: &[u8] = b"filled";
-const TABLES: &[&str] = &["shards", "segments", "suspects", "meta", "damaged"];
+const TABLES: &[&str] = &["shards", "segments", "suspects", "meta", "damaged", "missing"];
 /// Damaged shards that are processed in one change.
 const DAMAGED_PAGE: usize = 100;
 

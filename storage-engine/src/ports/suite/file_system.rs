@@ -157,6 +157,11 @@ fn reading(fs: &dyn FileSystem, folder: &Path) {
     file.read_exact_at(&mut [], 1 << 40).expect("nothing to read");
     file.read_exact_at(&mut buffer, 99_990).expect("up to the end");
     assert_eq!(buffer, bytes[99_990..]);
+    refused(file.read_uncached(99_991, 10), ErrorKind::UnexpectedEof, &path);
+    for (offset, len) in [(0, 100_000), (4_095, 2), (4_096, 8_192), (99_999, 1)] {
+        let read = file.read_uncached(offset as u64, len).expect("within the file");
+        assert_eq!(read, bytes[offset..offset + len]);
+    }
 
     for (offset, len) in [(0, 100_000), (1, 9), (4_096, 65_536), (99_999, 1), (50_000, 200_000)] {
         let mut buffer = vec![0; len];

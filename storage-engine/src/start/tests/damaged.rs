@@ -42,7 +42,7 @@ fn only_damage_is_listed_and_each_object_once() {
 }
 
 /// Makes the first bytes of an extent unreadable.
-fn spoil_shard(world: &TestWorld, store: &Store, extent: ExtentId) {
+pub(super) fn spoil_shard(world: &TestWorld, store: &Store, extent: ExtentId) {
     let drive = &store.local().drive;
     let location = drive.shards().get(ShardKey::whole(extent, 0)).expect("reads").expect("there");
     world.disk.set_unreadable(&drive.paths().segment(location.segment), location.offset);
@@ -109,7 +109,7 @@ fn an_object_that_could_not_be_read_is_not_copied_by_reference() {
 }
 
 /// Flips a bit of an extent. Doing it again restores the extent, even if it was moved since.
-fn flip(world: &TestWorld, store: &Store, extent: ExtentId) {
+pub(super) fn flip(world: &TestWorld, store: &Store, extent: ExtentId) {
     let drive = &store.local().drive;
     let location = drive.shards().get(ShardKey::whole(extent, 0)).expect("reads").expect("there");
     let at = usize::try_from(location.offset).expect("small") + 9;

@@ -1,0 +1,35 @@
+//! The scrub of the whole store.
+
+use coffer_storage_engine::engine::Scrub;
+use coffer_storage_engine::metadata::MetadataError;
+
+use super::Store;
+use crate::{Authorized, Server, action};
+
+impl Store {
+    /// How the scrub stands.
+    pub fn scrub(
+        &self,
+        _: &Authorized<action::GetOverview, Server>,
+    ) -> Result<Scrub, MetadataError> {
+        self.engine.scrub()
+    }
+
+    /// Asks for a pass now.
+    pub async fn begin_scrub(
+        &self,
+        begin: Authorized<action::BeginScrub, Server>,
+    ) -> Result<Scrub, MetadataError> {
+        self.audit_job(&begin, "Scrub".to_owned()).await;
+        self.engine.begin_scrub()
+    }
+
+    /// Ends the running pass.
+    pub async fn cancel_scrub(
+        &self,
+        cancel: Authorized<action::CancelScrub, Server>,
+    ) -> Result<Scrub, MetadataError> {
+        self.audit_job(&cancel, "Scrub".to_owned()).await;
+        self.engine.cancel_scrub()
+    }
+}

@@ -1,0 +1,209 @@
+//! The scrub: reads every stored extent and every dump from the device, so that rot is found while
+//! a backup still has the bytes.
+//!
+//! A pass follows each group's table of extents, not the drive's own index: so it also finds what
+//! the drive has lost altogether. Ids ascend, so that is about the order in which bytes were
+//! written. Findings and the cursor are in the drive index, which makes them durable in that order.
+
+use std::ops::Bound;
+use std::time::Duration;
+
+use coffer_types::{ExtentId, GroupId, Timestamp};
+
+use super::{JobError, damaged};
+use crate::commit::group_name;
+use crate::drive::verify::Flaw;
+use crate::error::chain;
+use crate::extents::shard_of;
+use crate::format::scrub::{Pass, Running, Scrub};
+use crate::index::dump;
+use crate::metadata::MetadataError;
+use crate::metadata::rows::{ExtentRow, ExtentRun, Row};
+use crate::metadata::tables::EXTENTS;
+use crate::model::all_groups;
+use crate::store::Store;
+use crate::tasks::blocking;
+
+/// A scheduled pass rests so many times as long as it reads. At 200 MB/s it takes 12 days for 20 TB.
+const REST: u32 = 9;
+/// A step that would rest longer has not been reading all the time.
+const REST_MAX: Duration = Duration::from_secs(10);
+/// A step ends after the bytes of so many fragments.
+const STEP_FRAGMENTS: u64 = 8;
+/// Time after a start before the schedule begins, after an error before the next attempt, and
+/// between two checkpoints of the cursor.
+const MINUTE: Duration = Duration::from_mins(1);
+
+/// Starts the job. It begins a pass `every` so often, and whenever one is asked for.
+pub(crate) fn start(store: &Store, every: Option<Duration>) {
+    let (tasks, job) = (store.tasks().clone(), Box::pin(run(store.clone(), every)));
+    store.world().runtime.spawn("scrub", Box::pin(async move { tasks.until_closing(job).await }));
+}
+
+/// How the scrub stands. On a drive that has failed none is running: the next start goes on.
+pub(crate) fn state(store: &Store) -> Result<Scrub, MetadataError> {
+    let scrub = store.local().drive.shards().scrub();
+    let scrub = scrub.map_err(|error| MetadataError::DriveFailed(chain(&error)))?;
+    Ok(Scrub { running: scrub.running.filter(|_| failure(store).is_none()), ..scrub })
+}
+
+/// Begins a pass from the start, unless one that somebody has asked for is running.
+pub(crate) fn begin(store: &Store, is_asked: bool) -> Result<Scrub, MetadataError> {
+    let pass = Pass { began: store.world().clock.wall(), bytes: 0, damaged: 0 };
+    let (expected, before) = (store.extents().status().live_bytes, store.extents().next_id());
+    let running = Running { pass, expected, is_asked, group: GroupId::SYSTEM, after: None, before };
+    change(store, |scrub| {
+        if !scrub.running.is_some_and(|running| running.is_asked) {
+            (scrub.since, scrub.running) = (Some(pass.began), Some(running));
+        }
+    })
+}
+
+/// Ends the running pass. The schedule counts from its beginning all the same.
+pub(crate) fn cancel(store: &Store) -> Result<Scrub, MetadataError> {
+    change(store, |scrub| scrub.running = None)
+}
+
+fn change(store: &Store, edit: impl FnOnce(&mut Scrub)) -> Result<Scrub, MetadataError> {
+    let changed = match failure(store) {
+        Some(why) => Err(why.to_owned()),
+        None => store.local().drive.shards().change_scrub(edit).map_err(|error| chain(&error)),
+    };
+    changed.map_err(MetadataError::DriveFailed)
+}
+
+fn failure(store: &Store) -> Option<&str> {
+    store.local().drive.pool().health().failure()
+}
+
+async fn run(store: Store, every: Option<Duration>) {
+    let (store, now) = (&store, store.world().clock.monotonic());
+    let mut job = Job { store, every, started: now, saved: now };
+    // What cannot be read on a drive that has failed may well be intact.
+    while failure(store).is_none() {
+        let rest = job.turn().await.unwrap_or_else(|error| {
+            if !store.is_closing() {
+                tracing::warn!(error = chain(&*error), "the scrub goes on in a minute");
+            }
+            MINUTE
+        });
+        store.sleep(rest).await;
+    }
+}
+
+struct Job<'s> {
+    store: &'s Store,
+    every: Option<Duration>,
+    /// When the job started, and when it last made its cursor durable.
+    started: Duration,
+    saved: Duration,
+}
+
+impl Job<'_> {
+    /// Takes one step, and returns how long to rest.
+    async fn turn(&mut self) -> Result<Duration, JobError> {
+        let (store, clock) = (self.store, &self.store.world().clock);
+        let (shards, began) = (store.local().drive.shards(), clock.monotonic());
+        let scrub = shards.scrub()?;
+        let Some(before) = scrub.running else { return self.follow_schedule(scrub.since) };
+        let work_store = store.clone();
+        let after = blocking(store.world(), move || step(&work_store, before)).await??;
+        let took = clock.monotonic().saturating_sub(began);
+        if after.is_none() {
+            // Whoever sees that the pass has ended also sees the names of what it has found.
+            damaged::turn(store, &mut damaged::Named::default()).await?;
+            let Pass { bytes, damaged, .. } = before.pass;
+            tracing::info!(bytes, damaged, "the scrub has read everything");
+        }
+        change(store, |scrub| {
+            // Unless it was cancelled, or begun again.
+            if scrub.running == Some(before) {
+                scrub.running = after;
+                scrub.last = if after.is_none() { Some(before.pass) } else { scrub.last };
+            }
+        })?;
+        let has_news = after.is_none_or(|after| after.pass.damaged > before.pass.damaged);
+        if has_news || began >= self.saved + MINUTE {
+            self.saved = began;
+            // A full drive is scrubbed, too; a crash then takes the cursor back.
+            let saved = shards.checkpoint(&store.world().runtime).await;
+            saved.or_else(|error| if error.is_full() { Ok(()) } else { Err(error) })?;
+        }
+        Ok((took * if before.is_asked { 1 } else { REST }).min(REST_MAX))
+    }
+
+    fn follow_schedule(&self, since: Option<Timestamp>) -> Result<Duration, JobError> {
+        let (store, clock) = (self.store, &self.store.world().clock);
+        let Some(every) = self.every else { return Ok(store.limits().look_every) };
+        let is_settled = clock.monotonic() >= self.started + every.min(MINUTE);
+        if since.is_none() && is_empty(store) {
+            change(store, |it| it.since = Some(clock.wall()))?;
+        } else if is_settled && is_due(since, every, clock.wall()) {
+            begin(store, false)?;
+        }
+        Ok(every.min(store.limits().look_every))
+    }
+}
+
+/// A time far in the future is that of a clock that was wrong, and must not put the scrub off.
+fn is_due(since: Option<Timestamp>, every: Duration, now: Timestamp) -> bool {
+    since.is_none_or(|since| now >= since.plus(every) || since >= now.plus(every))
+}
+
+fn is_empty(store: &Store) -> bool {
+    let all = Bound::Unbounded;
+    all_groups().all(|group| store.view(group).range(EXTENTS, all, all).next().is_none())
+}
+
+/// Reads the next extents of a group, or its dumps after the last one. `None` at the end. Blocks.
+fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError> {
+    let Some(group) = all_groups().find(|group| *group == running.group) else { return Ok(None) };
+    let runs = next_extents(store, &running)?;
+    if runs.is_empty() {
+        verify_dumps(store, group)?;
+        running.group = GroupId(group.0 + 1);
+    }
+    let drive = &store.local().drive;
+    for (extent, flaw) in drive.verify(runs.iter().map(shard_of))? {
+        // Shards go after their row, so one that still has its row was not just deleted.
+        if store.view(group).get(EXTENTS, &extent.to_bytes())?.is_some() {
+            running.pass.damaged += 1;
+            if flaw == Flaw::Missing {
+                drive.shards().note_missing(extent, group)?;
+            }
+        }
+    }
+    running.after = runs.last().map(|run| run.extent);
+    running.pass.bytes += runs.iter().map(|run| run.len).sum::<u64>();
+    Ok(Some(running))
+}
+
+fn next_extents(store: &Store, running: &Running) -> Result<Vec<ExtentRun>, MetadataError> {
+    let (after, before) = (running.after.map(ExtentId::to_bytes), running.before.to_bytes());
+    let after = after.as_ref().map_or(Bound::Unbounded, |key| Bound::Excluded(key.as_slice()));
+    let (view, limits) = (store.view(running.group), store.limits());
+    let (mut runs, mut bytes) = (Vec::new(), 0);
+    for row in view.range(EXTENTS, after, Bound::Excluded(&before)).take(limits.sweep_rows as usize)
+    {
+        let (key, value) = row?;
+        let id = (*key).try_into().map_err(|_| MetadataError::Row { table: "extents" })?;
+        let len = ExtentRow::decode(&value)?.len;
+        runs.push(ExtentRun { extent: ExtentId::from_bytes(id), offset: 0, len });
+        bytes += len;
+        if bytes >= STEP_FRAGMENTS * limits.fragment_max as u64 {
+            break;
+        }
+    }
+    Ok(runs)
+}
+
+/// A dump has only what the index has, so one that is damaged is replaced.
+fn verify_dumps(store: &Store, group: GroupId) -> Result<(), JobError> {
+    let (fs, folder) = (&store.world().file_system, store.local().drive.paths().dumps());
+    for (path, error) in dump::damaged(fs, &folder, &group_name(group))? {
+        let (dump, error) = (path.display(), chain(&error));
+        tracing::warn!(%dump, error, "a dump is damaged and is written again: check the drive");
+        store.dump_book().distrust(group);
+    }
+    Ok(())
+}

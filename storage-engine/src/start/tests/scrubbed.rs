@@ -1,0 +1,106 @@
+//! The scrub finds what nobody reads.
+
+use super::damaged::{flip, spoil_shard};
+use super::*;
+use crate::background::scrub;
+use crate::format::scrub::Pass;
+use crate::index::dump;
+
+const HOUR: Duration = Duration::from_hours(1);
+
+fn scrubbed(world: &TestWorld) -> Store {
+    let store = opened(world);
+    scrub::start(&store, Some(HOUR));
+    world.runtime.run_for(Duration::from_secs(5));
+    store
+}
+
+fn filled(world: &TestWorld) -> Store {
+    let store = scrubbed(world);
+    create_bucket(world, &store);
+    (0..OBJECTS).for_each(|number| put(world, &store, number));
+    store
+}
+
+fn last(store: &Store) -> Option<Pass> {
+    scrub::state(store).expect("read").last
+}
+
+fn damaged_keys(store: &Store) -> Vec<String> {
+    let damage = crate::status::read(store).expect("read").damage;
+    damage.iter().map(|line| line.split([':', '/']).nth(1).expect("a key").to_owned()).collect()
+}
+
+#[test]
+fn what_is_rotten_unreadable_or_missing_is_named_until_it_is_deleted() {
+    let mut world = TestWorld::new();
+    let store = filled(&world);
+    let extent = |number| store.extents().of_this_start(number);
+    flip(&world, &store, extent(0));
+    spoil_shard(&world, &store, extent(2));
+    world.runtime.run(store.extents().release(&[extent(23)])).expect("released");
+    world.runtime.run_for(HOUR / 2);
+    assert_eq!(last(&store), None, "a new store is not due yet");
+    world.runtime.run_for(HOUR);
+    let pass = last(&store).expect("it was due");
+    assert_eq!((pass.bytes, pass.damaged), (u64::from(OBJECTS) * LEN as u64, 3));
+    assert_eq!(damaged_keys(&store), ["key-0", "key-2", "key-23"]);
+
+    drop(store);
+    world = world.after_kill();
+    let store = scrubbed(&world);
+    assert_eq!((last(&store), damaged_keys(&store).len()), (Some(pass), 3));
+    for number in [0, 2, 23] {
+        delete(&world, &store, number);
+    }
+    world.runtime.run_for(Duration::from_secs(5));
+    assert_eq!(damaged_keys(&store), [""; 0]);
+    assert_eq!(store.local().drive.shards().missing(1).expect("read"), []);
+}
+
+#[test]
+fn a_pass_that_cannot_read_finds_no_damage_and_goes_on_after_a_restart() {
+    let world = TestWorld::new();
+    let store = filled(&world);
+    world.runtime.run_for(Duration::from_secs(5));
+    world.disk.set_crowded(true);
+    let began = scrub::begin(&store, true).expect("begun").since.expect("now");
+    world.runtime.run_for(Duration::from_secs(5));
+    world.disk.set_crowded(false);
+    assert_eq!((last(&store), damaged_keys(&store).len()), (None, 0));
+    // What is newer than the pass is left to the next one.
+    put(&world, &store, OBJECTS);
+    world.runtime.run(close(&store)).expect("it closes");
+    let bytes = u64::from(OBJECTS) * LEN as u64;
+    assert_eq!(last(&scrubbed(&world)), Some(Pass { began, bytes, damaged: 0 }));
+}
+
+#[test]
+fn a_cancelled_pass_does_not_count_and_a_wrong_clock_does_not_put_the_next_one_off() {
+    let world = TestWorld::new();
+    let store = filled(&world);
+    let year = 365 * 24 * 3_600_000;
+    world.move_clock(year);
+    scrub::begin(&store, true).expect("begun");
+    scrub::cancel(&store).expect("cancelled");
+    world.runtime.run_for(Duration::from_mins(2));
+    assert_eq!(last(&store), None);
+    world.move_clock(-year);
+    world.runtime.run_for(Duration::from_secs(5));
+    assert!(last(&store).is_some());
+}
+
+#[test]
+fn a_damaged_dump_is_replaced() {
+    let world = TestWorld::new();
+    let store = filled(&world);
+    let (fs, folder) = (&world.ports.file_system, store.local().drive.paths().dumps());
+    let path = dump::write(fs, &folder, &store.view(GroupId::SYSTEM)).expect("written").path;
+    world.disk.change(&path, |bytes| *bytes.last_mut().expect("a dump") ^= 1);
+    let damaged = || dump::damaged(fs, &folder, "group-0").expect("listed").len();
+    assert_eq!(damaged(), 1);
+    scrub::begin(&store, true).expect("begun");
+    world.runtime.run_for(Duration::from_secs(10));
+    let intact = dump::kept(fs, &folder, "group-0").expect("listed").intact.len();
+    assert_eq!((damaged(), intact), (0, dump::KEPT));
+}

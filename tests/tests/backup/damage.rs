@@ -1,0 +1,60 @@
+//! Damage that no client has met: the store tells of it, and a backup mends it.
+
+use std::fs::{self, File};
+use std::os::unix::fs::FileExt;
+
+use coffer_tests::{files_in, pattern};
+
+use crate::{Site, flip, until};
+
+/// Changes a byte of these, wherever the drive has them.
+fn rot(site: &Site, bytes: &[u8]) {
+    for path in files_in(&site.at("data/seg")) {
+        let segment = fs::read(&path).unwrap_or_default();
+        if let Some(at) = segment.windows(bytes.len()).position(|window| window == bytes) {
+            let file = File::options().write(true).open(path).expect("ours");
+            file.write_all_at(&[!bytes[0]], at as u64).expect("written");
+        }
+    }
+}
+
+#[test]
+fn the_scrub_names_rot_and_the_backup_mends_it() {
+    let mut site = Site::new();
+    site.server.announce("an object is damaged");
+    site.server.create_bucket("bucket");
+    let objects = [("small", 3_000), ("beside", 3_001), ("large", 900_000)];
+    let [small, _, large] = objects.map(|(key, len)| {
+        let bytes = pattern(len as u64, len);
+        site.ok("PUT", &format!("/bucket/{key}"), &bytes);
+        bytes
+    });
+    site.run("status", 0, "Last scrub   never");
+    site.run("backup b", 0, "");
+    let status = site.json("scrub --json");
+    assert!(status["healthy"] == true && status["scrub"]["last"]["done"] == 906_001, "{status}");
+    assert!(site.server.figure("coffer_scrub_last_timestamp_seconds") > 0);
+
+    rot(&site, &small[2_900..]);
+    rot(&site, &large[899_900..]);
+    let said = site.run("scrub", 3, "damaged extents: 2");
+    assert!(said.contains("bucket/small") && said.contains("bucket/large"), "{said}");
+    site.run("status --json", 3, "\"healthy\":false");
+    site.ok("DELETE", "/bucket/small", b"");
+    site.ok("DELETE", "/bucket/large", b"");
+    site.run("restore b --bucket bucket", 0, "Keys restored: 2");
+    site.run("scrub", 0, "damaged extents: 0");
+    site.run("audit", 0, "coffer:BeginScrub");
+}
+
+#[test]
+fn a_store_that_was_restored_with_a_loss_says_what_it_lacks() {
+    let mut site = Site::new().with_photos();
+    site.run("backup b", 0, "");
+    flip(&site.largest("b/packs"));
+    site.run("restore b back --store-key-file KEY --accept-loss", 3, "");
+    site.serve("back");
+    site.server.announce("an object is damaged");
+    until(|| site.server.figure("coffer_damaged") == 1);
+    site.run("status", 3, "photos/parts");
+}
