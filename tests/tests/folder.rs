@@ -100,6 +100,20 @@ fn writes_end_when_the_folder_is_deleted() {
 }
 
 #[test]
+fn writes_end_when_the_file_of_the_log_is_deleted() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let drive = folder.path().join("drive");
+    let mut server = served(&drive);
+    server.announce("no more writes until restart");
+    // Its segment is newer than that of the log.
+    let large = Request::new("PUT", "/bucket/large").length(1 << 20);
+    assert_eq!(server.call(&large, &vec![7; 1 << 20]).status, 200);
+    fs::remove_file(drive.join("seg/00000001.seg")).expect("removed");
+    until_refused(&server);
+    server.stop();
+}
+
+#[test]
 fn a_lost_identity_is_mended_and_both_lost_have_a_way_out() {
     let folder = tempfile::tempdir().expect("a folder");
     let drive = folder.path().join("drive");

@@ -243,7 +243,7 @@ pub(crate) fn give_back(
     let file = pool.file(segment).map_err(failed)?;
     let unwritten = header.unwritten && !is_filled(header, &file);
     let header = SegmentHeader { unwritten, ..header };
-    pool.give_back(&OpenSegment { header, file }).map_err(failed)
+    pool.give_back(&OpenSegment::new(header, file)).map_err(failed)
 }
 
 /// Whether a bulk segment was filled. One that was open when the process ended is not, and the log

@@ -21,5 +21,5 @@ pub(super) fn old_tail(pool: &SegmentPool, segments: &LogSegments) -> Option<(Op
     while let Some(head) = reader.head(at) {
         at += head.len as u64;
     }
-    (at + ROOM <= header.len).then_some((OpenSegment { header, file }, at))
+    (at + ROOM <= header.len).then_some((OpenSegment::new(header, file), at))
 }

@@ -34,7 +34,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IoSlice};
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use coffer_types::DriveId;
 
@@ -92,6 +92,14 @@ pub struct OpenSegment {
     pub header: SegmentHeader,
     /// Its file.
     pub file: Arc<dyn File>,
+    /// As long as this exists, the pool checks that the file does.
+    watched: Arc<()>,
+}
+
+impl OpenSegment {
+    pub(super) fn new(header: SegmentHeader, file: Arc<dyn File>) -> Self {
+        Self { header, file, watched: Arc::default() }
+    }
 }
 
 /// What is known about a segment.
@@ -128,6 +136,8 @@ impl Segment {
 struct State {
     segments: BTreeMap<u32, Segment>,
     free: BTreeSet<u32>,
+    /// Segments that were handed to writers, which may have dropped them since.
+    handed_out: Vec<(u32, Weak<()>)>,
     /// The newest generation counter of the drive.
     counter: u64,
     /// Whether this start has leaped ahead of the generations of earlier ones.
@@ -168,6 +178,7 @@ impl SegmentPool {
         let mut state = State {
             segments: BTreeMap::new(),
             free: BTreeSet::new(),
+            handed_out: Vec::new(),
             counter: 0,
             leaped: false,
             next_id: 1,
@@ -297,8 +308,8 @@ impl SegmentPool {
     /// this drive takes no more writes. If the check itself fails, that is reported as a hindrance
     /// until a check succeeds. Blocks.
     pub(crate) fn look(&self) -> Result<(), AcquireError> {
-        let newest = self.newest().map(|id| self.paths.segment(id));
-        match self.folder.look(newest.as_deref()) {
+        let in_use = self.deleted_under_writer().or_else(|| self.newest());
+        match self.folder.look(in_use.map(|id| self.paths.segment(id)).as_deref()) {
             Ok(()) => {
                 if self.listen() {
                     self.health.recover();
@@ -326,6 +337,18 @@ impl SegmentPool {
     /// Records a call to the drive as unanswered, until the returned value is dropped.
     pub(crate) fn ask(&self) -> Asked {
         self.health.ask(self.world.clock.monotonic())
+    }
+
+    /// A writer does not notice that its file is deleted: writes and flushes go on succeeding.
+    fn deleted_under_writer(&self) -> Option<u32> {
+        let written = || {
+            let State { handed_out, segments, .. } = &mut *self.state();
+            handed_out.retain(|(id, open)| open.strong_count() > 0 && segments.contains_key(id));
+            handed_out.iter().map(|(id, _)| *id).collect::<Vec<_>>()
+        };
+        let exists = |id| self.world.file_system.exists(&self.paths.segment(id)).unwrap_or(true);
+        // Asked again, because the pool itself may have given the segment up meanwhile.
+        written().into_iter().find(|id| !exists(*id) && written().contains(id))
     }
 
     /// The segment that was activated last.
@@ -356,7 +379,9 @@ impl SegmentPool {
         };
         let file = self.write_header(&header)?;
         self.state().segments.insert(id, Segment { len, header: Ok(header), missing: 0 });
-        Ok(OpenSegment { header, file })
+        let open = OpenSegment::new(header, file);
+        self.state().handed_out.push((id, Arc::downgrade(&open.watched)));
+        Ok(open)
     }
 
     fn next_generation(&self) -> Generation {

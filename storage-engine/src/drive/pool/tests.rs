@@ -208,7 +208,7 @@ fn two_cuts_in_a_row_leave_a_header() {
         let header = between.segment(id).expect("it is there").header.expect("a slot is whole");
         let file = between.file(id).expect("opens");
         world.disk.fail_flush_after(u32::try_from(second).expect("small"));
-        between.give_back(&OpenSegment { header, file }).expect_err("a flush fails");
+        between.give_back(&OpenSegment::new(header, file)).expect_err("a flush fails");
         let world = world.after_power_cut(|_| other);
         let after = pool(&world).segment(id).expect("it is there").header;
         let after = after.unwrap_or_else(|error| panic!("case {case}: {error}"));
