@@ -1,5 +1,5 @@
 //! The offline check: every index page, every row and counter, every dump, the log, and every byte
-//! that a version refers to. Problems are reported in words, with bucket and key.
+//! of versions and uploads. Problems are reported in words, with bucket and key.
 
 #[cfg(test)]
 mod tests;
@@ -86,7 +86,8 @@ fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
     report.problems.extend(indexes.map(|why| format!("the index {why}")));
     check_dumps(&loaded, &mut report);
     let checked = check_tables(&loaded.states, &mut report)
-        .and_then(|()| check_bytes(&loaded, &mut report, &|_, _, _| true));
+        .and_then(|()| check_bytes(&loaded, &mut report, &|_, _, _| true))
+        .and_then(|()| start::check_uploads(&loaded, &mut report));
     if let Err(error) = checked {
         report.problems.push(chain(&error));
     }

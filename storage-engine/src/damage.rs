@@ -9,7 +9,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use coffer_types::{BucketName, ObjectKey, VersionSeq};
+use coffer_types::{BucketName, ExtentId, ObjectKey, VersionSeq};
 
 use crate::model::VersionId;
 
@@ -56,6 +56,8 @@ type Reasons = BTreeMap<(String, VersionSeq), (DamagedVersion, String)>;
 #[derive(Debug, Default)]
 pub(crate) struct FailedReads {
     reasons: Mutex<Reasons>,
+    /// Damaged extents of open uploads, each with a sentence about its part.
+    parts: Mutex<BTreeMap<ExtentId, String>>,
     /// Whether there were more than can be recorded.
     is_cut: AtomicBool,
 }
@@ -85,16 +87,34 @@ impl FailedReads {
         self.is_cut.store(true, Ordering::Relaxed);
     }
 
+    /// Records that all damaged versions are recorded.
+    pub(crate) fn uncut(&self) {
+        self.is_cut.store(false, Ordering::Relaxed);
+    }
+
+    /// The damaged extents of open uploads.
+    pub(crate) fn parts(&self) -> MutexGuard<'_, BTreeMap<ExtentId, String>> {
+        self.parts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Forgets the versions for which `stays` does not hold.
+    pub(crate) fn retain(&self, stays: impl Fn(&DamagedVersion) -> bool) {
+        // Asked without the lock, because that may have to read from the drive.
+        let mut gone = self.reasons().clone();
+        gone.retain(|_, (version, _)| !stays(version));
+        self.reasons().retain(|id, _| !gone.contains_key(id));
+    }
+
     /// Forgets the versions that do not exist any more, and returns one sentence for each of the
     /// others. The last one says if there may be more.
     pub(crate) fn sentences(&self, exists: impl Fn(&DamagedVersion) -> bool) -> Vec<String> {
-        // Looked up without the lock, because that may have to read from the drive.
-        let noted = self.reasons().clone();
-        let (left, gone): (Reasons, Reasons) =
-            noted.into_iter().partition(|(_, (version, _))| exists(version));
-        self.reasons().retain(|id, _| !gone.contains_key(id));
-        let mut sentences: Vec<_> =
-            left.iter().map(|((version, _), (_, why))| format!("{version}: {why}")).collect();
+        self.retain(exists);
+        let mut sentences: Vec<_> = self
+            .reasons()
+            .iter()
+            .map(|((version, _), (_, why))| format!("{version}: {why}"))
+            .collect();
+        sentences.extend(self.parts().values().cloned());
         if self.is_cut.load(Ordering::Relaxed) {
             let more = "more objects may be damaged: run `coffer check` for the full list";
             sentences.push(more.to_owned());

@@ -45,7 +45,7 @@ pub(crate) fn scrub(args: &ScrubArgs) -> Result<(), Failure> {
     };
     status(&args.status)?;
     if pass.damaged > 0 {
-        let text = "the scrub found damage in open uploads or in deleted objects: check the drive";
+        let text = "the scrub found damage in what was deleted or mended since: check the drive";
         return Err(Failure::found(text));
     }
     Ok(())

@@ -74,7 +74,7 @@ fn need(need: Need) -> String {
             if count > found.len() as u64 {
                 found.push("and more: `coffer check` names all".to_owned());
             }
-            format!("damage; replace these objects, and check the drive:\n  {}", found.join("\n  "))
+            format!("damage: check the drive, and see docs/durability.md\n  {}", found.join("\n  "))
         }
         Need::DriveFull { percent } => format!("the drive is {percent} % full"),
         Need::NotEncrypted => "this connection is not encrypted: set up TLS".to_owned(),

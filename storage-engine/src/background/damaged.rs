@@ -6,7 +6,7 @@
 //!
 //! The metadata tells which bucket refers to a shard, and at which position, but versions are
 //! sorted by key: to find the name, all versions of that bucket are read. That happens only after
-//! damage. A shard of an upload that is not completed yet belongs to no version and is not named.
+//! damage.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,10 +14,13 @@ use std::time::Duration;
 use coffer_types::{BucketId, ExtentId, GroupId};
 
 use super::JobError;
+use crate::damage::DamagedVersion;
 use crate::drive::shards::ShardKey;
 use crate::error::chain;
+use crate::extents::shard_of;
 use crate::metadata::rows::{ExtentRow, Row, VersionRow};
 use crate::metadata::{MetadataError, query};
+use crate::object::find;
 use crate::store::Store;
 use crate::tasks::blocking;
 
@@ -28,7 +31,7 @@ const SHARDS_MAX: usize = 1_000;
 
 /// What was listed, and is reported.
 #[derive(Default)]
-pub(super) struct Named {
+struct Named {
     damaged: BTreeSet<ShardKey>,
     missing: BTreeSet<ExtentId>,
 }
@@ -48,12 +51,15 @@ pub(crate) async fn run(store: Store) {
 }
 
 /// Names the objects of what is not `named` yet. What is intact or deleted leaves the lists.
-pub(super) async fn turn(store: &Store, named: &mut Named) -> Result<(), JobError> {
+async fn turn(store: &Store, named: &mut Named) -> Result<(), JobError> {
     let shards = store.local().drive.shards();
     let (damaged, missing) = (shards.damaged(SHARDS_MAX)?, shards.missing(SHARDS_MAX)?);
     if damaged.len().max(missing.len()) == SHARDS_MAX {
         store.failed_reads().cut();
     }
+    // What has left the lists is news if it comes back.
+    named.damaged.retain(|key| damaged.iter().any(|(listed, _)| listed == key));
+    named.missing.retain(|id| missing.iter().any(|(listed, _)| listed == id));
     let (mut new, mut extents) = (Named::default(), BTreeMap::new());
     for (key, location) in damaged {
         if named.damaged.contains(&key) && shards.get(key)?.is_some() {
@@ -85,10 +91,42 @@ pub(super) async fn turn(store: &Store, named: &mut Named) -> Result<(), JobErro
     }
     named.damaged.extend(new.damaged);
     named.missing.extend(new.missing);
+    let parts: Vec<_> = store.failed_reads().parts().keys().copied().collect();
+    for extent in parts {
+        if !shards.is_listed(extent)? {
+            store.failed_reads().parts().remove(&extent);
+        }
+    }
     Ok(())
 }
 
-/// Reports every version that refers to one of these extents. Blocks.
+/// Reads all that is listed or reported once more: a file may have been put back. Afterwards the
+/// reports are up to date.
+pub(super) async fn review(store: &Store) -> Result<(), JobError> {
+    let work_store = store.clone();
+    let take_back = move || work_store.failed_reads().retain(|it| !is_intact(&work_store, it));
+    blocking(store.world(), take_back).await?;
+    let mut named = Named::default();
+    turn(store, &mut named).await?;
+    if named.damaged.is_empty() && named.missing.is_empty() {
+        store.failed_reads().uncut();
+    }
+    Ok(())
+}
+
+/// Whether the device has all the bytes of a version. Blocks.
+fn is_intact(store: &Store, version: &DamagedVersion) -> bool {
+    let runs = || {
+        let target = find::target(store, &version.bucket.clone()?.into()).ok()?;
+        let row = find::version(&target, &version.key, Some(version.version)).ok()?.row;
+        query::runs_of(&target.view, target.bucket, &row, 0, row.size).ok()
+    };
+    let verify = |run| store.local().drive.verify([shard_of(&run)]);
+    let is_intact = |run| !store.is_closing() && verify(run).is_ok_and(|flaws| flaws.is_empty());
+    runs().is_some_and(|runs| runs.into_iter().all(is_intact))
+}
+
+/// Reports every version and open upload that refers to one of these extents. Blocks.
 fn name(store: &Store, extents: &BTreeMap<ExtentId, GroupId>) -> Result<(), MetadataError> {
     let names = query::bucket_names(&store.view(GroupId::SYSTEM))?;
     let mut holders: BTreeMap<(GroupId, BucketId), BTreeSet<u64>> = BTreeMap::new();
@@ -96,6 +134,16 @@ fn name(store: &Store, extents: &BTreeMap<ExtentId, GroupId>) -> Result<(), Meta
         for (bucket, position) in query::holders(&store.view(*group), *extent)? {
             holders.entry((*group, bucket)).or_default().insert(position);
         }
+    }
+    for group in store.data_groups() {
+        query::open_parts(&names, &store.view(group), |part, runs| {
+            for run in runs.iter().filter(|run| extents.contains_key(&run.extent)) {
+                let told = format!("{part}: it is damaged; send it again, or abort the upload");
+                if store.failed_reads().parts().insert(run.extent, told).is_none() {
+                    tracing::error!(part, "an upload is damaged");
+                }
+            }
+        })?;
     }
     for ((group, bucket), positions) in holders {
         for row in query::with_prefix(&store.view(group), VersionRow::TABLE, &bucket.to_bytes()) {

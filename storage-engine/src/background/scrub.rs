@@ -111,7 +111,7 @@ impl Job<'_> {
         let took = clock.monotonic().saturating_sub(began);
         if after.is_none() {
             // Whoever sees that the pass has ended also sees the names of what it has found.
-            damaged::turn(store, &mut damaged::Named::default()).await?;
+            damaged::review(store).await?;
             let Pass { bytes, damaged, .. } = before.pass;
             tracing::info!(bytes, damaged, "the scrub has read everything");
         }

@@ -32,15 +32,15 @@ pub(crate) enum Flaw {
 type Placed = (ShardKey, Location);
 
 impl LocalDrive {
-    /// Reads whole shards. An error says nothing about them.
+    /// Reads the whole shards that these runs are in. An error says nothing about them.
     pub(crate) fn verify(
         &self,
         shards: impl IntoIterator<Item = ShardRange>,
     ) -> Result<BTreeMap<ExtentId, Flaw>, ReadError> {
         let (mut flaws, mut all) = (BTreeMap::new(), Vec::new());
-        for ShardRange { extent, shard, len, .. } in shards {
+        for ShardRange { extent, shard, offset, len } in shards {
             let fragments = self.shards().fragments(extent, shard)?;
-            if fragments.iter().map(|(_, it)| u64::from(it.len)).sum::<u64>() < len {
+            if fragments.iter().map(|(_, it)| u64::from(it.len)).sum::<u64>() < offset + len {
                 flaws.insert(extent, Flaw::Missing);
             }
             all.extend(fragments);

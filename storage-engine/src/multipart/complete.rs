@@ -93,6 +93,10 @@ fn plan(
             leaves_parts = true;
             continue;
         };
+        // The client still has the bytes now, and may not once it is told that they are stored.
+        if row.extents.iter().any(|run| store.failed_reads().parts().contains_key(&run.extent)) {
+            return Err(ObjectError::InvalidPart { number });
+        }
         whole.push(wanted, &row)?;
         if let Some(error) = small {
             return Err(error);

@@ -104,7 +104,8 @@ pub enum ObjectError {
     /// The key has no open upload of this id: it never had, or it was completed or aborted.
     #[error("there is no such upload")]
     NoSuchUpload,
-    /// A part that a completion lists was not uploaded, or has another entity tag or checksum.
+    /// A part that a completion lists was not uploaded, is known to be damaged, or has another
+    /// entity tag or checksum.
     #[error("part {number} was not uploaded, or its entity tag or checksum differs")]
     InvalidPart {
         /// Its number.

@@ -61,7 +61,7 @@ use crate::tasks::{Tasks, blocking};
 pub use config::{EngineConfig, Sizes, StartReport, StoreKeySource};
 pub use versions::CheckReport;
 
-pub(crate) use versions::check_bytes;
+pub(crate) use versions::{check_bytes, check_uploads};
 
 /// What a start has read, before it writes to the log.
 pub(crate) struct Loaded {

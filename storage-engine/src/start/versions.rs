@@ -61,6 +61,23 @@ pub(crate) fn check_bytes(
     Ok(())
 }
 
+/// Reads and verifies the parts of open uploads.
+pub(crate) fn check_uploads(
+    loaded: &Loaded,
+    report: &mut CheckReport,
+) -> Result<(), MetadataError> {
+    let mut views = loaded.states.views();
+    let Some((_, system)) = views.next() else { return Ok(()) };
+    let names = query::bucket_names(&system)?;
+    views.try_for_each(|(_, view)| {
+        query::open_parts(&names, &view, |part, runs| {
+            if let Err(why) = runs.iter().try_for_each(|run| check_run(loaded, run, report)) {
+                report.problems.push(format!("{part}: {why}"));
+            }
+        })
+    })
+}
+
 fn check_run(loaded: &Loaded, run: &ExtentRun, report: &mut CheckReport) -> Result<(), String> {
     let fragments =
         loaded.shards.fragments(run.extent, ONLY_SHARD).map_err(|error| chain(&error))?;

@@ -58,3 +58,43 @@ fn a_store_that_was_restored_with_a_loss_says_what_it_lacks() {
     until(|| site.server.figure("coffer_damaged") == 1);
     site.run("status", 3, "photos/parts");
 }
+
+#[test]
+fn a_scrub_takes_back_what_is_intact_again() {
+    let mut site = Site::new();
+    site.server.announce("an object is damaged");
+    site.server.create_bucket("bucket");
+    let mut bytes = pattern(1, 3_000);
+    site.ok("PUT", "/bucket/key", &bytes);
+    for code in [3, 0, 3] {
+        rot(&site, &bytes);
+        bytes[0] = !bytes[0];
+        site.run("scrub", code, "");
+    }
+}
+
+#[test]
+fn an_upload_with_a_damaged_part_is_named_and_not_completed() {
+    let mut site = Site::new();
+    site.server.announce("an upload is damaged");
+    site.server.create_bucket("bucket");
+    let upload = site.ok("POST", "/bucket/key?uploads=", b"").element("UploadId").expect("an id");
+    let (part, bytes) = (format!("/bucket/key?partNumber=1&uploadId={upload}"), pattern(1, 99_000));
+    let etag = site.ok("PUT", &part, &bytes).header("etag").expect("a tag").to_owned();
+    rot(&site, &bytes[..100]);
+    let named = format!("bucket/key (part 1 of the open upload {upload})");
+    site.run("scrub", 3, &named);
+    site.server.stop();
+    site.run("check data", 3, &named);
+
+    site.serve("data");
+    site.server.announce("an upload is damaged");
+    until(|| site.server.figure("coffer_damaged") == 1);
+    let list = format!("<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>");
+    let list = format!("<CompleteMultipartUpload>{list}</CompleteMultipartUpload>");
+    let complete = || site.ask("POST", &format!("/bucket/key?uploadId={upload}"), list.as_bytes());
+    assert_eq!(complete().element("Code").as_deref(), Some("InvalidPart"));
+    site.ok("PUT", &part, &bytes);
+    assert_eq!(complete().status, 200);
+    until(|| site.server.figure("coffer_damaged") == 0);
+}

@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use coffer_types::{ExtentId, GroupId};
 
-use super::table::{DAMAGED, MISSING, ShardIndex, ShardIndexError, decode};
+use super::table::{DAMAGED, MISSING, ShardIndex, ShardIndexError, decode, rows_of};
 use crate::format::shard_row::{Location, RowError, ShardKey};
 
 impl ShardIndex {
@@ -59,7 +59,14 @@ impl ShardIndex {
         Ok(listed)
     }
 
-    /// Removes an extent from that list.
+    /// Whether one of the two lists has something of an extent.
+    pub(crate) fn is_listed(&self, extent: ExtentId) -> Result<bool, ShardIndexError> {
+        let view = self.index.view();
+        let is_damaged = rows_of(&view, DAMAGED, extent).next().transpose()?.is_some();
+        Ok(is_damaged || view.get(MISSING, &extent.to_bytes())?.is_some())
+    }
+
+    /// Removes an extent from the list of missing ones.
     pub(crate) fn forget_missing(&self, extent: ExtentId) -> Result<(), ShardIndexError> {
         self.change(|change| {
             change.transaction().remove(MISSING, &extent.to_bytes());

@@ -310,7 +310,7 @@ impl ShardIndex {
         for extent in extents {
             // Looked up before the lock is taken, so that reads from the drive happen without it.
             let view = self.index.view();
-            for row in rows_of(&view, *extent) {
+            for row in rows_of(&view, SHARDS, *extent) {
                 keys.push(ShardKey::from_bytes(&row?.0)?);
             }
         }
@@ -467,10 +467,14 @@ pub(super) fn decode(
 }
 
 /// The rows of all shards of an extent.
-fn rows_of(view: &IndexView, extent: ExtentId) -> crate::index::Range<'_> {
+pub(super) fn rows_of(
+    view: &IndexView,
+    table: TableId,
+    extent: ExtentId,
+) -> crate::index::Range<'_> {
     let from = ShardKey { extent, shard: 0, fragment: 0 }.to_bytes();
     let to = ShardKey { extent, shard: u16::MAX, fragment: u32::MAX }.to_bytes();
-    view.range(SHARDS, Bound::Included(&from), Bound::Included(&to))
+    view.range(table, Bound::Included(&from), Bound::Included(&to))
 }
 
 /// The rows that are kept in memory.

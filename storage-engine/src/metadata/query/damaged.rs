@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use coffer_types::{BucketId, BucketName, ExtentId};
 
-use super::{bucket_name, get, with_prefix};
+use super::{bucket_name, get, parts_after, with_prefix};
 use crate::damage::DamagedVersion;
 use crate::index::IndexView;
 use crate::metadata::MetadataError;
-use crate::metadata::rows::{ExtentRow, NameRow, RefRow, Row, VersionRow};
-use crate::metadata::tables::{parse_ref_key, parse_version_key};
+use crate::metadata::rows::{ExtentRow, ExtentRun, NameRow, RefRow, Row, UploadRow, VersionRow};
+use crate::metadata::tables::{parse_ref_key, parse_upload_key, parse_version_key};
 use crate::model::VersionId;
 
 /// The names of all buckets.
@@ -52,4 +52,27 @@ pub(crate) fn holders(
         holders.push((bucket, version.0));
     }
     Ok(holders)
+}
+
+/// Visits every part of every open upload: how reports name it, and its runs.
+pub(crate) fn open_parts(
+    names: &BucketNames,
+    view: &IndexView,
+    mut visit: impl FnMut(&str, &[ExtentRun]),
+) -> Result<(), MetadataError> {
+    for row in with_prefix(view, UploadRow::TABLE, &[]) {
+        let (key, _) = row?;
+        let parsed =
+            key.first_chunk().copied().map(BucketId::from_bytes).zip(parse_upload_key(&key));
+        let (bucket, (key, upload)) = parsed.ok_or(MetadataError::Row { table: "uploads" })?;
+        let name = names.get(&bucket).map_or("", BucketName::as_str);
+        for part in parts_after(view, bucket, upload.0, 0) {
+            let ((number, row), key) = (part?, key.as_str().escape_debug());
+            visit(
+                &format!("{name}/{key} (part {number} of the open upload {upload})"),
+                &row.extents,
+            );
+        }
+    }
+    Ok(())
 }

@@ -23,7 +23,7 @@ use super::tables::{
 use crate::index::{IndexView, Range, TableId};
 use crate::model::{ListBuckets, VersionName};
 
-pub(crate) use damaged::{bucket_names, holders, named_version};
+pub(crate) use damaged::{bucket_names, holders, named_version, open_parts};
 pub(crate) use feed::{events, feed_reader};
 pub(crate) use objects::list_objects;
 pub(crate) use parts::{list_parts, parts_after, runs, runs_of};
