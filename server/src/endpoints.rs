@@ -87,14 +87,9 @@ impl Endpoints {
         Self::of(settings, settings.s3_listen, settings.management_listen)
     }
 
-    /// Those of the server that runs on this drive, if one does and has said where.
-    pub(crate) fn published(drive: &Path) -> Option<Self> {
-        read(drive).ok().flatten()
-    }
-
-    /// The management port by its name, which a certificate has, and as this machine reaches it.
-    pub(crate) fn management_urls(&self) -> [&str; 2] {
-        [&self.management, self.nearest_management()]
+    /// Whether a server runs on this drive, and has said where.
+    pub(crate) fn are_published(drive: &Path) -> bool {
+        read(drive).is_ok_and(|found| found.is_some())
     }
 
     /// Writes them to the drive's folder, for other commands to read.

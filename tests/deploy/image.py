@@ -81,6 +81,7 @@ class Image(Case):
                               "-e", "COFFER_TLS_CERT=/tls/cert", "-e", "COFFER_TLS_KEY=/tls/key")
         until(lambda: inspect(name)["State"]["Health"]["Status"] == "healthy")
         self.assertNotIn("without TLS", docker("logs", name))
+        self.assertIn("serving", docker("exec", name, "coffer", "status"))
 
     def test_what_cannot_work_says_what_to_do(self):
         (self.folder / "key").touch(0o600)

@@ -231,7 +231,7 @@ fn unreachable(error: CallError) -> io::Error {
         }
         other => io::Error::new(
             ErrorKind::InvalidData,
-            other.to_string().replace("--ca", "SSL_CERT_FILE"),
+            other.to_string().replace("--ca", "SSL_CERT_FILE (a server reads its own environment)"),
         ),
     }
 }

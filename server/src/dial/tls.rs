@@ -27,48 +27,64 @@ use crate::failure::Failure;
 /// Connects to servers whose certificate is in the file `ca`, or was issued by one in it. Without a
 /// file, the certificates of this machine are used.
 pub(crate) fn connector(ca: Option<&Path>) -> Result<TlsConnector, Failure> {
-    let provider = Arc::new(crypto::aws_lc_rs::default_provider());
-    let config = ClientConfig::builder_with_provider(Arc::clone(&provider))
-        .with_safe_default_protocol_versions()
-        .map_err(|error| Failure::from_error(&error))?;
-    let config = match ca {
+    let listed = match ca {
         Some(file) => {
-            let listed = Listed::new(certificates(file)?, provider)
-                .map_err(|error| no_certificates(file, &error))?;
-            config.dangerous().with_custom_certificate_verifier(Arc::new(listed))
+            Listed::new(certificates(file)?).map_err(|why| no_certificates(file, &why))?
         }
-        None => config.with_root_certificates(roots_of_this_machine()?),
+        None => Listed::new(of_this_machine()).map_err(|_| {
+            Failure::failed(
+                "this machine has no trusted certificates: name those of the server with --ca",
+            )
+        })?,
     };
-    let mut config = config.with_no_client_auth();
-    config.alpn_protocols = vec![b"http/1.1".to_vec()];
-    Ok(TlsConnector::from(Arc::new(config)))
+    verified_by(listed)
+}
+
+/// Connects to the server that serves this very file, by whatever name.
+pub(crate) fn trusting_only(file: &Path) -> Result<TlsConnector, Failure> {
+    let pinned = Some(certificates(file)?.remove(0));
+    verified_by(Unnamed { pinned, algorithms: provider().signature_verification_algorithms })
 }
 
 /// Connects to any server, as the probes of Kubernetes do. Only for requests without a secret: a
 /// certificate hardly ever names the loopback address.
 pub(crate) fn trusting_anybody() -> Result<TlsConnector, Failure> {
-    let provider = Arc::new(crypto::aws_lc_rs::default_provider());
-    let anybody = Arc::new(Anybody(provider.signature_verification_algorithms));
-    let config = ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .map_err(|error| Failure::from_error(&error))?;
-    let config = config.dangerous().with_custom_certificate_verifier(anybody);
-    Ok(TlsConnector::from(Arc::new(config.with_no_client_auth())))
+    verified_by(Unnamed { pinned: None, algorithms: provider().signature_verification_algorithms })
 }
 
-#[derive(Debug)]
-struct Anybody(crypto::WebPkiSupportedAlgorithms);
+fn provider() -> Arc<CryptoProvider> {
+    Arc::new(crypto::aws_lc_rs::default_provider())
+}
 
-impl ServerCertVerifier for Anybody {
+fn verified_by(verifier: impl ServerCertVerifier + 'static) -> Result<TlsConnector, Failure> {
+    let mut config = ClientConfig::builder_with_provider(provider())
+        .with_safe_default_protocol_versions()
+        .map_err(|error| Failure::from_error(&error))?
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(verifier))
+        .with_no_client_auth();
+    config.alpn_protocols = vec![b"http/1.1".to_vec()];
+    Ok(TlsConnector::from(Arc::new(config)))
+}
+
+/// Ignores names and issuers. It trusts the pinned certificate alone, or any if there is none.
+#[derive(Debug)]
+struct Unnamed {
+    pinned: Option<CertificateDer<'static>>,
+    algorithms: crypto::WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for Unnamed {
     fn verify_server_cert(
         &self,
-        _: &CertificateDer<'_>,
+        end_entity: &CertificateDer<'_>,
         _: &[CertificateDer<'_>],
         _: &ServerName<'_>,
         _: &[u8],
         _: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        Ok(ServerCertVerified::assertion())
+        let is_trusted = self.pinned.as_ref().is_none_or(|pinned| pinned == end_entity);
+        is_trusted.then(ServerCertVerified::assertion).ok_or(CertificateError::UnknownIssuer.into())
     }
 
     fn verify_tls12_signature(
@@ -77,7 +93,7 @@ impl ServerCertVerifier for Anybody {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls12_signature(message, certificate, signature, &self.0)
+        crypto::verify_tls12_signature(message, certificate, signature, &self.algorithms)
     }
 
     fn verify_tls13_signature(
@@ -86,23 +102,19 @@ impl ServerCertVerifier for Anybody {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls13_signature(message, certificate, signature, &self.0)
+        crypto::verify_tls13_signature(message, certificate, signature, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.supported_schemes()
+        self.algorithms.supported_schemes()
     }
 }
 
-fn roots_of_this_machine() -> Result<RootCertStore, Failure> {
-    let mut roots = RootCertStore::empty();
-    // Certificates of this machine that cannot be read or parsed are ignored.
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    if roots.is_empty() {
-        let text = "this machine has no trusted certificates: name those of the server with --ca";
-        return Err(Failure::failed(text));
-    }
-    Ok(roots)
+/// Those that cannot be read or parsed are ignored.
+fn of_this_machine() -> Vec<CertificateDer<'static>> {
+    let mut certificates = rustls_native_certs::load_native_certs().certs;
+    certificates.retain(|it| RootCertStore::empty().add(it.clone()).is_ok());
+    certificates
 }
 
 fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Failure> {
@@ -127,15 +139,13 @@ struct Listed {
 }
 
 impl Listed {
-    fn new(
-        certificates: Vec<CertificateDer<'static>>,
-        provider: Arc<CryptoProvider>,
-    ) -> Result<Self, Error> {
+    fn new(certificates: Vec<CertificateDer<'static>>) -> Result<Self, Error> {
         let mut roots = RootCertStore::empty();
         for certificate in &certificates {
             roots.add(certificate.clone())?;
         }
-        let chains = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build();
+        let chains =
+            WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider()).build();
         let chains = chains.map_err(|error| Error::General(error.to_string()))?;
         Ok(Self { certificates, chains })
     }
@@ -228,8 +238,7 @@ mod tests {
         name: &'static str,
         year: u64,
     ) -> Result<(), CertificateError> {
-        let provider = Arc::new(crypto::aws_lc_rs::default_provider());
-        let listed = Listed::new(listed.to_vec(), provider).expect("certificates");
+        let listed = Listed::new(listed.to_vec()).expect("certificates");
         let now = UnixTime::since_unix_epoch(Duration::from_hours((year - 1970) * 8_766));
         let name = ServerName::try_from(name).expect("a name");
         match listed.verify_server_cert(shown, &[], &name, &[], now) {
@@ -254,6 +263,19 @@ mod tests {
         let refused = judge(&file, &listed, NAME, 2015);
         assert!(matches!(refused, Err(CertificateError::NotValidYetContext { .. })), "{refused:?}");
         judge(&[other], &listed, NAME, 2025).expect_err("it is not in the file");
+    }
+
+    #[test]
+    fn a_pinned_certificate_is_believed_by_any_name_and_no_other_is() {
+        let (own, algorithms) = (signed_by_itself(), provider().signature_verification_algorithms);
+        let verifier = Unnamed { pinned: Some(own.clone()), algorithms };
+        for (shown, name, is_trusted) in
+            [(own, "other.test", true), (signed_by_itself(), NAME, false)]
+        {
+            let name = ServerName::try_from(name).expect("a name");
+            let judged = verifier.verify_server_cert(&shown, &[], &name, &[], UnixTime::now());
+            assert_eq!(judged.is_ok(), is_trusted);
+        }
     }
 
     #[test]

@@ -33,7 +33,7 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
     let of = |drive: &Path| Endpoints::find(settings, drive).nearest_management().to_owned();
     let url = &match settings.drives.first() {
         // The usual port may be that of another store.
-        Some(drive) if is_named && Endpoints::published(drive).is_none() => {
+        Some(drive) if is_named && !Endpoints::are_published(drive) => {
             return Err(Failure::failed(format!("no server is ready on {}", drive.display())));
         }
         Some(drive) => of(drive),

@@ -36,7 +36,7 @@ pub(crate) use self::signin::signin;
 pub(crate) use self::status::{StatusArgs, status};
 
 use self::client::Client;
-use crate::config::CA_VARIABLE;
+use crate::config::{self, CA_VARIABLE, Flags, Settings};
 use crate::dial::{Dialer, tls};
 use crate::endpoint::Endpoint;
 use crate::endpoints::Endpoints;
@@ -52,7 +52,7 @@ const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
 struct RemoteArgs {
     /// URL of the management port [default: that of the server on COFFER_DRIVES, else port 9001 of
     /// this machine]
-    #[arg(long, value_name = "URL", env = crate::config::ENDPOINT_VARIABLE)]
+    #[arg(long, value_name = "URL", env = config::ENDPOINT_VARIABLE)]
     endpoint: Option<String>,
     /// File with the access key, such as ./data/credentials, or its folder [default: the key in
     /// COFFER_ACCESS_KEY and COFFER_SECRET_KEY, else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY]
@@ -72,25 +72,37 @@ impl RemoteArgs {
     }
 
     fn client(&self) -> Result<Client, Failure> {
-        // Inside a container, commands have the environment of the server.
-        let local = || Endpoints::published(Path::new(&std::env::var_os(DRIVES_VARIABLE)?));
-        let local = self.endpoint.is_none().then(local).flatten();
-        let named = self.endpoint.as_deref().unwrap_or(USUAL_ENDPOINT);
-        let urls = local.as_ref().map_or([named; 2], Endpoints::management_urls);
         let key = || keys::find(self.credentials.as_deref(), |name| std::env::var(name).ok());
-        client(urls, key, self.ca.as_deref())
+        let ca = self.ca.as_deref();
+        // Inside a container, commands have the environment of the server.
+        if self.endpoint.is_none()
+            && std::env::var_os(DRIVES_VARIABLE).is_some()
+            && let Ok(loaded) =
+                config::load(&Flags::default().without_root_key(), std::env::vars_os())
+            && let Some(drive) = loaded.settings.drives.first()
+        {
+            return local_client(&loaded.settings, drive, key()?, ca);
+        }
+        let endpoint = Endpoint::parse(self.endpoint.as_deref().unwrap_or(USUAL_ENDPOINT))?;
+        let (key, tls) = (key()?, endpoint.tls.then(|| tls::connector(ca)).transpose()?);
+        Ok(Client::new(Dialer { address: endpoint.clone(), endpoint, tls }, key))
     }
 }
 
-/// A client of the server with this name, which it reaches at this listener.
-fn client(
-    [name, listener]: [&str; 2],
-    key: impl FnOnce() -> Result<Credentials, Failure>,
+/// A client of the server on a drive of this machine. It asks for the name that people use, but
+/// connects to the listener: that name may lead to a proxy, or nowhere.
+fn local_client(
+    settings: &Settings,
+    drive: &Path,
+    key: Credentials,
     ca: Option<&Path>,
 ) -> Result<Client, Failure> {
-    let (endpoint, address, key) = (Endpoint::parse(name)?, Endpoint::parse(listener)?, key()?);
-    // A proxy may speak TLS where the listener does not.
-    let tls = address.tls.then(|| tls::connector(ca)).transpose()?;
+    let endpoints = Endpoints::find(settings, drive);
+    let endpoint = Endpoint::parse(&endpoints.management)?;
+    let address = Endpoint::parse(endpoints.nearest_management())?;
+    let own = settings.tls.as_ref().filter(|own| ca.is_none_or(|ca| ca == own.cert));
+    let own = own.and_then(|own| tls::trusting_only(&own.cert).ok());
+    let tls = address.tls.then(|| own.map_or_else(|| tls::connector(ca), Ok)).transpose()?;
     Ok(Client::new(Dialer { endpoint, address, tls }, key))
 }
 

@@ -9,10 +9,9 @@ use std::path::Path;
 
 use coffer_mgmt_api::CreateSignInLink;
 
-use super::{client, keys, runtime};
+use super::{keys, local_client, runtime};
 use crate::config::Settings;
 use crate::dial::CallError;
-use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::print;
 use crate::shell::quoted;
@@ -20,8 +19,8 @@ use crate::shell::quoted;
 /// Carries the command out. Only the link goes to standard output, so that
 /// `xdg-open "$(coffer signin)"` opens it.
 pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Result<(), Failure> {
-    let key = || keys::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok());
-    let client = client(Endpoints::find(settings, drive).management_urls(), key, ca)?;
+    let key = keys::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok())?;
+    let client = local_client(settings, drive, key, ca)?;
     let asked = runtime()?.block_on(client.call(&(), &CreateSignInLink {}));
     let link = asked.map_err(|error| match error {
         // Its own advice is for commands that can be given the URL.
