@@ -147,4 +147,6 @@ pub struct SetBackupRemote {
     pub access_key: String,
     /// Its secret.
     pub secret: Hidden,
+    /// A target to list first. If that fails, endpoint and key stay as they are.
+    pub target: Option<String>,
 }

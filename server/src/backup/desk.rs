@@ -11,6 +11,7 @@ use coffer_mgmt_api::{
 };
 use coffer_mgmt_server::{BackupDesk, BackupRefusal};
 use coffer_storage_engine::backup::{BackupError, BackupOptions, Progress, RestoreObjects, Which};
+use coffer_storage_engine::ports::Target;
 use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 use zeroize::Zeroizing;
@@ -46,6 +47,16 @@ impl Backups {
             work(&service, allowed, progress).await
         })
     }
+}
+
+/// Tries a new way to S3, so that a typing error does not end the nightly backups.
+async fn probe(target: &Location, remote: &Remote) -> Result<(), BackupRefusal> {
+    let Location::S3(bucket, prefix) = target else { return Ok(()) };
+    let target = s3::S3Target::new(remote, bucket, prefix).map_err(BackupRefusal::NotNow)?;
+    let listed = tokio::time::timeout(PATIENCE, target.list("")).await;
+    listed.unwrap_or_else(|late| Err(late.into())).map(drop).map_err(|error| {
+        BackupRefusal::NotNow(format!("endpoint and key were not kept, check them: {error}"))
+    })
 }
 
 impl BackupDesk for Backups {
@@ -154,7 +165,7 @@ impl BackupDesk for Backups {
         set: SetBackupRemote,
     ) -> BoxFuture<'_, Result<(), BackupRefusal>> {
         Box::pin(async move {
-            let SetBackupRemote { url, region, access_key, secret } = set;
+            let SetBackupRemote { url, region, access_key, secret, target } = set;
             let url = s3::endpoint(&url).map_err(|why| BackupRefusal::Field("url", why))?.url();
             for (field, text) in
                 [("region", &*region), ("accessKey", &access_key), ("secret", secret.expose())]
@@ -165,7 +176,11 @@ impl BackupDesk for Backups {
                 }
             }
             let key = Credentials { access_key, secret: Secret::new(secret.expose()) };
-            let stored = self.0.book.set_remote(&allowed, &Remote { url, region, key }).await;
+            let remote = Remote { url, region, key };
+            if target.is_some() {
+                probe(&self.target(target.as_deref())?, &remote).await?;
+            }
+            let stored = self.0.book.set_remote(&allowed, &remote).await;
             stored.map_err(|error| BackupRefusal::NotNow(error.to_string()))
         })
     }

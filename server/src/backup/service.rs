@@ -74,8 +74,9 @@ impl Backups {
         };
         let is_unfinished = |target: &_| service.last(target).is_some_and(|last| last.unfinished);
         let unfinished = service.usual().filter(is_unfinished);
-        service.known().failure = unfinished
-            .map(|target| format!("the last backup to {target} has failed or was interrupted"));
+        service.known().failure = unfinished.map(|target| {
+            format!("the last backup to {target} has failed or was interrupted: make another")
+        });
         Ok(Self(Arc::new(service)))
     }
 

@@ -76,7 +76,7 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
             let passphrase = args.passphrase_file.as_deref().map(secret_in).transpose()?;
             let passphrase = passphrase.map(|text| Hidden::new(text.as_str()));
             let (job, take_over) = (&args.on.job, args.take_over);
-            job.set_remote(true)?;
+            job.set_remote(true, args.on.named())?;
             job.follow(job.call(&CreateBackup {
                 target: args.on.named(),
                 passphrase,
@@ -86,7 +86,7 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
         Some(Other::List(on)) => list(&on),
         Some(Other::Verify(on)) => verify(&on),
         Some(Other::Status(job)) => {
-            job.set_remote(false)?;
+            job.set_remote(false, None)?;
             let state = job.call(&GetBackupState {})?;
             print(&if job.json { json(&state) } else { status(state) })
         }

@@ -62,10 +62,11 @@ impl JobArgs {
     }
 
     /// Tells the server the way to S3, if one is given. Only a backup `replaces` the one that it has:
-    /// the schedule depends on it.
-    pub(super) fn set_remote(&self, replaces: bool) -> Result<(), Failure> {
+    /// the schedule depends on it. It has to lead to `target`.
+    pub(super) fn set_remote(&self, replaces: bool, target: Option<String>) -> Result<(), Failure> {
         let Some(Remote { url, region, key }) = self.remote()? else { return Ok(()) };
-        match self.call(&GetBackupState {})?.remote.filter(|_| !replaces) {
+        let state = self.call(&GetBackupState {})?;
+        match state.remote.filter(|_| !replaces) {
             Some(known) if known == url.trim_end_matches('/') => Ok(()),
             Some(known) => Err(Failure::usage(format!(
                 "the server has one endpoint for s3://, {known}: leave --s3-url out, or change it \
@@ -73,7 +74,8 @@ impl JobArgs {
             ))),
             None => {
                 let (secret, access_key) = (Hidden::new(key.secret.expose()), key.access_key);
-                self.call(&SetBackupRemote { url, region, access_key, secret })
+                let target = target.or(state.target);
+                self.call(&SetBackupRemote { url, region, access_key, secret, target })
             }
         }
     }

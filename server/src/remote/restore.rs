@@ -70,7 +70,7 @@ impl RestoreArgs {
         if let Some(bucket) = self.bucket {
             let (target, prefix) = (Some(self.source.to_string()), self.prefix.unwrap_or_default());
             let restore = RestoreBucket { target, number, at, bucket, prefix, into: self.into };
-            self.job.set_remote(false)?;
+            self.job.set_remote(false, Some(self.source.to_string()))?;
             return self.job.follow(self.job.call(&restore)?);
         }
         let drive = self.drive.as_deref().expect("required without a bucket");

@@ -295,3 +295,13 @@ fn a_restart_does_not_forget_that_a_backup_has_failed() {
         assert_eq!(site.health()["failing"], code != 0, "{line}");
     }
 }
+
+#[test]
+fn a_way_to_s3_that_fails_does_not_replace_one_that_works() {
+    let (site, far) = (Site::new(), Site::new());
+    let flags = far.as_remote();
+    site.run(&format!("backup s3://far {flags}"), 0, "");
+    fs::write(far.at("far.key"), "MISTYPED:mistyped").expect("ours");
+    site.run(&format!("backup s3://far {flags}"), 1, "InvalidAccessKeyId");
+    site.run("backup", 0, "Backup 2");
+}
