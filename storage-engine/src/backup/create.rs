@@ -7,10 +7,10 @@ use coffer_types::{ExtentId, GroupId};
 use zeroize::Zeroizing;
 
 use super::packs::Packer;
-use super::repository::{Listed, ROWS, files_of, path};
+use super::repository::ROWS;
 use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
-use crate::format::backup::{Blob, Chunk, Manifest, Rows, Summary};
+use crate::format::backup::{Chunk, Manifest, Rows, Summary};
 use crate::index::{Position, TableId};
 use crate::metadata::rows::{Row, StatsRow};
 use crate::metadata::tables::{EXTENTS, TABLES};
@@ -92,14 +92,8 @@ impl Snapshot {
         manifest.sealed_key =
             sealed.or_else(|| last.filter(|it| it.key == manifest.key)?.sealed_key);
         manifest.summary.notes = options.notes;
-        writer.lock().await?;
-        writer.look().await?;
-        if let Some(gone) = manifest.chunks().flat_map(files_of).find(|file| !writer.has(*file)) {
-            return Err(BackupError::Changed(path(gone)));
-        }
-        let (bytes, number) = (manifest.encode(), listed.first().map_or(1, |it| it.number + 1));
-        listed.insert(0, Listed { number, blob: Blob::of(&bytes) });
-        repository.target.put(&listed[0].path(), bytes.into()).await?;
+        let number = listed.first().map_or(1, |it| it.number + 1);
+        listed.insert(0, writer.commit(number, &manifest).await?);
         progress.begin(Stage::Pruning, 0);
         let not_pruned = prune::prune(writer, &listed, options.keep, true).await.err();
         let has_key = manifest.sealed_key.is_some();

@@ -3,6 +3,7 @@
 //! A restored or copied store has the id of its original, and may take its target over. If
 //! both ran at once, one would prune the files of the other's unfinished backup. So a writer puts a
 //! lock file, and then looks for others: of two at once, at least one sees the other and gives up.
+//! One that was frozen may have lost its lock, so it looks for it before each step that can do harm.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use coffer_types::Timestamp;
 
 use super::BackupError;
 use super::repository::{
-    DAMAGED, File, LOCKS, PACKS, PLACES, ROWS, Repository, files_of, if_whole, path,
+    DAMAGED, File, LOCKS, Listed, PACKS, PLACES, ROWS, Repository, files_of, if_whole, path,
 };
 use crate::drive::layout::LITTER;
 use crate::format::backup::{Blob, Manifest};
@@ -61,9 +62,10 @@ impl<'a> Writer<'a> {
         if self.renewed.is_some_and(|then| (then..then.plus(RENEW)).contains(&now)) {
             return Ok(());
         }
-        target
-            .put(&format!("{LOCKS}/{}.lock", self.name), now.as_millis().to_string().into())
-            .await?;
+        if self.renewed.is_some() {
+            self.confirm_lock().await?;
+        }
+        target.put(&self.lock_path(), now.as_millis().to_string().into()).await?;
         for (name, len) in target.list(LOCKS).await? {
             if name.strip_suffix(".lock").is_none_or(|writer| writer == self.name) {
                 continue;
@@ -82,9 +84,46 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
+    /// Fails if the lock was taken away: what this writer knows of the target is outdated then.
+    pub(super) async fn confirm_lock(&self) -> Result<(), BackupError> {
+        let read = if_whole(self.repository.unverified(&self.lock_path(), 0..1).await)?;
+        read.map(drop).ok_or_else(|| BackupError::Changed(self.lock_path()))
+    }
+
+    fn lock_path(&self) -> String {
+        format!("{LOCKS}/{}.lock", self.name)
+    }
+
+    /// Writes a manifest, if all its files are there. This is the commit point.
+    pub(super) async fn commit(
+        &mut self,
+        number: u64,
+        manifest: &Manifest,
+    ) -> Result<Listed, BackupError> {
+        self.lock().await?;
+        if let Some(gone) = self.first_missing(manifest).await? {
+            return Err(BackupError::Changed(path(gone)));
+        }
+        let bytes = manifest.encode();
+        let listed = Listed { number, blob: Blob::of(&bytes) };
+        self.confirm_lock().await?;
+        self.repository.target.put(&listed.path(), bytes.into()).await?;
+        let kept = self.confirm_lock().await;
+        // If another writer has pruned its files meanwhile, it must not pass for the newest backup.
+        if kept.is_err() && self.first_missing(manifest).await?.is_some() {
+            self.repository.target.remove(&listed.path()).await?;
+        }
+        kept.map(|()| listed)
+    }
+
+    async fn first_missing(&mut self, manifest: &Manifest) -> Result<Option<File>, BackupError> {
+        self.look().await?;
+        Ok(manifest.chunks().flat_map(files_of).find(|file| !self.has(*file)))
+    }
+
     pub(super) async fn unlock(self) {
         // A lock that stays is this writer's own next time, and stale for others soon.
-        let _ = self.repository.target.remove(&format!("{LOCKS}/{}.lock", self.name)).await;
+        let _ = self.repository.target.remove(&self.lock_path()).await;
     }
 
     /// Finds out which files are there.
@@ -157,6 +196,7 @@ impl<'a> Writer<'a> {
 
     pub(super) async fn remove(&mut self, path: &str) -> Result<(), BackupError> {
         self.lock().await?;
+        self.confirm_lock().await?;
         Ok(self.repository.target.remove(path).await?)
     }
 }

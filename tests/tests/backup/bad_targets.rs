@@ -284,6 +284,14 @@ fn two_copies_of_a_store_do_not_write_to_a_target_at_once() {
 }
 
 #[test]
+fn a_writer_that_has_lost_its_lock_neither_commits_nor_prunes() {
+    let it = Relayed::stalled("");
+    it.far.run("empty far --prefix locks/ --yes", 0, "");
+    it.ends(Way::Open, ".lock was removed from the target");
+    it.site.run("backup list s3://far", 1, "there are no backups");
+}
+
+#[test]
 fn a_restart_does_not_forget_that_a_backup_has_failed() {
     let mut site = Site::new();
     site.run("backup b", 0, "");
