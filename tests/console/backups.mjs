@@ -43,6 +43,7 @@ walk("from no backup to a bucket that is back", async (open) => {
 
   await page.getByRole("link", { name: "Overview" }).click();
   await page.getByText("Last good backup").waitFor();
-  assert.equal(await page.getByText(/There is no backup|^Never$/).count(), 0);
+  assert.equal(await page.getByText("There is no backup").count(), 0);
+  assert.notEqual(await page.locator("dt:text('Last good backup') + dd").innerText(), "Never");
   await rm(folder, { recursive: true });
 });
