@@ -13,8 +13,8 @@ use crate::text;
 pub(super) enum Form {
     /// With the usual target.
     Create(String),
-    /// From the backup with this number.
-    Restore(u64),
+    /// From the backup with this number in this target, which may not stay the usual one.
+    Restore(Option<String>, u64),
     Remote,
 }
 
@@ -30,7 +30,7 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
             let passphrase = optional("passphrase", text::passphrase(), text::passphrase_why());
             (text::back_up(), text::back_up(), vec![target, hidden(passphrase)])
         }
-        Form::Restore(number) => {
+        Form::Restore(_, number) => {
             let bucket = first("bucket", text::bucket(), text::restore_why());
             let prefix = optional("prefix", text::key_prefix(), text::prefix_why());
             let name = optional("into", text::other_name(), String::new());
@@ -67,14 +67,14 @@ fn question(form: &Form, [one, two, three, four]: &[Field; 4]) -> Option<Questio
                 &CreateBackup { target: Some(one.trimmed()), passphrase, take_over: false },
             )
         }
-        Form::Restore(number) => {
+        Form::Restore(target, number) => {
             let (bucket, prefix) = (one.read(BucketName::parse)?, two.value.get_untracked());
             let into = if three.trimmed().is_empty() {
                 None
             } else {
                 Some(three.read(BucketName::parse)?)
             };
-            let (target, number, at) = (None, Some(*number), None);
+            let (target, number, at) = (target.clone(), Some(*number), None);
             Question::of(&(), &RestoreBucket { target, number, at, bucket, prefix, into })
         }
         Form::Remote => {

@@ -62,7 +62,10 @@ pub(crate) fn page() -> AnyView {
         }
         ended
     });
-    let list = parts::loaded(listed, move |listed| table(listed, page));
+    let list = parts::loaded(listed, move |listed| {
+        let target = state.value.with_untracked(|state| state.as_ref()?.target.clone());
+        table(listed, target.as_ref(), page)
+    });
     vec![
         parts::head(text::backups(), text::backups_why(), parts::age(state)),
         parts::alert(sending.failed),
@@ -115,7 +118,7 @@ fn job(job: BackupJob, page: Page) -> AnyView {
     parts::note(mood, job.title + ".", how.into_any(), beside)
 }
 
-fn table(listed: Backups, page: Page) -> AnyView {
+fn table(listed: Backups, target: Option<&String>, page: Page) -> AnyView {
     if listed.backups.is_empty() {
         return parts::nothing(text::no_backups());
     }
@@ -123,7 +126,8 @@ fn table(listed: Backups, page: Page) -> AnyView {
         let when: Vec<_> = time.map(browser::local).into_iter().chain(problem).collect();
         let figure = |class, text| parts::datum(class, time.map(|_| text).unwrap_or_default());
         let restore = (time.is_some() && page.session.may::<RestoreBucket>()).then(|| {
-            page.opener(text::restore(), text::restore_from(number), Form::Restore(number))
+            let form = Form::Restore(target.cloned(), number);
+            page.opener(text::restore(), text::restore_from(number), form)
         });
         parts::row(vec![
             parts::datum("wrap", format!("{number} · {}", when.join(" · "))),
