@@ -10,9 +10,10 @@ use super::repository::{
 use super::writer::Writer;
 use crate::format::backup::{Blob, Manifest};
 
-/// Keeps the newest `keep` backups, and the newest that is whole. What interrupted backups have left
-/// is kept, too, until one `has_finished`. The `known` ones count even if a listing that lags lacks
-/// them.
+/// Keeps the newest `keep` backups, the newest that is whole, and the newest that was complete when
+/// it was made: even a damaged pack of it may have the last copy of what the later ones lack. What
+/// interrupted backups have left is kept, too, until one `has_finished`. The `known` ones count even
+/// if a listing that lags lacks them.
 pub(super) async fn prune(
     writer: &mut Writer<'_>,
     known: &[Listed],
@@ -21,17 +22,19 @@ pub(super) async fn prune(
 ) -> Result<(), BackupError> {
     let repository = writer.repository;
     let all: BTreeSet<_> = [&repository.listed().await?, known].concat().into_iter().collect();
-    let (mut needed, mut has_whole) = (BTreeSet::new(), false);
+    let (mut needed, mut has_whole, mut has_complete) = (BTreeSet::new(), false, false);
     for (newer, listed) in all.into_iter().rev().enumerate() {
         let is_new = keep == 0 || newer < keep;
         let manifest = if_whole(repository.manifest(listed).await)?;
         let files: Vec<_> = manifest.iter().flat_map(Manifest::chunks).flat_map(files_of).collect();
-        let is_whole = match manifest {
-            Some(it) => it.summary.lacking == 0 && files.iter().all(|file| writer.has(*file)),
+        let was_complete = match manifest {
+            Some(it) => it.summary.lacking == 0,
             None if is_new => return Err(BackupError::Unknown(listed.path())),
             None => false,
         };
-        if is_new || (is_whole && !has_whole) {
+        let is_whole = was_complete && files.iter().all(|file| writer.has(*file));
+        if is_new || (is_whole && !has_whole) || (was_complete && !has_complete) {
+            has_complete |= was_complete;
             has_whole |= is_whole;
             needed.extend(files.iter().map(|(_, blob)| blob.hash));
         } else {

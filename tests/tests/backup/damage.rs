@@ -7,6 +7,9 @@ use coffer_tests::{files_in, pattern};
 
 use crate::{Site, flip, until};
 
+/// In the log lines of the scrub, and of compaction, which may meet the same bytes.
+const DAMAGE: &str = "damaged";
+
 /// Changes a byte of these, wherever the drive has them.
 fn rot(site: &Site, bytes: &[u8]) {
     for path in files_in(&site.at("data/seg")) {
@@ -21,7 +24,7 @@ fn rot(site: &Site, bytes: &[u8]) {
 #[test]
 fn the_scrub_names_rot_and_the_backup_mends_it() {
     let mut site = Site::new();
-    site.server.announce("an object is damaged");
+    site.server.announce(DAMAGE);
     site.server.create_bucket("bucket");
     let objects = [("small", 3_000), ("beside", 3_001), ("large", 900_000)];
     let [small, _, large] = objects.map(|(key, len)| {
@@ -54,7 +57,7 @@ fn a_store_that_was_restored_with_a_loss_says_what_it_lacks() {
     flip(&site.largest("b/packs"));
     site.run("restore b back --store-key-file KEY --accept-loss", 3, "");
     site.serve("back");
-    site.server.announce("an object is damaged");
+    site.server.announce(DAMAGE);
     until(|| site.server.figure("coffer_damaged") == 1);
     site.run("status", 3, "photos/parts");
 }
@@ -62,7 +65,7 @@ fn a_store_that_was_restored_with_a_loss_says_what_it_lacks() {
 #[test]
 fn a_scrub_takes_back_what_is_intact_again() {
     let mut site = Site::new();
-    site.server.announce("an object is damaged");
+    site.server.announce(DAMAGE);
     site.server.create_bucket("bucket");
     let mut bytes = pattern(1, 3_000);
     site.ok("PUT", "/bucket/key", &bytes);
@@ -76,7 +79,7 @@ fn a_scrub_takes_back_what_is_intact_again() {
 #[test]
 fn an_upload_with_a_damaged_part_is_named_and_not_completed() {
     let mut site = Site::new();
-    site.server.announce("an upload is damaged");
+    site.server.announce(DAMAGE);
     site.server.create_bucket("bucket");
     let upload = site.ok("POST", "/bucket/key?uploads=", b"").element("UploadId").expect("an id");
     let (part, bytes) = (format!("/bucket/key?partNumber=1&uploadId={upload}"), pattern(1, 99_000));
@@ -88,7 +91,7 @@ fn an_upload_with_a_damaged_part_is_named_and_not_completed() {
     site.run("check data", 3, &named);
 
     site.serve("data");
-    site.server.announce("an upload is damaged");
+    site.server.announce(DAMAGE);
     until(|| site.server.figure("coffer_damaged") == 1);
     let list = format!("<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>");
     let list = format!("<CompleteMultipartUpload>{list}</CompleteMultipartUpload>");
@@ -97,4 +100,21 @@ fn an_upload_with_a_damaged_part_is_named_and_not_completed() {
     site.ok("PUT", &part, &bytes);
     assert_eq!(complete().status, 200);
     until(|| site.server.figure("coffer_damaged") == 0);
+}
+
+#[test]
+fn a_damaged_backup_stays_if_it_has_the_last_copy_of_an_object() {
+    let mut site = Site::with(|_| "backup.keep = 1".to_owned());
+    site.server.announce(DAMAGE);
+    site.server.create_bucket("bucket");
+    let rare = pattern(1, 3_000);
+    site.ok("PUT", "/bucket/rare", &rare);
+    site.ok("PUT", "/bucket/other", &pattern(2, 50_000));
+    site.run("backup b", 0, "");
+    flip(&site.largest("b/packs"));
+    rot(&site, &rare);
+    site.run("backup verify", 3, "");
+    site.run("backup", 3, "It lacks objects");
+    site.run("restore b --number 1 --bucket bucket --prefix rare --as again", 0, "");
+    assert_eq!(site.ok("GET", "/again/rare", b"").body, rare);
 }
