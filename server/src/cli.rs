@@ -38,7 +38,7 @@ enum Command {
     Restore(Box<RestoreArgs>),
     /// Show how a running server stands, and what needs you; exit code 3 if it is not healthy
     Status(Box<StatusArgs>),
-    /// Make a running server read and verify all objects now; exit code 3 if one is damaged
+    /// Make a running server read and verify all objects now; exit code 3 if it is not healthy
     Scrub(Box<ScrubArgs>),
     /// Check the configuration
     #[command(subcommand)]

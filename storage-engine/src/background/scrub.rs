@@ -11,7 +11,7 @@ use std::time::Duration;
 use coffer_types::{ExtentId, GroupId, Timestamp};
 
 use super::{JobError, damaged};
-use crate::commit::group_name;
+use crate::commit::{KeptDumps, group_name};
 use crate::drive::verify::Flaw;
 use crate::error::chain;
 use crate::extents::shard_of;
@@ -197,9 +197,15 @@ fn next_extents(store: &Store, running: &Running) -> Result<Vec<ExtentRun>, Meta
     Ok(runs)
 }
 
-/// A dump has only what the index has, so one that is damaged is replaced.
+/// A dump has only what the index has, so one that is damaged or gone is replaced.
 fn verify_dumps(store: &Store, group: GroupId) -> Result<(), JobError> {
     let (fs, folder) = (&store.world().file_system, store.local().drive.paths().dumps());
+    let KeptDumps { older, newest, .. } = store.dump_book().of(group);
+    let found = dump::kept(fs, &folder, &group_name(group))?;
+    if found.intact.len() + found.damaged.len() < usize::from(older > 0) + usize::from(newest > 0) {
+        tracing::warn!(group = group.0, "a dump is gone and is written again");
+        store.dump_book().distrust(group);
+    }
     for (path, error) in dump::damaged(fs, &folder, &group_name(group))? {
         let (dump, error) = (path.display(), chain(&error));
         tracing::warn!(%dump, error, "a dump is damaged and is written again: check the drive");

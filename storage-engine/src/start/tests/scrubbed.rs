@@ -92,7 +92,7 @@ fn a_cancelled_pass_does_not_count_and_a_wrong_clock_does_not_put_the_next_one_o
 }
 
 #[test]
-fn a_damaged_dump_is_replaced() {
+fn a_damaged_or_deleted_dump_is_replaced() {
     let world = TestWorld::new();
     let store = filled(&world);
     let (fs, folder) = (&world.ports.file_system, store.local().drive.paths().dumps());
@@ -100,8 +100,11 @@ fn a_damaged_dump_is_replaced() {
     world.disk.change(&path, |bytes| *bytes.last_mut().expect("a dump") ^= 1);
     let damaged = || dump::damaged(fs, &folder, "group-0").expect("listed").len();
     assert_eq!(damaged(), 1);
-    scrub::begin(&store, true).expect("begun");
-    world.runtime.run_for(Duration::from_secs(10));
-    let intact = dump::kept(fs, &folder, "group-0").expect("listed").intact.len();
-    assert_eq!((damaged(), intact), (0, dump::KEPT));
+    for _ in 0..2 {
+        scrub::begin(&store, true).expect("begun");
+        world.runtime.run_for(Duration::from_secs(10));
+        let intact = dump::kept(fs, &folder, "group-0").expect("listed").intact;
+        assert_eq!((damaged(), intact.len()), (0, dump::KEPT));
+        fs.remove_file(&intact[0].path).expect("removed");
+    }
 }
