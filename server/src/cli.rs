@@ -8,7 +8,7 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand};
 use coffer_mgmt_api::Setting;
 
-use crate::config::{self, CA_VARIABLE, Flags, Loaded, Problem, USUAL_DRIVE};
+use crate::config::{self, CA_VARIABLE, Flags, Loaded, USUAL_DRIVE};
 use crate::failure::Failure;
 use crate::outlet::{LAST_WORDS, Outlet};
 use crate::output::print;
@@ -260,7 +260,8 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
 }
 
 fn load(flags: &Flags) -> Result<Loaded, Failure> {
-    config::load(flags, std::env::vars_os()).map_err(|problems| Failure::usage(lines(&problems)))
+    config::load(flags, std::env::vars_os())
+        .map_err(|problems| Failure::usage(config::lines(&problems)))
 }
 
 fn load_for_drive(flags: &Flags, log: &Outlet) -> Result<(Loaded, PathBuf), Failure> {
@@ -288,7 +289,7 @@ fn begin_log(loaded: &Loaded, log: &Outlet) -> Result<(), Failure> {
 
 fn config_check(flags: &Flags) -> Result<(), Failure> {
     let loaded = config::load(flags, std::env::vars_os())
-        .map_err(|problems| Failure::found(lines(&problems)))?;
+        .map_err(|problems| Failure::found(config::lines(&problems)))?;
     if let Some(files) = loaded.settings.tls.clone() {
         Certificate::load(files)
             .map_err(|error| Failure::found(Failure::from_error(&error).to_string()))?;
@@ -315,11 +316,6 @@ fn config_check(flags: &Flags) -> Result<(), Failure> {
     );
     lines.extend(loaded.warnings.iter().map(|warning| format!("warning: {warning}")));
     print(&(lines.join("\n") + "\n"))
-}
-
-fn lines(problems: &[Problem]) -> String {
-    let lines: Vec<String> = problems.iter().map(ToString::to_string).collect();
-    lines.join("\n        ")
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! `backup`, version 1: made: milliseconds since 1970 · good: the same, optional · unfinished: bool.
+//! `backup`, version 1: made: milliseconds since 1970 · good: the same, optional · unfinished: bool,
+//! which the first records lack.
 //! `backup_remote`, version 1: url · region · access key · secret: text.
 
 use zeroize::Zeroizing;
@@ -12,7 +13,9 @@ pub(crate) fn encode_last(last: LastBackup) -> Zeroizing<Vec<u8>> {
 }
 
 pub(crate) fn decode_last(bytes: &[u8]) -> Result<LastBackup, RecordError> {
-    super::decode(bytes).map(|(made, good, unfinished)| LastBackup { made, good, unfinished })
+    let short = |_| super::decode(bytes).map(|(made, good)| (made, good, false));
+    let (made, good, unfinished) = super::decode(bytes).or_else(short)?;
+    Ok(LastBackup { made, good, unfinished })
 }
 
 pub(crate) fn encode_remote(Remote { url, region, key }: &Remote) -> Zeroizing<Vec<u8>> {
@@ -34,6 +37,7 @@ mod tests {
         assert_eq!((last.made.as_millis(), last.good.unwrap_or_default().as_millis()), (7, 5));
         assert_eq!(*encode_last(last), [1, 7, 1, 5, 1]);
         assert!(last.unfinished);
+        assert!(!decode_last(&[1, 7, 1, 5]).expect("one of the first").unfinished);
         let bytes = b"\x01\x01u\x01r\x01a\x01s";
         let remote = decode_remote(bytes).expect("version 1");
         assert_eq!((&*remote.url, &*remote.region, remote.key.secret.expose()), ("u", "r", "s"));

@@ -110,3 +110,9 @@ fn config_file(flags: &Flags, variables: &[(OsString, OsString)]) -> Option<(Pat
     let path = Path::new(DEFAULT_FILE);
     path.exists().then(|| (path.to_owned(), Origin::File(path.to_owned(), 0)))
 }
+
+/// Problems as a command prints them, below each other.
+pub(crate) fn lines(problems: &[Problem]) -> String {
+    let lines: Vec<String> = problems.iter().map(ToString::to_string).collect();
+    lines.join("\n        ")
+}

@@ -77,8 +77,8 @@ impl RemoteArgs {
         // Inside a container, commands have the environment of the server.
         if self.endpoint.is_none()
             && std::env::var_os(DRIVES_VARIABLE).is_some()
-            && let Ok(loaded) =
-                config::load(&Flags::default().without_root_key(), std::env::vars_os())
+            && let loaded = config::load(&Flags::default().without_root_key(), std::env::vars_os())
+                .map_err(|problems| Failure::usage(config::lines(&problems)))?
             && let Some(drive) = loaded.settings.drives.first()
         {
             return local_client(&loaded.settings, drive, key()?, ca);
