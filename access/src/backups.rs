@@ -17,7 +17,9 @@ use crate::account::KeyOrigin;
 use crate::action::{self, Action};
 use crate::directory::each;
 use crate::entry::{Entry, properties};
+use crate::policy::Principal;
 use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES};
+use crate::rules::BucketRules;
 use crate::{
     Access, AccessError, Authorized, Credentials, DocumentStore, People, Server, Store, documents,
 };
@@ -143,6 +145,10 @@ impl BackupBook {
         let create = CreateBucket { name: name.clone(), owner, location: saved.location.clone() };
         let rules = backup.document(BUCKET_RULES, &record::name_of(saved.id)).await?;
         let rules = rules.map(|bytes| record::decode_rules(&bytes)).transpose().map_err(refused)?;
+        let returning = rules.clone().filter(|_| is_ours && name == saved.name);
+        if let Some(rules) = returning.as_ref().filter(|_| engine.bucket(&name).is_err()) {
+            self.check_no_heir(rules, backup.summary().time)?;
+        }
         let made = engine.audited(record::encode_entry(&entry)).create_bucket(create).await;
         let is_new = made.is_ok();
         let made = match made {
@@ -156,7 +162,7 @@ impl BackupBook {
                  under another name"
             )));
         }
-        if let Some(rules) = rules.clone().filter(|_| is_new && is_ours && name == saved.name) {
+        if let Some(rules) = returning.filter(|_| is_new) {
             let by = (restore.asker(), entry);
             self.people.restore_rules((&bucket).into(), rules, by).await.map_err(refused)?;
         }
@@ -169,6 +175,21 @@ impl BackupBook {
         }
         let now = self.access.rules_of(bucket.id).policy_tag();
         Ok((bucket, rules.and_then(|rules| rules.policy_tag()).map(|then| Some(then) == now)))
+    }
+
+    /// A policy knows users by their names, and a name may be somebody else's by now.
+    fn check_no_heir(&self, rules: &BucketRules, saved: Timestamp) -> Result<(), BackupError> {
+        for user in self.access.snapshot().users.values().filter(|user| user.created > saved) {
+            let named = Principal::User(user.account.number(), user.name.as_str().into());
+            if rules.bucket_shared_with(&named).is_some() {
+                return Err(BackupError::Store(format!(
+                    "the policy of the bucket lets {} in, and the user of that name is newer than \
+                     the backup: create the bucket first, and give it the policy that it should have",
+                    user.name
+                )));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -171,3 +171,21 @@ fn a_command_with_the_environment_of_the_server_finds_it() {
     let output = coffer_tests::run_for_output(&mut command, crate::PATIENCE);
     assert_eq!(output.code, Some(0), "{output:?}");
 }
+
+#[test]
+fn a_restored_policy_does_not_let_in_the_heir_of_a_name() {
+    let site = Site::new();
+    let ask = |method, path| manage(&site.server, &site.server.keys, method, path, "");
+    site.server.create_bucket("bucket");
+    reader(&site);
+    let me = ask("GET", "/api/v1/me").json();
+    let anna = format!("arn:aws:iam::{}:user/anna", me["accountNumber"].as_str().expect("text"));
+    let policy = json!({ "Statement": { "Effect": "Allow", "Principal": { "AWS": anna },
+        "Action": "s3:PutObject", "Resource": "arn:aws:s3:::bucket/*" } });
+    site.ok("PUT", "/bucket?policy", policy.to_string().as_bytes());
+    site.run("backup b", 0, "");
+    site.ok("DELETE", "/bucket", b"");
+    assert!(ask("DELETE", "/api/v1/users/anna").status < 300);
+    reader(&site);
+    site.run("restore b --bucket bucket", 1, "newer than the backup");
+}
