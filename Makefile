@@ -31,6 +31,8 @@ JOBS := $(shell nproc)
 # them at least in each of the places where it cuts. Then for how many seconds each fuzz target
 # runs: those for persisted bytes and cookies, and those for S3 requests.
 TEST_SEEDS           ?= 400
+TEST_DRIVE_SEEDS     ?= 80
+SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_CUTS            ?= 100000
 FUZZ_SECONDS         ?= 60
 FUZZ_GATEWAY_SECONDS ?= 600
@@ -128,6 +130,7 @@ test: console tools
 	$(BUILD_ALL)
 	cargo test --locked --workspace --no-fail-fast
 	$(TARGET)/debug/simulator --seeds 0..$(TEST_SEEDS) --jobs $(JOBS)
+	$(TARGET)/debug/simulator --seeds 0..$(TEST_DRIVE_SEEDS) --jobs $(JOBS) --drives 1..8
 
 # Without the black-box tests; needs nothing but the toolchain.
 test-rust: toolchain
@@ -154,12 +157,12 @@ pictures: test-console
 # Clients that take too long to install to be tested in every run.
 test-more-clients: toolchain tools $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
                    $(TOOLS)/java/.installed
-	cargo build --locked --package coffer --bins
-	cargo test --locked --package coffer-tests --test more_clients --no-fail-fast
+	$(BUILD_ALL)
+	cargo test --locked --workspace --test more_clients --no-fail-fast
 
 # Tests a full drive, on a file system of 2 GiB in memory.
 test-small-drive: toolchain
-	cargo build --locked --package coffer --package coffer-tests --bins
+	$(BUILD_ALL)
 	COFFER_BIN=$(TARGET)/debug/coffer tests/small_drive.sh $(TARGET)/debug/small_drive
 
 DEPLOY_TESTS := cd tests/deploy && PATH="$(TOOLS)/deploy/bin:$(TOOLS)/bin:$$PATH:/usr/sbin" \
@@ -237,13 +240,15 @@ $(TOOLS)/go/%: tests/clients/go/%/go.mod tests/clients/go/%/go.sum
 	cd tests/clients/go/$* && CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=readonly' \
 	  go build -ldflags='-s -w' -o $@ tool
 
-# Simulated power cuts, at least a twentieth of them in each place; then each planted bug; then the
-# fuzz targets.
+# One build for all runs: no bug is planted without `--planted`.
+SOAK := cargo run --locked --release --package coffer-simulator --features planted-bugs -- --jobs $(JOBS)
+
+# Simulated power cuts, at least a twentieth of them in each place; then drives that come and go;
+# then each planted bug; then the fuzz targets.
 soak: toolchain
-	cargo run --locked --release --package coffer-simulator -- --jobs $(JOBS) \
-	  --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
-	cargo run --locked --release --package coffer-simulator --features planted-bugs -- \
-	  --jobs $(JOBS) --seeds 0..200 --planted
+	$(SOAK) --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
+	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
+	$(SOAK) --seeds 0..200 --planted
 	$(MAKE) --no-print-directory fuzz
 
 # No sanitizer: Coffer has no `unsafe` of its own, and a sanitizer needs a nightly toolchain. All

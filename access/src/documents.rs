@@ -14,6 +14,17 @@ use crate::record::{self, SEALED};
 
 /// A store for documents. In production it is the [`Engine`].
 pub trait DocumentStore: Clone + Send + Sync + 'static {
+    /// See [`Engine::urgent`].
+    #[must_use]
+    fn urgent(self) -> Self {
+        self
+    }
+
+    /// See [`Engine::is_settled`].
+    fn is_settled(&self) -> bool {
+        true
+    }
+
     /// The same store, whose log names `asker` with each change.
     #[must_use]
     fn asked_by(&self, asker: Asker) -> Self;
@@ -58,6 +69,14 @@ pub trait DocumentStore: Clone + Send + Sync + 'static {
 }
 
 impl DocumentStore for Engine {
+    fn urgent(self) -> Self {
+        Engine::urgent(&self)
+    }
+
+    fn is_settled(&self) -> bool {
+        Engine::is_settled(self)
+    }
+
     fn asked_by(&self, asker: Asker) -> Self {
         Self::asked_by(self, asker)
     }

@@ -47,6 +47,7 @@ tests:
       - {series: 'coffer_ready', values: 0x20}
       - {series: 'coffer_writes_refused', values: 1x20}
       - {series: 'coffer_damaged', values: 2x20}
+      - {series: 'coffer_member_in_service{slot="1"}', values: 0x20}
       - {series: 'coffer_s3_requests_total{status="200"}', values: 0+90x20}
       - {series: 'coffer_s3_requests_total{status="503"}', values: 0+10x20}
     promql_expr_test:
@@ -56,6 +57,7 @@ tests:
           - {labels: '{alertname="CofferNotReady"}', value: 1}
           - {labels: '{alertname="CofferWritesRefused"}', value: 1}
           - {labels: '{alertname="CofferDamage"}', value: 1}
+          - {labels: '{alertname="CofferDriveOutOfService"}', value: 1}
           - {labels: '{alertname="CofferServerErrors"}', value: 1}
 
   - name: little room

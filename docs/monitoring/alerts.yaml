@@ -37,6 +37,13 @@ groups:
         annotations:
           summary: "Stored data is damaged. The console names the objects: delete and restore them, and test the drive."
 
+      - alert: CofferDriveOutOfService
+        expr: coffer_member_in_service == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A drive is out of service. `coffer status` names it: bring it back or replace it. See docs/drives.md."
+
       - alert: CofferNoBackup
         expr: coffer_backup_exists == 0
         for: 1h

@@ -141,6 +141,7 @@ impl Stand {
             store_key: StoreKeySource::OnDrive,
             sizes: Sizes::Given(limits),
             accept_loss: false,
+            protection: coffer_storage_engine::Protection::default(),
         };
         let ports = world.ports();
         let (rand, runtime) = (Arc::clone(&ports.rand), Arc::clone(&ports.runtime));

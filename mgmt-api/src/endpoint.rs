@@ -24,6 +24,7 @@ use crate::bucket::{
     Bucket, Buckets, CreateBucket, DeleteBucket, Emptied, EmptyBucket, GetBucket, ListBuckets,
     ListSweeps, SetVersioning, Sweeps,
 };
+use crate::drives::{AddDrive, CancelDrain, Drain, DrainDrive, Drives, ListDrives};
 use crate::metrics::{ListMetrics, Metrics};
 use crate::object::{
     DeleteObjects, Deleted, ListObjects, ListParts, ListUploads, ListVersions, Objects, Parts,
@@ -228,6 +229,14 @@ endpoints! {
         Needs::Action("coffer:ListMetrics"), "S3 requests of the last hour, day or month";
     ListSettings: Get "/api/v1/settings", () => 200 Settings,
         Needs::Action("coffer:ListSettings"), "Every setting, with its value and its source";
+    ListDrives: Get "/api/v1/drives", () => 200 Drives,
+        Needs::Action("coffer:GetOverview"), "The drives, and how well they protect what is stored";
+    AddDrive: Post "/api/v1/drives", () => 204 (),
+        Needs::Action("coffer:AddDrive"), "Takes an empty folder into service";
+    DrainDrive: Post "/api/v1/drives/drain", () => 202 Drain,
+        Needs::Action("coffer:DrainDrive"), "Begins to move everything off a drive";
+    CancelDrain: Post "/api/v1/drives/cancel-drain", () => 204 (),
+        Needs::Action("coffer:CancelDrain"), "Keeps a drive that is being drained";
     GetScrub: Get "/api/v1/scrub", () => 200 Scrub,
         Needs::Action("coffer:GetOverview"), "The last pass of the scrub, and the running one";
     BeginScrub: Post "/api/v1/scrub", () => 202 Scrub,

@@ -16,6 +16,7 @@ mod access_key;
 mod audit;
 mod backup;
 mod bucket;
+mod drives;
 mod endpoint;
 mod hidden;
 mod metrics;
@@ -42,6 +43,10 @@ pub use backup::{
 pub use bucket::{
     Bucket, BucketAccess, Buckets, Content, CreateBucket, DeleteBucket, Emptied, EmptyBucket,
     GetBucket, ListBuckets, ListSweeps, Reach, SetVersioning, Sweep, Sweeps, Versioning,
+};
+pub use drives::{
+    AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, ListDrives, Moving,
+    Redundancy, Tally,
 };
 pub use endpoint::{At, ENDPOINTS, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
 pub use hidden::Hidden;

@@ -18,7 +18,7 @@ pub struct Overview {
     pub began: Timestamp,
     /// What the last start did.
     pub start: Option<Start>,
-    /// The drive.
+    /// All drives together.
     pub drive: Option<Drive>,
     /// S3 requests of the last minute.
     pub traffic: Traffic,
@@ -140,6 +140,11 @@ pub enum Need {
         found: Vec<String>,
         /// How many there are.
         count: u64,
+    },
+    /// Drives are missing, or something lacks shards or copies.
+    Drives {
+        /// Which, and what to do, in a sentence.
+        why: String,
     },
     /// The drive is more than 85 % full.
     DriveFull {

@@ -25,6 +25,7 @@ mod moment;
 mod route;
 
 pub use api::{Api, BackupDesk, BackupRefusal, Process};
+pub use handlers::drives::shown_drives;
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -36,15 +37,16 @@ use axum::{BoxError, Extension, Router};
 use bytes::Bytes;
 use coffer_access::{Client, Link, Principal, Sent};
 use coffer_mgmt_api::{
-    BeginScrub, CancelBackupJob, CancelScrub, ChangeAccessKey, ChangeGroup, ChangePassword,
-    ChangePolicy, ChangeUser, CheckPolicy, CreateAccessKey, CreateBackup, CreateBucket,
-    CreateGroup, CreatePolicy, CreateSignInLink, CreateUser, DeleteAccessKey, DeleteBucket,
-    DeleteGroup, DeleteObjects, DeletePolicy, DeleteUser, ENDPOINTS, EmptyBucket, GetBackupState,
-    GetBucket, GetMe, GetOverview, GetPolicy, GetScrub, GetUser, Hidden, Line, ListAccessKeys,
-    ListActions, ListAuditEntries, ListBackups, ListBuckets, ListGroups, ListMetrics, ListObjects,
-    ListParts, ListPolicies, ListReaders, ListSessions, ListSettings, ListSweeps, ListUploads,
-    ListUsers, ListVersions, Method, RestoreBucket, RestoreVersion, RevokeSession, SetBackupRemote,
-    SetPassword, SetVersioning, SignIn, SignInByLink, SignOut, TryAccess, VerifyBackups,
+    AddDrive, BeginScrub, CancelBackupJob, CancelDrain, CancelScrub, ChangeAccessKey, ChangeGroup,
+    ChangePassword, ChangePolicy, ChangeUser, CheckPolicy, CreateAccessKey, CreateBackup,
+    CreateBucket, CreateGroup, CreatePolicy, CreateSignInLink, CreateUser, DeleteAccessKey,
+    DeleteBucket, DeleteGroup, DeleteObjects, DeletePolicy, DeleteUser, DrainDrive, ENDPOINTS,
+    EmptyBucket, GetBackupState, GetBucket, GetMe, GetOverview, GetPolicy, GetScrub, GetUser,
+    Hidden, Line, ListAccessKeys, ListActions, ListAuditEntries, ListBackups, ListBuckets,
+    ListDrives, ListGroups, ListMetrics, ListObjects, ListParts, ListPolicies, ListReaders,
+    ListSessions, ListSettings, ListSweeps, ListUploads, ListUsers, ListVersions, Method,
+    RestoreBucket, RestoreVersion, RevokeSession, SetBackupRemote, SetPassword, SetVersioning,
+    SignIn, SignInByLink, SignOut, TryAccess, VerifyBackups,
 };
 use coffer_types::{RequestId, SessionId};
 use hyper::{Request, StatusCode, Uri, header};
@@ -115,6 +117,10 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
     let router = mount::<GetOverview>(&mut lines, router);
     let router = mount::<ListMetrics>(&mut lines, router);
     let router = mount::<ListSettings>(&mut lines, router);
+    let router = mount::<ListDrives>(&mut lines, router);
+    let router = mount::<AddDrive>(&mut lines, router);
+    let router = mount::<DrainDrive>(&mut lines, router);
+    let router = mount::<CancelDrain>(&mut lines, router);
     let router = mount::<GetScrub>(&mut lines, router);
     let router = mount::<BeginScrub>(&mut lines, router);
     let router = mount::<CancelScrub>(&mut lines, router);

@@ -242,6 +242,7 @@ texts! {
     tls_or_proxy = "Then start the server again. Or let a proxy encrypt, and say that it can be \
         trusted:";
     tls_proxy = "In coffer.toml, with the address of the proxy";
+    not_protected = "Not everything is protected.";
     one_copy = "One drive is one copy.";
     one_copy_why = "There is no backup: if it dies, the store is gone.";
     backup_needs_you = "The backup needs you.";

@@ -17,6 +17,7 @@ async fn open() -> (Engine, TempDir) {
         store_key: StoreKeySource::OnDrive,
         sizes: Sizes::Given(limits),
         accept_loss: false,
+        protection: coffer_storage_engine::Protection::default(),
     };
     let (engine, _) = Engine::open(config, system_world()).await.expect("an empty folder opens");
     (engine, folder)

@@ -19,6 +19,8 @@ use crate::shell::quoted;
 pub(crate) struct Started<'a> {
     /// The folder of the drive, as it was named.
     pub(crate) drive: &'a Path,
+    /// How many other drives are in service.
+    pub(crate) others: usize,
     /// The URLs of its ports.
     pub(crate) endpoints: &'a Endpoints,
     /// How the console is reached.
@@ -74,7 +76,11 @@ pub(crate) enum Console {
 pub(crate) fn text(started: &Started<'_>) -> String {
     let version = env!("CARGO_PKG_VERSION");
     let millis = started.took.as_millis();
-    let drive = started.drive.display();
+    let drive = match (started.drive.display(), started.others) {
+        (only, 0) => only.to_string(),
+        (first, 1) => format!("{first} and 1 other drive"),
+        (first, others) => format!("{first} and {others} other drives"),
+    };
     let mut text = String::new();
     let mut line = |args: std::fmt::Arguments<'_>| {
         writeln!(text, "{args}").expect("a string takes every text");
@@ -98,6 +104,9 @@ pub(crate) fn text(started: &Started<'_>) -> String {
     }
     for index in &started.report.rebuilt_indexes {
         line(format_args!("  Rebuilt      index {index}"));
+    }
+    for left_out in &started.report.left_out {
+        line(format_args!("  Not used     {left_out}"));
     }
     for mended in &started.report.mended {
         line(format_args!("  Mended       {mended}"));
@@ -202,6 +211,7 @@ mod tests {
     fn told_with(console: Console, report: &StartReport, drive: &str, key_in_file: bool) -> String {
         text(&Started {
             drive: Path::new(drive),
+            others: 0,
             endpoints: &Endpoints {
                 s3: "http://127.0.0.1:9000".to_owned(),
                 management: "http://127.0.0.1:9001".to_owned(),

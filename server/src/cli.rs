@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::outlet::{LAST_WORDS, Outlet};
 use crate::output::print;
 use crate::remote::{
-    ApiArgs, AuditArgs, BackupArgs, EmptyArgs, RestoreArgs, ScrubArgs, StatusArgs,
+    ApiArgs, AuditArgs, BackupArgs, DriveCommand, EmptyArgs, RestoreArgs, ScrubArgs, StatusArgs,
 };
 use crate::tls::Certificate;
 use crate::{offline, open_files, remote, serve, shell, telemetry};
@@ -40,10 +40,13 @@ enum Command {
     Status(Box<StatusArgs>),
     /// Make a running server read and verify all objects now; exit code 3 if it is not healthy
     Scrub(Box<ScrubArgs>),
+    /// List, add and drain the drives of a running server
+    #[command(subcommand)]
+    Drive(Box<DriveCommand>),
     /// Check the configuration
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// Read and verify everything on a drive that no server is using, and report what is wrong;
+    /// Read and verify everything on drives that no server is using, and report what is wrong;
     /// exit code 3 if anything is
     Check {
         #[command(flatten)]
@@ -143,13 +146,16 @@ struct ServeArgs {
     /// Accept that acknowledged writes were lost, and start with what is left; needed only once
     #[arg(long)]
     accept_loss: bool,
+    /// Write although the missing drives could have gone on without these; needed only once
+    #[arg(long)]
+    accept_degraded: bool,
 }
 
 #[derive(Args)]
 struct DriveArgs {
-    /// Folder of the drive [default: the configured one, or ./data]
+    /// Folders of the drives [default: the configured ones, or ./data]
     #[arg(value_name = "DRIVE")]
-    drive: Option<String>,
+    drives: Vec<String>,
     /// Configuration file [default: coffer.toml, if there is one]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -165,6 +171,7 @@ impl ServeArgs {
             one("root_key_file", self.root_key_file),
             one("store_key_file", self.store_key_file),
             one("accept_loss", accept_loss),
+            one("accept_degraded", self.accept_degraded.then(|| "true".to_owned())),
             one("s3.listen", self.listen),
             one("s3.region", self.region),
             many("s3.domains", self.domain),
@@ -180,7 +187,7 @@ impl ServeArgs {
 
 impl DriveArgs {
     fn flags(self) -> Flags {
-        let drives = self.drive.map(|drive| ("drives", vec![drive]));
+        let drives = (!self.drives.is_empty()).then_some(("drives", self.drives));
         Flags { config: self.config, values: drives.into_iter().collect() }
     }
 }
@@ -227,23 +234,24 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
             Ok(loaded.settings)
         }),
         Command::Status(args) => remote::status(&args),
+        Command::Drive(command) => command.run(),
         Command::Scrub(args) => remote::scrub(&args),
         Command::Config(ConfigCommand::Check(args)) => config_check(&args.flags()),
         Command::Check { drive, json } => {
-            let (loaded, drive) = load_for_drive(&drive.flags().without_root_key(), log)?;
-            offline::check(&loaded.settings, &drive, json)
+            let (loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
+            offline::check(&loaded.settings, json)
         }
         Command::RebuildIndex { drive, accept_loss } => {
-            let (mut loaded, drive) = load_for_drive(&drive.flags().without_root_key(), log)?;
+            let (mut loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
             loaded.settings.accept_loss |= accept_loss;
-            offline::rebuild_index(&loaded.settings, &drive)
+            offline::rebuild_index(&loaded.settings)
         }
         Command::ResetStoreKey { drive, yes } => {
             let (loaded, drive) = load_for_drive(&drive.flags().without_root_key(), log)?;
             offline::reset_store_key(&loaded.settings, &drive, yes)
         }
         Command::Health { drive, json } => {
-            let is_named = drive.drive.is_some();
+            let is_named = !drive.drives.is_empty();
             remote::health(&load(&drive.flags().without_root_key())?.settings, is_named, json)
         }
         Command::Env(drive) => {
@@ -264,17 +272,16 @@ fn load(flags: &Flags) -> Result<Loaded, Failure> {
         .map_err(|problems| Failure::usage(config::lines(&problems)))
 }
 
+/// Also returns the drive that has the server's own files.
 fn load_for_drive(flags: &Flags, log: &Outlet) -> Result<(Loaded, PathBuf), Failure> {
-    let loaded = load(flags)?;
+    let mut loaded = load(flags)?;
     begin_log(&loaded, log)?;
-    let drive = match loaded.settings.drives.as_slice() {
-        [drive] => drive.clone(),
-        [] if Path::new(USUAL_DRIVE).is_dir() => PathBuf::from(USUAL_DRIVE),
-        [] => {
-            return Err(Failure::usage("name the folder of the store, for example ./data"));
-        }
-        _ => return Err(Failure::usage("several drives are configured: name one of them")),
-    };
+    let drives = &mut loaded.settings.drives;
+    if drives.is_empty() && Path::new(USUAL_DRIVE).is_dir() {
+        drives.push(USUAL_DRIVE.into());
+    }
+    let unnamed = || Failure::usage("name the folder of the store, for example ./data");
+    let drive = crate::drive_files::best(drives).ok_or_else(unnamed)?.to_owned();
     Ok((loaded, drive))
 }
 
@@ -335,12 +342,12 @@ mod tests {
         for setting in SETTINGS {
             let Some(flag) = setting.flag else { continue };
             let value = match setting.key {
-                "accept_loss" => "true",
+                "accept_loss" | "accept_degraded" => "true",
                 _ => "value",
             };
             let line = match flag {
                 "DRIVE" => vec!["coffer", "serve", value],
-                "--accept-loss" => vec!["coffer", "serve", flag],
+                "--accept-loss" | "--accept-degraded" => vec!["coffer", "serve", flag],
                 _ => vec!["coffer", "serve", flag, value],
             };
             let cli = Cli::try_parse_from(&line).expect(flag);

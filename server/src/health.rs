@@ -11,6 +11,9 @@
 //! but then the process still reports that it is alive, because a restart would create a new store
 //! in that place. The health response says why the drive failed.
 //!
+//! With several drives the store is degraded, and never failed, while some are away or anything lacks
+//! shards or copies.
+//!
 //! The probes for `live` and `ready` read no file, and wait for no lock that is held during file
 //! access, so a slow drive does not look like a dead process.
 
@@ -18,6 +21,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use coffer_mgmt_api::Drives;
 use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
 use coffer_types::Timestamp;
@@ -92,6 +96,8 @@ pub(crate) struct Health {
     pub(crate) start: Option<StartHealth>,
     /// The drive and its contents.
     pub(crate) store: Option<StoreHealth>,
+    /// Each drive, and how well they protect what is stored.
+    pub(crate) protection: Option<Drives>,
     /// How backups stand.
     pub(crate) backup: Option<BackupHealth>,
 }
@@ -244,13 +250,15 @@ impl Life {
         let has_failed = failure.is_some();
         let refusal = || status.as_ref().and_then(|status| status.write_refusal.clone());
         let write_refusal = failure.map(|failure| failure.why).or_else(refusal);
+        let protection = status.as_ref().map(coffer_mgmt_server::shown_drives);
+        let is_exposed = protection.as_ref().is_some_and(|it| it.redundancy.is_some() && !it.safe);
         let state = if self.stopping.load(Ordering::Relaxed) {
             State::Stopping
         } else if vitals.is_none() {
             State::Starting
         } else if has_failed {
             State::Failed
-        } else if write_refusal.is_some() || !damage.is_empty() {
+        } else if write_refusal.is_some() || !damage.is_empty() || is_exposed {
             State::Degraded
         } else {
             State::Serving
@@ -264,6 +272,7 @@ impl Life {
             damage,
             start: vitals.map(StartHealth::of),
             store: status.as_ref().map(StoreHealth::of),
+            protection,
             backup: self.backup(),
         }
     }
@@ -320,7 +329,10 @@ pub(crate) fn ready(life: &Life) -> Response<ResponseBody> {
 /// Everything as JSON, with status 503 while the process is starting, failed or stopping. Nobody
 /// has to sign in for it, so it has no names of what is stored.
 pub(crate) fn health(life: &Life) -> Response<ResponseBody> {
-    let health = life.health();
+    let mut health = life.health();
+    for drive in health.protection.iter_mut().flat_map(|all| &mut all.drives) {
+        (drive.path, drive.why) = Default::default();
+    }
     let status = match health.state {
         State::Serving | State::Degraded => StatusCode::OK,
         State::Starting | State::Failed | State::Stopping => StatusCode::SERVICE_UNAVAILABLE,

@@ -10,6 +10,7 @@ mod config;
 mod console;
 mod credentials;
 mod dial;
+mod drive_files;
 mod endpoint;
 mod endpoints;
 mod failure;

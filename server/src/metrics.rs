@@ -4,6 +4,7 @@ use std::fmt::{self, Debug};
 use std::sync::Arc;
 use std::time::Duration;
 
+use coffer_mgmt_api::{DriveInfo, Drives};
 use coffer_storage_engine::engine::EngineStatus;
 use hyper::{Response, StatusCode};
 use prometheus_client::collector::Collector;
@@ -260,10 +261,63 @@ impl Put<'_, '_> {
             ("log_flushes", "Flushes of the log since startup", status.log_flushes),
             ("checkpoints", "Checkpoints since startup", status.checkpoints),
             ("dumps", "Dumps since startup", status.dumps),
+            ("moved_bytes", "Shards written to heal, drain or balance", status.safety.moved),
         ] {
             self.counter(name, about, value)?;
         }
-        Ok(())
+        self.drives(&coffer_mgmt_server::shown_drives(status))
+    }
+
+    fn drives(&mut self, all: &Drives) -> Result<(), fmt::Error> {
+        type Figure = fn(&DriveInfo) -> u64;
+        self.gauge(
+            "parity",
+            "How many drives the store is meant to be able to lose",
+            all.parity.into(),
+        )?;
+        self.gauge("safe", "1 while it can", all.safe.into())?;
+        self.gauge("usable_bytes", "What still fits with that parity", all.usable)?;
+        let figures: [(_, _, Figure); _] = [
+            ("member_in_service", "1 while a drive is read and written", |it| {
+                it.state.serves().into()
+            }),
+            ("member_total_bytes", "Size of a drive", |it| it.total),
+            ("member_available_bytes", "Free space of a drive", |it| it.available),
+            ("member_stored_bytes", "Shards on a drive", |it| it.stored),
+            ("member_damaged", "Damaged fragments on a drive, up to 1000", |it| it.damaged),
+            ("member_flush_microseconds", "Recent flushes of a drive", |it| it.latency_micros),
+        ];
+        for (name, about, figure) in figures {
+            self.gauges(
+                (name, about),
+                "slot",
+                all.drives.iter().map(|it| (it.slot.to_string(), figure(it))),
+            )?;
+        }
+        let Some(it) = all.redundancy else { return Ok(()) };
+        let levels = [
+            ("full", it.full),
+            ("reduced", it.reduced),
+            ("last_copy", it.last_copy),
+            ("unreadable", it.unreadable),
+        ];
+        let extents = levels.map(|(level, tally)| (level.to_owned(), tally.extents));
+        self.gauges(("redundancy_extents", "Extents at the last count"), "level", extents)?;
+        let bytes = levels.map(|(level, tally)| (level.to_owned(), tally.bytes));
+        self.gauges(("redundancy_bytes", "Their bytes"), "level", bytes)
+    }
+
+    fn gauges(
+        &mut self,
+        (name, about): (&str, &str),
+        label: &str,
+        values: impl IntoIterator<Item = (String, u64)>,
+    ) -> Result<(), fmt::Error> {
+        let mut family = self.encoder.encode_descriptor(name, about, None, MetricType::Gauge)?;
+        values.into_iter().try_for_each(|(which, value)| {
+            let value = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
+            value.encode(family.encode_family(&[(label, which)])?)
+        })
     }
 
     fn gauge(&mut self, name: &str, about: &str, value: u64) -> Result<(), fmt::Error> {

@@ -13,9 +13,9 @@ use crate::wire_up::{self, CheckReport};
 use crate::{owner, serve};
 
 /// Checks everything on the drive.
-pub(crate) fn check(settings: &Settings, drive: &Path, json: bool) -> Result<(), Failure> {
-    owner::check_drive(drive)?;
-    let report = block_on(wire_up::check(settings, drive))??;
+pub(crate) fn check(settings: &Settings, json: bool) -> Result<(), Failure> {
+    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
+    let report = block_on(wire_up::check(settings))??;
     print(&told(&report, json)?)?;
     match report.problems.len() {
         0 => Ok(()),
@@ -25,10 +25,10 @@ pub(crate) fn check(settings: &Settings, drive: &Path, json: bool) -> Result<(),
 }
 
 /// Rebuilds the index.
-pub(crate) fn rebuild_index(settings: &Settings, drive: &Path) -> Result<(), Failure> {
-    owner::check_drive(drive)?;
-    let rebuilt = block_on(wire_up::rebuild_index(settings, drive))??;
-    let drive = drive.display();
+pub(crate) fn rebuild_index(settings: &Settings) -> Result<(), Failure> {
+    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
+    let rebuilt = block_on(wire_up::rebuild_index(settings))??;
+    let drive = crate::drive_files::names(&settings.drives);
     let first = format!("The index of {drive} was rebuilt from its dumps and its log.\n");
     print(&rebuilt.iter().fold(first, |text, line| text + "  " + line + "\n"))
 }
@@ -42,8 +42,7 @@ pub(crate) fn reset_store_key(settings: &Settings, drive: &Path, yes: bool) -> R
         ));
     }
     owner::check_drive(drive)?;
-    let Some(Forgotten { access_keys, users }) =
-        block_on(wire_up::reset_store_key(settings, drive))??
+    let Some(Forgotten { access_keys, users }) = block_on(wire_up::reset_store_key(settings))??
     else {
         return Err(Failure::failed("the key of this store is not lost; nothing was deleted"));
     };

@@ -5,7 +5,9 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use coffer_mgmt_api::{BucketSize, Drive, Forecast, Need, Overview, Start, State, Stored, Traffic};
+use coffer_mgmt_api::{
+    BucketSize, Drive, Drives, Forecast, Need, Overview, Start, State, Stored, Traffic,
+};
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::{BucketError, ListBuckets};
 use coffer_types::{AccountId, Clock, Timestamp};
@@ -29,6 +31,9 @@ const PAGE: usize = 1_000;
 const REST: Duration = Duration::from_millis(40);
 /// So few buckets are read every time.
 const FEW: u64 = 100;
+
+const NO_BACKUP: &str = "there is no backup, and drives do not protect against mistakes or fire: run \
+                         `coffer backup TARGET`";
 
 /// Knows the process and its store.
 pub(crate) struct Overviews {
@@ -157,15 +162,40 @@ fn needs(health: &Health) -> Vec<Need> {
         let found = health.damage.iter().take(DAMAGES_MAX).cloned().collect();
         needs.push(Need::Damaged { found, count: health.damage.len() as u64 });
     }
+    needs.extend(health.protection.as_ref().and_then(exposure).map(|why| Need::Drives { why }));
     if let Some(percent) = health.store.as_ref().and_then(nearly_full) {
         needs.push(Need::DriveFull { percent });
     }
     if let Some(backup) = &health.backup {
         needs.extend(backup.problem.clone().map(|why| Need::Backup { why }));
-        // This version serves one drive.
-        needs.extend(backup.good.is_none().then_some(Need::OneCopy));
+        needs.extend(backup.good.is_none().then(|| match &health.protection {
+            Some(Drives { parity: 1.., .. }) => Need::Backup { why: NO_BACKUP.to_owned() },
+            _ => Need::OneCopy,
+        }));
     }
     needs
+}
+
+/// Why several drives do not protect everything, and what to do.
+fn exposure(all: &Drives) -> Option<String> {
+    let count = all.redundancy.filter(|_| !all.safe || all.lacks_room)?;
+    let away = all.drives.iter().filter(|drive| !drive.state.serves() && !drive.leaving);
+    let away = away.map(|drive| drive.path.as_str()).collect::<Vec<_>>().join(", ");
+    let todo = if !away.is_empty() {
+        format!(
+            "out of service: {away}. Bring each back, or replace it with `coffer drive add PATH`"
+        )
+    } else if all.lacks_room {
+        "no drive has room for what has to move: `coffer drive add PATH`".to_owned()
+    } else if count.unreadable.extents > 0 {
+        "some objects have lost too many shards: bring their drives back, or delete them".to_owned()
+    } else {
+        "shards are being counted and written: wait, `coffer status` shows the progress".to_owned()
+    };
+    Some(match count.last_copy.bytes {
+        0 => todo,
+        last => format!("{} would be lost with one more drive; {todo}", crate::page::bytes(last)),
+    })
 }
 
 /// How full the drive is, in percent, if that is too much.

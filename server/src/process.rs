@@ -1,7 +1,6 @@
 //! What the management API learns about the process, and the periodic work behind that: samples of
 //! the traffic, and the upkeep of the audit.
 
-use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -10,6 +9,7 @@ use coffer_access::{Audit, Authorized, Server, action};
 use coffer_mgmt_api::{ListMetrics, Metrics, Overview, Setting, Settings};
 use coffer_mgmt_server::Process;
 use coffer_runtime::SystemClock;
+use coffer_storage_engine::Engine;
 use coffer_types::Clock;
 use tokio::task::JoinHandle;
 
@@ -46,14 +46,20 @@ impl ThisProcess {
     }
 
     /// Takes samples until the sender of `stop` is dropped. It blocks, on a drive that hangs for good.
-    fn record(&self, drive: &Path, stop: &mpsc::Receiver<()>) {
-        let journal = Journal::open(drive, |point| self.history().restore(point));
+    fn record(&self, engine: &Engine, stop: &mpsc::Receiver<()>) {
+        let first = || engine.drive_folders().into_iter().next();
+        let mut drive = first().unwrap_or_default();
+        let journal = Journal::open(&drive, |point| self.history().restore(point));
         let mut journal = journal.inspect_err(|error| {
             tracing::warn!(%error, "charts do not outlive a restart: remove traffic.jsonl from the drive");
         });
         let mut is_last = false;
         while !is_last {
             is_last = stop.recv_timeout(SAMPLE_EVERY) != Err(RecvTimeoutError::Timeout);
+            // A drive that is out of service must not be kept busy.
+            if let Some(other) = first().filter(|first| *first != drive) {
+                (journal, drive) = (Journal::open(&other, |_| ()), other);
+            }
             let stored = self.life.figures().0.map(|status| status.live_bytes);
             let ended = self.history().add(Sample { stored, ..self.sample() }, is_last);
             if let Ok(journal) = &mut journal
@@ -99,9 +105,9 @@ pub(crate) struct Upkeep {
 
 impl Upkeep {
     /// Call it inside the tokio runtime to use.
-    pub(crate) fn begin(process: Arc<ThisProcess>, audit: Arc<Audit>, drive: PathBuf) -> Self {
+    pub(crate) fn begin(process: Arc<ThisProcess>, audit: Arc<Audit>, engine: Engine) -> Self {
         let (stop, stopped) = mpsc::sync_channel(0);
-        let recording = tokio::task::spawn_blocking(move || process.record(&drive, &stopped));
+        let recording = tokio::task::spawn_blocking(move || process.record(&engine, &stopped));
         let kept = Arc::clone(&audit);
         tokio::spawn(async move {
             loop {

@@ -9,7 +9,7 @@
 
 use std::io::IsTerminal;
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
@@ -23,7 +23,8 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::announce::{self, Console, KeyPlace, Started};
 use crate::config::{ListenerLimits, Settings};
-use crate::endpoints::{Endpoints, Published};
+use crate::drive_files::DriveFiles;
+use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::health::Life;
 use crate::known_names::KnownNames;
@@ -62,28 +63,25 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
 
 /// Serves until a signal asks to stop.
 pub(crate) fn run(settings: &Settings, log: &Outlet) -> Result<(), Failure> {
-    let drive = the_drive(settings)?;
-    look_at(drive)?;
-    owner::check_drive(drive)?;
+    look_at_all(&settings.drives)?;
     let shares = open_files::share(memory::connections(settings.limits.connections))?;
     memory::check();
     let runtime = runtime()?;
-    let served = runtime.block_on(serve(settings, drive, shares, log));
+    let served = runtime.block_on(serve(settings, shares, log));
     // The engine is closed by now, and the process ends after this call. Dropping the runtime would
     // take the timers away from writers that have not noticed that yet.
     std::mem::forget(runtime);
     served
 }
 
-fn the_drive(settings: &Settings) -> Result<&Path, Failure> {
-    match settings.drives.as_slice() {
-        [drive] => Ok(drive),
-        [] => Err(Failure::usage(
-            "name the folder for the data: coffer serve DRIVE, as in coffer serve ./data (or set \
-             drives in coffer.toml, or COFFER_DRIVES)",
-        )),
-        _ => Err(Failure::usage("this version serves one drive: name one DRIVE only")),
-    }
+/// One of several folders may be unusable: the engine knows whether it can do without.
+fn look_at_all(drives: &[PathBuf]) -> Result<(), Failure> {
+    let unnamed = Failure::usage(
+        "name the folder for the data: coffer serve DRIVE, as in coffer serve ./data (or set \
+         drives in coffer.toml, or COFFER_DRIVES)",
+    );
+    drives.iter().map(|drive| look_at(drive)).reduce(Result::or).unwrap_or(Err(unnamed))?;
+    drives.iter().try_for_each(|drive| owner::check_drive(drive))
 }
 
 /// Refuses an unusable folder early and with a clear message. The engine would only report an error
@@ -110,12 +108,7 @@ struct Ports {
     management_address: SocketAddr,
 }
 
-async fn serve(
-    settings: &Settings,
-    drive: &Path,
-    shares: Shares,
-    log: &Outlet,
-) -> Result<(), Failure> {
+async fn serve(settings: &Settings, shares: Shares, log: &Outlet) -> Result<(), Failure> {
     let limits = settings.limits;
     let mut stop = hear_signals(limits.shutdown_grace, settings.tls.is_some(), log.clone())
         .map_err(|error| Failure::failed(format!("signals cannot be handled: {error}")))?;
@@ -134,17 +127,22 @@ async fn serve(
         tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
     let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&door), metrics.s3_connections(), stopping_s3));
 
-    let opened = wire_up::open(settings, drive).await?;
-    stop.in_order_from_now();
-    let published = publish(&endpoints, drive);
-    let (handlers, upkeep) = opened.management(&endpoints, &life, requests, drive);
+    let opened = wire_up::open(settings).await?;
+    let drives = &opened.engine.drive_folders();
+    let drive = drives.first().unwrap_or(&settings.drives[0]);
+    let (handlers, upkeep) = opened.management(&endpoints, &life, requests);
     api.open(handlers);
     let vitals = opened.vitals();
-    let Store { engine, gateway, backups, people, root, report, took, .. } = opened;
+    let Store { engine, gateway, backups, people, root, root_key, report, took, .. } = opened;
+    let (own, is_configured) = (engine.clone(), settings.root.is_some());
+    let files = DriveFiles { engine: own, endpoints: endpoints.clone(), root_key, is_configured };
+    let remove_files = files.keep()?;
+    stop.in_order_from_now();
     door.open(gateway);
     life.serving(vitals); // last: whoever sees that the store is ready sends requests at once
     let out = tell(&Started {
         drive,
+        others: drives.len().saturating_sub(1),
         endpoints: &endpoints,
         console: way_to_console(&people, root, &endpoints.management).await,
         key: KeyPlace::of(settings),
@@ -166,10 +164,8 @@ async fn serve(
     drain(&stop_s3, s3, limits.shutdown_grace).await;
     drop(door);
     upkeep.finish().await;
-    // Remove it while the drive is still locked: later, it could be the file of the next server.
-    if let Some(published) = published {
-        published.remove();
-    }
+    // While the drives are still locked: later, they could be the files of the next server.
+    remove_files.await;
     let closed = engine.close().await;
     drain(&stop_management, management, CUT_GRACE).await;
     closed.map_err(|error| Failure::from_error(&error))?;
@@ -205,21 +201,6 @@ fn exposed(settings: &Settings) -> Vec<SocketAddr> {
 fn addresses(endpoints: &Endpoints) -> Addresses {
     let s3 = endpoints.s3.clone();
     Addresses { tls: s3.starts_with("https:"), s3 }
-}
-
-/// Writes the file for `coffer env`. If that fails, `coffer env` uses the settings instead.
-fn publish(endpoints: &Endpoints, drive: &Path) -> Option<Published> {
-    match endpoints.publish(drive) {
-        Ok(published) => Some(published),
-        Err(error) => {
-            tracing::warn!(
-                %error,
-                "the server's addresses could not be written to the drive, so `coffer env` uses \
-                 the settings instead"
-            );
-            None
-        }
-    }
 }
 
 /// How both ports learn where requests come from.

@@ -5,11 +5,10 @@
 //!                                        People └─► ManagementApi ─► management port
 //! ```
 
-use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use coffer_access::{Access, Audit, Forgotten, KeyChange, People};
+use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
 use coffer_mgmt_api::{Place, Setting};
 use coffer_mgmt_server::{Api, ManagementApi};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
@@ -53,6 +52,8 @@ pub(crate) struct Store {
     pub(crate) people: People,
     /// The root account.
     pub(crate) root: AccountId,
+    /// Its access key.
+    pub(crate) root_key: Credentials,
     /// What the start found and did.
     pub(crate) report: StartReport,
     /// How long the start took.
@@ -60,13 +61,14 @@ pub(crate) struct Store {
 }
 
 /// Opens the drive, makes sure that the accounts exist, and creates the gateway.
-pub(crate) async fn open(settings: &Settings, drive: &Path) -> Result<Store, Failure> {
+pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
     let begun = Instant::now();
-    let (engine, report) = Engine::open(engine_config(settings, drive), system_world())
+    let (engine, report) = Engine::open(engine_config(settings), system_world())
         .await
         .map_err(|error| Failure::of_start(&error))?;
     engine.start_scrubbing(settings.scrub_every);
-    let access = accounts(settings, drive, &engine, &report).await?;
+    // Without a start, nothing could be deleted from a full drive.
+    let (access, root_key) = accounts(settings, &engine.urgent(), &report).await?;
     let door = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
     people.block_new_buckets(settings.block_public_access);
@@ -75,8 +77,7 @@ pub(crate) async fn open(settings: &Settings, drive: &Path) -> Result<Store, Fai
         S3Gateway::new(gateway_config(settings)?, door, Arc::clone(&access), people.clone());
     let gateway = Gateway(gateway);
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
-    let backups =
-        Backups::new((engine.clone(), Arc::clone(&access), people.clone()), settings, drive);
+    let backups = Backups::new((engine.clone(), Arc::clone(&access), people.clone()), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
     let settings = settings.shown.clone();
     let set = settings.iter().filter(|setting| setting.source.is_some());
@@ -94,15 +95,16 @@ pub(crate) async fn open(settings: &Settings, drive: &Path) -> Result<Store, Fai
         settings,
         people,
         root,
+        root_key,
         report,
         took: begun.elapsed(),
     })
 }
 
 /// How the engine is opened, by the server and by the offline commands.
-pub(crate) fn engine_config(settings: &Settings, drive: &Path) -> EngineConfig {
+pub(crate) fn engine_config(settings: &Settings) -> EngineConfig {
     EngineConfig {
-        drives: vec![drive.to_owned()],
+        drives: settings.drives.clone(),
         store_key: match &settings.store_key {
             Some(key) => StoreKeySource::Given(key.clone()),
             None => StoreKeySource::OnDrive,
@@ -113,23 +115,23 @@ pub(crate) fn engine_config(settings: &Settings, drive: &Path) -> EngineConfig {
             memory: memory::limit(),
         },
         accept_loss: settings.accept_loss,
+        protection: settings.protection,
     }
 }
 
-/// Makes sure that the root account and the configured accounts exist, and that the credentials
-/// file is up to date.
+/// Makes sure that the root account and the configured accounts exist. Returns the key of root.
 async fn accounts(
     settings: &Settings,
-    drive: &Path,
     engine: &Engine,
     report: &StartReport,
-) -> Result<Arc<Access>, Failure> {
+) -> Result<(Arc<Access>, Credentials), Failure> {
     let access = Access::load(engine).map_err(|error| Failure::from_error(&error))?;
     let mut given = settings.root.clone();
     if !report.formatted && !access.has_root() {
         restore_root(settings, engine, &access).await?;
         // The key that people already have keeps working.
-        let in_file = || credentials::read(drive).ok().flatten();
+        let in_file =
+            || engine.drive_folders().iter().find_map(|drive| credentials::read(drive).ok()?);
         given = given.or_else(in_file).filter(|key| key.check().is_ok());
     }
     let root = access
@@ -145,14 +147,12 @@ async fn accounts(
             tracing::warn!(%bucket, "the name of a bucket was lost; this is its new name");
         }
     }
-    let valid = coffer_access::Credentials { access_key: root.access_key, secret: root.secret };
-    credentials::agree(drive, &valid, settings.root.is_some())
-        .map_err(|error| Failure::from_error(&error))?;
+    let valid = Credentials { access_key: root.access_key, secret: root.secret };
     access
         .ensure_accounts(engine, settings.bootstrap_accounts.clone())
         .await
         .map_err(|error| Failure::from_error(&error))?;
-    Ok(Arc::new(access))
+    Ok((Arc::new(access), valid))
 }
 
 /// The accounts' records are lost, but every bucket still names its owner. Of the owners that are
@@ -209,14 +209,14 @@ impl Store {
         endpoints: &Endpoints,
         life: &Arc<Life>,
         requests: Arc<Counters>,
-        drive: &Path,
     ) -> (ManagementApi, Upkeep) {
         let (clock, engine) = (Arc::new(SystemClock::new()), self.engine.clone());
         let overviews = Overviews::new(engine, self.root, Arc::clone(life), &*clock);
         let process =
             ThisProcess::new(overviews, self.settings.clone(), Arc::clone(life), requests);
         let process = Arc::new(process);
-        let upkeep = Upkeep::begin(Arc::clone(&process), Arc::clone(&self.audit), drive.to_owned());
+        let upkeep =
+            Upkeep::begin(Arc::clone(&process), Arc::clone(&self.audit), self.engine.clone());
         let api = ManagementApi::new(Api {
             store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
             access: Arc::clone(&self.access),
@@ -261,10 +261,14 @@ pub(crate) struct CheckReport {
 }
 
 /// Reads everything on a stopped drive and says what is wrong.
-pub(crate) async fn check(settings: &Settings, drive: &Path) -> Result<CheckReport, Failure> {
-    let report = coffer_storage_engine::check(engine_config(settings, drive), system_world())
+pub(crate) async fn check(settings: &Settings) -> Result<CheckReport, Failure> {
+    let mut report = coffer_storage_engine::check(engine_config(settings), system_world())
         .await
         .map_err(|error| Failure::from_error(&error))?;
+    if report.problems.is_empty() && report.missing_drives > 0 {
+        let missing = report.missing_drives;
+        report.notes.push(format!("drives that are missing: {missing}; every object is readable"));
+    }
     let examined = vec![
         ("versions read".to_owned(), report.versions),
         ("bytes verified".to_owned(), report.bytes),
@@ -274,22 +278,16 @@ pub(crate) async fn check(settings: &Settings, drive: &Path) -> Result<CheckRepo
 }
 
 /// Rebuilds the index of a stopped drive. Returns what was built, one line each.
-pub(crate) async fn rebuild_index(
-    settings: &Settings,
-    drive: &Path,
-) -> Result<Vec<String>, Failure> {
-    coffer_storage_engine::rebuild_index(engine_config(settings, drive), system_world())
+pub(crate) async fn rebuild_index(settings: &Settings) -> Result<Vec<String>, Failure> {
+    coffer_storage_engine::rebuild_index(engine_config(settings), system_world())
         .await
         .map_err(|error| Failure::from_error(&error))
 }
 
 /// Replaces the lost key of a stopped store, and removes what it had sealed; `None` if it is not
 /// lost.
-pub(crate) async fn reset_store_key(
-    settings: &Settings,
-    drive: &Path,
-) -> Result<Option<Forgotten>, Failure> {
-    let (config, world) = (engine_config(settings, drive), system_world());
+pub(crate) async fn reset_store_key(settings: &Settings) -> Result<Option<Forgotten>, Failure> {
+    let (config, world) = (engine_config(settings), system_world());
     coffer_storage_engine::replace_lost_key(&config, &world)
         .map_err(|error| Failure::from_error(&error))?;
     let (engine, _) =

@@ -10,6 +10,7 @@
 //! Everything is a function of one seed: a failing seed replays, event by event.
 
 mod disk;
+mod fleet;
 mod limits;
 mod model;
 mod place;

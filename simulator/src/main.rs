@@ -7,7 +7,7 @@
     reason = "the shell around simulated worlds measures real time and uses real threads"
 )]
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -29,6 +29,9 @@ struct Arguments {
     /// Seeds to run: one seed, or a range without its end, such as `0..1000`.
     #[arg(long, default_value = "0..100", value_parser = seeds)]
     seeds: Range<u64>,
+    /// Drives fail, return, join and leave. A store begins with so many, such as `2` or `1..8`.
+    #[arg(long, value_parser = drives, conflicts_with = "rot")]
+    drives: Option<RangeInclusive<u64>>,
     /// Number of client operations in each run.
     #[arg(long, default_value_t = 200)]
     ops: u64,
@@ -75,6 +78,16 @@ fn seeds(text: &str) -> Result<Range<u64>, String> {
     match text.split_once("..") {
         Some((first, end)) => Ok(number(first)?..number(end)?),
         None => number(text).map(|seed| seed..seed + 1),
+    }
+}
+
+fn drives(text: &str) -> Result<RangeInclusive<u64>, String> {
+    let Range { start, end } = seeds(text)?;
+    let end = if text.contains("..") { end } else { start };
+    if 0 < start && start <= end {
+        Ok(start..=end)
+    } else {
+        Err("a store needs a drive".to_owned())
     }
 }
 
@@ -137,6 +150,7 @@ fn all_seeds(
         cuts: arguments.cuts,
         places: places.to_vec(),
         rot: arguments.rot,
+        drives: arguments.drives.clone(),
         trace: arguments.trace,
         ..RunOptions::default()
     };
@@ -229,7 +243,9 @@ fn hunt_all(arguments: &Arguments) -> ExitCode {
     let options =
         RunOptions { operations: arguments.ops, cuts: arguments.cuts, ..RunOptions::default() };
     let mut all = true;
-    for bug in coffer_simulator::planted::BUGS {
+    for bug in
+        coffer_simulator::planted::BUGS.into_iter().chain(coffer_simulator::planted::DRIVE_BUGS)
+    {
         if !format!("{bug:?}").contains(&arguments.bug) {
             continue;
         }
@@ -242,7 +258,9 @@ fn hunt_all(arguments: &Arguments) -> ExitCode {
 
 /// Prints what broke and the command that replays it.
 fn tell(seed: u64, text: &str, options: &RunOptions) {
-    let mut places = String::new();
+    let drives =
+        options.drives.as_ref().map(|it| format!(" --drives {}..{}", it.start(), it.end()));
+    let mut places = drives.unwrap_or_default();
     for place in &options.places {
         places.push_str(" --place ");
         places.push_str(place.name());

@@ -123,6 +123,8 @@ pub enum Place {
     Restore,
     /// A start after a cut.
     Recovery,
+    /// Between the copies of a batch of the log; only with several drives.
+    Log,
 }
 
 impl Place {
@@ -167,6 +169,7 @@ impl Place {
             Self::Backup => "backup",
             Self::Restore => "restore",
             Self::Recovery => "recovery",
+            Self::Log => "log",
         }
     }
 
@@ -194,6 +197,7 @@ impl Place {
             Self::Backup => op.path.starts_with(TARGET),
             Self::Restore => op.path.starts_with(RESTORED),
             Self::FirstStart => moment.phase == Phase::FirstStart,
+            Self::Log => moment.task == "log",
             Self::Recovery => moment.phase == Phase::Recovery,
             Self::VersionDelete => serving && moment.is_during(Activity::VersionDelete),
             Self::UploadComplete => serving && moment.is_during(Activity::UploadComplete),

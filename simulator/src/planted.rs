@@ -12,7 +12,7 @@ pub const SEEDS_MAX: u64 = 200;
 /// How often the search for a bug is repeated, each time with other seeds.
 const TRIALS: u64 = 5;
 
-/// Every bug that can be planted.
+/// The bugs that show with one drive.
 pub const BUGS: [PlantedBug; 13] = [
     PlantedBug::SkippedFlush,
     PlantedBug::UnsyncedSegmentHeader,
@@ -29,6 +29,20 @@ pub const BUGS: [PlantedBug; 13] = [
     PlantedBug::RecycleUnderBackup,
 ];
 
+/// Those that take several.
+pub const DRIVE_BUGS: [PlantedBug; 10] = [
+    PlantedBug::AnswerBeforeAllCopies,
+    PlantedBug::SegmentOutlivesCopy,
+    PlantedBug::LastBatchNotRepeated,
+    PlantedBug::RosterOnOneDrive,
+    PlantedBug::IndexCopyWithGap,
+    PlantedBug::TwoShardsOnOneDrive,
+    PlantedBug::DamagedBlockDecoded,
+    PlantedBug::FreedBeforeSwap,
+    PlantedBug::SkipCountedAsHealed,
+    PlantedBug::ReturnedDriveBelieved,
+];
+
 /// How a bug was found.
 #[derive(Clone, Debug)]
 pub struct Hunt {
@@ -43,7 +57,8 @@ pub struct Hunt {
 
 /// Looks for a bug in several trials.
 pub fn hunt(bug: PlantedBug, options: &RunOptions) -> Hunt {
-    let options = RunOptions { planted: Planted::one(bug), ..options.clone() };
+    let drives = DRIVE_BUGS.contains(&bug).then_some(2..=5);
+    let options = RunOptions { planted: Planted::one(bug), drives, ..options.clone() };
     let mut found = Hunt { bug, seeds: Vec::new(), failure: None };
     for trial in 0..TRIALS {
         let first = trial * SEEDS_MAX;
@@ -77,7 +92,7 @@ impl fmt::Display for Hunt {
         let name = format!("{:?}", self.bug);
         let found = self.seeds.iter().flatten().count();
         let median = self.median().map_or("-".to_owned(), |seeds| seeds.to_string());
-        write!(f, "{name:<30} found in {found} of {} trials, median {median} seeds", TRIALS)?;
+        write!(f, "{name:<30} found in {found} of {TRIALS} trials, median {median} seeds")?;
         if let Some((seed, failure)) = &self.failure {
             let text: String = failure.text.chars().take(100).collect();
             write!(f, "; seed {seed}: {:?}: {text}", failure.kind)?;

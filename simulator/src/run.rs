@@ -8,20 +8,24 @@
 //!
 //! A start may be cut as well, any number of times up to the run's share of cuts.
 
+mod drives;
 mod restores;
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::future::Future;
+use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use coffer_storage_engine::ports::World;
 use coffer_storage_engine::{Engine, EngineConfig, Limits, Sizes, StoreKeySource, check};
 use tokio::sync::mpsc;
 
 use crate::disk::{Aim, Counts, DiskFaults, Fault, Fired};
+use crate::fleet::{self, Fleet};
 use crate::limits;
 use crate::model::Violation;
 use crate::place::Place;
@@ -47,6 +51,8 @@ pub struct RunOptions {
     pub places: Vec<Place>,
     /// When the run is over, lets one piece of each kind of data rot, one at a time.
     pub rot: bool,
+    /// With how many drives a store begins whose drives come and go; `None` for one that stays.
+    pub drives: Option<RangeInclusive<u64>>,
     /// Prints every event.
     pub trace: bool,
     /// The bug to plant in the engine.
@@ -61,6 +67,7 @@ impl Default for RunOptions {
             cuts: 4,
             places: Vec::new(),
             rot: false,
+            drives: None,
             trace: false,
             #[cfg(feature = "planted-bugs")]
             planted: coffer_storage_engine::Planted::default(),
@@ -81,6 +88,8 @@ pub struct RunReport {
     pub cuts: BTreeMap<Place, u64>,
     /// Kills, failed flushes and failed writes.
     pub other_faults: BTreeMap<Fault, u64>,
+    /// What happened to drives.
+    pub drive_events: BTreeMap<&'static str, u64>,
     /// What the disk did to data that was not flushed.
     pub disk_faults: Counts,
     /// Checkpoints, of processes that no fault ended.
@@ -153,6 +162,7 @@ pub fn run(seed: u64, options: &RunOptions) -> RunReport {
     };
     run.report.operations = run.session.lock().answered;
     run.report.disk_faults = run.world.disk().counts();
+    run.report.drive_events.extend(run.fleet.iter().flat_map(|fleet| fleet.lock().events.clone()));
     run.report.trace = run.world.trace();
     let report = run.report.clone();
     // Dropping what is left of a world that panicked may panic again.
@@ -205,6 +215,7 @@ struct Run {
     /// In one run of five, all faults while serving are failed flushes of uploads. Few of those lose
     /// bytes that are read later, so it takes many to find an error that is ignored.
     fails_flushes: bool,
+    fleet: Option<Fleet>,
     cuts_left: u64,
     formatted: bool,
     stopped_by: Fault,
@@ -234,6 +245,7 @@ impl Run {
             starts: 0,
             cuts: BTreeMap::new(),
             other_faults: BTreeMap::new(),
+            drive_events: BTreeMap::new(),
             disk_faults: Counts::default(),
             checkpoints: 0,
             dumps: 0,
@@ -259,7 +271,13 @@ impl Run {
             // Without early flushes, their errors could not be ignored.
             limits.write_back = limits.write_back.min(16 << 10);
         }
+        let fleet = options.drives.as_ref().map(|drives| {
+            limits.look_every = fleet::LOOK_EVERY;
+            Fleet::new(seed, rng.between(*drives.start(), *drives.end()), world.disk())
+        });
+        let flaps = fleet.as_ref().is_some_and(|fleet| fleet.lock().flaps);
         Self {
+            fleet,
             backups: backs_up.then(|| Backups::new(seed)),
             fails_flushes,
             world,
@@ -267,7 +285,8 @@ impl Run {
             limits,
             places: options.places.clone(),
             rot: options.rot,
-            cuts_left: options.cuts,
+            // What goes wrong between copies of the log takes several starts in a row to show.
+            cuts_left: options.cuts * if flaps { 3 } else { 1 },
             formatted: false,
             stopped_by: Fault::PowerCut,
             report,
@@ -303,7 +322,10 @@ impl Run {
                 continue;
             }
             if budget == 0 {
-                return self.end(client);
+                return match self.fleet.clone() {
+                    Some(fleet) => self.end_fleet(client, &fleet),
+                    None => self.end(client),
+                };
             }
             let Ended::With(()) = self.serve(&client)? else {
                 continue;
@@ -351,6 +373,7 @@ impl Run {
         session.cut();
         session.may_fail = false;
         drop(session);
+        self.fleet.iter().for_each(|fleet| fleet.lock().restart());
         if self.formatted && self.rng.chance(1, 8) {
             self.lose_an_index();
         }
@@ -369,7 +392,8 @@ impl Run {
     /// only copy of anything.
     fn lose_an_index(&mut self) {
         let disk = self.world.disk();
-        let indexes = disk.files_below(&Path::new(DRIVE).join("idx"));
+        let folder = self.fleet.as_ref().map_or(DRIVE.into(), |fleet| fleet.lock().any_folder());
+        let indexes = disk.files_below(&folder.join("idx"));
         if !indexes.is_empty() {
             let (path, _) = self.rng.pick(&indexes);
             disk.flip(path, 0, 0xFF);
@@ -396,7 +420,15 @@ impl Run {
     }
 
     fn aim(&mut self, place: Place, fault: Fault) {
+        // The fleet alone decides which drives fail.
+        let fault =
+            if self.fleet.is_some() && fault != Fault::Kill { Fault::PowerCut } else { fault };
+        let flaps = self.fleet.as_ref().is_some_and(|fleet| fleet.lock().flaps);
+        let place =
+            if flaps && self.formatted && self.rng.chance(3, 4) { Place::Log } else { place };
         let bits = match place {
+            Place::Log => self.rng.between(2, 6),
+            Place::Recovery if self.fleet.is_some() => self.rng.between(7, 9),
             Place::Anywhere | Place::FirstStart | Place::Restore => self.rng.between(1, 10),
             Place::Recovery | Place::Backup => self.rng.between(0, 8),
             Place::Upload if fault == Fault::SyncError => self.rng.between(0, 3),
@@ -416,16 +448,22 @@ impl Run {
     }
 
     fn config(&self) -> EngineConfig {
-        EngineConfig {
+        let config = EngineConfig {
             drives: vec![PathBuf::from(DRIVE)],
             store_key: StoreKeySource::OnDrive,
             sizes: Sizes::Given(self.limits.clone()),
             accept_loss: false,
-        }
+            protection: coffer_storage_engine::Protection::default(),
+        };
+        self.fleet.iter().fold(config, |config, fleet| fleet.lock().config(config))
+    }
+
+    fn ports(&self) -> World {
+        self.fleet.iter().fold(self.world.ports(), |ports, fleet| fleet.lock().ports(ports))
     }
 
     fn start(&mut self) -> Result<Ended<Client>, Failure> {
-        let ports = self.world.ports();
+        let ports = self.ports();
         let opening = Engine::open(self.config(), ports.clone());
         let Ended::With(opened) = self.part(opening)? else {
             return Ok(Ended::ByFault);
@@ -468,6 +506,12 @@ impl Run {
     /// Lets clients work until they are done, or until a fault ends the process.
     fn serve(&mut self, client: &Client) -> Result<Ended<()>, Failure> {
         self.aim_while_serving();
+        if let Some(fleet) =
+            self.fleet.clone().filter(|it| !it.lock().flaps && self.rng.chance(1, 2))
+            && let Ended::ByFault = self.part(fleet.recover(client))?
+        {
+            return Ok(Ended::ByFault);
+        }
         let Ended::With(()) = self.part(client.open_feed())? else {
             return Ok(Ended::ByFault);
         };
@@ -494,6 +538,14 @@ impl Run {
                 drop(done);
             };
             self.world.ports().runtime.spawn("backup", Box::pin(work));
+        }
+        if let Some(fleet) = self.fleet.clone() {
+            let (client, done) = (client.clone(), done.clone());
+            let work = async move {
+                fleet.disturb(&client).await;
+                drop(done);
+            };
+            self.world.ports().runtime.spawn("fleet", Box::pin(work));
         }
         drop(done);
         self.part(async move { while ends.recv().await.is_some() {} })
@@ -540,7 +592,8 @@ impl Run {
             self.report.dumps += status.dumps;
             let passes = [status.scrub.last, status.scrub.running.map(|running| running.pass)];
             let found: u64 = passes.iter().flatten().map(|pass| pass.damaged).sum();
-            if self.scrubs() && (found > 0 || !status.damage.is_empty()) {
+            let is_wrong = (found > 0 && self.fleet.is_none()) || !status.damage.is_empty();
+            if is_wrong && (self.scrubs() || self.fleet.is_some()) {
                 let text = format!("the scrub finds {found} damaged extents: {:?}", status.damage);
                 return Err(Failure::new(FailureKind::Wrong, text));
             }

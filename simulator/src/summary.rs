@@ -27,6 +27,8 @@ pub struct Summary {
     pub cuts: BTreeMap<Place, u64>,
     /// Other faults that were aimed.
     pub other_faults: BTreeMap<Fault, u64>,
+    /// What happened to drives.
+    pub drive_events: BTreeMap<&'static str, u64>,
     /// What the disk did.
     pub disk_faults: Counts,
     /// What rot did.
@@ -55,6 +57,7 @@ impl Summary {
         self.dumps += report.dumps;
         add(&mut self.cuts, report.cuts);
         add(&mut self.other_faults, report.other_faults);
+        add(&mut self.drive_events, report.drive_events);
         self.disk_faults.merge(&report.disk_faults);
         self.rot.merge(&report.rot);
         self.failures.extend(report.failure.map(|failure| (report.seed, failure)));
@@ -70,6 +73,7 @@ impl Summary {
         self.dumps += other.dumps;
         add(&mut self.cuts, other.cuts);
         add(&mut self.other_faults, other.other_faults);
+        add(&mut self.drive_events, other.drive_events);
         self.disk_faults.merge(&other.disk_faults);
         self.rot.merge(&other.rot);
         self.failures.extend(other.failures);
@@ -108,6 +112,9 @@ impl fmt::Display for Summary {
         writeln!(f, "power cuts        {}", self.cuts_in_all())?;
         for (place, count) in &self.cuts {
             writeln!(f, "  {:<15} {count}", place.name())?;
+        }
+        for (event, count) in &self.drive_events {
+            writeln!(f, "{event:<17} {count}")?;
         }
         for (fault, count) in &self.other_faults {
             writeln!(f, "{:<17} {count}", format!("{fault:?}"))?;

@@ -95,6 +95,7 @@ fn config() -> EngineConfig {
         store_key: StoreKeySource::OnDrive,
         sizes: Sizes::Given(limits),
         accept_loss: false,
+        protection: coffer_storage_engine::Protection::default(),
     }
 }
 

@@ -8,16 +8,18 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
-use crate::commit::group_name;
+use crate::commit::{DumpBook, group_name};
 use crate::drive::layout::DrivePaths;
 use crate::error::{OpenError, chain};
+use crate::extents::Extent;
 use crate::index::dump;
 use crate::metadata::state_machine::StateMachines;
-use crate::metadata::{MetadataError, invariants};
+use crate::metadata::tables::EXTENTS;
+use crate::metadata::{MetadataError, invariants, query};
 use crate::model::all_groups;
 use crate::ports::World;
 use crate::shadow::ShadowFileSystem;
-use crate::start::{self, EngineConfig, Load, Loaded, StartReport, check_bytes, refused};
+use crate::start::{self, EngineConfig, Load, Loaded, Member, StartReport, check_bytes, refused};
 use crate::tasks::blocking;
 
 pub use crate::start::CheckReport;
@@ -49,11 +51,21 @@ fn rebuild(config: EngineConfig, world: World) -> Result<Vec<String>, OpenError>
     let rebuild: BTreeSet<_> = all_groups().collect();
     // The pages of the old indexes need no check, because all indexes are rebuilt.
     let load = Load { rebuild, rebuild_shards: true, ..Load::of(world, config) };
-    let Loaded { mut states, shards, report, .. } = start::load_explained(load)?;
-    let closed = crate::commit::checkpoint_all(states.groups_mut());
-    closed.map_err(|error| refused(&error))?;
-    shards.checkpoint_now().map_err(|error| refused(&error))?;
-    shards.close().map_err(|error| refused(&error))?;
+    let Loaded { mut states, members, end, report, .. } = start::load_explained(load)?;
+    // Otherwise the next start replays the end of the log again, and writes its last batch anew.
+    if end.doubtful.is_none() {
+        crate::commit::checkpoint_all(states.groups_mut()).map_err(|error| refused(&error))?;
+    }
+    for Member { pool, shards } in &members {
+        shards.checkpoint_now().and(shards.close()).map_err(|error| refused(&error))?;
+        // The other copies of the old indexes must not be opened in place of the new ones.
+        for index in states.indexes().iter().filter(|it| it.mirror().slots() != [pool.slot()]) {
+            let (fs, path) = (&pool.world().file_system, pool.paths().index(&index.options().name));
+            if fs.exists(&path).map_err(|error| refused(&error))? {
+                crate::index::set_aside(fs, &path).map_err(|error| refused(&error))?;
+            }
+        }
+    }
     Ok(told(report))
 }
 
@@ -78,6 +90,8 @@ fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
              if there is one, stop it and check again"
         )
     }));
+    report.notes.extend(loaded.report.left_out.iter().cloned());
+    report.missing_drives = loaded.segments.set().members().away().count();
     report.replayed_commands = loaded.report.replayed_commands;
     report.problems.extend(loaded.report.mended.iter().cloned());
     report.problems.extend(loaded.report.damage.iter().chain(&loaded.report.gone).cloned());
@@ -87,9 +101,17 @@ fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
     check_dumps(&loaded, &mut report);
     let checked = check_tables(&loaded.states, &mut report)
         .and_then(|()| check_bytes(&loaded, &mut report, &|_, _, _| true))
-        .and_then(|()| start::check_uploads(&loaded, &mut report));
+        .and_then(|()| start::check_uploads(&loaded, &mut report))
+        .and_then(|()| unnamed_bytes(&loaded).map(|bytes| report.unnamed_bytes = bytes));
     if let Err(error) = checked {
         report.problems.push(chain(&error));
+    }
+    if report.healable > 0 {
+        let shards = report.healable;
+        report.problems.push(format!(
+            "{shards} shards are damaged or missing, but their objects can be read: start the \
+             server and run `coffer scrub` to heal them"
+        ));
     }
     Ok(report)
 }
@@ -109,8 +131,9 @@ fn is_writable(config: &EngineConfig, world: &World) -> bool {
 }
 
 fn check_dumps(loaded: &Loaded, report: &mut CheckReport) {
-    let folder = loaded.pool.paths().dumps();
-    for group in all_groups() {
+    let folders = loaded.members.iter().map(|member| member.pool.paths().dumps());
+    for (folder, group) in folders.flat_map(|it| all_groups().map(move |group| (it.clone(), group)))
+    {
         match dump::newest_intact(&loaded.world.file_system, &folder, &group_name(group)) {
             Ok(survey) => report.problems.extend(survey.damaged.iter().map(|(path, error)| {
                 format!("the dump {} is damaged: {}", path.display(), chain(error))
@@ -118,6 +141,27 @@ fn check_dumps(loaded: &Loaded, report: &mut CheckReport) {
             Err(error) => report.problems.push(format!("dumps cannot be read: {error}")),
         }
     }
+    let book = DumpBook::load(&loaded.segments);
+    for group in book.iter().flat_map(DumpBook::missing) {
+        report.problems.push(format!(
+            "the dumps of {} are gone, so its index cannot be rebuilt: the next start writes them",
+            group_name(group)
+        ));
+    }
+}
+
+fn unnamed_bytes(loaded: &Loaded) -> Result<u64, MetadataError> {
+    let mut left: u64 = loaded.members.iter().map(|member| member.shards.live_bytes()).sum();
+    for (group, view) in loaded.states.views() {
+        for row in query::with_prefix(&view, EXTENTS, &[]) {
+            let (key, value) = row?;
+            let extent = Extent::of_row(group, &key, &value)?;
+            let here =
+                loaded.members.iter().filter(|it| extent.layout.drives.contains(&it.pool.slot()));
+            left = left.saturating_sub(here.count() as u64 * extent.shard_len());
+        }
+    }
+    Ok(left)
 }
 
 fn check_tables(states: &StateMachines, report: &mut CheckReport) -> Result<(), MetadataError> {

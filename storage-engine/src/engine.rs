@@ -1,6 +1,7 @@
 //! The façade: the public API of the engine for the crates above. It contains no logic.
 
 use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::time::Duration;
 
@@ -28,15 +29,19 @@ use crate::object::list::{ListObjects, ListVersions, ObjectPage, VersionPage};
 use crate::object::put::{PutDone, PutObject};
 use crate::object::{ObjectError, VersionInfo};
 use crate::ports::World;
+use crate::start::life;
 use crate::store::Store;
 use crate::{audit, bucket, documents, feed, multipart, object};
 
+pub use crate::drive::health::Fault;
 pub use crate::error::OpenError;
+pub use crate::extents::{Moving, Redundancy, Tally};
 pub use crate::format::scrub::{Pass, Scrub};
 pub use crate::model::Asker;
 pub use crate::object::get::{ByteStream, ObjectRead};
-pub use crate::start::{EngineConfig, Sizes, StartReport, StoreKeySource};
-pub use crate::status::{EngineFailure, EngineStatus};
+pub use crate::start::life::{Drain, DriveChangeError};
+pub use crate::start::{EngineConfig, Protection, Sizes, StartReport, StoreKeySource};
+pub use crate::status::{DriveReport, DriveState, EngineFailure, EngineStatus, Safety};
 
 /// A running storage engine. Cheap to clone.
 #[derive(Clone)]
@@ -66,6 +71,18 @@ impl Engine {
     #[must_use]
     pub fn audited(&self, entry: AuditEntry) -> Self {
         Self { store: self.store.audited(entry) }
+    }
+
+    /// The same engine, for small changes that a full drive must not prevent.
+    #[must_use]
+    pub fn urgent(&self) -> Self {
+        Self { store: self.store.urgent() }
+    }
+
+    /// Whether no write that has failed can still take effect. Only then may a change be
+    /// acknowledged without a command, because all is as it should be.
+    pub fn is_settled(&self) -> bool {
+        self.store.is_settled()
     }
 
     /// The newest `limit` entries of these trails that are older than `before`, the newest first.
@@ -100,6 +117,32 @@ impl Engine {
     /// and touches no file.
     pub fn failure(&self) -> Option<EngineFailure> {
         crate::status::failure(&self.store)
+    }
+
+    /// Takes an empty folder into service, in the place of a missing drive if there is one; or a
+    /// drive of this store that has returned.
+    pub async fn add_drive(&self, path: &Path) -> Result<(), DriveChangeError> {
+        life::add(&self.store, path).await
+    }
+
+    /// What draining a drive would mean, or why it would be refused.
+    pub fn preview_drain(&self, path: &Path) -> Result<Drain, DriveChangeError> {
+        life::preview(&self.store, path)
+    }
+
+    /// Begins to move all that a drive has to the others. Then it leaves the roster.
+    pub async fn drain_drive(&self, path: &Path) -> Result<Drain, DriveChangeError> {
+        life::drain(&self.store, path).await
+    }
+
+    /// Keeps a drive that is being drained.
+    pub async fn cancel_drain(&self, path: &Path) -> Result<(), DriveChangeError> {
+        life::cancel(&self.store, path).await
+    }
+
+    /// The folders of the drives that are in service.
+    pub fn drive_folders(&self) -> Vec<PathBuf> {
+        self.store.drives().serving().iter().map(|drive| drive.paths().root().to_owned()).collect()
     }
 
     /// Starts the scrub, once. It reads all that is stored `every` so often, and when it is asked to.

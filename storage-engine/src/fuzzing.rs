@@ -69,6 +69,7 @@ fn touched_by(command: Command) -> Touched {
             Touched::Key(bucket, key.as_str().to_owned())
         }
         Command::Collected { .. }
+        | Command::MoveExtents(_)
         | Command::ForgetCompletions { .. }
         | Command::Sweep { .. }
         | Command::TrimAudit { .. }

@@ -32,6 +32,26 @@ pub enum PlantedBug {
     EntryWithoutChange,
     /// Extents are collected although a running backup has not copied them yet.
     RecycleUnderBackup,
+    /// The log answers as soon as one of its copies is flushed.
+    AnswerBeforeAllCopies,
+    /// A log segment goes on with the copies that are left.
+    SegmentOutlivesCopy,
+    /// A start relies on the last batch that it finds, without writing it again.
+    LastBatchNotRepeated,
+    /// A change of the roster is written to one drive.
+    RosterOnOneDrive,
+    /// A new copy of an index lacks some of its pages.
+    IndexCopyWithGap,
+    /// Two shards of an extent are placed on one drive.
+    TwoShardsOnOneDrive,
+    /// A unit that could not be read is decoded as zeros.
+    DamagedBlockDecoded,
+    /// The old shards of an extent are released before the new ones are durable and in its row.
+    FreedBeforeSwap,
+    /// An extent that could not be healed counts as safe.
+    SkipCountedAsHealed,
+    /// A drive that was away is believed to hold nothing that was deleted meanwhile.
+    ReturnedDriveBelieved,
 }
 
 /// Which bug is planted, if any.

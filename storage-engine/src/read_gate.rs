@@ -4,10 +4,10 @@
 //! therefore waits until every reader that might have seen the row either is done or holds a lease
 //! on each extent. This costs a reader one reference count; it never waits.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use arc_swap::ArcSwap;
-use tokio::sync::oneshot;
+use tokio::sync::{Mutex, oneshot};
 
 /// Held by a reader from before it takes its view until it has its bytes or its leases.
 #[derive(Clone, Debug)]
@@ -25,13 +25,14 @@ struct Generation {
 #[derive(Debug)]
 pub(crate) struct ReadGate {
     current: ArcSwap<Generation>,
-    left: Mutex<oneshot::Receiver<()>>,
+    /// For each generation that may still have readers, the current one last.
+    left: Mutex<Vec<oneshot::Receiver<()>>>,
 }
 
 impl ReadGate {
     pub(crate) fn new() -> Self {
         let (generation, left) = generation();
-        Self { current: ArcSwap::new(generation), left: Mutex::new(left) }
+        Self { current: ArcSwap::new(generation), left: Mutex::new(vec![left]) }
     }
 
     /// Called when a reader begins.
@@ -42,14 +43,14 @@ impl ReadGate {
     /// Completes when every reader that entered before has dropped its pass.
     pub(crate) async fn passed(&self) {
         let (next, next_left) = generation();
-        let left = {
-            let mut waiting = self.left.lock().unwrap_or_else(PoisonError::into_inner);
-            let left = std::mem::replace(&mut *waiting, next_left);
-            drop(self.current.swap(next));
-            left
-        };
-        // Nothing is ever sent: the receiver completes when the sender is dropped.
-        let _ = left.await;
+        let mut left = self.left.lock().await;
+        left.push(next_left);
+        drop(self.current.swap(next));
+        while left.len() > 1 {
+            // Nothing is ever sent: the receiver completes when the sender is dropped.
+            let _ = (&mut left[0]).await;
+            drop(left.remove(0));
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use tokio::sync::OnceCell;
 
 use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog};
 use crate::damage::FailedReads;
-use crate::drive::LocalDrive;
+use crate::drive::drives::Drives;
 use crate::encryption::Sealer;
 use crate::extents::Extents;
 use crate::format::identity::Identity;
@@ -19,7 +19,7 @@ use crate::limits::Limits;
 use crate::md5::Md5Pool;
 use crate::metadata::{Command, MetadataError, MetadataLog, Outcome};
 use crate::model::{Asker, AuditEntry, all_groups};
-use crate::ports::{FileLock, SmallShard, World};
+use crate::ports::{SmallShard, World};
 use crate::read_gate::ReadGate;
 use crate::tasks::Tasks;
 
@@ -31,6 +31,8 @@ pub(crate) struct Store {
     asker: Asker,
     /// What [`Self::commit`] stores with a change.
     entry: Option<Arc<AuditEntry>>,
+    /// Whether its commands may use the reserve of a full drive.
+    is_urgent: bool,
 }
 
 /// Created once at startup, and shared by all clones of the store.
@@ -57,30 +59,43 @@ pub(crate) struct Shared {
     pub(crate) tasks: Tasks,
     /// The result of closing the store, once that has finished.
     pub(crate) closed: OnceCell<Result<(), MetadataError>>,
-    /// Keeps other processes out until the store is closed.
-    pub(crate) lock: Mutex<Option<Box<dyn FileLock>>>,
 }
 
 /// The implementations behind the ports in this process. Requests never use them directly. They are
 /// for work that is local by nature: segments, compaction, dumps and status.
 pub(crate) struct Local {
-    pub(crate) drive: LocalDrive,
+    pub(crate) drives: Arc<Drives>,
     pub(crate) log: Arc<LocalLog>,
+    /// How long a drive is waited for.
+    pub(crate) heal_after: Duration,
+    /// Whether the store key is kept on the drives.
+    pub(crate) keeps_key: bool,
 }
 
 impl Store {
     pub(crate) fn new(shared: Shared) -> Self {
-        Self { shared: Arc::new(shared), asker: Asker::default(), entry: None }
+        Self { shared: Arc::new(shared), asker: Asker::default(), entry: None, is_urgent: false }
     }
 
     /// The same store, used on behalf of `asker`: the log records the asker with every command.
     pub(crate) fn asked_by(&self, asker: Asker) -> Self {
-        Self { shared: Arc::clone(&self.shared), asker, entry: self.entry.clone() }
+        Self { asker, ..self.clone() }
     }
 
     /// The same store, for one change that this entry of the audit describes.
     pub(crate) fn audited(&self, entry: AuditEntry) -> Self {
         Self { entry: Some(Arc::new(entry)), ..self.clone() }
+    }
+
+    pub(crate) fn urgent(&self) -> Self {
+        Self { is_urgent: true, ..self.clone() }
+    }
+
+    /// Whether the indexes have all that a restart would find in the log.
+    pub(crate) fn is_settled(&self) -> bool {
+        !self.local().log.segments.has_unanswered.load(Ordering::Acquire)
+            && self.checkpoints().failure.get().is_none()
+            && !self.drives().set().is_read_only()
     }
 
     pub(crate) fn limits(&self) -> &Limits {
@@ -123,6 +138,10 @@ impl Store {
         &self.shared.local
     }
 
+    pub(crate) fn drives(&self) -> &Drives {
+        &self.shared.local.drives
+    }
+
     /// The log that commands go to.
     pub(crate) fn log(&self) -> &dyn MetadataLog {
         &*self.shared.log
@@ -162,8 +181,7 @@ impl Store {
 
     /// Releases the lock, so that other processes can open the drive.
     pub(crate) fn unlock(&self) {
-        let mut lock = self.shared.lock.lock().unwrap_or_else(PoisonError::into_inner);
-        *lock = None;
+        self.drives().all().iter().for_each(|drive| drive.pool().unlock());
     }
 
     /// Waits for the next checkpoint to end, but no longer than a second.
@@ -229,6 +247,9 @@ impl Store {
     ) -> Result<Outcome, MetadataError> {
         if self.is_closing() {
             return Err(MetadataError::Unavailable);
+        }
+        if self.is_urgent && small.is_none() {
+            return Ok(self.local().log.propose_urgent(group, command, self.asker).await?.outcome);
         }
         Ok(self.shared.log.propose(group, command, small, self.asker).await?.outcome)
     }

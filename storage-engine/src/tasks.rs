@@ -168,6 +168,16 @@ impl Runtime for Tasks {
     }
 }
 
+/// Runs a task that also blocks on a thread of its own, to its end even if the caller gives up.
+pub(crate) async fn apart<R: Send + 'static>(
+    world: &World,
+    task: impl Future<Output = R> + Send + 'static,
+) -> Result<R, OpenError> {
+    let (done, result) = oneshot::channel();
+    world.runtime.spawn_writer("start", Box::pin(async move { drop(done.send(task.await)) }));
+    result.await.map_err(|_| OpenError::Refused("the store was stopped".to_owned()))
+}
+
 /// Runs blocking work on a thread that may block, and waits for its result.
 pub(crate) async fn blocking<R: Send + 'static>(
     world: &World,

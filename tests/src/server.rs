@@ -72,6 +72,8 @@ pub struct Launch {
     pub ports: Option<(u16, u16)>,
     /// Whether it runs on a terminal, where it prints more than into a file.
     pub on_terminal: bool,
+    /// Further drives and flags.
+    pub more: Vec<String>,
 }
 
 impl Launch {
@@ -90,6 +92,7 @@ impl Launch {
             open_files: None,
             ports: None,
             on_terminal: false,
+            more: Vec::new(),
         }
     }
 
@@ -123,7 +126,7 @@ impl Launch {
         if let Some(limit) = self.open_files {
             command = within_shell(&command, &format!("ulimit -n {limit}"));
         }
-        command.arg("serve").arg(&self.drive);
+        command.arg("serve").arg(&self.drive).args(&self.more);
         command.args(["--listen", &s3.to_string()]);
         command.args(["--management-listen", &management.to_string()]);
         if self.json_log {

@@ -86,6 +86,9 @@ actions! {
     GetOverview(Service): "coffer:GetOverview";
     ListMetrics(Service): "coffer:ListMetrics";
     ListSettings(Service): "coffer:ListSettings";
+    AddDrive(Service): "coffer:AddDrive";
+    DrainDrive(Service): "coffer:DrainDrive";
+    CancelDrain(Service): "coffer:CancelDrain";
     BeginScrub(Service): "coffer:BeginScrub";
     CancelScrub(Service): "coffer:CancelScrub";
     ListBackups(Service): "coffer:ListBackups";

@@ -171,13 +171,17 @@ impl<S: DocumentStore> Inner<S> {
         };
         let before = self.access.rules_of(id);
         let after = change(BucketRules::clone(&before))?;
-        if after == *before {
+        if after == *before && self.store.is_settled() {
             return Ok(());
         }
         let bytes = record::encode_rules(bucket.name(), &after);
         let put = documents::write(BUCKET_RULES, record::name_of(id), bytes);
         (entry.before, entry.after) = (before.properties(), after.properties());
-        self.store.asked_by(asker).commit(vec![put], &entry).await?;
+        // A bucket has to be closed to the public on a full drive, too.
+        let is_urgent = after.policy.is_none() || after.block != before.block;
+        let store = self.store.asked_by(asker);
+        let store = if is_urgent { store.urgent() } else { store };
+        store.commit(vec![put], &entry).await?;
         self.access.change(|directory| {
             Arc::make_mut(&mut directory.rules).insert(id, Arc::new(after));
         });

@@ -8,6 +8,7 @@
 
 mod buckets;
 mod defaults;
+mod drives;
 mod objects;
 mod scrub;
 mod uploads;

@@ -42,6 +42,7 @@ impl Coffer {
             store_key: StoreKeySource::OnDrive,
             sizes: Sizes::ByDrive { segment_len: None, open_segments: 384, memory: None },
             accept_loss: false,
+            protection: coffer_storage_engine::Protection::default(),
         };
         let began = Instant::now();
         let (engine, report) = Engine::open(config, system_world()).await?;

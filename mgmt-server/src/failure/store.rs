@@ -4,6 +4,7 @@
 use coffer_mgmt_api::ALREADY_YOURS;
 use coffer_storage_engine::bucket::BucketError;
 use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::engine::DriveChangeError;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_types::BucketName;
 use hyper::StatusCode;
@@ -104,6 +105,24 @@ impl From<DocumentError> for Failure {
     }
 }
 
+impl From<DriveChangeError> for Failure {
+    fn from(error: DriveChangeError) -> Self {
+        Self::new(
+            StatusCode::CONFLICT,
+            "drive-refused",
+            "The drives were not changed",
+            error.to_string(),
+        )
+    }
+}
+
+impl Failure {
+    pub(crate) fn relative_path() -> Self {
+        let detail = "name the folder by its absolute path on the server's machine";
+        Self::malformed_body(detail.to_owned()).at(Some("path".to_owned()))
+    }
+}
+
 impl From<MetadataError> for Failure {
     fn from(error: MetadataError) -> Self {
         let failure = match &error {
@@ -112,6 +131,10 @@ impl From<MetadataError> for Failure {
             }
             MetadataError::DriveFull => Self::unavailable(
                 "the drive is full: delete something or add space, then try again",
+            ),
+            MetadataError::TooFewDrives(_) => Self::unavailable(
+                "too few drives are in service to write safely: `coffer status` names those that \
+                 have to come back",
             ),
             MetadataError::DriveFailed(_) => Self::unavailable(
                 "the drive takes no more writes until the server is restarted: a write failed, or \

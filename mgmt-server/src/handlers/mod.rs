@@ -9,6 +9,7 @@ mod buckets;
 mod create_bucket;
 mod delete_bucket;
 mod delete_objects;
+pub(crate) mod drives;
 mod empty;
 mod groups;
 mod me;

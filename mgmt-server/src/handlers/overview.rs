@@ -33,7 +33,7 @@ fn urgency(need: &Need) -> u8 {
     match need {
         Need::WritesRefused { .. } => 0,
         Need::Damaged { .. } => 1,
-        Need::DriveFull { .. } => 2,
+        Need::Drives { .. } | Need::DriveFull { .. } => 2,
         Need::NotEncrypted => 3,
         Need::Backup { .. } | Need::OneCopy => 4,
         Need::KeysUnused { .. } => 5,

@@ -160,6 +160,11 @@ impl From<MetadataError> for Failure {
                 "The drive takes no more writes until the server is restarted: a write failed, or \
                  its folder was moved, deleted or unmounted. The server's log says which.",
             ),
+            MetadataError::TooFewDrives(_) => (
+                Code::ServiceUnavailable,
+                "Too few drives are in service to write safely. Reads go on. `coffer status` names \
+                 the drives that have to come back.",
+            ),
             MetadataError::Unavailable => (Code::SlowDown, "Please reduce your request rate."),
             MetadataError::Index(_) | MetadataError::Row { .. } | MetadataError::NoGroup { .. } => {
                 (

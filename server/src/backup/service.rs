@@ -1,7 +1,6 @@
 //! The backups of the running store: which were made, which is due, and whether all is well.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -39,7 +38,6 @@ pub(super) struct Service {
     settings: BackupSettings,
     /// The settings that are not at their defaults, a line each.
     set: Vec<String>,
-    drive: PathBuf,
     known: Mutex<Known>,
 }
 
@@ -58,7 +56,6 @@ impl Backups {
     pub(crate) fn new(
         (engine, access, people): (Engine, Arc<Access>, People),
         settings: &Settings,
-        drive: &Path,
     ) -> Result<Self, AccessError> {
         let set = settings.shown.iter().filter(|setting| setting.source.is_some());
         let service = Service {
@@ -68,7 +65,6 @@ impl Backups {
             listings: Semaphore::new(4),
             set: set.map(|it| format!("{}{} = {}", words::SETTING, it.key, it.value)).collect(),
             settings: settings.backup.clone(),
-            drive: drive.canonicalize().unwrap_or_else(|_| drive.to_owned()),
             engine,
             access,
         };
@@ -220,7 +216,9 @@ impl Service {
         match target {
             Location::Folder(path) => {
                 let existing = path.ancestors().find_map(|path| path.canonicalize().ok());
-                existing.is_some_and(|path| path.starts_with(&self.drive))
+                let mut drives =
+                    self.engine.drive_folders().into_iter().flat_map(std::fs::canonicalize);
+                existing.is_some_and(|path| drives.any(|drive| path.starts_with(drive)))
             }
             Location::S3(bucket, _) => {
                 let remote = self.book.remote().ok().flatten();

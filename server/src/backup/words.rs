@@ -53,7 +53,7 @@ fn progress_line(stage: Stage, done: u64, expected: u64, rate: u64) -> String {
     parts.concat()
 }
 
-pub(super) fn span(seconds: u64) -> String {
+pub(crate) fn span(seconds: u64) -> String {
     match seconds {
         0..120 => format!("{seconds} s"),
         120..7_200 => format!("{} min", seconds / 60),

@@ -64,6 +64,8 @@ pub(crate) struct Settings {
     pub(crate) drives: Vec<PathBuf>,
     /// Start even if acknowledged commands were lost to rot.
     pub(crate) accept_loss: bool,
+    /// How several drives protect each other.
+    pub(crate) protection: coffer_storage_engine::Protection,
     /// The key that seals secrets, if it is not stored on the drive.
     pub(crate) store_key: Option<Zeroizing<[u8; 32]>>,
     /// Length of a segment on a drive that is yet to be formatted.

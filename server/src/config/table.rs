@@ -29,13 +29,17 @@ const fn many(key: &'static str, flag: Option<&'static str>) -> Setting {
 
 /// All settings with one value or a list of values, in the order of `docs/settings.md`.
 pub(crate) const SETTINGS: &[Setting] = &[
-    many("drives", Some("DRIVE")).about("The folder that holds the store"),
+    many("drives", Some("DRIVE")).about("The folders that hold the store"),
     one("root_key_file", Some("--root-key-file"), "")
         .about("The access key of the root account, if the store is not to make one"),
     one("store_key_file", Some("--store-key-file"), "")
         .about("The key that seals secrets, if it is not on the drive"),
     one("accept_loss", Some("--accept-loss"), "false")
         .about("Start although acknowledged writes were lost"),
+    one("accept_degraded", Some("--accept-degraded"), "false")
+        .about("Write although half of the drives are missing"),
+    one("parity", None, "").about("How many drives may be lost, if more than usual"),
+    one("heal_after", None, "15 min").about("How long a drive that is away is waited for"),
     one("segment_size", None, "").about("The length of a segment file"),
     one("s3.listen", Some("--listen"), "127.0.0.1:9000").about("Where S3 is served"),
     one("s3.region", Some("--region"), "").about("The only region that signatures may name"),

@@ -7,7 +7,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use coffer_access::{BootstrapAccount, Credentials, ROOT_NAME, RefusedCredentials};
+use coffer_storage_engine::Protection;
 use coffer_storage_engine::audit::Retention;
+use coffer_storage_engine::drive::placement::PARITY_MAX;
 use coffer_types::{AccountId, AccountName, Network, nearest};
 use tracing_subscriber::EnvFilter;
 use zeroize::Zeroizing;
@@ -42,6 +44,7 @@ pub(super) fn settings(
     let settings = Settings {
         drives: layers.paths("drives"),
         accept_loss: layers.value("accept_loss", value::switch),
+        protection: protection(&mut layers),
         segment_size: layers.optional("segment_size", segment_size),
         store_key: store_key(&mut layers, secrets, &mut warnings),
         bootstrap_accounts: bootstrap(&mut layers, accounts, root.as_ref(), file),
@@ -81,6 +84,18 @@ pub(super) fn settings(
 fn audit_age(text: &str) -> Result<Duration, String> {
     let age = Some(value::span(text)?).filter(|age| *age >= Duration::from_hours(24));
     age.ok_or_else(|| format!("{text:?} is less than a day; write days as in 365 d"))
+}
+
+fn protection(layers: &mut Layers) -> Protection {
+    let parity = |text: &str| {
+        let parity = text.trim().parse().ok().filter(|parity| (1..=PARITY_MAX).contains(parity));
+        parity.ok_or_else(|| format!("{text:?} is no number of drives from 1 to {PARITY_MAX}"))
+    };
+    Protection {
+        accept_degraded: layers.value("accept_degraded", value::switch),
+        parity: layers.optional("parity", parity).unwrap_or(0),
+        heal_after: layers.value("heal_after", value::span),
+    }
 }
 
 /// Somebody who writes `1 m` means a month, and `0` never: neither may keep the drive busy.

@@ -31,7 +31,7 @@ struct Health {
 /// `/healthz` has the status of `/readyz`, and says why.
 pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<(), Failure> {
     let of = |drive: &Path| Endpoints::find(settings, drive).nearest_management().to_owned();
-    let url = &match settings.drives.first() {
+    let url = &match crate::drive_files::best(&settings.drives) {
         // The usual port may be that of another store.
         Some(drive) if is_named && !Endpoints::are_published(drive) => {
             return Err(Failure::failed(format!("no server is ready on {}", drive.display())));

@@ -30,7 +30,7 @@ pub(super) fn find(
     // Inside a container, commands have the environment of the server.
     let of_server = || {
         let drive = variable(super::DRIVES_VARIABLE).unwrap_or_else(|| USUAL_DRIVE.to_owned());
-        let drive = [credentials::path(Path::new(&drive))];
+        let drive = drive.split(',').map(|it| credentials::path(Path::new(it.trim())));
         let files = variable("COFFER_ROOT_KEY_FILE").map(PathBuf::from).into_iter().chain(drive);
         files.flat_map(|file| credentials::read_file(&file)).next()
     };

@@ -10,6 +10,7 @@ mod api;
 mod audit;
 mod backup;
 mod client;
+mod drive;
 mod empty;
 mod health;
 mod job;
@@ -28,6 +29,7 @@ use tokio::runtime::{Builder, Runtime};
 pub(crate) use self::api::{ApiArgs, api};
 pub(crate) use self::audit::{AuditArgs, audit};
 pub(crate) use self::backup::{BackupArgs, backup};
+pub(crate) use self::drive::DriveCommand;
 pub(crate) use self::empty::{EmptyArgs, empty};
 pub(crate) use self::health::health;
 pub(crate) use self::restore::RestoreArgs;
@@ -79,7 +81,7 @@ impl RemoteArgs {
             && std::env::var_os(DRIVES_VARIABLE).is_some()
             && let loaded = config::load(&Flags::default().without_root_key(), std::env::vars_os())
                 .map_err(|problems| Failure::usage(config::lines(&problems)))?
-            && let Some(drive) = loaded.settings.drives.first()
+            && let Some(drive) = crate::drive_files::best(&loaded.settings.drives)
         {
             return local_client(&loaded.settings, drive, key()?, ca);
         }

@@ -101,7 +101,8 @@ impl RestoreArgs {
         }
         // A key that the settings name stays away from the drive, as it does for a server.
         let writes_key = self.store_key_file.is_some() || self.passphrase_file.is_some();
-        let config = wire_up::engine_config(&settings, drive);
+        let config =
+            EngineConfig { drives: vec![drive.to_owned()], ..wire_up::engine_config(&settings) };
         let accepting = EngineConfig { accept_loss: self.accept_loss, ..config.clone() };
         let lacking =
             backup.restore_drive(accepting, writes_key, &system_world(), progress).await?;

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use coffer_mgmt_api::{
-    Drive, GetOverview, GetScrub, Need, Overview, Scrub, ScrubPass, State, Stored,
+    Drives, GetOverview, GetScrub, ListDrives, Need, Overview, Scrub, ScrubPass, State, Stored,
 };
 use coffer_types::Timestamp;
 use serde::Serialize;
@@ -16,17 +16,18 @@ use crate::page::bytes;
 pub(crate) struct StatusArgs {
     /// Print the status as JSON
     #[arg(long)]
-    json: bool,
+    pub(super) json: bool,
     #[command(flatten)]
     pub(super) server: RemoteArgs,
 }
 
 #[derive(Serialize)]
 struct Status {
-    /// Whether all writes are accepted, and no damage is known.
+    /// Whether all writes are accepted, no damage is known, and everything has its full parity.
     healthy: bool,
     state: State,
-    drives: Vec<Drive>,
+    #[serde(flatten)]
+    drives: Option<Drives>,
     stored: Option<Stored>,
     backup: Option<Timestamp>,
     /// `None` if it cannot be read.
@@ -36,8 +37,10 @@ struct Status {
 
 /// Carries the command out.
 pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
-    let Overview { state, drive, stored, backup, needs, .. } = args.server.call(&GetOverview {})?;
-    let (healthy, drives) = (state == State::Serving, Vec::from_iter(drive));
+    let Overview { state, stored, backup, needs, .. } = args.server.call(&GetOverview {})?;
+    let drives = args.server.call(&ListDrives {}).ok();
+    let healthy = state == State::Serving
+        && drives.as_ref().is_some_and(|it| it.safe || it.redundancy.is_none());
     let scrub = args.server.call(&GetScrub {}).ok();
     let status = Status { healthy, state, drives, stored, backup, scrub, needs };
     print(&if args.json { json(&status) } else { text(status) })?;
@@ -47,9 +50,7 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
 fn text(status: Status) -> String {
     let never = || "never".to_owned();
     let mut facts = vec![("State", format!("{:?}", status.state).to_lowercase())];
-    facts.extend(status.drives.iter().map(|Drive { total, available, .. }| {
-        ("Drive", format!("{} free of {}", bytes(*available), bytes(*total)))
-    }));
+    facts.extend(status.drives.iter().flat_map(super::drive::facts));
     facts.extend(status.stored.map(|Stored { buckets, objects, bytes: all, .. }| {
         ("Stored", format!("{} (buckets: {buckets}, objects: {objects})", bytes(all)))
     }));
@@ -59,6 +60,10 @@ fn text(status: Status) -> String {
         facts.extend(running.map(|running| ("Scrubbing", pass(running))));
     }
     facts.extend(status.needs.into_iter().map(|it| ("Needs you", need(it))));
+    table(&facts)
+}
+
+pub(super) fn table(facts: &[(&str, String)]) -> String {
     let lines: Vec<_> = facts.iter().map(|(name, value)| format!("{name:<13}{value}\n")).collect();
     lines.concat()
 }
@@ -69,7 +74,7 @@ fn pass(ScrubPass { began, done, expected, damaged }: ScrubPass) -> String {
 
 fn need(need: Need) -> String {
     match need {
-        Need::WritesRefused { why } | Need::Backup { why } => why,
+        Need::WritesRefused { why } | Need::Drives { why } | Need::Backup { why } => why,
         Need::Damaged { mut found, count } => {
             if count > found.len() as u64 {
                 found.push("and more: `coffer check` names all".to_owned());

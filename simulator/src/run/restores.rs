@@ -15,7 +15,7 @@ use coffer_storage_engine::{Engine, EngineConfig, StoreKeySource, check, rebuild
 use coffer_types::BucketName;
 use futures::TryStreamExt;
 
-use super::{DRIVE, Ended, Failure, Run};
+use super::{Ended, Failure, Run};
 use crate::disk::Fault;
 use crate::place::{Place, RESTORED};
 use crate::workload::{Backups, Client, Picture, observe, picture};
@@ -28,7 +28,7 @@ fn failed(error: impl Display) -> Failure {
 impl Run {
     pub(super) fn restore_all(&mut self, backups: &Backups) -> Result<(), Failure> {
         self.world.disk().make_folder(Path::new(RESTORED));
-        let key = self.world.disk().bytes_of(&Path::new(DRIVE).join("store.key"));
+        let key = self.world.disk().bytes_of(&self.config().drives[0].join("store.key"));
         let key = *StoreKey::parse(&key.unwrap_or_default()).map_err(failed)?.as_bytes();
         let list =
             async |ports| Backups::repository(&ports, Duration::ZERO).list().await.map_err(failed);

@@ -9,6 +9,7 @@
 //! damage.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::{BucketId, ExtentId, GroupId};
@@ -17,17 +18,18 @@ use super::JobError;
 use crate::damage::DamagedVersion;
 use crate::drive::shards::ShardKey;
 use crate::error::chain;
-use crate::extents::shard_of;
-use crate::metadata::rows::{ExtentRow, Row, VersionRow};
+use crate::format::geometry::COPY;
+use crate::metadata::rows::{ExtentRow, ExtentRun, Row, VersionRow};
 use crate::metadata::{MetadataError, query};
 use crate::object::find;
+use crate::ports::ShardRange;
 use crate::store::Store;
 use crate::tasks::blocking;
 
 /// How often to look at the list of damaged shards.
 const PAUSE: Duration = Duration::from_secs(2);
 /// How many of them to look at.
-const SHARDS_MAX: usize = 1_000;
+pub(super) const SHARDS_MAX: usize = 1_000;
 
 /// What was listed, and is reported.
 #[derive(Default)]
@@ -36,10 +38,10 @@ struct Named {
     missing: BTreeSet<ExtentId>,
 }
 
-/// Names what is listed until the store closes.
+/// Names what is listed until the store closes, or has several drives: then the mover heals it.
 pub(crate) async fn run(store: Store) {
     let mut named = Named::default();
-    while !store.is_closing() {
+    while !store.is_closing() && !store.drives().is_many() {
         if let Err(error) = turn(&store, &mut named).await
             && !store.is_closing()
         {
@@ -52,7 +54,8 @@ pub(crate) async fn run(store: Store) {
 
 /// Names the objects of what is not `named` yet. What is intact or deleted leaves the lists.
 async fn turn(store: &Store, named: &mut Named) -> Result<(), JobError> {
-    let shards = store.local().drive.shards();
+    let drive = store.drives().first();
+    let shards = drive.shards();
     let (damaged, missing) = (shards.damaged(SHARDS_MAX)?, shards.missing(SHARDS_MAX)?);
     if damaged.len().max(missing.len()) == SHARDS_MAX {
         store.failed_reads().cut();
@@ -65,7 +68,7 @@ async fn turn(store: &Store, named: &mut Named) -> Result<(), JobError> {
         if named.damaged.contains(&key) && shards.get(key)?.is_some() {
             continue;
         }
-        let drive = store.local().drive.clone();
+        let drive = Arc::clone(&drive);
         match blocking(store.world(), move || drive.is_damaged(key)).await? {
             Ok(false) => shards.forget_damaged(key)?,
             Ok(true) => {
@@ -78,7 +81,7 @@ async fn turn(store: &Store, named: &mut Named) -> Result<(), JobError> {
     }
     for (extent, group) in missing {
         let row = query::get::<ExtentRow>(&store.view(group), &extent.to_bytes())?;
-        if row.is_none_or(|row| super::gc::stored(store, extent) >= row.len) {
+        if row.is_none_or(|row| drive.stored(extent, COPY).is_ok_and(|len| len >= row.len)) {
             shards.forget_missing(extent)?;
         } else if !named.missing.contains(&extent) {
             new.missing.insert(extent);
@@ -103,6 +106,9 @@ async fn turn(store: &Store, named: &mut Named) -> Result<(), JobError> {
 /// Reads all that is listed or reported once more: a file may have been put back. Afterwards the
 /// reports are up to date.
 pub(super) async fn review(store: &Store) -> Result<(), JobError> {
+    if store.drives().is_many() {
+        return Ok(());
+    }
     let work_store = store.clone();
     let take_back = move || work_store.failed_reads().retain(|it| !is_intact(&work_store, it));
     blocking(store.world(), take_back).await?;
@@ -116,14 +122,33 @@ pub(super) async fn review(store: &Store) -> Result<(), JobError> {
 
 /// Whether the device has all the bytes of a version. Blocks.
 fn is_intact(store: &Store, version: &DamagedVersion) -> bool {
-    let runs = || {
-        let target = find::target(store, &version.bucket.clone()?.into()).ok()?;
-        let row = find::version(&target, &version.key, Some(version.version)).ok()?.row;
-        query::runs_of(&target.view, target.bucket, &row, 0, row.size).ok()
+    let verify = |ExtentRun { extent, offset, len }| {
+        store.drives().first().verify([ShardRange { extent, shard: COPY, offset, len }])
     };
-    let verify = |run| store.local().drive.verify([shard_of(&run)]);
     let is_intact = |run| !store.is_closing() && verify(run).is_ok_and(|flaws| flaws.is_empty());
-    runs().is_some_and(|runs| runs.into_iter().all(is_intact))
+    runs(store, version).is_some_and(|runs| runs.into_iter().all(is_intact))
+}
+
+fn runs(store: &Store, version: &DamagedVersion) -> Option<Vec<ExtentRun>> {
+    let target = find::target(store, &version.bucket.clone()?.into()).ok()?;
+    let row = find::version(&target, &version.key, Some(version.version)).ok()?.row;
+    query::runs_of(&target.view, target.bucket, &row, 0, row.size).ok()
+}
+
+/// Reports what refers to these extents, and nothing else. Blocks.
+pub(super) fn name_only(
+    store: &Store,
+    extents: &BTreeMap<ExtentId, GroupId>,
+) -> Result<(), MetadataError> {
+    let is_lost = |run: &ExtentRun| extents.contains_key(&run.extent);
+    store.failed_reads().retain(|version| runs(store, version).iter().flatten().any(is_lost));
+    store.failed_reads().parts().retain(|extent, _| extents.contains_key(extent));
+    if extents.len() < SHARDS_MAX {
+        store.failed_reads().uncut();
+    } else {
+        store.failed_reads().cut();
+    }
+    if extents.is_empty() { Ok(()) } else { name(store, extents) }
 }
 
 /// Reports every version and open upload that refers to one of these extents. Blocks.

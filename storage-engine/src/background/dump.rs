@@ -8,27 +8,27 @@
 //! much log, because it would hold it for ever otherwise. On a full drive every group that holds
 //! log is dumped, and also if earlier processes left more than a few log segments: each one that is
 //! killed leaves a segment, however little it wrote. Dumps that the scrub found damaged are
-//! replaced as soon as there is room.
+//! replaced as soon as there is room. A segment that has lost a copy is let go at once.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_types::GroupId;
 use futures::future::select;
-use tokio::sync::oneshot;
 
-use crate::commit::{KeptDumps, file_len};
+use super::keepers;
+use crate::commit::KeptDumps;
 use crate::drive::log::HeldSegment;
+use crate::drive::pool::SegmentPool;
 use crate::drive::shards::Scanned;
 use crate::error::chain;
+use crate::format::dump::DumpError;
 use crate::format::segment::Stream;
-use crate::index::{Index, TakeDumpError, dump};
+use crate::index::{IndexView, TakeDumpError};
 use crate::model::all_groups;
 use crate::planted::PlantedBug;
 use crate::store::Store;
-use crate::tasks::blocking;
 
 /// How many log segments of earlier processes may stay until their groups are dumped anyway.
 const LEFT_MAX: usize = 4;
@@ -78,14 +78,19 @@ pub(crate) async fn run(store: Store) {
         store.checkpoint_taken_or_a_second().await;
         if let Err(error) = turn(&store).await
             && !store.is_closing()
+            && (keepers::are_enough(&store) || !store.drives().is_many())
         {
             tracing::error!(error, "an index could not be dumped; the log grows until it can");
         }
     }
 }
 
-async fn turn(store: &Store) -> Result<(), String> {
+pub(super) async fn turn(store: &Store) -> Result<(), String> {
     while !store.is_closing() {
+        keepers::copy_indexes(store, u64::MAX).await;
+        if !keepers::are_enough(store) {
+            return Ok(());
+        }
         let kept: BTreeMap<_, _> =
             all_groups().map(|group| (group, store.dump_book().of(group))).collect();
         let applied =
@@ -94,12 +99,15 @@ async fn turn(store: &Store) -> Result<(), String> {
         let is_full = store.refuse_if_full().is_err();
         let held_max = store.limits().held_log_max;
         let next = plan(&held, &kept, &applied, held_max, is_full)
-            .or_else(|| plan(&left_over(store, &kept), &kept, &applied, held_max, true));
+            .or_else(|| plan(&left_over(store, &kept), &kept, &applied, held_max, true))
+            .or_else(|| plan(&store.local().log.segments.weak(), &kept, &applied, held_max, true));
         let Some(group) = next else { break };
         dump_group(store, group).await?;
     }
     checkpoint_last(store).await;
-    retire(store).await
+    retire(store).await?;
+    keepers::clear_others(store).await;
+    Ok(())
 }
 
 /// What earlier processes left of the log, if it is more than a few segments, and more than it costs
@@ -138,55 +146,53 @@ async fn retire(store: &Store) -> Result<(), String> {
     if segments.is_empty() {
         return Ok(());
     }
-    for segment in &segments {
-        let to = Scanned {
-            segment: segment.id,
-            generation: segment.generation,
-            stream: Stream::Log,
-            end: segment.len,
-        };
-        let scanned = store.local().drive.shards().insert(&to, &[]);
-        scanned.map_err(|error| chain(&error))?;
+    for drive in store.drives().serving() {
+        let own = segments
+            .iter()
+            .filter_map(|it| drive.pool().header(*it.files.get(&drive.slot())?, it.generation));
+        for header in own {
+            let (segment, generation) = (header.segment, header.generation.counter);
+            let to = Scanned { segment, generation, stream: Stream::Log, end: header.len };
+            drive.shards().insert(&to, &[]).map_err(|error| chain(&error))?;
+        }
     }
-    let durable = store.extents().checkpoint().await;
-    durable.map_err(|error| chain(&error))?;
-    let log = Arc::clone(&store.local().log.segments);
-    let retired = blocking(store.world(), move || log.retire(&segments)).await;
-    retired.map_err(|error| chain(&error))?.map_err(|error| chain(&error))
+    store.extents().checkpoint().await.map_err(|error| chain(&error))?;
+    store.local().log.segments.retire(&segments).await.map_err(|error| chain(&error))
 }
 
+/// Writes the same dump to each drive that keeps dumps.
 async fn dump_group(store: &Store, group: GroupId) -> Result<(), String> {
-    let (done, written) = oneshot::channel();
-    let index: Index = store.index(group).clone();
-    let file_system = Arc::clone(&store.world().file_system);
-    let folder = store.local().drive.paths().dumps();
-    let work = move || {
-        let written = dump::write(&file_system, &folder, &index.view())
-            .and_then(|file| Ok((file.position.index, file_len(&file_system, &file)?)));
-        // The receiver is gone if the store is closing.
-        let _ = done.send(written);
-    };
-    store.world().runtime.spawn_blocking("dump", Box::new(work));
-    let written = written.await.map_err(|_| "the dump was dropped".to_owned())?;
-    let is_full = written.as_ref().is_err_and(TakeDumpError::is_full);
-    if is_full && give_up_for_dumps(store).await {
-        return Ok(());
+    let (view, keepers) = (store.view(group), store.drives().members().keepers());
+    for pool in keepers {
+        let (own, view) = (store.clone(), view.clone());
+        let written = pool.run("dump", move |pool| write(&own, pool, group, &view)).await;
+        if !(pool.has_failed() && pool.is_one_of_many()) {
+            written.ok_or("the dump was dropped")?.map_err(|error| chain(&error))?;
+        }
     }
-    let (index, bytes) = written.map_err(|error| chain(&error))?;
-    store.dump_book().note(group, index, bytes);
-    store.dumps().fetch_add(1, Ordering::Relaxed);
-    tracing::debug!(group = group.0, index, bytes, "dumped");
     Ok(())
 }
 
-/// Gives up a free segment for the dumps of a full drive, if log segments return to the pool after
-/// them.
-async fn give_up_for_dumps(store: &Store) -> bool {
-    let pool = Arc::clone(store.local().drive.pool());
+/// On a full drive a free segment is given up for the dumps, if log segments return to the pool
+/// after them. Blocks.
+fn write(
+    store: &Store,
+    pool: &SegmentPool,
+    group: GroupId,
+    view: &IndexView,
+) -> Result<(), TakeDumpError> {
+    let Err(error) = store.dump_book().write(pool, group, view) else {
+        store.dumps().fetch_add(1, Ordering::Relaxed);
+        return Ok(());
+    };
+    if let TakeDumpError::Io(cause) | TakeDumpError::Dump(DumpError::Io(cause)) = &error
+        && pool.is_one_of_many()
+    {
+        pool.judge("a dump", cause);
+    }
     let is_worth_it =
         store.local().log.held().len() > 1 && store.dump_book().are_small(pool.shortest());
-    is_worth_it
-        && blocking(store.world(), move || pool.give_up_even_the_last()).await.unwrap_or(false)
+    if error.is_full() && is_worth_it && pool.give_up_even_the_last() { Ok(()) } else { Err(error) }
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use coffer_types::{ExtentId, GroupId};
 
-use crate::extents::ONLY_SHARD;
 use crate::metadata::MetadataError;
 use crate::metadata::command::Command;
 use crate::metadata::tables::{GC, gc_key, parse_gc_key};
@@ -30,7 +29,7 @@ pub(crate) async fn run(store: Store) {
             Ok(true) => {}
             Ok(false) => store.sleep(PAUSE).await,
             Err(error) => {
-                if !store.is_closing() {
+                if !store.is_closing() && !matches!(error, MetadataError::TooFewDrives(_)) {
                     tracing::warn!(%error, "garbage could not be collected; this will be retried");
                 }
                 store.sleep(PAUSE).await;
@@ -74,7 +73,7 @@ fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataEr
     let mut hold = store.hold();
     if let Some(hold) = &mut *hold {
         let indexes = all_groups().map(|group| store.index(group));
-        hold.enforce(indexes, store.local().drive.pool().is_roomy());
+        hold.enforce(indexes, store.drives().members().are_enough(|pool| pool.is_roomy()));
     }
     let ignored = store.limits().planted.is(PlantedBug::RecycleUnderBackup);
     let mut hold = hold.as_mut().filter(|hold| hold.released().is_none() && !ignored);
@@ -85,7 +84,9 @@ fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataEr
     for row in view.range(GC, after, Bound::Unbounded) {
         let row = parse_gc_key(&row?.0).ok_or(MetadataError::Row { table: "gc" })?;
         match &mut hold {
-            Some(hold) if hold.needs(group, row) => hold.keep(group, row, stored(store, row.1)),
+            Some(hold) if hold.needs(group, row) => {
+                hold.keep(group, row, store.extents().stored(row.1));
+            }
             _ if store.extents().is_leased(row.1) => {}
             _ => rows.push(row),
         }
@@ -94,10 +95,4 @@ fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataEr
         }
     }
     Ok(rows)
-}
-
-/// The bytes that the drive has of an extent.
-pub(super) fn stored(store: &Store, extent: ExtentId) -> u64 {
-    let fragments = store.local().drive.shards().fragments(extent, ONLY_SHARD).unwrap_or_default();
-    fragments.iter().map(|(_, location)| u64::from(location.len)).sum()
 }

@@ -1,5 +1,6 @@
 //! The background jobs: dumps, sweeping of deleted rows, collection of extents that nothing refers
-//! to, the scrub, naming of damaged objects, checks that the drive is still there.
+//! to, the scrub, naming of damaged objects, checks that the drives are still there, and with several
+//! drives the copies of indexes and the mover.
 //!
 //! Every job can be interrupted anywhere and continues after the next start: what remains to be
 //! done is recorded in tables and in the log, never only in memory.
@@ -7,14 +8,17 @@
 mod damaged;
 pub(crate) mod dump;
 pub(crate) mod gc;
+pub(crate) mod keepers;
+mod mover;
 pub(crate) mod orphans;
-mod presence;
+pub(crate) mod presence;
 pub(crate) mod scrub;
 pub(crate) mod sweep;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use crate::drive::LocalDrive;
 use crate::error::chain;
 use crate::ports::Task;
 use crate::store::Store;
@@ -27,33 +31,70 @@ type JobError = Box<dyn std::error::Error + Send + Sync>;
 /// runs to its end.
 pub(crate) fn start(store: &Store, collects: bool) {
     let runtime = &store.world().runtime;
-    let tasks = store.tasks();
-    store.local().log.makes_room.store(true, Ordering::Relaxed);
-    let until_closing = |job: Task| -> Task {
-        let tasks = tasks.clone();
-        Box::pin(async move { tasks.until_closing(job).await })
-    };
-    if collects {
-        runtime.spawn("gc", until_closing(Box::pin(gc::run(store.clone()))));
+    if !store.drives().set().is_read_only() {
+        store.local().log.makes_room.store(true, Ordering::Relaxed);
+        if collects {
+            runtime.spawn("gc", until_closing(store, gc::run(store.clone())));
+        }
+        runtime.spawn("sweep", until_closing(store, sweep::run(store.clone())));
+        runtime.spawn("dump", until_closing(store, dump::run(store.clone())));
     }
-    runtime.spawn("sweep", until_closing(Box::pin(sweep::run(store.clone()))));
-    runtime.spawn("dump", until_closing(Box::pin(dump::run(store.clone()))));
-    runtime.spawn("orphans", until_closing(Box::pin(orphans::run(store.clone()))));
-    runtime.spawn("damaged", until_closing(Box::pin(damaged::run(store.clone()))));
-    let pool = Arc::clone(store.local().drive.pool());
-    let every = store.limits().look_every;
-    let watch = presence::watch(pool, Arc::clone(runtime), every);
-    runtime.spawn("presence", until_closing(Box::pin(watch)));
-    let compactor = store.local().drive.compactor();
-    let closing = store.clone();
-    let compact = async move { compactor.run(move || closing.is_closing()).await };
-    runtime.spawn_writer("compaction", until_closing(Box::pin(compact)));
-    let shards = Arc::clone(store.local().drive.shards());
-    let world = store.world().clone();
-    let pool = Arc::clone(store.local().drive.pool());
+    runtime.spawn("damaged", until_closing(store, damaged::run(store.clone())));
+    let job = store.clone();
+    when_many(store, "drives", async move {
+        job.world().runtime.spawn_writer("mover", until_closing(&job, mover::run(job.clone())));
+        presence::watch_all(job).await;
+    });
+}
+
+/// Starts a job once the store has several drives.
+pub(crate) fn when_many(
+    store: &Store,
+    name: &'static str,
+    job: impl Future<Output = ()> + Send + 'static,
+) {
+    let set = Arc::clone(store.drives().set());
+    let job = async move {
+        set.until_many().await;
+        job.await;
+    };
+    store.world().runtime.spawn(name, until_closing(store, job));
+}
+
+/// Starts the jobs of one drive. They end when it fails.
+pub(crate) fn start_drive(store: &Store, drive: &Arc<LocalDrive>) {
+    let (runtime, pool) = (&store.world().runtime, Arc::clone(drive.pool()));
+    let own = |job: Task| {
+        let health = drive.pool().health().clone();
+        until_closing(store, async move { health.unless_failed(job).await.unwrap_or(()) })
+    };
+    let watch = presence::watch(Arc::clone(&pool), Arc::clone(runtime), store.limits().look_every);
+    runtime.spawn("presence", own(Box::pin(watch)));
+    if store.drives().set().is_read_only() {
+        return;
+    }
+    pool.grow_in_background();
+    runtime.spawn("orphans", own(Box::pin(orphans::run(store.clone(), Arc::clone(drive)))));
+    let (compactor, closing) = (drive.compactor(), store.clone());
+    runtime.spawn_writer("compaction", own(Box::pin(compactor.run(move || closing.is_closing()))));
+    let checkpoints = Arc::clone(drive.shards()).keep_checkpointed(Arc::clone(runtime));
     let checkpoint = async move {
-        let why = shards.keep_checkpointed(Arc::clone(&world.runtime)).await;
+        let why = checkpoints.await;
         pool.health().fail(format!("the drive index: {}", chain(&why)));
     };
-    runtime.spawn("drive-index", until_closing(Box::pin(checkpoint)));
+    runtime.spawn("drive-index", own(Box::pin(checkpoint)));
+}
+
+/// Spreads a store that is still empty over its drives, so that it is safe from its first request on.
+pub(crate) async fn spread(store: &Store) -> Result<(), JobError> {
+    let mut mover = mover::Mover::new(store.clone());
+    mover.turn().await?;
+    dump::turn(store).await?;
+    mover.turn().await?;
+    mover.turn().await
+}
+
+pub(crate) fn until_closing(store: &Store, job: impl Future<Output = ()> + Send + 'static) -> Task {
+    let (tasks, job) = (store.tasks().clone(), Box::pin(job));
+    Box::pin(async move { tasks.until_closing(job).await })
 }

@@ -4,13 +4,16 @@
 //! closed in the log, no command can name it for the first time, and each group's `extents` table
 //! shows whether one did. No clock is involved, so an upload that takes two days is safe.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_types::{ExtentId, GroupId, WriterEpoch};
 
+use crate::drive::LocalDrive;
 use crate::error::chain;
 use crate::metadata::MetadataError;
 use crate::metadata::tables::EXTENTS;
+use crate::ports::Drive;
 use crate::store::Store;
 
 /// How many rows of the drive index to read before other tasks may run.
@@ -23,20 +26,20 @@ pub(crate) fn closed_before(epoch: WriterEpoch) -> WriterEpoch {
 }
 
 /// Looks once through everything that earlier starts may have left.
-pub(crate) async fn run(store: Store) {
-    if let Err(error) = reconcile(&store).await {
+pub(crate) async fn run(store: Store, drive: Arc<LocalDrive>) {
+    if let Err(error) = reconcile(&store, &drive).await {
         tracing::warn!(error, "the search for orphaned shards failed; the next start repeats it");
     }
 }
 
 /// Deletes the shards that nothing refers to, and records how far it has looked.
-pub(crate) async fn reconcile(store: &Store) -> Result<(), String> {
-    let shards = store.local().drive.shards();
+async fn reconcile(store: &Store, drive: &LocalDrive) -> Result<(), String> {
+    let shards = drive.shards();
     let closed = closed_before(store.epoch());
     let mut after = None;
     while !store.is_closing() {
         let page = shards.questions(after, closed, PAGE).map_err(|error| chain(&error))?;
-        drop_unknown(store, &page.extents).await.map_err(|error| chain(&error))?;
+        drop_unknown(store, drive, &page.extents).await.map_err(|error| chain(&error))?;
         store.world().runtime.pause().await;
         match page.next {
             Some(next) => after = Some(next),
@@ -48,7 +51,7 @@ pub(crate) async fn reconcile(store: &Store) -> Result<(), String> {
         if suspects.listed.is_empty() || store.is_closing() {
             break;
         }
-        drop_unknown(store, &suspects.extents).await.map_err(|error| chain(&error))?;
+        drop_unknown(store, drive, &suspects.extents).await.map_err(|error| chain(&error))?;
         shards.clear_suspects(&suspects.listed).map_err(|error| chain(&error))?;
     }
     if store.is_closing() {
@@ -57,7 +60,11 @@ pub(crate) async fn reconcile(store: &Store) -> Result<(), String> {
     shards.set_reconciled(closed).map_err(|error| chain(&error))
 }
 
-async fn drop_unknown(store: &Store, extents: &[(ExtentId, GroupId)]) -> Result<(), MetadataError> {
+async fn drop_unknown(
+    store: &Store,
+    drive: &LocalDrive,
+    extents: &[(ExtentId, GroupId)],
+) -> Result<(), MetadataError> {
     let mut unknown = Vec::new();
     for (extent, group) in extents {
         if store.view(*group).get(EXTENTS, &extent.to_bytes())?.is_none() {
@@ -69,8 +76,11 @@ async fn drop_unknown(store: &Store, extents: &[(ExtentId, GroupId)]) -> Result<
         while store.hold().as_ref().is_some_and(|hold| hold.released().is_none()) {
             store.sleep(Duration::from_secs(1)).await;
         }
+        // One that was deleted a moment ago may still be read; it has its row in `gc`.
+        store.read_gate().passed().await;
+        unknown.retain(|extent| !store.extents().is_leased(*extent));
         tracing::debug!(extents = unknown.len(), "orphaned shards are being deleted");
-        store.extents().release(&unknown).await?;
+        drive.release(&unknown).await?;
     }
     Ok(())
 }

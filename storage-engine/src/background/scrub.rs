@@ -4,23 +4,28 @@
 //! A pass follows each group's table of extents, not the drive's own index: so it also finds what
 //! the drive has lost altogether. Ids ascend, so that is about the order in which bytes were
 //! written. Findings and the cursor are in the drive index, which makes them durable in that order.
+//! With several drives each has its own findings, which the mover heals, and the first the cursor.
 
 use std::ops::Bound;
+use std::sync::Arc;
 use std::time::Duration;
 
-use coffer_types::{ExtentId, GroupId, Timestamp};
+use coffer_types::{GroupId, Timestamp};
 
 use super::{JobError, damaged};
 use crate::commit::{KeptDumps, group_name};
+use crate::drive::LocalDrive;
+use crate::drive::layout::member::MemberFolder;
+use crate::drive::pool::SegmentPool;
 use crate::drive::verify::Flaw;
 use crate::error::chain;
-use crate::extents::shard_of;
+use crate::extents::Extent;
 use crate::format::scrub::{Pass, Running, Scrub};
 use crate::index::dump;
 use crate::metadata::MetadataError;
-use crate::metadata::rows::{ExtentRow, ExtentRun, Row};
 use crate::metadata::tables::EXTENTS;
 use crate::model::all_groups;
+use crate::ports::ShardRange;
 use crate::store::Store;
 use crate::tasks::blocking;
 
@@ -36,13 +41,12 @@ const MINUTE: Duration = Duration::from_mins(1);
 
 /// Starts the job. It begins a pass `every` so often, and whenever one is asked for.
 pub(crate) fn start(store: &Store, every: Option<Duration>) {
-    let (tasks, job) = (store.tasks().clone(), Box::pin(run(store.clone(), every)));
-    store.world().runtime.spawn("scrub", Box::pin(async move { tasks.until_closing(job).await }));
+    store.world().runtime.spawn("scrub", super::until_closing(store, run(store.clone(), every)));
 }
 
 /// How the scrub stands. On a drive that has failed none is running: the next start goes on.
 pub(crate) fn state(store: &Store) -> Result<Scrub, MetadataError> {
-    let scrub = store.local().drive.shards().scrub();
+    let scrub = store.drives().first().shards().scrub();
     let scrub = scrub.map_err(|error| MetadataError::DriveFailed(chain(&error)))?;
     Ok(Scrub { running: scrub.running.filter(|_| failure(store).is_none()), ..scrub })
 }
@@ -50,7 +54,7 @@ pub(crate) fn state(store: &Store) -> Result<Scrub, MetadataError> {
 /// Begins a pass from the start, unless one that somebody has asked for is running.
 pub(crate) fn begin(store: &Store, is_asked: bool) -> Result<Scrub, MetadataError> {
     let pass = Pass { began: store.world().clock.wall(), bytes: 0, damaged: 0 };
-    let (expected, before) = (store.extents().status().live_bytes, store.extents().next_id());
+    let (expected, before) = (store.extents().live_bytes(), store.extents().next_id());
     let running = Running { pass, expected, is_asked, group: GroupId::SYSTEM, after: None, before };
     change(store, |scrub| {
         if !scrub.running.is_some_and(|running| running.is_asked) {
@@ -66,21 +70,21 @@ pub(crate) fn cancel(store: &Store) -> Result<Scrub, MetadataError> {
 
 fn change(store: &Store, edit: impl FnOnce(&mut Scrub)) -> Result<Scrub, MetadataError> {
     let changed = match failure(store) {
-        Some(why) => Err(why.to_owned()),
-        None => store.local().drive.shards().change_scrub(edit).map_err(|error| chain(&error)),
+        Some(why) => Err(why),
+        None => store.drives().first().shards().change_scrub(edit).map_err(|error| chain(&error)),
     };
     changed.map_err(MetadataError::DriveFailed)
 }
 
-fn failure(store: &Store) -> Option<&str> {
-    store.local().drive.pool().health().failure()
+fn failure(store: &Store) -> Option<String> {
+    store.drives().first().pool().health().failure().map(str::to_owned)
 }
 
 async fn run(store: Store, every: Option<Duration>) {
     let (store, now) = (&store, store.world().clock.monotonic());
     let mut job = Job { store, every, started: now, saved: now };
     // What cannot be read on a drive that has failed may well be intact.
-    while failure(store).is_none() {
+    while failure(store).is_none() || store.drives().is_many() {
         let rest = job.turn().await.unwrap_or_else(|error| {
             if !store.is_closing() {
                 tracing::warn!(error = chain(&*error), "the scrub goes on in a minute");
@@ -103,7 +107,7 @@ impl Job<'_> {
     /// Takes one step, and returns how long to rest.
     async fn turn(&mut self) -> Result<Duration, JobError> {
         let (store, clock) = (self.store, &self.store.world().clock);
-        let (shards, began) = (store.local().drive.shards(), clock.monotonic());
+        let (shards, began) = (Arc::clone(store.drives().first().shards()), clock.monotonic());
         let scrub = shards.scrub()?;
         let Some(before) = scrub.running else { return self.follow_schedule(scrub.since) };
         let work_store = store.clone();
@@ -158,58 +162,65 @@ fn is_empty(store: &Store) -> bool {
 /// Reads the next extents of a group, or its dumps after the last one. `None` at the end. Blocks.
 fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError> {
     let Some(group) = all_groups().find(|group| *group == running.group) else { return Ok(None) };
-    let runs = next_extents(store, &running)?;
-    if runs.is_empty() {
-        verify_dumps(store, group)?;
-        running.group = GroupId(group.0 + 1);
-    }
-    let drive = &store.local().drive;
-    for (extent, flaw) in drive.verify(runs.iter().map(shard_of))? {
-        // Shards go after their row, so one that still has its row was not just deleted.
-        if store.view(group).get(EXTENTS, &extent.to_bytes())?.is_some() {
-            running.pass.damaged += 1;
-            if flaw == Flaw::Missing {
-                drive.shards().note_missing(extent, group)?;
-            }
+    let (limits, view) = (store.limits(), store.view(group));
+    let most = (limits.sweep_rows, STEP_FRAGMENTS * limits.fragment_max as u64);
+    let extents = Extent::page(&view, group, (running.after, running.before), most)?;
+    drop(view);
+    for drive in store.drives().serving() {
+        if extents.is_empty() {
+            verify_dumps(store, drive.pool(), group)?;
         }
+        if group == GroupId::SYSTEM && store.drives().is_many() && store.local().keeps_key {
+            let (world, root) = (drive.pool().world(), drive.paths().root());
+            MemberFolder { world, root, limits }.keep_key(store.key())?;
+        }
+        verify_shards(store, &drive, &extents, &mut running.pass)?;
     }
-    running.after = runs.last().map(|run| run.extent);
-    running.pass.bytes += runs.iter().map(|run| run.len).sum::<u64>();
+    running.group = GroupId(group.0 + u16::from(extents.is_empty()));
+    running.after = extents.last().map(|extent| extent.id);
     Ok(Some(running))
 }
 
-fn next_extents(store: &Store, running: &Running) -> Result<Vec<ExtentRun>, MetadataError> {
-    let (after, before) = (running.after.map(ExtentId::to_bytes), running.before.to_bytes());
-    let after = after.as_ref().map_or(Bound::Unbounded, |key| Bound::Excluded(key.as_slice()));
-    let (view, limits) = (store.view(running.group), store.limits());
-    let (mut runs, mut bytes) = (Vec::new(), 0);
-    for row in view.range(EXTENTS, after, Bound::Excluded(&before)).take(limits.sweep_rows as usize)
+/// Reads what a drive should have of some extents.
+fn verify_shards(
+    store: &Store,
+    drive: &LocalDrive,
+    extents: &[Extent],
+    pass: &mut Pass,
+) -> Result<(), JobError> {
+    let own = |extent: &Extent| {
+        let (_, shard) = extent.layout.shards().find(|(slot, _)| *slot == drive.slot())?;
+        Some(ShardRange { extent: extent.id, shard, offset: 0, len: extent.shard_len() })
+    };
+    pass.bytes += extents.iter().filter_map(own).map(|shard| shard.len).sum::<u64>();
+    let flaws = drive.verify(extents.iter().filter_map(own))?;
+    for extent @ &Extent { id, group, .. } in extents.iter().filter(|it| flaws.contains_key(&it.id))
     {
-        let (key, value) = row?;
-        let id = (*key).try_into().map_err(|_| MetadataError::Row { table: "extents" })?;
-        let len = ExtentRow::decode(&value)?.len;
-        runs.push(ExtentRun { extent: ExtentId::from_bytes(id), offset: 0, len });
-        bytes += len;
-        if bytes >= STEP_FRAGMENTS * limits.fragment_max as u64 {
-            break;
+        // Shards go after their row has changed, so this one was not just deleted or moved.
+        if Extent::get(&store.view(group), group, id)?.is_some_and(|now| own(&now) == own(extent)) {
+            pass.damaged += 1;
+            store.extents().count_again();
+            if flaws[&id] == Flaw::Missing && !store.drives().is_many() {
+                drive.shards().note_missing(id, group)?;
+            }
         }
     }
-    Ok(runs)
+    Ok(())
 }
 
 /// A dump has only what the index has, so one that is damaged or gone is replaced.
-fn verify_dumps(store: &Store, group: GroupId) -> Result<(), JobError> {
-    let (fs, folder) = (&store.world().file_system, store.local().drive.paths().dumps());
-    let KeptDumps { older, newest, .. } = store.dump_book().of(group);
+fn verify_dumps(store: &Store, pool: &SegmentPool, group: GroupId) -> Result<(), JobError> {
+    let (fs, folder) = (&pool.world().file_system, pool.paths().dumps());
+    let KeptDumps { older, newest, .. } = store.dump_book().on(pool.slot(), group);
     let found = dump::kept(fs, &folder, &group_name(group))?;
     if found.intact.len() + found.damaged.len() < usize::from(older > 0) + usize::from(newest > 0) {
         tracing::warn!(group = group.0, "a dump is gone and is written again");
-        store.dump_book().distrust(group);
+        store.dump_book().distrust(pool.slot(), group);
     }
     for (path, error) in dump::damaged(fs, &folder, &group_name(group))? {
         let (dump, error) = (path.display(), chain(&error));
         tracing::warn!(%dump, error, "a dump is damaged and is written again: check the drive");
-        store.dump_book().distrust(group);
+        store.dump_book().distrust(pool.slot(), group);
     }
     Ok(())
 }

@@ -73,7 +73,7 @@ impl Snapshot {
         if options.continues && listed.is_empty() {
             return Err(BackupError::Emptied);
         }
-        if !options.takes_over && last.as_ref().is_some_and(|last| last.writer != writer.name) {
+        if !options.takes_over && last.as_ref().is_some_and(|last| !writer.is_named(&last.writer)) {
             return Err(BackupError::OtherCopy);
         }
         writer.look().await?;
@@ -179,7 +179,7 @@ impl Snapshot {
 
     /// About how many bytes were stored since the last backup.
     fn bytes_since(&self, last: Option<&Manifest>) -> Result<u64, BackupError> {
-        let Some(last) = last else { return Ok(self.store.extents().status().live_bytes) };
+        let Some(last) = last else { return Ok(crate::status::object_bytes(&self.store)) };
         let (from, mut bytes) = (last.newer.to_bytes(), 0);
         for group in self.store.data_groups() {
             for row in self.view(group)?.range(EXTENTS, Bound::Included(&from), Bound::Unbounded) {

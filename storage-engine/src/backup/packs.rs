@@ -172,7 +172,7 @@ impl<'a, 'w> Packer<'a, 'w> {
         let (mut hasher, mut hashed, mut copied) = (blake3::Hasher::new(), 0, Vec::new());
         for &at in which {
             let offset = self.buffer.len();
-            if self.append(extents[at]).await? {
+            if self.append(group, extents[at]).await? {
                 copied.push((at, offset as u64));
             } else {
                 self.buffer.truncate(offset);
@@ -206,9 +206,9 @@ impl<'a, 'w> Packer<'a, 'w> {
     }
 
     /// Reads an extent into the buffer. Returns whether it is whole.
-    async fn append(&mut self, extent: Extent) -> Result<bool, BackupError> {
+    async fn append(&mut self, group: GroupId, extent: Extent) -> Result<bool, BackupError> {
         let start = self.buffer.len();
-        match self.read(ExtentRun { extent: extent.id, offset: 0, len: extent.len }).await {
+        match self.read(group, ExtentRun { extent: extent.id, offset: 0, len: extent.len }).await {
             Ok(()) => Ok(crc64(&self.buffer[start..]) == extent.crc64),
             // Without the hold, an extent that is gone was only deleted.
             Err(ReadError::Absent { .. } | ReadError::Corrupt { .. } | ReadError::Io { .. }) => {
@@ -219,8 +219,8 @@ impl<'a, 'w> Packer<'a, 'w> {
         }
     }
 
-    async fn read(&mut self, run: ExtentRun) -> Result<(), ReadError> {
-        match self.snapshot.store.extents().open(&[run]).await? {
+    async fn read(&mut self, group: GroupId, run: ExtentRun) -> Result<(), ReadError> {
+        match self.snapshot.store.extents().open(group, &[run]).await? {
             Opened::Whole(bytes) => self.buffer.extend_from_slice(&bytes),
             Opened::Pieces(mut pieces) => {
                 while let Some(piece) = pieces.try_next().await? {

@@ -9,15 +9,16 @@ use super::{Backup, BackupError, Progress, Stage, chunks};
 use crate::drive::bulk::Bulk;
 use crate::drive::layout::Restoring;
 use crate::drive::shards::ShardIndex;
-use crate::extents::ONLY_SHARD;
 use crate::format::backup::{Blob, Extent, Packed};
 use crate::format::batch::BatchBuilder;
+use crate::format::geometry::COPY;
 use crate::format::{block_checksums, crc64};
 use crate::index::{IndexWriter, Position, TableId, dump};
+use crate::metadata::rows::{ExtentRow, Row};
 use crate::metadata::tables::{EXTENTS, TABLES};
 use crate::model::all_groups;
 use crate::ports::{Fragment, ShardKey, World};
-use crate::start::{self, EngineConfig, Expects, Load, Loaded};
+use crate::start::{self, EngineConfig, Expects, Load, Loaded, Member};
 use crate::tasks::Tasks;
 
 impl Backup {
@@ -39,8 +40,8 @@ impl Backup {
         let load = Load { expects: Expects::Restore, ..Load::of(world.clone(), config) };
         let mut loaded = start::load(load)?;
         self.restore_rows(&mut loaded, progress).await?;
-        let Loaded { limits, pool, shards, .. } = &loaded;
-        let bulk = Bulk::start(&loaded.world, limits, pool, shards, self.manifest.groups[0].term);
+        let (limits, Member { pool, shards }) = (&loaded.limits, &loaded.members[0]);
+        let bulk = Bulk::start(pool.world(), limits, pool, shards, self.manifest.groups[0].term);
         let filling = Filling { backup: self, loaded: &loaded, bulk: &bulk, accept_loss };
         let filled = filling.fill(progress).await;
         bulk.close().await;
@@ -50,8 +51,9 @@ impl Backup {
             self.list_missing(shards).await?;
         }
         shards.checkpoint_now().and(shards.close()).map_err(BackupError::store)?;
-        loaded.drive.identity.store = self.manifest.store;
-        let finished = restoring.finish(&*loaded.world.file_system, &loaded.drive, writes_key);
+        loaded.identity.store = self.manifest.store;
+        let (fs, key) = (&*pool.world().file_system, writes_key.then_some(&loaded.key));
+        let finished = restoring.finish(fs, pool.paths(), &loaded.identity, key);
         finished.map_err(BackupError::store)?;
         Ok(lacking)
     }
@@ -62,7 +64,7 @@ impl Backup {
             for chunk in self.chunks(group, EXTENTS, &[]) {
                 for (key, value) in self.repository.table(chunk).await?.rows() {
                     let id = chunks::extent(key, value)?.id;
-                    let found = shards.get(ShardKey::whole(id, ONLY_SHARD));
+                    let found = shards.get(ShardKey::whole(id, COPY));
                     if found.map_err(BackupError::store)?.is_none() {
                         shards.note_missing(id, group).map_err(BackupError::store)?;
                     }
@@ -92,7 +94,10 @@ impl Backup {
                 let id = TableId(id.ok_or(BackupError::Newer)?.0);
                 let table = self.repository.table(chunk).await?;
                 let mut transaction = group.writer.begin();
-                table.rows().for_each(|(key, value)| transaction.put(id, key, value));
+                for (key, value) in table.rows() {
+                    let placed = (id == EXTENTS).then(|| on_one_drive(value)).transpose()?;
+                    transaction.put(id, key, placed.as_deref().unwrap_or(value));
+                }
                 transaction.commit(position);
                 if group.index.status().active.bytes >= loaded.limits.checkpoint_bytes {
                     checkpoint(&mut group.writer)?;
@@ -102,13 +107,20 @@ impl Backup {
             checkpoint(&mut group.writer)?;
             // No log has these rows.
             for _ in 0..dump::KEPT {
-                let (fs, folder) = (&loaded.world.file_system, loaded.pool.paths().dumps());
+                let (fs, folder) =
+                    (&loaded.world.file_system, loaded.members[0].pool.paths().dumps());
                 dump::write(fs, &folder, &group.index.view()).map_err(BackupError::store)?;
             }
             group.index.close().map_err(BackupError::store)?;
         }
         Ok(())
     }
+}
+
+/// The row of an extent, wherever that was in the original store.
+fn on_one_drive(row: &[u8]) -> Result<Vec<u8>, BackupError> {
+    let row = ExtentRow::decode(row).map_err(BackupError::store)?;
+    Ok(ExtentRow { geometry: 0, code: 0, drives: vec![0], ..row }.encode())
 }
 
 fn checkpoint(writer: &mut IndexWriter) -> Result<(), BackupError> {
@@ -196,7 +208,7 @@ impl Filling<'_> {
             receipts.push(self.bulk.append_all(batch).await.map_err(BackupError::store)?);
         }
         self.bulk.flush(receipts).await.map_err(BackupError::store)?;
-        self.loaded.shards.checkpoint_now().map_err(BackupError::store)
+        self.loaded.members[0].shards.checkpoint_now().map_err(BackupError::store)
     }
 }
 
@@ -209,7 +221,7 @@ fn fragments(
     (0..).zip((0..bytes.len()).step_by(most)).map(move |(fragment, start)| {
         let payload = bytes.slice(start..bytes.len().min(start + most));
         Fragment {
-            key: ShardKey { extent: extent.id, shard: ONLY_SHARD, fragment },
+            key: ShardKey { extent: extent.id, shard: COPY, fragment },
             group,
             shard_offset: u32::try_from(start).expect("an extent is bounded"),
             last: start + payload.len() == bytes.len(),

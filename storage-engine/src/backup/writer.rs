@@ -16,6 +16,7 @@ use super::repository::{
     DAMAGED, File, LOCKS, Listed, PACKS, PLACES, ROWS, Repository, files_of, if_whole, path,
 };
 use crate::drive::layout::LITTER;
+use crate::drive::pool::SegmentPool;
 use crate::format::backup::{Blob, Manifest};
 use crate::store::Store;
 
@@ -42,6 +43,12 @@ pub(super) struct Writer<'a> {
     pub(super) written: u64,
 }
 
+/// The id of a drive and the number of its folder, which a copy does not share.
+fn name_by(pool: &SegmentPool) -> Option<String> {
+    let folder = pool.world().file_system.folder_id(pool.paths().root()).ok()?;
+    Some(format!("{}-{}", pool.drive(), folder.number))
+}
+
 impl<'a> Writer<'a> {
     /// For a target that has the backups of this store, or is empty and `may_begin`.
     pub(super) async fn open(
@@ -50,10 +57,20 @@ impl<'a> Writer<'a> {
         may_begin: bool,
     ) -> Result<Self, BackupError> {
         claim(repository, store, may_begin).await?;
-        let folder = store.world().file_system.folder_id(store.local().drive.paths().root());
-        let name = format!("{}-{}", store.identity().drive, folder.map_or(0, |id| id.number));
+        let name = store.drives().serving().iter().find_map(|drive| name_by(drive.pool()));
+        let name = name.unwrap_or_else(|| format!("{}-0", store.identity().drive));
         let (present, damaged) = Default::default();
         Ok(Self { repository, store, name, renewed: None, present, damaged, written: 0 })
+    }
+
+    /// Whether this copy of the store has had a name: by any of its drives, which come and go.
+    pub(super) fn is_named(&self, name: &str) -> bool {
+        let members = self.store.drives().members();
+        let is_by = |(slot, drive)| match members.pool(slot).and_then(|pool| name_by(pool)) {
+            Some(own) => own == name,
+            None => members.roster.is_many() && name.starts_with(&format!("{drive}-")),
+        };
+        name == self.name || (0..).zip(&members.roster.drives).any(is_by)
     }
 
     /// Takes the lock, or renews it if that is due.
@@ -67,7 +84,7 @@ impl<'a> Writer<'a> {
         }
         target.put(&self.lock_path(), now.as_millis().to_string().into()).await?;
         for (name, len) in target.list(LOCKS).await? {
-            if name.strip_suffix(".lock").is_none_or(|writer| writer == self.name) {
+            if name.strip_suffix(".lock").is_none_or(|writer| self.is_named(writer)) {
                 continue;
             }
             let path = format!("{LOCKS}/{name}");

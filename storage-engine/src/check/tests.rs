@@ -63,7 +63,8 @@ fn filled(documents: u64) -> (TestWorld, Vec<ExtentId>) {
 /// Asserts that every document exists and that its shard can be found.
 fn assert_whole(store: &Store, extents: &[ExtentId]) {
     let view = store.view(GroupId::SYSTEM);
-    let shards = store.local().drive.shards();
+    let drive = store.drives().first();
+    let shards = drive.shards();
     for (number, extent) in (0..).zip(extents) {
         let row = view.get(DocumentRow::TABLE, &document_key("kind", &name(number)));
         assert!(row.expect("reads").is_some(), "document {number}");

@@ -10,7 +10,7 @@ use std::sync::{Arc, OnceLock};
 use coffer_types::GroupId;
 use tokio::sync::Notify;
 
-use crate::drive::pool::SegmentPool;
+use crate::drive::set::DriveSet;
 use crate::error::chain;
 use crate::index::{Checkpoint, CheckpointError, Index};
 use crate::limits::Limits;
@@ -49,7 +49,7 @@ impl CheckpointState {
 pub(crate) struct Checkpoints {
     runtime: Arc<dyn Runtime>,
     limits: Limits,
-    pool: Arc<SegmentPool>,
+    drives: Arc<DriveSet>,
     pub(crate) state: Arc<CheckpointState>,
     /// Log bytes flushed since the start.
     log_bytes: u64,
@@ -64,13 +64,13 @@ impl Checkpoints {
     pub(crate) fn new(
         runtime: Arc<dyn Runtime>,
         limits: Limits,
-        pool: Arc<SegmentPool>,
+        drives: Arc<DriveSet>,
         groups: &[GroupId],
     ) -> Self {
         Self {
             runtime,
             limits,
-            pool,
+            drives,
             state: CheckpointState::new(),
             log_bytes: 0,
             batches: 0,
@@ -148,14 +148,14 @@ impl Checkpoints {
     /// Runs a checkpoint or, if there is none, makes the index ready to retry one that found the
     /// drive full.
     fn start(&self, index: Index, checkpoint: Option<Checkpoint>) {
-        let (state, pool) = (Arc::clone(&self.state), Arc::clone(&self.pool));
+        let (state, drives) = (Arc::clone(&self.state), Arc::clone(&self.drives));
         let work = move || {
             match checkpoint.map(Checkpoint::run) {
                 Some(Ok(_)) => {
                     state.count.fetch_add(1, Ordering::Relaxed);
                 }
                 Some(Err(error)) if !error.is_full() => state.fail(&error),
-                Some(Err(_)) | None => state.take_up(&index, &pool),
+                Some(Err(_)) | None => state.take_up(&index, &drives),
             }
             // Even if the overlay is still too large: only a new batch can begin the next
             // checkpoint.
@@ -175,8 +175,11 @@ impl CheckpointState {
 
     /// Called after a checkpoint that found the drive full: a later batch begins it again. Until
     /// then the log holds the changes that it would have written.
-    fn take_up(&self, index: &Index, pool: &SegmentPool) {
-        pool.give_up_one();
+    fn take_up(&self, index: &Index, drives: &DriveSet) {
+        let (members, slots) = (drives.members(), index.mirror().slots());
+        for pool in members.pools().filter(|pool| slots.contains(&pool.slot())) {
+            pool.give_up_one();
+        }
         match index.resume() {
             Ok(()) => tracing::warn!("the drive was full; the checkpoint is retried"),
             Err(error) if error.is_full() => {

@@ -1,12 +1,14 @@
 //! The list of dumps, which determines how much of the log may be recycled.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use coffer_types::GroupId;
 
-use crate::drive::layout::DrivePaths;
-use crate::index::dump;
+use crate::drive::log::LogSegments;
+use crate::drive::pool::SegmentPool;
+use crate::format::roster::Slot;
+use crate::index::{IndexView, TakeDumpError, dump};
 use crate::model::all_groups;
 use crate::ports::{FileSystem, OpenMode};
 
@@ -29,36 +31,52 @@ impl KeptDumps {
     }
 }
 
-/// The dumps of all groups.
-#[derive(Debug, Default)]
+/// The dumps of all groups on all drives.
+#[derive(Debug)]
 pub(crate) struct DumpBook {
-    kept: Mutex<BTreeMap<GroupId, KeptDumps>>,
+    log: Arc<LogSegments>,
+    kept: Mutex<BTreeMap<(Slot, GroupId), KeptDumps>>,
 }
 
 impl DumpBook {
-    /// Reads the list from the folder of dumps.
-    pub(crate) fn load(
-        file_system: &Arc<dyn FileSystem>,
-        paths: &DrivePaths,
-    ) -> std::io::Result<Self> {
-        let mut kept = BTreeMap::new();
-        for group in all_groups() {
-            let survey = dump::kept(file_system, &paths.dumps(), &group_name(group))?;
-            let mut indexes = survey.intact.iter().map(|file| file.position.index);
-            let newest = indexes.next().unwrap_or(0);
-            let older = indexes.next().unwrap_or(0);
-            let bytes = match survey.intact.first() {
-                Some(file) => file_len(file_system, file)?,
-                None => 0,
-            };
-            kept.insert(group, KeptDumps { older, newest, bytes, owed: 0 });
+    /// Reads the list from the folders of dumps. A drive that is behind gets new ones.
+    pub(crate) fn load(log: &Arc<LogSegments>) -> std::io::Result<Self> {
+        let (members, mut kept) = (log.set().members(), BTreeMap::new());
+        for pool in members.in_service().filter(|pool| members.roster.counts(pool.slot())) {
+            let (file_system, folder) = (&pool.world().file_system, pool.paths().dumps());
+            for group in all_groups() {
+                let survey = dump::kept(file_system, &folder, &group_name(group))?;
+                let mut indexes = survey.intact.iter().map(|file| file.position.index);
+                let newest = indexes.next().unwrap_or(0);
+                let older = indexes.next().unwrap_or(0);
+                let bytes = survey.intact.first().map_or(Ok(0), |it| file_len(file_system, it))?;
+                kept.insert((pool.slot(), group), KeptDumps { older, newest, bytes, owed: 0 });
+            }
         }
-        Ok(Self { kept: Mutex::new(kept) })
+        Ok(Self { log: Arc::clone(log), kept: Mutex::new(kept) })
     }
 
+    fn kept(&self) -> MutexGuard<'_, BTreeMap<(Slot, GroupId), KeptDumps>> {
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// What one drive has.
+    pub(crate) fn on(&self, slot: Slot, group: GroupId) -> KeptDumps {
+        self.kept().get(&(slot, group)).copied().unwrap_or_default()
+    }
+
+    /// What each of the drives has that are to keep dumps. Nothing, if those are too few.
     pub(crate) fn of(&self, group: GroupId) -> KeptDumps {
-        let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        kept.get(&group).copied().unwrap_or_default()
+        let members = self.log.set().members();
+        let keepers = members.keepers();
+        let all = keepers.iter().map(|pool| self.on(pool.slot(), group)).reduce(|a, b| KeptDumps {
+            older: a.older.min(b.older),
+            newest: a.newest.min(b.newest),
+            bytes: a.bytes.max(b.bytes),
+            owed: a.owed.max(b.owed),
+        });
+        let all = all.filter(|_| keepers.len() > members.roster.parity.into()).unwrap_or_default();
+        KeptDumps { owed: all.owed.max((all.newest < self.log.retired(group)).into()), ..all }
     }
 
     /// Whether two dumps of each index fit into half a segment of this length.
@@ -66,24 +84,46 @@ impl DumpBook {
         4 * all_groups().map(|group| self.of(group).bytes).sum::<u64>() <= segment_len
     }
 
-    /// Asks for new dumps in place of those that a group has.
-    pub(crate) fn distrust(&self, group: GroupId) {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        kept.entry(group).or_default().owed = dump::KEPT;
+    /// The groups whose index is the only copy of something: all their dumps end before what is
+    /// retired of the log, so somebody has deleted the newer ones.
+    pub(crate) fn missing(&self) -> Vec<GroupId> {
+        let kept = self.kept().clone();
+        let is_covered = |group| {
+            kept.iter().any(|((_, of), it)| *of == group && it.newest >= self.log.retired(group))
+        };
+        all_groups().filter(|group| !is_covered(*group)).collect()
     }
 
-    pub(crate) fn note(&self, group: GroupId, index: u64, bytes: u64) {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let dumps = kept.entry(group).or_default();
+    /// Asks for new dumps in place of those that a drive has of a group.
+    pub(crate) fn distrust(&self, slot: Slot, group: GroupId) {
+        self.kept().entry((slot, group)).or_default().owed = dump::KEPT;
+    }
+
+    /// Forgets what a drive has. Returns whether anything was known.
+    pub(crate) fn forget(&self, slot: Slot) -> bool {
+        self.kept().extract_if(.., |(on, _), _| *on == slot).count() > 0
+    }
+
+    /// Writes a dump to a drive. Blocks.
+    pub(crate) fn write(
+        &self,
+        pool: &SegmentPool,
+        group: GroupId,
+        view: &IndexView,
+    ) -> Result<(), TakeDumpError> {
+        let file_system = &pool.world().file_system;
+        let file = dump::write(file_system, &pool.paths().dumps(), view)?;
+        let (index, bytes) = (file.position.index, file_len(file_system, &file)?);
+        tracing::debug!(group = group.0, index, bytes, "dumped");
+        let mut kept = self.kept();
+        let dumps = kept.entry((pool.slot(), group)).or_default();
         *dumps = dumps.add(index, bytes);
+        Ok(())
     }
 }
 
 /// The size of a dump.
-pub(crate) fn file_len(
-    file_system: &Arc<dyn FileSystem>,
-    file: &dump::DumpFile,
-) -> std::io::Result<u64> {
+fn file_len(file_system: &Arc<dyn FileSystem>, file: &dump::DumpFile) -> std::io::Result<u64> {
     file_system.open(&file.path, OpenMode::Read)?.len()
 }
 

@@ -4,6 +4,7 @@
 //! proposals, applied in log order, and answered. An outcome means that the command is durable and
 //! its effect visible.
 
+use std::borrow::Cow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -14,13 +15,16 @@ use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 
 use super::checkpoint::{CheckpointState, Checkpoints};
+use crate::drive::drives::Drives;
 use crate::drive::log::{
     Applier, FlushedBatch, GroupTails, HeldSegment, LogClock, LogHandle, LogPlace, LogSegments,
-    Proposal, Refusal,
+    LoggedShards, Proposal, Refusal,
 };
-use crate::drive::shards::{Scanned, ShardIndex};
+use crate::drive::shards::{Location, Scanned, ShardIndex, ShardIndexError, ShardKey};
 use crate::error::chain;
+use crate::extents::Extents;
 use crate::format::command_header::CommandHeader;
+use crate::format::roster::Slot;
 use crate::format::segment::Stream;
 use crate::metadata::apply::LogPoint;
 use crate::metadata::state_machine::{BatchEnd, Placed, StateMachines, Ticket};
@@ -88,18 +92,36 @@ pub(crate) fn lock(machines: &SharedMachines) -> MutexGuard<'_, Machines> {
 #[derive(Debug)]
 pub(crate) struct LogApplier {
     pub(crate) machines: SharedMachines,
-    pub(crate) shards: Arc<ShardIndex>,
+    pub(crate) drives: Arc<Drives>,
+    pub(crate) extents: Arc<Extents>,
 }
 
 impl Applier for LogApplier {
     type Ticket = Ticket;
 
-    fn begin(&mut self, tails: &GroupTails, end: LogPlace) {
+    fn begin(&mut self, tails: &GroupTails, end: LogPlace, shards: LoggedShards<'_>) {
+        // There are such shards only with several drives, where an error fails only its own.
+        let _ = self.insert_shards(end, shards, ShardIndex::replace);
         lock(&self.machines).states.begin_term(tails, BatchEnd::from(end));
     }
 
-    fn apply(&mut self, batch: FlushedBatch<Ticket>) {
-        let outcomes = lock(&self.machines).apply(&batch, |batch| self.insert_shards(batch));
+    fn place(proposal: &mut Proposal<Ticket>, drives: &[Slot]) {
+        let Some(shard) = &proposal.shard else { return };
+        let command = &mut proposal.ticket.command;
+        let own = command.new_extents().iter_mut().find(|new| new.id == shard.extent);
+        if let Some(own) = own.filter(|own| own.drives != drives) {
+            own.drives = drives.to_vec();
+            proposal.body = command.encode().into();
+        }
+    }
+
+    fn apply(&mut self, mut batch: FlushedBatch<Ticket>) {
+        let outcomes = lock(&self.machines).apply(&batch, |batch| {
+            let shards: Vec<_> = batch.commands.iter().filter_map(|it| it.shard.clone()).collect();
+            self.insert_shards(batch.end, (&batch.files, &shards), ShardIndex::insert)
+        });
+        let new = batch.commands.iter_mut().flat_map(|it| it.ticket.command.new_extents());
+        new.for_each(|extent| self.extents.committed(extent.id));
         answer(batch, outcomes);
     }
 
@@ -117,26 +139,41 @@ impl From<Refusal> for MetadataError {
         match why {
             Refusal::DriveFull => Self::DriveFull,
             Refusal::DriveFailed(why) => Self::DriveFailed(why),
+            Refusal::TooFew(why) => Self::TooFewDrives(why),
             Refusal::NotNow | Refusal::Closing => Self::Unavailable,
         }
     }
 }
 
 impl LogApplier {
-    fn insert_shards(&self, batch: &FlushedBatch<Ticket>) -> Result<(), MetadataError> {
-        let entries: Vec<_> =
-            batch.commands.iter().filter_map(|flushed| flushed.shard.clone()).collect();
-        if entries.is_empty() {
-            return Ok(());
+    /// Makes the shards of a batch findable on the drive of each copy.
+    fn insert_shards(
+        &self,
+        end: LogPlace,
+        (files, shards): LoggedShards<'_>,
+        insert: impl Fn(&ShardIndex, &Scanned, &[(ShardKey, Location)]) -> Result<(), ShardIndexError>,
+    ) -> Result<(), MetadataError> {
+        let mut shards = Cow::from(shards);
+        for (&slot, &segment) in files {
+            let Some((drive, (_, first))) = self.drives.get(slot).zip(shards.first()) else {
+                continue;
+            };
+            if first.segment != segment {
+                shards.to_mut().iter_mut().for_each(|(_, location)| location.segment = segment);
+            }
+            let to = Scanned {
+                segment,
+                generation: end.generation,
+                stream: Stream::Log,
+                end: end.offset,
+            };
+            let inserted =
+                insert(drive.shards(), &to, &shards).map_err(|it| drive.index_failed(&it));
+            if files.len() == 1 {
+                inserted?;
+            }
         }
-        let to = Scanned {
-            segment: batch.end.segment,
-            generation: batch.end.generation,
-            stream: Stream::Log,
-            end: batch.end.offset,
-        };
-        let inserted = self.shards.insert(&to, &entries);
-        inserted.map_err(|error| MetadataError::DriveFailed(chain(&error)))
+        Ok(())
     }
 }
 
@@ -202,12 +239,23 @@ impl LocalLog {
         checkpoints.begin(states, group);
     }
 
+    /// Logs a command that may use the reserve, although it frees no space.
+    pub(crate) fn propose_urgent(
+        &self,
+        group: GroupId,
+        command: Command,
+        asker: Asker,
+    ) -> BoxFuture<'_, Result<Applied, MetadataError>> {
+        let body = command.encode().into();
+        Box::pin(self.log(group, command, (body, WriteClass::Reserve), None, asker))
+    }
+
     /// Logs a command, whose encoding is `body`, and waits until it is applied.
     async fn log(
         &self,
         group: GroupId,
         command: Command,
-        body: Bytes,
+        (body, class): (Bytes, WriteClass),
         small: Option<SmallShard>,
         asker: Asker,
     ) -> Result<Applied, MetadataError> {
@@ -215,7 +263,6 @@ impl LocalLog {
             return Err(MetadataError::DriveFailed(failure.clone()));
         }
         self.checkpoints.wait_for_room().await;
-        let class = if command.frees_space() { WriteClass::Reserve } else { WriteClass::Normal };
         let (reply, answer) = oneshot::channel();
         let header = self.header(asker);
         let ticket = Ticket { command, reply };
@@ -250,8 +297,10 @@ impl MetadataLog for LocalLog {
             }
             let may_wait = command.frees_space() && self.makes_room.load(Ordering::Relaxed);
             let until = self.clock.monotonic() + WAIT_FOR_ROOM;
+            let class =
+                if command.frees_space() { WriteClass::Reserve } else { WriteClass::Normal };
             let body = Bytes::from(command.encode());
-            let mut answer = self.log(group, command, body.clone(), small, asker).await;
+            let mut answer = self.log(group, command, (body.clone(), class), small, asker).await;
             // A command that was refused because the drive is full was not written.
             while matches!(answer, Err(MetadataError::DriveFull))
                 && may_wait
@@ -259,7 +308,7 @@ impl MetadataLog for LocalLog {
                 && let Ok(again) = Command::decode(&body)
             {
                 self.runtime.sleep(TRY_EVERY).await;
-                answer = self.log(group, again, body.clone(), None, asker).await;
+                answer = self.log(group, again, (body.clone(), class), None, asker).await;
             }
             answer
         })

@@ -13,6 +13,6 @@ mod hold;
 mod local_log;
 
 pub(crate) use checkpoint::{CheckpointState, Checkpoints, checkpoint_all, relieve};
-pub(crate) use dump_book::{DumpBook, KeptDumps, file_len, group_name};
+pub(crate) use dump_book::{DumpBook, KeptDumps, group_name};
 pub(crate) use hold::{Hold, Released};
-pub(crate) use local_log::{LocalLog, LogApplier, Machines, SharedMachines, lock};
+pub(crate) use local_log::{LocalLog, LogApplier, Machines, lock};

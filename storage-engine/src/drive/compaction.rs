@@ -91,7 +91,7 @@ impl Compactor {
             }
             // A bulk segment that is not scanned to its end is still being written.
             let closed = match row.stream {
-                Stream::Log => !self.log.needs(segment),
+                Stream::Log => !self.log.needs(self.pool.slot(), segment),
                 Stream::Bulk => row.scanned >= header.len,
             };
             Some(SegmentUse {

@@ -2,7 +2,8 @@
 //!
 //! After a failed write or flush nothing is known about the bytes since the last success, and
 //! calling again does not help. The code that gets such an error marks the drive failed. Nothing is
-//! written to it any more until the next start has read what the device really holds. Reads
+//! written to it any more until it is opened again, by a start or beside other drives, which reads
+//! what the device really holds. Reads
 //! continue.
 //!
 //! A *hindrance* is temporary: a process without a free file descriptor can neither check the
@@ -11,18 +12,49 @@
 //! writers only wait and return no error.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::io;
+use std::pin::pin;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
+use futures::future::{Either, select};
+
+use crate::switch::Switch;
+
 /// A write, a flush or a check of the folder that takes longer is reported.
-const SILENT_MAX: Duration = Duration::from_secs(10);
+pub(crate) const SILENT_MAX: Duration = Duration::from_secs(10);
+
+/// How a drive has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// It is not in its folder.
+    Gone,
+    /// Its file system takes no writes.
+    ReadOnly,
+    /// It did not answer, while the other drives did.
+    Hung,
+    /// Any other error.
+    Io,
+}
+
+impl Fault {
+    /// What an error of the file system says.
+    pub(crate) fn of(error: &io::Error) -> Self {
+        match error.kind() {
+            io::ErrorKind::NotFound => Self::Gone,
+            io::ErrorKind::ReadOnlyFilesystem => Self::ReadOnly,
+            _ => Self::Io,
+        }
+    }
+}
 
 /// The health of one drive, shared by all that use it.
 #[derive(Clone, Debug, Default)]
 pub struct DriveHealth {
-    failure: Arc<OnceLock<String>>,
-    lost: Arc<AtomicBool>,
+    failure: Arc<OnceLock<(Fault, String)>>,
+    failed: Arc<Switch>,
+    lost: Arc<Switch>,
     hindrance: Arc<Mutex<Option<String>>>,
     unanswered: Arc<Unanswered>,
 }
@@ -56,24 +88,47 @@ impl Drop for Asked {
 impl DriveHealth {
     /// Marks the drive failed; the first reason stays.
     pub fn fail(&self, why: impl Into<String>) {
-        let _ = self.failure.set(why.into());
+        self.fail_as(Fault::Io, why.into());
+    }
+
+    /// The same, for an error of the file system in `what`.
+    pub(crate) fn fail_in(&self, what: &str, error: &io::Error) {
+        self.fail_as(Fault::of(error), format!("{what}: {error}"));
+    }
+
+    pub(crate) fn fail_as(&self, fault: Fault, why: String) {
+        let _ = self.failure.set((fault, why));
+        self.failed.turn(true);
+    }
+
+    /// Waits for work on the drive, but not after the drive has failed: it may never answer.
+    pub(crate) async fn unless_failed<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        match select(pin!(work), pin!(self.failed.until(true))).await {
+            Either::Left((done, _)) => Some(done),
+            Either::Right(_) => None,
+        }
+    }
+
+    /// How the drive failed, if it did.
+    pub fn fault(&self) -> Option<Fault> {
+        self.failure.get().map(|(fault, _)| *fault)
     }
 
     /// Marks the drive failed because it is no longer in its folder. A restart does not help: it
     /// would not find the drive either, or would format a new one there.
     pub fn lose(&self, why: impl Into<String>) {
-        self.lost.store(true, Ordering::Relaxed);
-        self.fail(why);
+        self.lost.turn(true);
+        self.fail_as(Fault::Gone, why.into());
     }
 
     /// Whether the drive is no longer in its folder.
     pub fn is_lost(&self) -> bool {
-        self.lost.load(Ordering::Relaxed)
+        self.lost.is_on()
     }
 
     /// Why the drive failed, if it did.
     pub fn failure(&self) -> Option<&str> {
-        self.failure.get().map(String::as_str)
+        self.failure.get().map(|(_, why)| why.as_str())
     }
 
     /// Records what hinders the drive, until [`Self::recover`] is called.
@@ -100,12 +155,16 @@ impl DriveHealth {
     /// Reports a hindrance if the drive has not answered a call for too long. Returns whether it
     /// answers.
     pub(crate) fn listen(&self, now: Duration) -> bool {
-        let oldest = self.unanswered.calls().first().map(|(began, _)| now.saturating_sub(*began));
-        let silent = oldest.filter(|silent| *silent >= SILENT_MAX);
+        let silent = Some(self.silence(now)).filter(|silent| *silent >= SILENT_MAX);
         if let Some(silent) = silent {
             self.hinder(&format!("the drive has not answered for {} s", silent.as_secs()));
         }
         silent.is_none()
+    }
+
+    /// For how long the oldest call has not been answered.
+    pub(crate) fn silence(&self, now: Duration) -> Duration {
+        self.unanswered.calls().first().map_or(Duration::ZERO, |call| now.saturating_sub(call.0))
     }
 
     /// What hinders the drive now.

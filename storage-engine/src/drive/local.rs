@@ -12,16 +12,16 @@ use super::buffers::Buffers;
 use super::bulk::Bulk;
 use super::compaction::Compactor;
 use super::layout::DrivePaths;
-use super::leases::Leases;
 use super::log::LogSegments;
 use super::pool::SegmentPool;
 use super::read::{PIECE, Reader};
-use super::shards::ShardIndex;
+use super::shards::{ShardIndex, ShardIndexError};
 use crate::error::chain;
+use crate::format::roster::Slot;
 use crate::limits::Limits;
 use crate::ports::{
-    Drive, DriveError, DriveStatus, Fragment, LaneNumber, ReadError, Receipt, ShardRange, World,
-    WriteClass,
+    Drive, DriveError, DriveStatus, Fragment, HeldShard, LaneNumber, ReadError, Receipt,
+    ShardRange, World, WriteClass,
 };
 
 /// A drive that is open. Cheap to clone.
@@ -34,18 +34,20 @@ pub(crate) struct LocalDrive {
     bulk: Arc<Bulk>,
     log: Arc<LogSegments>,
     reader: Reader,
+    /// Whoever writes a shard to the drive holds a clone.
+    pub(crate) writers: Arc<()>,
 }
 
 impl LocalDrive {
     /// Starts the writers of an opened drive.
     pub(crate) fn start(
-        world: &World,
         limits: &Limits,
         pool: &Arc<SegmentPool>,
         shards: &Arc<ShardIndex>,
         log: &Arc<LogSegments>,
         term: u64,
     ) -> Self {
+        let world = pool.world();
         Self {
             world: world.clone(),
             limits: limits.clone(),
@@ -53,15 +55,45 @@ impl LocalDrive {
             shards: Arc::clone(shards),
             bulk: Arc::new(Bulk::start(world, limits, pool, shards, term)),
             log: Arc::clone(log),
+            writers: Arc::default(),
             reader: Reader {
                 pool: Arc::clone(pool),
                 shards: Arc::clone(shards),
-                leases: Arc::new(Leases::default()),
                 runtime: Arc::clone(&world.runtime),
                 streams: Arc::default(),
                 buffers: Buffers::new(PIECE),
             },
         }
+    }
+
+    pub(crate) fn slot(&self) -> Slot {
+        self.pool.slot()
+    }
+
+    /// Waits for work on the drive. One of several is not waited for after it has failed.
+    pub(crate) async fn wait<T>(
+        &self,
+        work: impl Future<Output = Result<T, DriveError>>,
+    ) -> Result<T, DriveError> {
+        if !self.pool.is_one_of_many() {
+            return work.await;
+        }
+        let done = self.pool.health().unless_failed(work).await;
+        match (done, self.pool.health().failure()) {
+            (Some(done), None) => done,
+            (_, why) => Err(DriveError::NotNow(why.unwrap_or_default().to_owned())),
+        }
+    }
+
+    /// What an error of the drive index means: one of several drives fails alone.
+    pub(crate) fn index_failed(&self, error: &ShardIndexError) -> DriveError {
+        if self.pool.is_one_of_many()
+            && !error.is_full()
+            && !matches!(error, ShardIndexError::Stopped)
+        {
+            self.pool.health().fail(chain(error));
+        }
+        DriveError::Failed(chain(error))
     }
 
     pub(crate) fn paths(&self) -> &DrivePaths {
@@ -106,7 +138,7 @@ impl LocalDrive {
 
     fn forget(&self, extents: &[ExtentId]) -> Result<(), DriveError> {
         let removed = self.shards.remove_extents(extents);
-        removed.map(drop).map_err(|error| DriveError::Failed(chain(&error)))
+        removed.map(drop).map_err(|error| self.index_failed(&error))
     }
 }
 
@@ -135,8 +167,8 @@ impl Drive for LocalDrive {
         self.reader.stream(ranges).boxed()
     }
 
-    fn is_leased(&self, extent: ExtentId) -> bool {
-        self.reader.leases.is_held(extent)
+    fn held(&self, extent: ExtentId) -> Result<Vec<HeldShard>, ReadError> {
+        Ok(self.shards.held(extent)?)
     }
 
     fn release<'a>(&'a self, extents: &'a [ExtentId]) -> BoxFuture<'a, Result<(), DriveError>> {
@@ -146,7 +178,7 @@ impl Drive for LocalDrive {
     fn checkpoint(&self) -> BoxFuture<'_, Result<(), DriveError>> {
         Box::pin(async {
             let done = self.shards.checkpoint(&self.world.runtime).await;
-            done.map_err(|error| DriveError::Failed(chain(&error)))
+            done.map_err(|error| self.index_failed(&error))
         })
     }
 
@@ -171,11 +203,10 @@ impl Drive for LocalDrive {
     }
 
     fn status(&self) -> DriveStatus {
-        let rows = self.shards.segments();
         DriveStatus {
             failure: self.pool.health().failure().map(str::to_owned),
             space: self.world.file_system.space(self.pool.paths().root()).ok(),
-            live_bytes: rows.iter().map(|(_, row)| row.live_bytes).sum(),
+            live_bytes: self.shards.live_bytes(),
         }
     }
 }

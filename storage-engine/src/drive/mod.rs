@@ -3,16 +3,19 @@
 mod buffers;
 pub(crate) mod bulk;
 pub(crate) mod compaction;
+pub(crate) mod drives;
 pub mod health;
 pub mod layout;
-mod leases;
 mod local;
 pub(crate) mod log;
+pub(crate) mod members;
 mod os_file;
+pub mod placement;
 pub mod pool;
 pub(crate) mod read;
 mod reader;
 mod refused;
+pub(crate) mod set;
 pub mod shards;
 mod space;
 #[cfg(test)]

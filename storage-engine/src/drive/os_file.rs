@@ -160,6 +160,10 @@ impl FileSystem for OsFileSystem {
         Ok(own.st_dev != parent.st_dev || own.st_ino == parent.st_ino)
     }
 
+    fn absolute(&self, path: &Path) -> PathBuf {
+        std::path::absolute(path).map_or_else(|_| path.to_owned(), |it| it.components().collect())
+    }
+
     fn folder_id(&self, path: &Path) -> io::Result<FolderId> {
         let failed = |errno| failure("look up", path, errno);
         let stat = rustix::fs::stat(path).map_err(failed)?;

@@ -15,7 +15,6 @@ use futures::stream::{self, Stream};
 use tokio::sync::oneshot;
 
 use super::buffers::{Buffer, Buffers};
-use super::leases::{ExtentLease, Leases};
 use super::pool::SegmentPool;
 use super::shards::{Location, ShardIndex, ShardIndexError, ShardKey};
 use crate::error::chain;
@@ -38,7 +37,6 @@ pub(super) const LOOKUPS: usize = 8;
 pub(crate) struct Reader {
     pub(super) pool: Arc<SegmentPool>,
     pub(super) shards: Arc<ShardIndex>,
-    pub(super) leases: Arc<Leases>,
     pub(super) runtime: Arc<dyn Runtime>,
     pub(super) buffers: Arc<Buffers>,
     /// Its reference count approximates the number of streams: each one holds a clone.
@@ -68,16 +66,13 @@ impl Reader {
         Ok(whole.into())
     }
 
-    /// The runs one after the other, in pieces of up to 256 KiB, each verified. The extents are
-    /// leased from now on until the stream is dropped.
+    /// The runs one after the other, in pieces of up to 256 KiB, each verified.
     pub(crate) fn stream(
         &self,
         ranges: Vec<ShardRange>,
     ) -> impl Stream<Item = Result<Bytes, ReadError>> + Send + use<> {
-        let leases: Vec<_> = ranges.iter().map(|range| self.leases.hold(range.extent)).collect();
         let places = Vec::new();
-        let state =
-            Streaming { reader: self.clone(), ranges, at: 0, done: 0, places, _leases: leases };
+        let state = Streaming { reader: self.clone(), ranges, at: 0, done: 0, places };
         stream::unfold(state, |mut state| async move {
             let piece = state.next().await?;
             if piece.is_err() {
@@ -164,10 +159,16 @@ impl Reader {
     ) -> Result<Option<(ShardKey, Location)>, ReadError> {
         let key = ShardKey::whole(range.extent, range.shard);
         // Most extents have one fragment, or are read from their start.
-        if let Some(location) = self.shards.get(key)?
-            && holds(&location, offset)
-        {
-            return Ok(Some((key, location)));
+        if let Some(first) = self.shards.get(key)? {
+            if holds(&first, offset) {
+                return Ok(Some((key, first)));
+            }
+            // Unless the upload was slow, all but the last are equally long.
+            let fragment = u32::try_from(offset / u64::from(first.len.max(1))).unwrap_or(0);
+            let key = ShardKey { fragment, ..key };
+            if let Some(location) = self.shards.get(key)?.filter(|it| holds(it, offset)) {
+                return Ok(Some((key, location)));
+            }
         }
         let fragments = self.shards.fragments(range.extent, range.shard)?;
         Ok(fragments.into_iter().find(|(_, location)| holds(location, offset)))
@@ -227,7 +228,6 @@ struct Streaming {
     /// The fragments of the current range, looked up once its first piece was read: there can be
     /// many, and looking them up again for every piece would cost more than reading.
     places: Vec<(ShardKey, Location)>,
-    _leases: Vec<ExtentLease>,
 }
 
 impl Streaming {

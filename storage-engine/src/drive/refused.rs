@@ -159,7 +159,7 @@ pub enum DriveRefused {
     },
     /// A drive of a store with several drives.
     #[error(
-        "{} belongs to a store of {drives} drives: this program serves stores of one drive; nothing \
+        "{} belongs to a store of {drives} drives: this works only for stores of one drive; nothing \
          was changed",
         path.display()
     )]
@@ -168,6 +168,21 @@ pub enum DriveRefused {
         path: PathBuf,
         /// Drives in the roster.
         drives: usize,
+    },
+    /// Too little room for a drive that joins.
+    #[error(
+        "{} has {} MiB free, and a drive of this store needs {} MiB: name a larger one",
+        folder.display(),
+        available >> 20,
+        needed >> 20
+    )]
+    TooSmall {
+        /// The folder.
+        folder: PathBuf,
+        /// Its free bytes.
+        available: u64,
+        /// The least that would do.
+        needed: u64,
     },
     /// No store key.
     #[error(

@@ -40,7 +40,7 @@ impl LocalDrive {
         let (mut flaws, mut all) = (BTreeMap::new(), Vec::new());
         for ShardRange { extent, shard, offset, len } in shards {
             let fragments = self.shards().fragments(extent, shard)?;
-            if fragments.iter().map(|(_, it)| u64::from(it.len)).sum::<u64>() < offset + len {
+            if bytes(&fragments) < offset + len {
                 flaws.insert(extent, Flaw::Missing);
             }
             all.extend(fragments);
@@ -54,6 +54,11 @@ impl LocalDrive {
             }
         }
         Ok(flaws)
+    }
+
+    /// The bytes that the drive has a place for of a shard.
+    pub(crate) fn stored(&self, extent: ExtentId, shard: u16) -> Result<u64, ReadError> {
+        Ok(bytes(&self.shards().fragments(extent, shard)?))
     }
 
     /// Reads one fragment, if it still exists, and lists it if it is damaged.
@@ -92,6 +97,10 @@ impl LocalDrive {
         let len = usize::try_from(end(last) - first.offset).map_err(io::Error::other)?;
         self.world.file_system.open(&path, OpenMode::Read)?.read_uncached(first.offset, len)
     }
+}
+
+fn bytes(fragments: &[Placed]) -> u64 {
+    fragments.iter().map(|(_, it)| u64::from(it.len)).sum()
 }
 
 fn are_neighbours(one: &Location, next: &Location) -> bool {

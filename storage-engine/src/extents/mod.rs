@@ -1,53 +1,87 @@
 //! Extents on drives: writing, reading and releasing them.
 //!
 //! Use cases know extents and runs of them. How those become shards, fragments and lanes, and on
-//! which drive, is decided here: this room alone holds the port [`Drive`]. Today an extent is one
-//! shard on the only drive.
+//! which drives, is decided here.
 
+mod census;
+mod code;
+mod layout;
+mod leases;
+mod pieces;
+mod read;
+mod stripes;
 mod write;
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use bytes::Bytes;
 use coffer_types::{ExtentId, WriterEpoch};
-use futures::stream::BoxStream;
+use futures::future::join_all;
 
-use crate::limits::{BLOCK_LEN, Limits};
-use crate::metadata::rows::ExtentRun;
-use crate::ports::{Drive, DriveError, DriveStatus, ReadError, ShardRange, WriteClass};
+use self::leases::Leases;
+use crate::drive::LocalDrive;
+use crate::drive::drives::Drives;
+use crate::index::Index;
+use crate::limits::Limits;
+use crate::ports::{Drive, DriveError, WriteClass};
 
+pub(crate) use census::Census;
+pub use census::{Moving, Redundancy, Tally};
+pub(crate) use layout::{Extent, Layout, Targets};
+pub(crate) use pieces::Pieces;
+pub(crate) use read::Opened;
+pub(crate) use stripes::Stripes;
 pub(crate) use write::{ExtentWriter, Written};
 
-/// The number of the shard of an extent that has only one.
-pub(crate) const ONLY_SHARD: u16 = 0;
+/// The length of a unit, unless fragments are shorter.
+const UNIT_MAX: usize = 256 << 10;
+/// How many releases are remembered for drives that are away. The next start finds the others.
+const MISSED_MAX: usize = 1 << 20;
 
 /// The extents of a store.
+#[derive(Debug)]
 pub(crate) struct Extents {
-    drive: Arc<dyn Drive>,
-    fragment_max: usize,
+    drives: Arc<Drives>,
+    /// By group number.
+    indexes: Vec<Index>,
+    limits: Limits,
     epoch: WriterEpoch,
     next: AtomicU64,
-}
-
-/// Verified bytes.
-pub(crate) enum Opened {
-    /// They are few, and read already.
-    Whole(Bytes),
-    /// They are read while this is polled. Their extents are leased until it is dropped.
-    Pieces(BoxStream<'static, Result<Bytes, ReadError>>),
+    leases: Arc<Leases>,
+    missed: Mutex<Vec<ExtentId>>,
+    census: Mutex<Census>,
+    /// Extents with a lower counter may have been placed for other drives than the census knows.
+    doubtful_before: AtomicU64,
+    needs_count: AtomicBool,
+    had_request: AtomicBool,
 }
 
 impl Extents {
     /// New extents get the ids from `first` on.
-    pub(crate) fn new(drive: Arc<dyn Drive>, limits: &Limits, first: ExtentId) -> Arc<Self> {
-        let (epoch, next) = (first.epoch, AtomicU64::new(first.counter));
-        Arc::new(Self { drive, fragment_max: limits.fragment_max, epoch, next })
+    pub(crate) fn new(
+        drives: &Arc<Drives>,
+        indexes: &[Index],
+        limits: &Limits,
+        first: ExtentId,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            drives: Arc::clone(drives),
+            indexes: indexes.to_vec(),
+            limits: limits.clone(),
+            epoch: first.epoch,
+            next: first.counter.into(),
+            leases: Arc::default(),
+            missed: Mutex::default(),
+            census: Mutex::default(),
+            doubtful_before: 0.into(),
+            needs_count: false.into(),
+            had_request: false.into(),
+        })
     }
 
     /// An id that is higher than those of all extents so far.
     pub(crate) fn next_id(&self) -> ExtentId {
-        ExtentId { epoch: self.epoch, counter: self.next.fetch_add(1, Ordering::Relaxed) }
+        ExtentId { epoch: self.epoch, counter: self.next.fetch_add(1, Ordering::SeqCst) }
     }
 
     /// The id that this start gave to its first extent, or to a later one.
@@ -59,41 +93,138 @@ impl Extents {
 
     /// Fails if new extents would be refused now.
     pub(crate) fn admit(&self) -> Result<(), DriveError> {
-        self.drive.admit(WriteClass::Normal)
+        self.drives.members().admit(WriteClass::Normal)
     }
 
-    /// Opens the bytes of runs, in order.
-    pub(crate) async fn open(&self, runs: &[ExtentRun]) -> Result<Opened, ReadError> {
-        Ok(match runs {
-            [only] if only.len <= BLOCK_LEN as u64 => {
-                Opened::Whole(self.drive.read(shard_of(only)).await?)
-            }
-            _ => Opened::Pieces(self.drive.stream(runs.iter().map(shard_of).collect())),
-        })
+    /// Where shards may go now.
+    pub(crate) fn targets(&self) -> Result<Targets, DriveError> {
+        let members = self.drives.members();
+        let (parity, all) = (members.parity(), members.targets().map(|pool| pool.slot()));
+        let all: Vec<_> = all.collect();
+        let open = all.iter().filter_map(|slot| self.drives.get(*slot));
+        let roomy = open.filter(|it| it.admit(WriteClass::Normal).is_ok() && !it.refuses_uploads());
+        let rooms = roomy.map(|drive| (drive.slot(), drive.pool().room())).collect();
+        // Last, because the parity is too low if drives have failed meanwhile.
+        members.may_write()?;
+        let (unit, small_max) =
+            (UNIT_MAX.min(self.limits.fragment_max), self.limits.small_max as u64);
+        Ok(Targets { parity, all, rooms, unit, small_max })
     }
 
-    /// Whether somebody is still reading the extent.
+    /// Whether somebody is still reading the extent. Code that releases extents must check this,
+    /// after waiting for all readers that may not have their leases yet.
     pub(crate) fn is_leased(&self, extent: ExtentId) -> bool {
-        self.drive.is_leased(extent)
+        self.leases.is_held(extent)
     }
 
     /// Gives back the space of extents that no row refers to.
     pub(crate) async fn release(&self, extents: &[ExtentId]) -> Result<(), DriveError> {
-        self.drive.release(extents).await
+        if self.drives.members().away().next().is_some() {
+            let mut missed = lock(&self.missed);
+            let room = MISSED_MAX - missed.len();
+            missed.extend(extents.iter().take(room));
+        }
+        for drive in self.drives.serving() {
+            self.unless_alone(&drive, drive.release(extents).await)?;
+        }
+        Ok(())
+    }
+
+    /// Releases on a drive that has returned what was released without it.
+    pub(crate) async fn catch_up(&self, drive: &LocalDrive) {
+        let is_last = self.drives.members().away().next().is_none();
+        let missed = if is_last {
+            std::mem::take(&mut *lock(&self.missed))
+        } else {
+            lock(&self.missed).clone()
+        };
+        for some in missed.chunks(self.limits.sweep_rows as usize) {
+            // An error fails the drive.
+            let _ = drive.release(some).await;
+        }
     }
 
     /// Makes durable where extents are, and which were released.
     pub(crate) async fn checkpoint(&self) -> Result<(), DriveError> {
-        self.drive.checkpoint().await
+        let drives = self.drives.serving();
+        let all: Vec<_> = drives.iter().map(|drive| drive.wait(drive.checkpoint())).collect();
+        drives
+            .iter()
+            .zip(join_all(all).await)
+            .try_for_each(|(it, done)| self.unless_alone(it, done))
     }
 
-    /// The space that extents take, and the space that is left.
-    pub(crate) fn status(&self) -> DriveStatus {
-        self.drive.status()
+    /// One of several drives holds nobody up: it is searched for what it missed when it is opened.
+    fn unless_alone(
+        &self,
+        drive: &LocalDrive,
+        done: Result<(), DriveError>,
+    ) -> Result<(), DriveError> {
+        if let (Err(error), true) = (&done, self.drives.is_many()) {
+            tracing::debug!(%error, slot = drive.slot(), "a drive has missed a release");
+            return Ok(());
+        }
+        done
+    }
+
+    /// The bytes that all shards take.
+    pub(crate) fn live_bytes(&self) -> u64 {
+        self.drives.serving().iter().map(|drive| drive.shards().live_bytes()).sum()
+    }
+
+    /// The bytes that the shards of an extent take.
+    pub(crate) fn stored(&self, extent: ExtentId) -> u64 {
+        let held = self.drives.serving().into_iter().filter_map(|drive| drive.held(extent).ok());
+        held.flatten().filter_map(|held| held.len).sum()
+    }
+
+    pub(crate) fn census(&self) -> MutexGuard<'_, Census> {
+        lock(&self.census)
+    }
+
+    /// Whether the census holds for the drives as they are now.
+    pub(crate) fn is_counted(&self) -> bool {
+        !self.needs_count.load(Ordering::SeqCst)
+            && self.census().stamp == Some(self.drives.members().stamp())
+    }
+
+    /// Something is not as it was counted.
+    pub(crate) fn count_again(&self) {
+        self.needs_count.store(true, Ordering::SeqCst);
+    }
+
+    pub(crate) fn begin_count(&self) {
+        if !self.is_counted() {
+            self.census().stamp = None;
+            self.needs_count.store(false, Ordering::SeqCst);
+        }
+    }
+
+    /// Asks for another count as soon as one of the extents that are being written gets its row.
+    pub(crate) fn doubt_unfinished(&self) {
+        self.doubtful_before.fetch_max(self.next.load(Ordering::SeqCst), Ordering::SeqCst);
+    }
+
+    /// An extent has got its row.
+    pub(crate) fn committed(&self, extent: ExtentId) {
+        if extent.counter < self.doubtful_before.load(Ordering::SeqCst) {
+            self.count_again();
+        }
+    }
+
+    fn note_request(&self) {
+        // Read first, so that cores do not take the line of the cache from each other.
+        if !self.had_request.load(Ordering::Relaxed) {
+            self.had_request.store(true, Ordering::Relaxed);
+        }
+    }
+
+    /// Whether anybody has begun to read or write since the last call.
+    pub(crate) fn is_in_demand(&self) -> bool {
+        self.had_request.swap(false, Ordering::Relaxed)
     }
 }
 
-/// What the drive holds of a run.
-pub(crate) fn shard_of(&ExtentRun { extent, offset, len }: &ExtentRun) -> ShardRange {
-    ShardRange { extent, shard: ONLY_SHARD, offset, len }
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

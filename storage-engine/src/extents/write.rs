@@ -1,4 +1,5 @@
-//! Writing the bytes of one body as new extents. Nothing is committed here.
+//! Writing the bytes of one body as new extents, and extents in new layouts. Nothing is committed
+//! here.
 
 use std::sync::Arc;
 
@@ -6,30 +7,21 @@ use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
 use crc_fast::{CrcAlgorithm, Digest};
 
-use super::{Extents, ONLY_SHARD};
-use crate::limits::BLOCK_LEN;
+use super::{Extent, Extents, Layout, Stripes};
+use crate::format::roster::Slot;
 use crate::metadata::command::NewExtent;
-use crate::ports::{DriveError, Fragment, LaneNumber, Receipt, ShardKey, SmallShard};
+use crate::planted::PlantedBug;
+use crate::ports::{Drive, DriveError, ReadError, SmallShard};
 
-/// The most bytes of one extent, so that large objects spread over drives one day.
+/// The most bytes of one extent, so that large objects spread over the drives.
 const EXTENT_MAX: u64 = 64 << 20;
 
 /// Writes one body. Dropping it releases what it wrote.
 pub(crate) struct ExtentWriter {
     group: GroupId,
-    open: Option<OpenExtent>,
-    closed: Vec<NewExtent>,
-    receipts: Vec<Receipt>,
+    open: Option<(Extent, Stripes, Digest)>,
+    closed: Vec<(Extent, Option<Stripes>)>,
     written: Written,
-}
-
-/// The extent to which fragments are being written.
-struct OpenExtent {
-    id: ExtentId,
-    lane: LaneNumber,
-    len: u64,
-    fragments: u32,
-    crc: Digest,
 }
 
 /// Extents that were written and that no command has named yet. Dropping it releases them.
@@ -49,7 +41,7 @@ impl Written {
 impl Drop for Written {
     fn drop(&mut self) {
         if !self.ids.is_empty() {
-            self.extents.drive.abandon(std::mem::take(&mut self.ids));
+            self.extents.drives.serving().iter().for_each(|drive| drive.abandon(self.ids.clone()));
         }
     }
 }
@@ -57,8 +49,73 @@ impl Drop for Written {
 impl Extents {
     /// A writer of extents that a command of this group will name.
     pub(crate) fn writer(self: &Arc<Self>, group: GroupId) -> ExtentWriter {
+        self.note_request();
         let written = Written { extents: Arc::clone(self), ids: Vec::new() };
-        ExtentWriter { group, open: None, closed: Vec::new(), receipts: Vec::new(), written }
+        ExtentWriter { group, open: None, closed: Vec::new(), written }
+    }
+
+    /// Reads an extent from wherever it is, and queues the shards of its layout that are not
+    /// `whole`. They get their last fragments only if the checksum of the extent agrees.
+    pub(crate) async fn rewrite(
+        self: &Arc<Self>,
+        extent: &Extent,
+        whole: &[(Slot, u16)],
+    ) -> Result<Stripes, ReadError> {
+        let mut stripes = Stripes::new(self, extent, whole);
+        let mut reader = self.reader(extent.group, extent.whole());
+        let (mut crc, mut left) = (Digest::new(CrcAlgorithm::Crc64Nvme), extent.len);
+        let error = loop {
+            if stripes.is_idle() {
+                return Ok(stripes);
+            }
+            let piece = match reader.next().await {
+                Some(Ok(piece)) => piece,
+                Some(Err(error)) => break error,
+                None => return Ok(stripes),
+            };
+            crc.update(&piece);
+            left -= piece.len() as u64;
+            if left == 0 && crc.finalize() != extent.crc64 {
+                break ReadError::Corrupt { extent: extent.id, offset: 0 };
+            }
+            stripes.push([piece], left == 0).await;
+        };
+        // So that what was queued can be found, and released.
+        stripes.flush().await;
+        Err(error)
+    }
+
+    fn place(&self, id: ExtentId) -> Result<Layout, DriveError> {
+        if !self.drives.is_many() {
+            return Ok(Layout::only());
+        }
+        let mut layout = self.targets()?.place(id).ok_or(DriveError::Full)?;
+        if self.limits.planted.is(PlantedBug::TwoShardsOnOneDrive) {
+            layout.drives[0] = layout.drives[layout.drives.len() - 1];
+        }
+        Ok(layout)
+    }
+
+    /// Makes all shards of a new extent durable. Those whose drives have failed or filled up are
+    /// computed from the others, for other drives: what is acknowledged has its full parity.
+    async fn complete(
+        self: &Arc<Self>,
+        extent: &mut Extent,
+        mut stripes: Stripes,
+    ) -> Result<(), DriveError> {
+        let mut whole = Vec::new();
+        for others in (0..self.drives.members().pools().count()).rev() {
+            whole.extend(stripes.flush().await);
+            if extent.layout.shards().all(|shard| whole.contains(&shard)) {
+                return Ok(());
+            }
+            if others > 0 {
+                self.doubt_unfinished();
+                extent.layout = self.targets()?.mend(extent, &whole).ok_or(DriveError::Full)?;
+                stripes = self.rewrite(extent, &whole).await.map_err(|_| stripes.error())?;
+            }
+        }
+        Err(stripes.error())
     }
 }
 
@@ -76,93 +133,52 @@ impl ExtentWriter {
         is_end: bool,
     ) -> Result<(), DriveError> {
         let Written { extents, ids } = &mut self.written;
-        let mut extent = self.open.take().unwrap_or_else(|| {
-            let (id, lane) = (extents.next_id(), extents.drive.choose_lane());
-            ids.push(id);
-            OpenExtent { id, lane, len: 0, fragments: 0, crc: Digest::new(CrcAlgorithm::Crc64Nvme) }
-        });
-        let key = ShardKey { extent: extent.id, shard: ONLY_SHARD, fragment: extent.fragments };
-        let shard_offset = u32::try_from(extent.len).expect("an extent is bounded");
+        let (mut extent, mut stripes, mut crc) = match self.open.take() {
+            Some(open) => open,
+            None => {
+                let id = extents.next_id();
+                let extent =
+                    Extent { group: self.group, id, len: 0, crc64: 0, layout: extents.place(id)? };
+                ids.push(id);
+                let stripes = Stripes::new(extents, &extent, &[]);
+                (extent, stripes, Digest::new(CrcAlgorithm::Crc64Nvme))
+            }
+        };
         for piece in &payload {
-            extent.crc.update(piece);
+            crc.update(piece);
             extent.len += piece.len() as u64;
         }
-        extent.fragments += 1;
-        let last = is_end || extent.len + extents.fragment_max as u64 > EXTENT_MAX;
-        let checksums = block_checksums(&payload);
-        let fragment = Fragment { key, group: self.group, shard_offset, last, payload, checksums };
-        self.receipts.push(extents.drive.append(extent.lane, fragment).await?);
+        let last = is_end || extent.len + extents.limits.fragment_max as u64 > EXTENT_MAX;
+        stripes.push(payload, last).await;
+        stripes.let_go().await;
+        stripes.suffice()?;
         if last {
-            self.closed.push(new_extent(extent.id, extent.len, extent.crc.finalize()));
+            self.closed.push((Extent { crc64: crc.finalize(), ..extent }, Some(stripes)));
         } else {
-            self.open = Some(extent);
+            self.open = Some((extent, stripes, crc));
         }
         Ok(())
     }
 
-    /// Makes an extent of a small body, which the log writes together with its command.
+    /// Makes an extent of a small body. The log writes it together with its command, and picks its
+    /// drives.
     pub(crate) fn small(&mut self, bytes: Bytes) -> SmallShard {
-        let extent = self.written.extents.next_id();
-        self.closed.push(new_extent(extent, bytes.len() as u64, crate::format::crc64(&bytes)));
-        SmallShard { extent, checksums: crate::format::block_checksums(&bytes), bytes }
+        let (id, len) = (self.written.extents.next_id(), bytes.len() as u64);
+        let (crc64, layout) = (crate::format::crc64(&bytes), Layout::only());
+        self.closed.push((Extent { group: self.group, id, len, crc64, layout }, None));
+        SmallShard { extent: id, checksums: crate::format::block_checksums(&bytes), bytes }
     }
 
     /// Makes what was appended durable, and returns the extents in order.
     pub(crate) async fn flush(self) -> Result<(Vec<NewExtent>, Written), DriveError> {
         debug_assert!(self.open.is_none(), "the last bytes end their extent");
-        if !self.receipts.is_empty() {
-            self.written.extents.drive.flush(self.receipts).await?;
-        }
-        Ok((self.closed, self.written))
-    }
-}
-
-/// An extent on one drive: one copy, no erasure code.
-fn new_extent(id: ExtentId, len: u64, crc64: u64) -> NewExtent {
-    NewExtent { id, geometry: 0, code: 0, drives: vec![0], len, crc64 }
-}
-
-/// The plain checksum of each 64 KiB block of a payload that consists of several pieces.
-fn block_checksums(pieces: &[Bytes]) -> Vec<u64> {
-    let new = || Digest::new(CrcAlgorithm::Crc64Nvme);
-    let mut checksums = Vec::new();
-    let mut digest = new();
-    let mut room = BLOCK_LEN;
-    for piece in pieces {
-        let mut left = &piece[..];
-        while !left.is_empty() {
-            let (now, later) = left.split_at(left.len().min(room));
-            digest.update(now);
-            room -= now.len();
-            left = later;
-            if room == 0 {
-                checksums.push(digest.finalize());
-                digest = new();
-                room = BLOCK_LEN;
+        let mut all = Vec::with_capacity(self.closed.len());
+        for (mut extent, stripes) in self.closed {
+            if let Some(stripes) = stripes {
+                Box::pin(self.written.extents.complete(&mut extent, stripes)).await?;
             }
+            all.push(extent.into_new());
         }
-    }
-    if room < BLOCK_LEN {
-        checksums.push(digest.finalize());
-    }
-    checksums
-}
-
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    proptest! {
-        #[test]
-        fn checksums_do_not_depend_on_the_pieces(
-            cuts in proptest::collection::vec(1..100_000_usize, 1..6),
-        ) {
-            let whole: Vec<u8> = (0..cuts.iter().sum::<usize>()).map(|i| u8::try_from(i % 251).expect("small")).collect();
-            let mut bytes = Bytes::from(whole.clone());
-            let pieces: Vec<_> = cuts.iter().map(|cut| bytes.split_to(*cut)).collect();
-            prop_assert_eq!(block_checksums(&pieces), crate::format::block_checksums(&whole));
-        }
+        Ok((all, self.written))
     }
 }

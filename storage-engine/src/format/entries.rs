@@ -9,8 +9,10 @@
 //! | 8 | 8 | last file sequence that was kept |
 //! | 16 | 8 | checksum of the batch that holds it; 0 if nothing was kept |
 //! | 24 | 4 | writer epoch of this start |
+//! | 28 | 8 | only with several drives: generation of the segment that this one follows |
 //!
-//! Bytes of earlier segments after the kept sequence are ignored for ever.
+//! Bytes of earlier segments after the kept sequence are ignored for ever, and so are all segments
+//! between the one that is followed and this one.
 //!
 //! `EpochStart` (its header carries the group, and the record's term and index in that group):
 //! version 1 (1 byte), 3 zero bytes, writer epoch (4 bytes), node id (16 bytes). It closes every
@@ -44,16 +46,19 @@ pub struct Start {
     pub kept_checksum: u64,
     /// The writer epoch of the start.
     pub epoch: WriterEpoch,
+    /// With several drives: segments after this generation, and before its own, were abandoned.
+    pub follows: Option<u64>,
 }
 
 impl Start {
     /// Its bytes.
-    pub fn encode(&self) -> [u8; 28] {
-        let mut out = [0; 28];
+    pub fn encode(&self) -> Vec<u8> {
+        let mut out = vec![0; 28];
         out[0] = VERSION;
         out[8..16].copy_from_slice(&self.kept_sequence.to_le_bytes());
         out[16..24].copy_from_slice(&self.kept_checksum.to_le_bytes());
         out[24..].copy_from_slice(&self.epoch.0.to_le_bytes());
+        out.extend(self.follows.iter().flat_map(|generation| generation.to_le_bytes()));
         out
     }
 
@@ -65,6 +70,7 @@ impl Start {
             kept_sequence: fields.u64()?,
             kept_checksum: fields.u64()?,
             epoch: WriterEpoch(fields.u32()?),
+            follows: fields.end().is_err().then(|| fields.u64()).transpose()?,
         };
         fields.end()?;
         Ok(start)
@@ -213,7 +219,11 @@ mod tests {
 
     #[test]
     fn golden_v1() {
-        let start = Start { kept_sequence: 1, kept_checksum: 2, epoch: WriterEpoch(3) };
+        let start =
+            Start { kept_sequence: 1, kept_checksum: 2, epoch: WriterEpoch(3), follows: None };
+        let named = Start { follows: Some(4), ..start };
+        assert_eq!(named.encode(), [start.encode(), vec![4, 0, 0, 0, 0, 0, 0, 0]].concat());
+        assert_eq!(Start::parse(&named.encode()), Ok(named));
         let golden = "01000000000000000100000000000000020000000000000003000000";
         assert_eq!(hex(&start.encode()), golden);
         assert_eq!(Start::parse(&start.encode()), Ok(start));

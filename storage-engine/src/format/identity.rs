@@ -3,7 +3,7 @@
 //! | offset | bytes | field |
 //! |---|---|---|
 //! | 0 | 4 | magic `CDRV` |
-//! | 4 | 1 | version, 1 |
+//! | 4 | 1 | version: 1, or 2 in a store of several drives |
 //! | 5 | 1 | state: 1 forming, 2 formed |
 //! | 6 | 1 | mount point: 1 if the folder was the root of a mounted file system |
 //! | 7 | 1 | parity of the roster |
@@ -20,6 +20,7 @@
 //! | 106 | 2 | number of removed drives, r |
 //! | 108 | 16 d | drive ids |
 //! | .. | 16 r | removed drive ids |
+//! | .. | .. | version 2: see [`super::roster`] |
 //! | .. | 8 | CRC-64/NVME of all before |
 //!
 //! Every version ends with that checksum, so a reader checks it first and can tell a newer version
@@ -28,12 +29,14 @@
 
 use coffer_types::{DriveId, NodeId, StoreId};
 
+use super::roster::{Roster, RosterEpoch};
 use super::store_key::StoreKeyId;
 use super::{Fields, FormatError, seal, unseal};
 use crate::limits::{PAGE_LEN, SEGMENT_LENS};
 
 const MAGIC: [u8; 4] = *b"CDRV";
 const VERSION: u8 = 1;
+const VERSION_MANY: u8 = 2;
 /// The most drives of a roster: a bound for parsers, far above what one node has.
 const ROSTER_MAX: usize = 4096;
 
@@ -53,28 +56,6 @@ pub enum FormState {
     Forming,
     /// All drives of the node have theirs.
     Formed,
-}
-
-/// Orders rosters: a later term wins, then a later counter.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RosterEpoch {
-    /// The term of the writable start that made the roster.
-    pub term: u64,
-    /// Counts within the term.
-    pub counter: u64,
-}
-
-/// The drives of a node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Roster {
-    /// How many drives may be lost.
-    pub parity: u8,
-    /// Tells which of two rosters is newer.
-    pub epoch: RosterEpoch,
-    /// All drives.
-    pub drives: Vec<DriveId>,
-    /// Drives that were members once and must not come back.
-    pub removed: Vec<DriveId>,
 }
 
 /// The contents of `drive.id`.
@@ -107,7 +88,7 @@ impl Identity {
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(256);
         out.extend_from_slice(&MAGIC);
-        out.push(VERSION);
+        out.push(if self.roster.is_many() { VERSION_MANY } else { VERSION });
         out.push(match self.state {
             FormState::Forming => 1,
             FormState::Formed => 2,
@@ -131,6 +112,9 @@ impl Identity {
         for drive in self.roster.drives.iter().chain(&self.roster.removed) {
             out.extend_from_slice(drive.as_bytes());
         }
+        if self.roster.is_many() {
+            self.roster.encode_seats(&mut out);
+        }
         seal(out)
     }
 
@@ -143,7 +127,7 @@ impl Identity {
         let mut fields = Fields::new(unseal(bytes)?);
         fields.take(4)?;
         let version = fields.u8()?;
-        if version != VERSION {
+        if ![VERSION, VERSION_MANY].contains(&version) {
             return Err(FormatError::Version(version));
         }
         let state = match fields.u8()? {
@@ -174,7 +158,11 @@ impl Identity {
         let mut list = |len: usize| -> Result<Vec<DriveId>, FormatError> {
             (0..len).map(|_| Ok(DriveId::from_bytes(fields.array()?))).collect()
         };
-        let roster = Roster { parity, epoch, drives: list(drives)?, removed: list(removed)? };
+        let (drives, removed) = (list(drives)?, list(removed)?);
+        let mut roster = Roster { parity, epoch, drives, removed, ..Roster::default() };
+        if version == VERSION_MANY {
+            roster.parse_seats(&mut fields)?;
+        }
         fields.end()?;
         Ok(Self {
             drive,
@@ -196,6 +184,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::format::roster::{Seat, StartNumber};
     use crate::format::testing::{hex, mutations};
 
     pub(super) fn sample() -> Identity {
@@ -214,6 +203,7 @@ mod tests {
                 epoch: RosterEpoch { term: 7, counter: 8 },
                 drives: vec![DriveId::from_bytes([1; 16])],
                 removed: vec![DriveId::from_bytes([9; 16])],
+                ..Roster::default()
             },
         }
     }
@@ -231,6 +221,25 @@ mod tests {
         assert_eq!(hex(&bytes[..bytes.len() - 8]), golden);
         assert_eq!(hex(&bytes[bytes.len() - 8..]), "d3b44b200c81b5b0");
         assert_eq!(Identity::parse(&bytes), Ok(sample()));
+    }
+
+    #[test]
+    fn golden_v2() {
+        let mut identity = sample();
+        let seat = Seat {
+            path: "/a".into(),
+            is_mount: true,
+            is_behind: true,
+            is_draining: false,
+            left_at: Some(4),
+        };
+        identity.roster.seats.push(seat);
+        identity.roster.start = StartNumber { term: 1, generation: 2 };
+        identity.roster.log_floor = 3;
+        let bytes = identity.encode();
+        let golden = "01000000000000000200000000000000030000000000000005040000000000000002002f61";
+        assert_eq!((bytes[4], hex(&bytes[140..bytes.len() - 8]).as_str()), (2, golden));
+        assert_eq!(Identity::parse(&bytes), Ok(identity));
     }
 
     #[test]

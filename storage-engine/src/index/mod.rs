@@ -29,6 +29,7 @@ mod checkpoint;
 mod database;
 pub mod dump;
 mod error;
+mod mirror;
 mod open;
 mod overlay;
 mod range;

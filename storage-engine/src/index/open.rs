@@ -17,6 +17,7 @@ use super::Position;
 use super::backend::{BackendState, FileBackend};
 use super::database::{self, Base, Loaded};
 use super::error::OpenIndexError;
+use super::mirror::Mirror;
 use super::shared::{Index, Opened, Shared};
 use super::writer::IndexWriter;
 use crate::ports::{File, FileSystem, OpenMode};
@@ -59,7 +60,7 @@ impl Index {
         options: &IndexOptions,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
         let file = existing(file_system, path)?;
-        open_file(file, &Arc::new(options.clone())).map(Shared::start)
+        open_file(Mirror::of(file), &Arc::new(options.clone())).map(Shared::start)
     }
 }
 
@@ -100,12 +101,12 @@ fn settle(file: &Arc<dyn File>) -> Result<(), OpenIndexError> {
 
 /// Opens a file where its last checkpoint left it.
 pub(super) fn open_file(
-    file: Arc<dyn File>,
+    file: Arc<Mirror>,
     options: &Arc<IndexOptions>,
 ) -> Result<Opened, OpenIndexError> {
-    settle(&file)?;
+    settle(&(Arc::clone(&file) as _))?;
     let state = Arc::new(BackendState::default());
-    let backend = FileBackend { file: Arc::clone(&file), state: Arc::clone(&state) };
+    let backend = FileBackend { file: Arc::clone(&file) as _, state: Arc::clone(&state) };
     let (loaded, repaired) = open_database(backend, &state, options)?;
     Ok(Opened { file, state, loaded, repaired })
 }
@@ -195,9 +196,9 @@ pub(super) fn build(
     fill: impl FnOnce(&WriteTransaction) -> Result<(), redb::Error>,
 ) -> Result<(Index, IndexWriter), OpenIndexError> {
     let unfinished = with_suffix(path, ".tmp");
-    let created = replace(file_system, &unfinished).map_err(OpenIndexError::Io)?;
+    let created = Mirror::of(replace(file_system, &unfinished).map_err(OpenIndexError::Io)?);
     let state = Arc::new(BackendState::default());
-    let backend = FileBackend { file: Arc::clone(&created), state: Arc::clone(&state) };
+    let backend = FileBackend { file: Arc::clone(&created) as _, state: Arc::clone(&state) };
     let refused = |error: redb::Error| {
         state.fence();
         database::refusal(&error, &state)

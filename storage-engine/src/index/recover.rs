@@ -16,7 +16,9 @@ impl Shared {
     pub(super) fn read_on(&self, store: &mut Store) {
         store.state.fence();
         store.database = None;
-        if let Ok(Loaded { database, base }) = open_shadow(&self.file, &self.options) {
+        if let Ok(Loaded { database, base }) =
+            open_shadow(&(Arc::clone(&self.file) as _), &self.options)
+        {
             store.database = Some(database);
             let order = self.phase();
             self.publish(&order, |now| over(base, now));

@@ -12,6 +12,7 @@ use super::Position;
 use super::backend::BackendState;
 use super::database::{Base, Loaded};
 use super::error::CheckpointError;
+use super::mirror::Mirror;
 use super::open::IndexOptions;
 use super::overlay::Overlay;
 use super::view::IndexView;
@@ -99,7 +100,7 @@ pub(super) enum Phase {
 
 /// The parts of an index that was just opened.
 pub(super) struct Opened {
-    pub(super) file: Arc<dyn File>,
+    pub(super) file: Arc<Mirror>,
     pub(super) state: Arc<BackendState>,
     pub(super) loaded: Loaded,
     pub(super) repaired: bool,
@@ -122,7 +123,7 @@ pub(super) struct Shared {
     phase: Mutex<Phase>,
     /// Held while a checkpoint writes.
     store: Mutex<Store>,
-    pub(super) file: Arc<dyn File>,
+    pub(super) file: Arc<Mirror>,
     repaired: bool,
 }
 
@@ -196,6 +197,11 @@ impl Index {
     /// The index as it is now. Takes no lock.
     pub fn view(&self) -> IndexView {
         IndexView::new(self.shared.snapshot())
+    }
+
+    /// The copies of its file.
+    pub(crate) fn mirror(&self) -> &Arc<Mirror> {
+        &self.shared.file
     }
 
     /// Its state.

@@ -44,6 +44,15 @@ pub struct NewExtent {
     pub crc64: u64,
 }
 
+/// An extent whose shards in a new layout are durable.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MovedExtent {
+    /// The geometry and the drives that its row must still have.
+    pub from: (u8, Vec<u16>),
+    /// What it is from now on.
+    pub to: NewExtent,
+}
+
 /// A new version of a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutVersion {
@@ -337,6 +346,8 @@ pub enum Command {
     },
     /// Data group: a version comes back from a backup.
     RestoreVersion(Box<RestoreVersion>),
+    /// Any group: extents lie on other drives from now on. Without any, it changes nothing.
+    MoveExtents(Vec<MovedExtent>),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -410,6 +421,20 @@ impl Command {
         }
     }
 
+    /// The extents to which the command gives their first row.
+    pub(crate) fn new_extents(&mut self) -> &mut [NewExtent] {
+        match self {
+            Self::PutVersion(PutVersion { extents, .. })
+            | Self::PutPart(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
+            Self::RestoreVersion(restore) => match &mut restore.version {
+                Restored::Whole(put) => &mut put.extents,
+                _ => &mut [],
+            },
+            Self::Audited(_, command) => command.new_extents(),
+            _ => &mut [],
+        }
+    }
+
     /// Whether the command only removes, and so may use the reserve of a full drive.
     pub fn frees_space(&self) -> bool {
         match self {
@@ -418,6 +443,7 @@ impl Command {
             | Self::FreeName { .. }
             | Self::DeleteVersion { .. }
             | Self::Collected { .. }
+            | Self::MoveExtents(_)
             | Self::AbortUpload { .. }
             | Self::ForgetCompletions { .. }
             | Self::DropPrefix { .. }

@@ -26,6 +26,9 @@ pub enum MetadataError {
     /// more writes until the next start.
     #[error("the drive takes no more writes until restart: {0}")]
     DriveFailed(String),
+    /// Too few drives are in service for a write. Reads go on as far as they can.
+    #[error("{0}")]
+    TooFewDrives(String),
     /// A command names a group that the store does not have: a bug in the caller.
     #[error("the store has no group {group}")]
     NoGroup {
@@ -58,6 +61,7 @@ impl From<DriveError> for MetadataError {
         match error {
             DriveError::Full => Self::DriveFull,
             DriveError::Failed(why) => Self::DriveFailed(why),
+            DriveError::TooFew(why) => Self::TooFewDrives(why),
             DriveError::NotNow(_) | DriveError::Closing => Self::Unavailable,
         }
     }
@@ -68,7 +72,9 @@ impl MetadataError {
     pub fn kind(&self) -> ErrorKind {
         match self {
             Self::DriveFull => ErrorKind::Full,
-            Self::DriveFailed(_) | Self::Unavailable => ErrorKind::Unavailable,
+            Self::DriveFailed(_) | Self::TooFewDrives(_) | Self::Unavailable => {
+                ErrorKind::Unavailable
+            }
             Self::Index(_) | Self::NoGroup { .. } => ErrorKind::Internal,
             Self::Row { .. } => ErrorKind::Corrupt,
         }

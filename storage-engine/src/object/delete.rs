@@ -38,7 +38,7 @@ pub(crate) async fn delete(store: &Store, delete: DeleteObject) -> Result<Delete
     if unconditional && version.is_none() && target.row.versioning == Versioning::Off {
         // If there is nothing to delete, nothing needs to be logged: the view includes every
         // acknowledged write.
-        if query::current(target.key(&key))?.is_none() {
+        if query::current(target.key(&key))?.is_none() && store.is_settled() {
             return Ok(DeleteDone { version: None, delete_marker: false });
         }
     }

@@ -3,7 +3,7 @@
 use std::pin::Pin;
 
 use bytes::Bytes;
-use coffer_types::{ObjectKey, PartNumber};
+use coffer_types::{GroupId, ObjectKey, PartNumber};
 use futures::{Stream, StreamExt, stream};
 
 use super::find::{self, Found};
@@ -99,6 +99,7 @@ pub(crate) async fn get(store: &Store, get: GetObject) -> Result<ObjectRead, Obj
         None => cut(&extents, 0, first, len),
         Some(holder) => query::runs(&target.view, target.bucket, holder, &info.parts, first, len)?,
     };
+    let group = target.group;
     drop(target);
     let named = || DamagedVersion {
         bucket: Some(get.bucket.name().clone()),
@@ -106,7 +107,7 @@ pub(crate) async fn get(store: &Store, get: GetObject) -> Result<ObjectRead, Obj
         version: info.version,
         seq,
     };
-    let body = open(store, &runs, named).await?;
+    let body = open(store, group, &runs, named).await?;
     drop(pass);
     Ok(ObjectRead { info, range, body })
 }
@@ -128,13 +129,14 @@ fn wanted_range(
 /// `version` names the version to report if they cannot be read.
 pub(crate) async fn open(
     store: &Store,
+    group: GroupId,
     runs: &[ExtentRun],
     version: impl Fn() -> DamagedVersion,
 ) -> Result<ByteStream, ObjectError> {
     if runs.is_empty() {
         return Ok(stream::empty().boxed());
     }
-    let opened = store.extents().open(runs).await;
+    let opened = store.extents().open(group, runs).await;
     Ok(match opened.map_err(|error| failed(store, &version(), error))? {
         Opened::Whole(bytes) => stream::once(std::future::ready(Ok(bytes))).boxed(),
         Opened::Pieces(body) => {
@@ -155,7 +157,9 @@ fn failed(store: &Store, version: &DamagedVersion, error: ReadError) -> ObjectEr
     }
     tracing::error!(version = name, %error, "bytes of an object could not be read");
     let error = ObjectError::from(error);
-    store.failed_reads().note(version, &error);
+    if store.failed_reads().note(version, &error) {
+        store.extents().count_again();
+    }
     error
 }
 

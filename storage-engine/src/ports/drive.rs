@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! choose_lane ─► append .. append ─► flush        fragments durable and findable
-//! read, stream                                    verified, extents leased while they stream
+//! read, stream                                    verified
 //! release ─► checkpoint                           forgotten, and durably so
 //! ```
 //!
@@ -59,13 +59,12 @@ pub trait Drive: Send + Sync + Debug + 'static {
     fn read(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>>;
 
     /// Reads runs one after the other, in verified pieces of up to a few hundred KiB. Together, the
-    /// pieces are exactly the bytes of the runs. The extents are leased from the call on until the
-    /// stream is dropped. The stream ends after an error; the pieces before the error are valid.
+    /// pieces are exactly the bytes of the runs. The stream ends after an error; the pieces before
+    /// the error are valid.
     fn stream(&self, ranges: Vec<ShardRange>) -> BoxStream<'static, Result<Bytes, ReadError>>;
 
-    /// Whether a stream of this drive has a lease on the extent. Code that releases extents must
-    /// check this, after waiting for all readers that may not have their leases yet.
-    fn is_leased(&self, extent: ExtentId) -> bool;
+    /// What the drive has of an extent, by the numbers of the shards. Reads none of their bytes.
+    fn held(&self, extent: ExtentId) -> Result<Vec<HeldShard>, ReadError>;
 
     /// Forgets the shards of extents that no row refers to: from now on, reads report them as
     /// absent. Unknown extents are not an error. The release is durable after [`Self::checkpoint`].
@@ -154,6 +153,17 @@ impl Receipt {
     }
 }
 
+/// A shard of which a drive has something.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HeldShard {
+    /// Its number in its extent.
+    pub shard: u16,
+    /// Its length; `None` if its last fragment is not there.
+    pub len: Option<u64>,
+    /// Whether all fragments are there, and none is known to be damaged.
+    pub is_whole: bool,
+}
+
 /// A run of bytes of one shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShardRange {
@@ -202,6 +212,9 @@ pub enum DriveError {
     /// The drive failed and takes no more writes.
     #[error("the drive failed: {0}")]
     Failed(String),
+    /// Too few of the store's drives are in service; the text says which are missing.
+    #[error("{0}")]
+    TooFew(String),
     /// The drive is closing.
     #[error("the drive is closing")]
     Closing,

@@ -4,7 +4,7 @@
 use std::fmt::Debug;
 use std::io::{self, IoSlice};
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -77,6 +77,11 @@ pub trait FileSystem: Send + Sync + Debug + 'static {
     /// The id of the folder that the path leads to. While a folder is locked, no other folder can
     /// get its id, even if the locked one is deleted.
     fn folder_id(&self, path: &Path) -> io::Result<FolderId>;
+
+    /// The same path, independent of the working folder. It need not exist.
+    fn absolute(&self, path: &Path) -> PathBuf {
+        path.to_owned()
+    }
 
     /// Size and free bytes of the file system that the path is on.
     fn space(&self, path: &Path) -> io::Result<Space>;

@@ -13,8 +13,8 @@ pub mod suite;
 mod target;
 
 pub use drive::{
-    Drive, DriveError, DriveStatus, Fragment, LaneNumber, ReadError, Receipt, ShardRange,
-    SmallShard, WriteClass,
+    Drive, DriveError, DriveStatus, Fragment, HeldShard, LaneNumber, ReadError, Receipt,
+    ShardRange, SmallShard, WriteClass,
 };
 pub(crate) use file_system::write_zeros;
 pub use file_system::{File, FileLock, FileSystem, FolderId, OpenMode, Space};

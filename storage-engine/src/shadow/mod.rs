@@ -214,6 +214,10 @@ impl FileSystem for ShadowFileSystem {
         }
     }
 
+    fn absolute(&self, path: &Path) -> PathBuf {
+        self.below.absolute(path)
+    }
+
     fn folder_id(&self, path: &Path) -> io::Result<FolderId> {
         match self.find_folder(&mut self.state(), path)? {
             Node::MadeFolder(number, _) => Ok(FolderId { device: u64::MAX, number }),

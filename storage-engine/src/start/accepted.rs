@@ -13,7 +13,7 @@ use coffer_types::{GroupId, VersionSeq, WriterEpoch};
 
 use super::loss::Loss;
 use super::versions::{CheckReport, check_bytes};
-use super::{Load, Loaded, load, refused};
+use super::{Load, Loaded, Member, load, refused};
 use crate::damage::DamagedVersion;
 use crate::drive::layout;
 use crate::drive::log::recovery::{Damage, Damaged};
@@ -53,7 +53,7 @@ fn left(loaded: &Loaded) -> Result<String, OpenError> {
         0 => String::new(),
         all => format!("; the bytes of {} are gone: {named}{others}", plural(all, "version")),
     };
-    let stored: u64 = loaded.shards.segments().iter().map(|(_, row)| row.live_bytes).sum();
+    let stored: u64 = loaded.members.iter().map(|member| member.shards.live_bytes()).sum();
     Ok(format!(
         "{} objects in {} are left, and their versions have {} bytes; none of the {stored} bytes \
          that are stored is deleted{gone}. `coffer check` shows the details",
@@ -86,9 +86,12 @@ fn count(loaded: &Loaded) -> Result<(usize, BucketStats), MetadataError> {
 /// with bytes in a touched segment, and versions whose commands are missing in the log. Small
 /// objects are stored next to their commands, so their bytes are missing, too.
 fn unreadable(loaded: &Loaded) -> Result<Vec<DamagedVersion>, OpenError> {
-    let untouched = untouched(loaded);
-    let doubtful = loaded.shards.extents_in(|segment| !untouched.contains(&segment));
-    let doubtful = doubtful.map_err(|error| refused(&error))?;
+    let mut doubtful = BTreeSet::new();
+    for member in &loaded.members {
+        let untouched = untouched(loaded, member);
+        let own = member.shards.extents_in(|segment| !untouched.contains(&segment));
+        doubtful.extend(own.map_err(|error| refused(&error))?);
+    }
     let is_missing = |of: GroupId, version: VersionSeq| {
         loaded.losses.iter().any(|loss| {
             matches!(loss, Loss::Tail { group, logged, .. } if *group == of && version.0 > *logged)
@@ -103,7 +106,7 @@ fn unreadable(loaded: &Loaded) -> Result<Vec<DamagedVersion>, OpenError> {
 }
 
 /// Segments in which a loss has destroyed nothing: their files are whole, and no start replays them.
-fn untouched(loaded: &Loaded) -> BTreeSet<u32> {
+fn untouched(loaded: &Loaded, member: &Member) -> BTreeSet<u32> {
     let is_rotten = |id| {
         let concerns = |loss: &Loss| matches!(loss, Loss::Rot(damage) if damage.segment == id);
         loaded.losses.iter().any(concerns)
@@ -114,17 +117,17 @@ fn untouched(loaded: &Loaded) -> BTreeSet<u32> {
         });
         info.header.is_ok() && info.missing == 0 && !is_replayed && !is_rotten(info.id)
     };
-    loaded.pool.segments().iter().filter(|info| is_untouched(info)).map(|info| info.id).collect()
+    member.pool.segments().iter().filter(|info| is_untouched(info)).map(|info| info.id).collect()
 }
 
 /// Changes damaged log files so that later starts do not report the same damage again: a truncated
 /// file is filled up with zeros, and a file without a readable header is renamed.
-fn settle_files(loaded: &Loaded) -> Result<(), OpenError> {
-    let (fs, paths) = (&loaded.world.file_system, loaded.pool.paths());
+fn settle_files(loaded: &Loaded, Member { pool, shards }: &Member) -> Result<(), OpenError> {
+    let (fs, paths) = (&pool.world().file_system, pool.paths());
     for loss in &loaded.losses {
         match loss {
             Loss::Cut { end: (segment, offset), missing } => {
-                let file = loaded.pool.file(*segment).map_err(|error| refused(&error))?;
+                let file = pool.file(*segment).map_err(|error| refused(&error))?;
                 // Not from `offset`, which is the start of a page: the bytes after it may be those of
                 // an object that can still be read.
                 let mut at = file.len().map_err(|error| refused(&error))?;
@@ -136,13 +139,15 @@ fn settle_files(loaded: &Loaded) -> Result<(), OpenError> {
                     at += zeros.len() as u64;
                 }
                 file.sync_data().map_err(|error| refused(&error))?;
-                let generation = loaded.pool.segment(*segment).and_then(|info| info.header.ok());
+                let generation = pool.segment(*segment).and_then(|info| info.header.ok());
                 let generation = generation.map_or(0, |header| header.generation.counter);
                 let to = Scanned { segment: *segment, generation, stream: Stream::Log, end };
-                let noted = loaded.shards.insert_found(&to, &[], &[]);
+                let noted = shards.insert_found(&to, &[], &[]);
                 noted.map_err(|error| refused(&error))?;
             }
-            Loss::Rot(Damage { segment, what: Damaged::Segment, .. }) => {
+            Loss::Rot(Damage { segment, what: Damaged::Segment, .. })
+                if pool.segment(*segment).is_some_and(|info| info.header.is_err()) =>
+            {
                 let path = paths.segment(*segment);
                 let mut aside = path.clone();
                 aside.add_extension("damaged");
@@ -158,8 +163,7 @@ fn settle_files(loaded: &Loaded) -> Result<(), OpenError> {
 
 /// Makes durable what is served from now on.
 pub(super) fn settle(mut loaded: Loaded) -> Result<Loaded, OpenError> {
-    let file_system = &loaded.world.file_system;
-    let folder = loaded.pool.paths().dumps();
+    let keepers = loaded.segments.set().members().keepers();
     // Also for a group whose index ends before the gap, so that no later start reports the same
     // gap.
     loaded.states.await_from(loaded.end.sequence + 1);
@@ -167,15 +171,20 @@ pub(super) fn settle(mut loaded: Loaded) -> Result<Loaded, OpenError> {
         if let Some(checkpoint) = group.writer.freeze().map_err(|error| refused(&error))? {
             checkpoint.run().map_err(|error| refused(&error))?;
         }
-        dump::write(file_system, &folder, &group.index.view()).map_err(|error| refused(&error))?;
+        for pool in &keepers {
+            dump::write(&pool.world().file_system, &pool.paths().dumps(), &group.index.view())
+                .map_err(|error| refused(&error))?;
+        }
     }
-    settle_files(&loaded)?;
-    let noted = layout::note_end(&**file_system, loaded.pool.paths(), loaded.end.sequence);
-    noted.map_err(|error| refused(&error))?;
-    let shards = &loaded.shards;
-    let before = WriterEpoch(u32::try_from(loaded.end.term).unwrap_or(u32::MAX));
-    shards.keep_unnamed(before).map_err(|error| refused(&error))?;
-    shards.checkpoint_now().map_err(|error| refused(&error))?;
+    for member @ Member { pool, shards } in &loaded.members {
+        settle_files(&loaded, member)?;
+        let noted = layout::note_end(&*pool.world().file_system, pool.paths(), loaded.end.sequence);
+        noted.map_err(|error| refused(&error))?;
+        let before = WriterEpoch(u32::try_from(loaded.end.term).unwrap_or(u32::MAX));
+        shards.keep_unnamed(before).map_err(|error| refused(&error))?;
+        shards.checkpoint_now().map_err(|error| refused(&error))?;
+    }
+    loaded.end.doubtful = None;
     loaded.report.accepted_loss = true;
     Ok(loaded)
 }

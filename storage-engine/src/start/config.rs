@@ -1,6 +1,7 @@
 //! How an engine is opened, and what its start reports.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use crate::error::OpenError;
 use crate::format::store_key::StoreKey;
@@ -36,7 +37,7 @@ pub enum Sizes {
 /// How to open an engine.
 #[derive(Clone)]
 pub struct EngineConfig {
-    /// The folder of each drive; one for now.
+    /// The folder of each drive.
     pub drives: Vec<PathBuf>,
     /// The key that seals secrets.
     pub store_key: StoreKeySource,
@@ -44,6 +45,25 @@ pub struct EngineConfig {
     pub sizes: Sizes,
     /// Start even if the log has lost acknowledged commands.
     pub accept_loss: bool,
+    /// How several drives protect each other.
+    pub protection: Protection,
+}
+
+/// How several drives protect each other.
+#[derive(Clone, Copy, Debug)]
+pub struct Protection {
+    /// So many drives may be lost, if that is more than their number gives by itself.
+    pub parity: u8,
+    /// How long a drive is waited for before its shards are written elsewhere.
+    pub heal_after: Duration,
+    /// Write even if the drives that are missing could have gone on without these.
+    pub accept_degraded: bool,
+}
+
+impl Default for Protection {
+    fn default() -> Self {
+        Self { parity: 0, heal_after: Duration::from_mins(15), accept_degraded: false }
+    }
 }
 
 impl EngineConfig {
@@ -51,7 +71,7 @@ impl EngineConfig {
         match self.drives.as_slice() {
             [root] => Ok(root),
             all => Err(OpenError::Refused(format!(
-                "this version serves exactly one drive, {} were given: name one folder",
+                "this works with exactly one drive, {} were given: name one folder",
                 all.len()
             ))),
         }
@@ -83,6 +103,8 @@ pub struct StartReport {
     /// Segment files that are missing although something refers to their contents, in words, one
     /// line each. The engine's status lists them, too, for as long as that is so.
     pub gone: Vec<String>,
+    /// Drives and folders that are not in service, and what to do, one line each.
+    pub left_out: Vec<String>,
     /// Whether acknowledged changes were lost, and that was accepted.
     pub accepted_loss: bool,
     /// Buckets that hold something and have lost their names.

@@ -1,12 +1,14 @@
 //! Opening the index of each group, or building it from its newest dump.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use coffer_types::GroupId;
 
-use super::{StartReport, refused};
+use super::{Member, StartReport, refused};
 use crate::commit::group_name;
-use crate::drive::layout::DrivePaths;
+use crate::drive::pool::SegmentPool;
 use crate::error::OpenError;
 use crate::index::{
     self, Index, IndexOptions, IndexWriter, OpenIndexError, Position, dump, set_aside,
@@ -14,104 +16,145 @@ use crate::index::{
 use crate::limits::Limits;
 use crate::metadata::state_machine::Group;
 use crate::metadata::tables::TABLES;
-use crate::ports::World;
+use crate::model::all_groups;
+use crate::ports::FileSystem;
 
-/// The path of a group's index file.
-pub(crate) fn path(paths: &DrivePaths, group: GroupId) -> PathBuf {
-    paths.indexes().join(format!("{}.redb", group_name(group)))
+/// The files of indexes and dumps on all drives.
+pub(super) struct Indexes<'a> {
+    members: &'a [Member],
+    limits: &'a Limits,
+    /// The drive on which each index is opened.
+    homes: BTreeMap<GroupId, &'a SegmentPool>,
 }
 
-fn options(group: GroupId, limits: &Limits) -> IndexOptions {
-    IndexOptions { name: group_name(group), tables: TABLES, cache_bytes: limits.index_cache }
+/// Orders positions in a group's log. A history that was abandoned has an older term, no matter how
+/// long it is.
+pub(super) fn rank(position: Position) -> (u64, u64) {
+    (position.term, position.index)
 }
 
-/// Opens a group's index. If the file is missing, damaged or of another group, or if `rebuild`
-/// gives a reason, a new index is built from the newest intact dump, or an empty one if there is no
-/// dump. The log that follows is replayed into it later.
-pub(crate) fn open(
-    world: &World,
-    paths: &DrivePaths,
-    group: GroupId,
-    limits: &Limits,
-    rebuild: Option<&str>,
-    report: &mut StartReport,
-) -> Result<Group, OpenError> {
-    let file_system = &world.file_system;
-    let path = path(paths, group);
-    let options = options(group, limits);
-    let is_there = file_system.exists(&path).map_err(|error| refused(&error))?;
-    let why = match rebuild {
-        Some(why) if is_there => why.to_owned(),
-        Some(_) => OpenIndexError::Absent.to_string(),
-        None => match Index::open_checked(file_system, &path, &options, limits.index_check_max) {
-            Ok((index, writer)) => {
-                return Ok(Group { id: group, index, writer });
-            }
-            Err(
-                error @ (OpenIndexError::Absent
-                | OpenIndexError::Damaged(_)
-                | OpenIndexError::Foreign { .. }),
-            ) => error.to_string(),
-            Err(error) => return Err(refused(&error)),
-        },
-    };
-    if is_there {
-        set_aside(file_system, &path).map_err(|error| refused(&error))?;
-    }
-    let (index, writer) = build(world, paths, group, &options, report)?;
-    if !report.formatted {
-        let from = index.view().position().index;
-        let name = &options.name;
-        let rebuilt = format!("{name}: {why}; rebuilt by replaying the log after command {from}");
-        report.rebuilt_indexes.push(rebuilt);
-    }
-    Ok(Group { id: group, index, writer })
-}
-
-/// The position in the log up to which a group's index is complete, if it opens.
-pub(super) fn position(
-    world: &World,
-    paths: &DrivePaths,
-    group: GroupId,
-    limits: &Limits,
-) -> Option<Position> {
-    index::position(&world.file_system, &path(paths, group), &options(group, limits)).ok()
-}
-
-/// Restores the index that was set aside.
-pub(super) fn put_back(world: &World, paths: &DrivePaths, group: GroupId) -> Result<(), OpenError> {
-    index::put_back(&world.file_system, &path(paths, group)).map_err(|error| refused(&error))
-}
-
-/// The position of a group's newest dump.
-pub(super) fn newest_dump(
-    world: &World,
-    paths: &DrivePaths,
-    group: GroupId,
-) -> Result<Option<Position>, OpenError> {
-    let kept = dump::kept(&world.file_system, &paths.dumps(), &group_name(group));
-    let kept = kept.map_err(|error| refused(&error))?;
-    Ok(kept.intact.first().map(|dump| dump.position))
-}
-
-fn build(
-    world: &World,
-    paths: &DrivePaths,
-    group: GroupId,
-    options: &IndexOptions,
-    report: &mut StartReport,
-) -> Result<(Index, IndexWriter), OpenError> {
-    let file_system = &world.file_system;
-    let survey = dump::newest_intact(file_system, &paths.dumps(), &options.name);
-    let survey = survey.map_err(|error| refused(&error))?;
-    for (path, error) in &survey.damaged {
-        report.damage.push(format!("the dump {} is damaged: {error}", path.display()));
-    }
-    let path = path(paths, group);
-    match survey.intact.first() {
-        Some(found) => {
-            dump::restore(file_system, &found.path, &path, options).map_err(|error| refused(&error))
+impl<'a> Indexes<'a> {
+    /// Finds the copy of each index that is furthest ahead. Any other is only older.
+    pub(super) fn find(members: &'a [Member], limits: &'a Limits) -> Self {
+        let mut found = Self { members, limits, homes: BTreeMap::new() };
+        for group in all_groups() {
+            let worth = |pool: &&SegmentPool| {
+                let position =
+                    (members.len() > 1).then(|| found.position_on(pool, group)).flatten();
+                (position.map(|it| (rank(it), it.sequence)), pool.can_checkpoint())
+            };
+            let home = members.iter().rev().map(|member| &*member.pool).max_by_key(worth);
+            found.homes.extend(home.map(|home| (group, home)));
         }
-        None => Index::create(file_system, &path, options).map_err(|error| refused(&error)),
+        found
+    }
+
+    fn file(&self, group: GroupId) -> (&Arc<dyn FileSystem>, PathBuf) {
+        let home = self.homes[&group];
+        (&home.world().file_system, home.paths().index(&group_name(group)))
+    }
+
+    fn options(&self, group: GroupId) -> IndexOptions {
+        IndexOptions {
+            name: group_name(group),
+            tables: TABLES,
+            cache_bytes: self.limits.index_cache,
+        }
+    }
+
+    /// Opens a group's index. If the file is missing, damaged or of another group, or if `rebuild`
+    /// gives a reason, a new index is built from the newest intact dump, or an empty one if there is
+    /// no dump. The log that follows is replayed into it later.
+    pub(super) fn open(
+        &self,
+        group: GroupId,
+        rebuild: Option<&str>,
+        report: &mut StartReport,
+    ) -> Result<Group, OpenError> {
+        let ((file_system, path), options) = (self.file(group), self.options(group));
+        let opened = |(index, writer): (Index, IndexWriter)| {
+            index.mirror().is_on(self.homes[&group].slot());
+            Group { id: group, index, writer }
+        };
+        let is_there = file_system.exists(&path).map_err(|error| refused(&error))?;
+        let why = match rebuild {
+            Some(why) if is_there => why.to_owned(),
+            Some(_) => OpenIndexError::Absent.to_string(),
+            None => {
+                match Index::open_checked(file_system, &path, &options, self.limits.index_check_max)
+                {
+                    Ok(found) => return Ok(opened(found)),
+                    Err(
+                        error @ (OpenIndexError::Absent
+                        | OpenIndexError::Damaged(_)
+                        | OpenIndexError::Foreign { .. }),
+                    ) => error.to_string(),
+                    Err(error) => return Err(refused(&error)),
+                }
+            }
+        };
+        if is_there {
+            set_aside(file_system, &path).map_err(|error| refused(&error))?;
+        }
+        let built = opened(self.build(group, report)?);
+        if !report.formatted {
+            let (name, from) = (&options.name, built.index.view().position().index);
+            let rebuilt =
+                format!("{name}: {why}; rebuilt by replaying the log after command {from}");
+            report.rebuilt_indexes.push(rebuilt);
+        }
+        Ok(built)
+    }
+
+    /// The position in the log up to which a group's index is complete, if it opens.
+    pub(super) fn position(&self, group: GroupId) -> Option<Position> {
+        self.position_on(self.homes[&group], group)
+    }
+
+    fn position_on(&self, pool: &SegmentPool, group: GroupId) -> Option<Position> {
+        let options = self.options(group);
+        index::position(&pool.world().file_system, &pool.paths().index(&options.name), &options)
+            .ok()
+    }
+
+    /// Restores the index that was set aside.
+    pub(super) fn put_back(&self, group: GroupId) -> Result<(), OpenError> {
+        let (file_system, path) = self.file(group);
+        index::put_back(file_system, &path).map_err(|error| refused(&error))
+    }
+
+    /// The position of a group's newest dump.
+    pub(super) fn newest_dump(&self, group: GroupId) -> Result<Option<Position>, OpenError> {
+        let mut newest = Vec::new();
+        for Member { pool, .. } in self.members {
+            let kept =
+                dump::kept(&pool.world().file_system, &pool.paths().dumps(), &group_name(group));
+            newest.extend(
+                kept.map_err(|error| refused(&error))?.intact.first().map(|it| it.position),
+            );
+        }
+        Ok(newest.into_iter().max_by_key(|position| rank(*position)))
+    }
+
+    fn build(
+        &self,
+        group: GroupId,
+        report: &mut StartReport,
+    ) -> Result<(Index, IndexWriter), OpenError> {
+        let ((file_system, path), options, mut intact) =
+            (self.file(group), self.options(group), Vec::new());
+        for Member { pool, .. } in self.members {
+            let survey = dump::newest_intact(file_system, &pool.paths().dumps(), &options.name);
+            let survey = survey.map_err(|error| refused(&error))?;
+            for (path, error) in &survey.damaged {
+                report.damage.push(format!("the dump {} is damaged: {error}", path.display()));
+            }
+            intact.extend(survey.intact);
+        }
+        match intact.iter().max_by_key(|dump| rank(dump.position)) {
+            Some(found) => dump::restore(file_system, &found.path, &path, &options)
+                .map_err(|error| refused(&error)),
+            None => Index::create(file_system, &path, &options).map_err(|error| refused(&error)),
+        }
     }
 }

@@ -33,7 +33,7 @@ impl Lineage {
     pub(super) fn contradicted_by(&self, batch: &ReadBatch<'_>) -> Option<GroupId> {
         let elsewhere = self.0.iter().find(|(_, position)| ends_elsewhere(position, batch));
         let is_wrong = |entry: &Entry<'_>| match entry {
-            Entry::Command { group, index, .. } => {
+            Entry::Command { group, index, term, .. } if *term >= batch.term => {
                 let position = self.0.get(group)?;
                 let is_applied = *index <= position.index;
                 let wrong = if is_applied {
@@ -43,7 +43,8 @@ impl Lineage {
                 };
                 wrong.then_some(*group)
             }
-            Entry::Shard { .. } => None,
+            // A command that was written again may have been applied from its first place.
+            _ => None,
         };
         elsewhere.map(|(group, _)| *group).or_else(|| batch.entries.iter().find_map(is_wrong))
     }

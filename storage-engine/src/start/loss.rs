@@ -33,6 +33,8 @@ pub(super) type SegmentPlace = (u32, u64);
 /// One proof of a loss.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Loss {
+    /// More drives are missing than the log has copies to spare; these are their paths.
+    Drives(String),
     /// Rot in the log, before the point up to which it is known to have been durable.
     Rot(Damage),
     /// An index knows later commands than the log.
@@ -94,6 +96,7 @@ pub(crate) enum Loss {
 impl fmt::Display for Loss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Drives(paths) => write!(f, "the newest changes may be only on {paths}"),
             Self::Rot(damage) => f.write_str(&describe(damage)),
             Self::Tail { group, logged, known, end: (segment, offset) } => write!(
                 f,

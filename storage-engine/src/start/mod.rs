@@ -12,40 +12,47 @@
 //! [`load`] changes neither the log nor object data: the offline check stops there.
 
 mod accepted;
+mod assemble;
 mod clock;
 mod config;
-pub(crate) mod indexes;
+mod indexes;
+pub(crate) mod life;
 mod lineage;
 pub(crate) mod loss;
+mod member;
+mod only;
 mod replay;
 mod room;
 #[cfg(test)]
 mod tests;
 mod versions;
 
-use std::collections::BTreeSet;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 
-use coffer_types::{ExtentId, GroupId, NodeId};
+use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use tokio::sync::OnceCell;
 
+use self::assemble::{Assembled, Folders};
+use self::member::LoadMember;
 use crate::background;
 use crate::bucket::BucketError;
 use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines, Released};
 use crate::damage::FailedReads;
 use crate::documents;
-use crate::drive::health::DriveHealth;
-use crate::drive::layout::{self, DrivePaths, OpenDrive, OpenedDrive, open_drive};
+use crate::drive::drives::{Absence, Drives};
+use crate::drive::layout::{self, OpenDrive, open_drive};
 use crate::drive::log::{self, LogEnd, LogSegments, OpenLog, StartedLog};
-use crate::drive::pool::SegmentPool;
-use crate::drive::shards::ShardIndex;
+use crate::drive::set::DriveSet;
 use crate::drive::{DriveRefused, LocalDrive};
 use crate::encryption::Sealer;
 use crate::error::{OpenError, chain};
 use crate::extents::Extents;
-use crate::format::identity::KNOWN_INCOMPATIBLE;
+use crate::format::identity::{Identity, KNOWN_INCOMPATIBLE};
+use crate::format::roster::Slot;
+use crate::format::store_key::StoreKey;
 use crate::index::CheckpointError;
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
@@ -56,20 +63,25 @@ use crate::model::all_groups;
 use crate::ports::World;
 use crate::read_gate::ReadGate;
 use crate::store::{Local, Shared, Store};
-use crate::tasks::{Tasks, blocking};
+use crate::tasks::{Tasks, apart, blocking};
 
-pub use config::{EngineConfig, Sizes, StartReport, StoreKeySource};
+pub use config::{EngineConfig, Protection, Sizes, StartReport, StoreKeySource};
 pub use versions::CheckReport;
 
+pub(crate) use member::Member;
 pub(crate) use versions::{check_bytes, check_uploads};
 
 /// What a start has read, before it writes to the log.
 pub(crate) struct Loaded {
     pub(crate) world: World,
     pub(crate) limits: Limits,
-    pub(crate) drive: OpenedDrive,
-    pub(crate) pool: Arc<SegmentPool>,
-    pub(crate) shards: Arc<ShardIndex>,
+    pub(crate) identity: Identity,
+    pub(crate) key: StoreKey,
+    /// The drives that are there; one at least.
+    pub(crate) members: Vec<Member>,
+    absences: BTreeMap<Slot, Absence>,
+    /// Folders that are to become drives.
+    joining: Vec<PathBuf>,
     pub(crate) segments: Arc<LogSegments>,
     pub(crate) states: StateMachines,
     pub(crate) end: LogEnd,
@@ -125,19 +137,19 @@ pub(crate) async fn open(
     world: World,
 ) -> Result<(Store, StartReport), OpenError> {
     let (tasks, world) = Tasks::of(&world);
-    let load_world = world.clone();
+    let (load_world, asked) = (world.clone(), config.clone());
     let load = move || {
         load_explained(Load {
             expects: Expects::StoreOrNothing,
-            ..Load::of(load_world.clone(), config)
+            ..Load::of(load_world.clone(), asked)
         })
     };
     let mut loaded = blocking(&world, load).await??;
     if !loaded.losses.is_empty() {
         loaded = blocking(&world, move || accepted::settle(loaded)).await??;
     }
-    let started = blocking(&world, move || serve(loaded, tasks)).await?;
-    let (store, mut report) = started?;
+    let joining = std::mem::take(&mut loaded.joining);
+    let (store, mut report) = apart(&world, serve(loaded, config, tasks)).await??;
     match finish_buckets(&store, report.accepted_loss).await {
         Ok(unnamed) => report.unnamed_buckets = unnamed,
         Err(error) => {
@@ -150,8 +162,28 @@ pub(crate) async fn open(
     if let Some(doubt) = &report.clock {
         tracing::warn!("{doubt}");
     }
+    store.drives().all().iter().for_each(|drive| background::start_drive(&store, drive));
+    complete_drives(&store, &joining, &mut report).await;
     background::start(&store, !report.accepted_loss);
+    background::when_many(&store, "returns", life::watch(store.clone()));
     Ok((store, report))
+}
+
+/// Lets folders join, and gives the drives at once what takes little time. The rest is left to the
+/// background jobs.
+async fn complete_drives(store: &Store, joining: &[PathBuf], report: &mut StartReport) {
+    for root in joining {
+        if let Err(error) = life::add(store, root).await {
+            report.left_out.push(format!("{} has not joined: {error}", root.display()));
+        }
+    }
+    if store.drives().is_many() && !store.drives().set().is_read_only() {
+        background::keepers::copy_indexes(store, store.limits().index_check_max).await;
+        if report.formatted {
+            // The jobs try again, and report what fails.
+            let _ = background::spread(store).await;
+        }
+    }
 }
 
 /// Reads everything that a start needs. A loss that was not accepted is reported, with what would
@@ -167,82 +199,118 @@ pub(crate) fn load_explained(how: Load) -> Result<Loaded, OpenError> {
 
 /// Reads everything that a start needs. Blocks.
 pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
-    let Load { world, config, rebuild, rebuild_shards, only_checks, expects } = load;
-    let (root, given_key) = (config.only_drive()?, config.given_key());
-    let limits = limits(&world, &config.sizes, root)?;
+    let mut report = StartReport::default();
+    let Found { identity, drives, limits, joining, read_everything, loss, mended } =
+        find(&load, &mut report)?;
+    let (Load { world, config, rebuild, only_checks, .. }, Assembled { key, members, absences }) =
+        (load, drives);
+    let pools: Vec<_> = members.iter().map(|member| Arc::clone(&member.pool)).collect();
+    let set = DriveSet::new(identity.roster.clone(), &pools, config.protection.parity);
+    let (is_many, segments) = (set.is_many(), Arc::new(LogSegments::new(set)));
+    let replay = replay::Replay {
+        limits: &limits,
+        members: &members,
+        indexes: indexes::Indexes::find(&members, &limits),
+        segments: &segments,
+        only: (!is_many).then(|| only::OnlyDrive::new(&members[0], read_everything)),
+        accept_loss: config.accept_loss,
+        only_checks,
+    };
+    let replay::Replayed { states, end, mut losses } = replay.run(rebuild, &mut report)?;
+    losses.extend(loss);
+    report.clock = clock::doubt(end.clock, world.clock.wall());
+    let mut loaded = Loaded {
+        world,
+        limits,
+        identity,
+        key,
+        members,
+        absences,
+        joining,
+        segments,
+        states,
+        end,
+        losses,
+        report,
+    };
+    if !is_many {
+        keep_identity(&mut loaded, mended)?;
+    }
+    Ok(loaded)
+}
+
+/// The drives of a store, before its log is read.
+struct Found {
+    identity: Identity,
+    drives: Assembled,
+    limits: Limits,
+    joining: Vec<PathBuf>,
+    loss: Option<loss::Loss>,
+    /// Of the only drive: whether its drive index is empty, and what was wrong with its identity.
+    read_everything: bool,
+    mended: Option<String>,
+}
+
+fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
+    let &Load { ref world, ref config, rebuild_shards: rebuild, only_checks, expects, .. } = load;
+    let of_new = limits(world, config)?;
+    let fit = |Identity { segment_len, .. }: &Identity| {
+        let limits = match config.sizes.clone() {
+            Sizes::Given(given) => Limits { segment_len: *segment_len, ..given },
+            Sizes::ByDrive { .. } => of_new.clone().with_segments_of(*segment_len),
+        };
+        let index_check_max = if only_checks { u64::MAX } else { limits.index_check_max };
+        limits.check().map(|()| Limits { index_check_max, ..limits }).map_err(|it| refused(&it))
+    };
+    let mut folders = Folders::look(world, &of_new, &config.drives)?;
+    if let Some(identity) = folders.newest().filter(|newest| newest.roster.is_many()) {
+        let (limits, joining) = (fit(&identity)?, folders.joining(&identity.roster, report));
+        let how = LoadMember { world, limits: &limits, rebuild, only_checks };
+        let drives = folders.load(&identity, config, how, report)?;
+        let loss = assemble::check_quorum(&identity.roster, &drives, config, only_checks)?;
+        report.damage.extend(loss.iter().map(ToString::to_string));
+        return Ok(Found {
+            identity,
+            drives,
+            limits,
+            joining,
+            loss,
+            read_everything: false,
+            mended: None,
+        });
+    }
+    let (may_format, given_key) = (expects != Expects::Store, config.given_key());
+    let root = &folders.only(&config.drives, may_format)?;
     if expects != Expects::Restore {
         layout::refuse_unfinished(&*world.file_system, root).map_err(|error| refused(&error))?;
     }
-    let (may_format, may_rebuild) = (expects != Expects::Store, rebuild_shards);
-    let open = OpenDrive { root, given_key, limits: &limits, may_format, may_rebuild };
-    let mut drive = open_drive(&world, &open).map_err(|error| refused(&error))?;
-    let world = World { file_system: Arc::new(drive.folder.clone()), ..world };
-    make_folders(&world, &drive.paths)?;
-    let segment_len = drive.identity.segment_len;
-    let limits = match config.sizes {
-        Sizes::Given(given) => Limits { segment_len, ..given },
-        Sizes::ByDrive { .. } => limits.with_segments_of(segment_len),
-    };
-    limits.check().map_err(|error| refused(&error))?;
-    let index_check_max = if only_checks { u64::MAX } else { limits.index_check_max };
-    let limits = Limits { index_check_max, ..limits };
-    let pool = SegmentPool::open(&world, &drive, &limits, DriveHealth::default());
-    let pool = Arc::new(pool.map_err(|error| refused(&error))?);
-    pool.reserve_bytes(limits.reserve_bytes());
-    let mut report = StartReport { formatted: drive.formatted, ..StartReport::default() };
-    let open_shards = replay::OpenShards {
-        world: &world,
-        pool: &pool,
-        limits: &limits,
-        rebuild: rebuild_shards,
-        accept_loss: config.accept_loss,
-        only_checks,
-    };
-    let (shards, later_life) = open_shards.run(&mut report)?;
-    let segments = Arc::new(LogSegments::new(Arc::clone(&pool)));
-    let replay = replay::Replay {
-        world: &world,
-        limits: &limits,
-        pool: &pool,
-        segments: &segments,
-        shards: &shards.index,
-        read_everything: shards.rebuild.is_some(),
-        accept_loss: config.accept_loss,
-        only_checks,
-    };
-    let mut replayed = replay.run(rebuild, &mut report)?;
-    replayed.losses.extend(later_life);
+    let open = OpenDrive { root, given_key, limits: &of_new, may_format, may_rebuild: rebuild };
+    let mut drive = open_drive(world, &open).map_err(|error| refused(&error))?;
     if !only_checks {
         drive.identity.incompatible |= KNOWN_INCOMPATIBLE;
     }
-    keep_identity(&world, &drive, &replayed.states, &mut report)?;
-    report.clock = clock::doubt(replayed.end.clock, world.clock.wall());
-    Ok(Loaded {
-        shards: shards.index,
-        segments,
-        states: replayed.states,
-        end: replayed.end,
-        losses: replayed.losses,
-        world,
-        limits,
-        drive,
-        pool,
-        report,
-    })
+    report.formatted = drive.formatted;
+    let (identity, key, mended) =
+        (drive.identity.clone(), drive.store_key.clone(), drive.mended.take());
+    let (limits, joining) = (fit(&identity)?, folders.joining(&identity.roster, report));
+    let how = LoadMember { world, limits: &limits, rebuild, only_checks };
+    let (member, read_everything, loss) = how.unscanned(drive, 0, config.accept_loss, report)?;
+    let drives = Assembled { key, members: vec![member], absences: BTreeMap::new() };
+    Ok(Found { identity, drives, limits, joining, loss, read_everything, mended })
 }
 
 /// Gives a stopped store another key, if its own is lost: the configured one, or a new one on its
 /// drive. What the lost key has sealed stays, and cannot be read. Blocks.
 pub fn replace_lost_key(config: &EngineConfig, world: &World) -> Result<(), OpenError> {
     let (root, given_key) = (config.only_drive()?, config.given_key());
-    let limits = &limits(world, &config.sizes, root)?;
+    let limits = &limits(world, config)?;
     let open = OpenDrive { root, given_key, limits, may_format: false, may_rebuild: false };
     layout::replace_lost_key(world, &open).map_err(|error| refused(&error))
 }
 
-/// The limits for formatting a drive. A drive that exists keeps its segment length.
-fn limits(world: &World, sizes: &Sizes, root: &Path) -> Result<Limits, OpenError> {
-    let (segment_len, open_segments, memory) = match sizes {
+/// The limits for a new store, by its smallest drive. One that exists keeps its segment length.
+fn limits(world: &World, config: &EngineConfig) -> Result<Limits, OpenError> {
+    let (segment_len, open_segments, memory) = match &config.sizes {
         Sizes::Given(limits) => {
             // They are also checked here, before a drive is formatted with them.
             limits.check().map_err(|error| refused(&error))?;
@@ -252,53 +320,43 @@ fn limits(world: &World, sizes: &Sizes, root: &Path) -> Result<Limits, OpenError
             (*segment_len, *open_segments, *memory)
         }
     };
+    let sizes = config.drives.iter().map(|root| size(world, root));
+    let smallest = sizes.min_by_key(|size| *size.as_ref().unwrap_or(&u64::MAX)).unwrap_or(Ok(0))?;
+    let (drives, memory) = (config.drives.len().max(1), memory.unwrap_or(usize::MAX));
+    // Each further drive has an index and a queue of its own.
+    let limits = Limits::for_drive(smallest).within_memory(memory / (drives + 3) * 4);
+    let segment_len = segment_len.unwrap_or(limits.segment_len);
+    Ok(Limits { segment_len, open_segments: open_segments.div_ceil(drives), ..limits })
+}
+
+/// The size of the file system that a folder is on, or would be created on.
+fn size(world: &World, root: &Path) -> Result<u64, OpenError> {
     let existing =
         root.ancestors().find(|folder| world.file_system.exists(folder).is_ok_and(|exists| exists));
     // A relative path of which nothing exists yet begins in the current folder.
     let existing = existing.unwrap_or(if root.is_relative() { Path::new(".") } else { root });
-    let space = world.file_system.space(existing).map_err(|error| {
-        OpenError::Refused(format!("cannot access {}: {error}", root.display()))
-    })?;
-    let limits = Limits::for_drive(space.total).within_memory(memory.unwrap_or(usize::MAX));
-    let segment_len = segment_len.unwrap_or(limits.segment_len);
-    Ok(Limits { segment_len, open_segments, ..limits })
+    let space = world.file_system.space(existing).map(|space| space.total);
+    space.map_err(|error| OpenError::Refused(format!("cannot access {}: {error}", root.display())))
 }
 
-/// Writes `drive.id` and its copy where they are missing or differ. By now every segment is known
-/// to belong to this drive.
-fn keep_identity(
-    world: &World,
-    drive: &OpenedDrive,
-    states: &StateMachines,
-    report: &mut StartReport,
-) -> Result<(), OpenError> {
+/// Writes `drive.id` of the only drive and its copy where they are missing or differ. By now every
+/// segment is known to belong to this drive.
+fn keep_identity(loaded: &mut Loaded, mended: Option<String>) -> Result<(), OpenError> {
     // A rebuilt identity has taken over the key that was given, so that key has to be tried on a
     // stored secret.
-    if drive.mended.is_some()
-        && let Some((_, system)) = states.views().next()
-        && !documents::access::open_with(&system, &Sealer::new(drive.store_key.as_bytes()))
+    if mended.is_some()
+        && let Some((_, system)) = loaded.states.views().next()
+        && !documents::access::open_with(&system, &Sealer::new(loaded.key.as_bytes()))
             .map_err(|error| refused(&error))?
     {
         return Err(refused(&DriveRefused::WrongKey));
     }
-    let kept = layout::keep(&*world.file_system, &drive.paths, &drive.identity);
-    match (kept, &drive.mended) {
-        (Ok(()), mended) => report.mended.extend(mended.clone()),
+    let pool = &loaded.members[0].pool;
+    match (layout::keep(&*pool.world().file_system, pool.paths(), &loaded.identity), mended) {
+        (Ok(()), mended) => loaded.report.mended.extend(mended),
         (Err(error), Some(_)) => return Err(refused(&error)),
         // One of the two files is intact; the next start tries again.
         (Err(error), None) => tracing::warn!(%error, "drive.id or its copy could not be written"),
-    }
-    Ok(())
-}
-
-/// Creates the folders of indexes and dumps if they are missing: their contents can be rebuilt.
-fn make_folders(world: &World, paths: &DrivePaths) -> Result<(), OpenError> {
-    let fs = &world.file_system;
-    for folder in [paths.indexes(), paths.dumps()] {
-        if !fs.exists(&folder).map_err(|error| refused(&error))? {
-            fs.create_dir(&folder).map_err(|error| refused(&error))?;
-            fs.sync_dir(paths.root()).map_err(|error| refused(&error))?;
-        }
     }
     Ok(())
 }
@@ -308,71 +366,121 @@ pub(crate) fn refused(error: &dyn std::error::Error) -> OpenError {
     OpenError::Refused(chain(error))
 }
 
-/// Opens the log for writing and starts the writers.
-fn serve(loaded: Loaded, tasks: Tasks) -> Result<(Store, StartReport), OpenError> {
-    let Loaded { world, limits, drive, pool, shards, segments, mut states, end, report, .. } =
-        loaded;
-    let paths = DrivePaths::new(drive.paths.root());
-    let dump_book = DumpBook::load(&world.file_system, &paths).map_err(|error| refused(&error))?;
-    room::Room { world: &world, pool: &pool, shards: &shards, log: &segments, dumps: &dump_book }
-        .make(&mut states);
-    let indexes = states.indexes();
+/// Opens the log for writing and starts the writers. Blocks.
+async fn serve(
+    mut loaded: Loaded,
+    config: EngineConfig,
+    tasks: Tasks,
+) -> Result<(Store, StartReport), OpenError> {
+    let (term, set) = (loaded.end.term + 1, Arc::clone(loaded.segments.set()));
+    let epoch = WriterEpoch(u32::try_from(term).map_err(|error| refused(&error))?);
+    begin_term(&loaded, term, config.protection.accept_degraded).await;
+    let dump_book = load_dumps(&loaded.segments)?;
+    if let ([Member { pool, shards }], false) = (&loaded.members[..], set.is_many()) {
+        let room = room::Room { pool, shards, log: &loaded.segments, dumps: &dump_book };
+        room.make(&mut loaded.states).await;
+    }
+    let Loaded { world, limits, identity, key, members, segments, states, end, .. } = loaded;
+    let start = |it: Member| LocalDrive::start(&limits, &it.pool, &it.shards, &segments, term);
+    let drives = Drives::new(Arc::clone(&set), members.into_iter().map(start), loaded.absences);
+    let (indexes, first) = (states.indexes(), ExtentId { epoch, counter: first_counter(&world) });
+    let extents = Extents::new(&drives, &indexes, &limits, first);
     let groups: Vec<_> = all_groups().collect();
-    let runtime = Arc::clone(&world.runtime);
-    let checkpoints = Checkpoints::new(runtime, limits.clone(), Arc::clone(&pool), &groups);
-    let checkpoint_state = Arc::clone(&checkpoints.state);
+    let checkpoints = Checkpoints::new(Arc::clone(&world.runtime), limits.clone(), set, &groups);
     let machines = Arc::new(Mutex::new(Machines { states, checkpoints }));
-    let applier = LogApplier { machines: Arc::clone(&machines), shards: Arc::clone(&shards) };
-    let started: StartedLog<Ticket> = log::start(OpenLog {
-        world: world.clone(),
-        limits: limits.clone(),
-        pool: Arc::clone(&pool),
-        segments: Arc::clone(&segments),
-        applier,
-        node: NodeId::from_bytes(*drive.identity.node.as_bytes()),
-        end,
-    })
-    .map_err(|error| refused(&error))?;
-    let local_drive =
-        LocalDrive::start(&world, &limits, &pool, &shards, &segments, started.start.term);
-    pool.grow_in_background();
-    let log = Arc::new(LocalLog {
-        handle: started.handle,
-        segments,
-        machines,
-        checkpoints: Arc::clone(&checkpoint_state),
-        clock: Arc::clone(&world.clock),
-        time: started.start.time,
-        epoch: started.start.epoch,
-        next_command: AtomicU64::new(0),
-        runtime: Arc::clone(&world.runtime),
-        makes_room: AtomicBool::new(false),
-    });
-    let first_extent = ExtentId { epoch: started.start.epoch, counter: first_counter(&world) };
+    let applier =
+        LogApplier { machines, drives: Arc::clone(&drives), extents: Arc::clone(&extents) };
+    let node = identity.node;
+    let open =
+        OpenLog { world: world.clone(), limits: limits.clone(), segments, applier, node, end };
+    let log = match start_log(open).await {
+        Ok(log) => log,
+        Err(error) => {
+            let only = drives.first();
+            only.close().await;
+            only.pool().unlock();
+            return Err(error);
+        }
+    };
+    let (heal_after, keeps_key) = (config.protection.heal_after, config.given_key().is_none());
     let store = Store::new(Shared {
-        extents: Extents::new(Arc::new(local_drive.clone()), &limits, first_extent),
+        extents,
         next_bucket: AtomicU64::new(first_counter(&world)),
-        sealer: Sealer::new(drive.store_key.as_bytes()),
-        key: drive.store_key,
-        identity: drive.identity,
+        sealer: Sealer::new(key.as_bytes()),
+        key,
+        identity,
         hold: Mutex::default(),
         md5_pool: Md5Pool::new(Arc::clone(&world.runtime)),
         world,
         limits,
         indexes,
         log: log.clone(),
-        local: Local { drive: local_drive, log },
-        checkpoints: checkpoint_state,
+        checkpoints: Arc::clone(&log.checkpoints),
+        local: Local { drives, log, heal_after, keeps_key },
         dump_book,
         read_gate: ReadGate::new(),
         failed_reads: FailedReads::default(),
-        epoch: started.start.epoch,
+        epoch,
         dumps: AtomicU64::new(0),
         tasks,
         closed: OnceCell::new(),
-        lock: Mutex::new(Some(drive.lock)),
     });
-    Ok((store, report))
+    Ok((store, loaded.report))
+}
+
+/// Tells the drives of this start. If they are too few, the store only reads.
+async fn begin_term(loaded: &Loaded, term: u64, accept_degraded: bool) {
+    let (set, world) = (loaded.segments.set(), &loaded.world);
+    let members = Arc::clone(&set.members());
+    let mut roster = members.roster.clone();
+    members.pools().for_each(|pool| life::sit(world, &mut roster, pool));
+    for pool in members.pools().filter(|_| set.is_many()) {
+        roster.seats[usize::from(pool.slot())].left_at = None;
+    }
+    if loaded.report.accepted_loss {
+        // The drives that are missing may have what was given up.
+        roster.go_on_with(0, |slot| members.serves(slot));
+    } else if roster.is_many() && (members.is_left_alone() || members.may_write().is_err()) {
+        if !accept_degraded {
+            return set.only_read(
+                &"too few drives are there to write safely; bring the others back or, if they are \
+                  lost for good, start once with --accept-degraded",
+            );
+        }
+        roster.go_on_with(loaded.end.sequence, |slot| members.serves(slot));
+    }
+    if let Err(error) = set.begin(term, world.rand.next_u64(), roster).await {
+        set.only_read(&error);
+    }
+}
+
+async fn start_log(open: OpenLog<LogApplier>) -> Result<Arc<LocalLog>, OpenError> {
+    let (machines, segments) = (Arc::clone(&open.applier.machines), Arc::clone(&open.segments));
+    let checkpoints = Arc::clone(&commit::lock(&machines).checkpoints.state);
+    let World { clock, runtime, .. } = open.world.clone();
+    let StartedLog::<Ticket> { handle, start } =
+        log::start(open).await.map_err(|it| refused(&it))?;
+    Ok(Arc::new(LocalLog {
+        handle,
+        segments,
+        machines,
+        checkpoints,
+        clock,
+        time: start.time,
+        epoch: start.epoch,
+        next_command: AtomicU64::new(0),
+        runtime,
+        makes_room: AtomicBool::new(false),
+    }))
+}
+
+fn load_dumps(log: &Arc<LogSegments>) -> Result<DumpBook, OpenError> {
+    let book = DumpBook::load(log).map_err(|error| refused(&error))?;
+    for group in book.missing() {
+        tracing::warn!(group = group.0, "the dumps of an index are gone and are written again");
+        log.set().members().keepers().iter().for_each(|pool| book.distrust(pool.slot(), group));
+    }
+    Ok(book)
 }
 
 /// Where the counters in ids begin in this start. If this store was copied, the other copy goes on
@@ -404,8 +512,10 @@ async fn finish_buckets(store: &Store, accepted_loss: bool) -> Result<usize, Ope
             None => crate::bucket::create::drop_unnamed(store, group, bucket).await,
         };
         match done {
-            Err(BucketError::Metadata(MetadataError::DriveFull)) => {
-                tracing::warn!("the drive is full; a later start finishes the removal of a bucket");
+            Err(BucketError::Metadata(
+                why @ (MetadataError::DriveFull | MetadataError::TooFewDrives(_)),
+            )) => {
+                tracing::warn!(%why, "a later start finishes the removal of a bucket");
             }
             done => done.map_err(|error| refused(&error))?,
         }
@@ -429,19 +539,20 @@ async fn stop(store: &Store) -> Result<(), MetadataError> {
     // The writers are closed before the tasks end, because they may still need new segments, which
     // tasks prepare.
     store.log().close().await;
-    store.local().drive.close().await;
+    for drive in store.drives().all() {
+        drive.close().await;
+    }
     tasks.end().await;
-    let machines = Arc::clone(&store.local().log.machines);
-    let shards = Arc::clone(store.local().drive.shards());
-    let (fs, paths) = (Arc::clone(&store.world().file_system), store.local().drive.paths().clone());
+    let own = store.clone();
     let last = move || {
-        let end = checkpoint_last(&machines, &shards)?;
-        if let Some(sequence) = end
-            && let Err(error) = layout::note_end(&*fs, &paths, sequence)
-        {
-            // The next start can do without this additional evidence. The cause of the failure was
-            // reported before.
-            tracing::info!(%error, "the end of the log could not be recorded");
+        let Some(sequence) = checkpoint_last(&own)? else { return Ok(()) };
+        for drive in own.drives().serving() {
+            let fs = &*drive.pool().world().file_system;
+            if let Err(error) = layout::note_end(fs, drive.paths(), sequence) {
+                // The next start can do without this additional evidence. The cause of the failure
+                // was reported before.
+                tracing::info!(%error, "the end of the log could not be recorded");
+            }
         }
         Ok(())
     };
@@ -454,12 +565,16 @@ async fn stop(store: &Store) -> Result<(), MetadataError> {
 /// Makes everything durable, so that the next start replays nothing, and closes all indexes, even
 /// if one of them fails. A full drive is not an error: the log has what the indexes lack. Returns
 /// the last sequence of the log before its final mark, if anything was written. Blocks.
-fn checkpoint_last(
-    machines: &commit::SharedMachines,
-    shards: &ShardIndex,
-) -> Result<Option<u64>, MetadataError> {
-    let shards = shards.checkpoint_now().and(shards.close());
-    let mut machines = commit::lock(machines);
+fn checkpoint_last(store: &Store) -> Result<Option<u64>, MetadataError> {
+    let close =
+        |drive: &Arc<LocalDrive>| drive.shards().checkpoint_now().and(drive.shards().close());
+    // One of several drives fails alone.
+    let shards = store.drives().serving().iter().map(close).reduce(Result::or).unwrap_or(Ok(()));
+    if store.drives().set().is_read_only() {
+        // The last batch that the indexes have may be on too few drives.
+        return Ok(None);
+    }
+    let mut machines = commit::lock(&store.local().log.machines);
     machines.reach_end();
     let groups = commit::checkpoint_all(machines.states.groups_mut());
     let is_full = |error: &CheckpointError| {

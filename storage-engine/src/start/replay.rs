@@ -7,37 +7,34 @@
 //! loss is accepted.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
-use std::sync::Arc;
 
 use coffer_types::{GroupId, WriterEpoch};
 
+use super::indexes::{Indexes, rank};
 use super::lineage::Lineage;
 use super::loss::{self, Applied, Loss, SegmentPlace};
-use super::{StartReport, indexes, refused};
+use super::only::OnlyDrive;
+use super::{Member, StartReport, refused};
 use crate::commit;
-use crate::drive::bulk::scan;
 use crate::drive::layout;
 use crate::drive::log::recovery::{Damage, Entry, From, ReadBatch, Recovered, RecoveryError, read};
 use crate::drive::log::{LogEnd, LogPlace, LogSegments};
-use crate::drive::pool::SegmentPool;
-use crate::drive::shards::{OpenedShards, Scanned, ShardIndex, ShardIndexError};
+use crate::drive::shards::{Scanned, ShardIndexError};
 use crate::error::OpenError;
-use crate::format::segment::{DATA_START, SegmentState, Stream};
+use crate::format::segment::Stream;
 use crate::index::{CheckpointError, Position};
 use crate::limits::Limits;
 use crate::metadata::apply::LogPoint;
 use crate::metadata::state_machine::{BatchEnd, Gaps, Logged, ReplayError, StateMachines};
 use crate::model::all_groups;
-use crate::ports::World;
+use crate::planted::PlantedBug;
 
 pub(super) struct Replay<'a> {
-    pub(super) world: &'a World,
     pub(super) limits: &'a Limits,
-    pub(super) pool: &'a Arc<SegmentPool>,
+    pub(super) members: &'a [Member],
+    pub(super) indexes: Indexes<'a>,
     pub(super) segments: &'a LogSegments,
-    pub(super) shards: &'a Arc<ShardIndex>,
-    pub(super) read_everything: bool,
+    pub(super) only: Option<OnlyDrive<'a>>,
     pub(super) accept_loss: bool,
     pub(super) only_checks: bool,
 }
@@ -85,68 +82,6 @@ enum BatchRefused {
     OtherLife(GroupId),
 }
 
-/// How the drive index is opened.
-pub(super) struct OpenShards<'a> {
-    pub(super) world: &'a World,
-    pub(super) pool: &'a SegmentPool,
-    pub(super) limits: &'a Limits,
-    pub(super) rebuild: bool,
-    pub(super) accept_loss: bool,
-    pub(super) only_checks: bool,
-}
-
-impl OpenShards<'_> {
-    /// Opens the drive index, or creates an empty one that has to be filled. Also returns the loss
-    /// that the old file has proved, if there was one and it was accepted.
-    pub(super) fn run(
-        &self,
-        report: &mut StartReport,
-    ) -> Result<(OpenedShards, Option<Loss>), OpenError> {
-        let mut opened = if self.rebuild { self.anew()? } else { self.open()? };
-        let loss = loss::later_life(self.pool, &opened.index);
-        if let Some(loss) = &loss {
-            if !self.accept_loss {
-                return Err(OpenError::Lost(loss.to_string()));
-            }
-            drop(opened);
-            opened = self.anew()?;
-        }
-        if let Some(why) = opened.rebuild.as_ref().filter(|_| !report.formatted) {
-            report.rebuilt_indexes.push(format!("shards: {why}; rebuilt by reading all segments"));
-        }
-        if let Some((last, _)) = opened.index.segments().last() {
-            self.pool.number_after(*last);
-        }
-        opened.index.keep_in_use(&self.pool.segments()).map_err(|error| refused(&error))?;
-        report.gone = opened.index.gone();
-        Ok((opened, loss))
-    }
-
-    fn path(&self) -> PathBuf {
-        self.pool.paths().indexes().join("shards.redb")
-    }
-
-    fn open(&self) -> Result<OpenedShards, OpenError> {
-        let opened = ShardIndex::open(&self.world.file_system, &self.path(), self.limits);
-        opened.map_err(|error| refused(&error))
-    }
-
-    /// Creates a new drive index in place of the old one. A check then gives the old file its name
-    /// back, and uses the new one as an open file without a name.
-    fn anew(&self) -> Result<OpenedShards, OpenError> {
-        let (fs, path) = (&self.world.file_system, self.path());
-        let was_there = fs.exists(&path).map_err(|error| refused(&error))?;
-        if was_there {
-            crate::index::set_aside(fs, &path).map_err(|error| refused(&error))?;
-        }
-        let opened = self.open()?;
-        if was_there && self.only_checks {
-            crate::index::put_back(fs, &path).map_err(|error| refused(&error))?;
-        }
-        Ok(opened)
-    }
-}
-
 impl Replay<'_> {
     /// Opens the indexes and replays the log into them. Each turn of the loop is one attempt: what
     /// it finds missing decides with which indexes the next one begins.
@@ -168,7 +103,6 @@ impl Replay<'_> {
         asked: BTreeSet<GroupId>,
         report: &mut StartReport,
     ) -> Result<Replayed, OpenError> {
-        let known = loss::known_of_log(self.pool, self.shards);
         let why = |group| (group, "a rebuild was requested".to_owned());
         let anew = asked.into_iter().map(why).collect();
         let mut attempt = Attempt { anew, ..Attempt::default() };
@@ -196,40 +130,67 @@ impl Replay<'_> {
                     return Err(explain(&error));
                 }
             };
-            if let Some(group) = behind_what_was_there(&states, &attempt)
-                && self.begin_further_on(&states, group, &mut attempt)?
-            {
-                continue;
+            let stale = self.stale(&states, &read.end).into_keys();
+            let mut is_further = false;
+            for group in stale.chain(behind_what_was_there(&states, &attempt)) {
+                is_further |= self.begin_further_on(&states, group, &mut attempt)?;
             }
-            let mut losses = losses(&states, &read, &applied, &known);
-            losses.extend(self.dumps_ahead(&states)?);
-            let known_end = layout::known_end(&*self.world.file_system, self.pool.paths());
-            let known_end = known_end.filter(|end| !applied.reaches(*end));
-            let missing = known_end.map_or(0, |end| end.saturating_sub(read.end.sequence));
-            if missing > 0 {
-                losses.push(Loss::End { end: read.place, missing });
+            if !is_further {
+                let losses = self.judge(&states, &read, &applied, report)?;
+                self.accept(&losses, &mut attempt)?;
+                let mut replayed = Self::finish(states, read.end, losses);
+                self.segments.reach(&replayed.end.tails);
+                match &self.only {
+                    Some(only) => only.finish(&read.unused, self.only_checks, report)?,
+                    None => self.members.iter().for_each(|it| self.segments.adopt(&it.pool)),
+                }
+                self.pass_epochs(&mut replayed.end)?;
+                return Ok(replayed);
             }
-            let (cut, others): (Vec<_>, Vec<_>) =
-                loss::cut(self.pool).into_iter().partition(|(_, is_log)| *is_log);
-            losses.extend(cut.into_iter().map(|(loss, _)| loss));
-            self.accept(&losses, &mut attempt)?;
-            report.damage.extend(others.iter().map(|(loss, _)| loss.to_string()));
-            report.damage.extend(read.damage.iter().map(loss::describe));
-            let others = losses.iter().filter(|loss| !matches!(loss, Loss::Rot(_)));
-            report.damage.extend(others.map(ToString::to_string));
-            self.pool.release(&read.unused);
-            let mut replayed = Self::finish(states, read.end, losses);
-            self.segments.reach(&replayed.end.tails);
-            self.scan_bulk(report)?;
-            self.pass_epochs(&mut replayed.end)?;
-            // A check does not record how far the log was read: the next start has to
-            // find the same loss.
-            if !self.only_checks {
-                self.close_log_segments()?;
-                self.shards.set_filled().map_err(|error| refused(&error))?;
-            }
-            return Ok(replayed);
         }
+    }
+
+    /// Everything that is missing in the log. It is reported as damage, too.
+    fn judge(
+        &self,
+        states: &StateMachines,
+        read: &ReadLog,
+        applied: &Applied,
+        report: &mut StartReport,
+    ) -> Result<Vec<Loss>, OpenError> {
+        let (of_drive, damage) =
+            self.only.as_ref().map(|it| it.losses(&read.segments)).unwrap_or_default();
+        let mut losses = applied.lacks(&read.damage);
+        losses.extend(loss::tails(states, &read.end, read.place));
+        losses.extend(of_drive);
+        let gaps = states.stepped_over().clone().into_iter().chain(self.stale(states, &read.end));
+        losses.extend(gaps.map(|(group, commands)| Loss::Gap { group, commands }));
+        losses.extend(self.dumps_ahead(states)?);
+        let known_end =
+            |it: &Member| layout::known_end(&*it.pool.world().file_system, it.pool.paths());
+        let known_end =
+            self.members.iter().filter_map(known_end).max().filter(|it| !applied.reaches(*it));
+        let missing = known_end.map_or(0, |end| end.saturating_sub(read.end.sequence));
+        if missing > 0 {
+            losses.push(Loss::End { end: read.place, missing });
+        }
+        report.damage.extend(damage.iter().map(ToString::to_string));
+        // With several drives, shards are the mover's concern.
+        let told =
+            read.damage.iter().filter(|it| self.only.is_some() || it.what.may_lose_commands());
+        report.damage.extend(told.map(loss::describe));
+        let others = losses.iter().filter(|loss| !matches!(loss, Loss::Rot(_)));
+        report.damage.extend(others.map(ToString::to_string));
+        Ok(losses)
+    }
+
+    /// Groups whose index is from a drive that was away, and by how many commands it ends before the
+    /// log begins. The replay meets no gap if the group has been idle since.
+    fn stale(&self, states: &StateMachines, end: &LogEnd) -> BTreeMap<GroupId, u64> {
+        let lacks = |(group, position): (GroupId, Position)| {
+            Some((group, end.tails.get(&group)?.1.checked_sub(position.index)?))
+        };
+        states.positions().filter_map(lacks).filter(|it| it.1 > 0 && self.only.is_none()).collect()
     }
 
     /// Refuses to start if acknowledged changes are lost, unless the loss was accepted. A refusal
@@ -248,7 +209,7 @@ impl Replay<'_> {
         for (group, before) in &mut attempt.built {
             // A check has put it back already.
             if before.take().is_some() && !self.only_checks {
-                indexes::put_back(self.world, self.pool.paths(), *group)?;
+                self.indexes.put_back(*group)?;
             }
         }
         Ok(())
@@ -269,11 +230,11 @@ impl Replay<'_> {
             let is_further = before.take().is_some_and(|before| is_ahead(before, now));
             // A check has put it back already.
             if is_further && !self.only_checks {
-                indexes::put_back(self.world, self.pool.paths(), group)?;
+                self.indexes.put_back(group)?;
             }
             return Ok(is_further);
         }
-        let dump = indexes::newest_dump(self.world, self.pool.paths(), group)?;
+        let dump = self.indexes.newest_dump(group)?;
         let is_further = dump.is_some_and(|dump| is_ahead(dump, now));
         if is_further {
             attempt.anew.insert(group, "its dump is newer".to_owned());
@@ -286,7 +247,7 @@ impl Replay<'_> {
     fn dumps_ahead(&self, states: &StateMachines) -> Result<Vec<Loss>, OpenError> {
         let mut ahead = Vec::new();
         for (group, position) in states.positions() {
-            let dump = indexes::newest_dump(self.world, self.pool.paths(), group)?;
+            let dump = self.indexes.newest_dump(group)?;
             if let Some(dump) = dump.filter(|dump| is_ahead(*dump, position)) {
                 let (applied, known) = (position.index, dump.index);
                 ahead.push(Loss::Dump { group, applied, known });
@@ -300,20 +261,19 @@ impl Replay<'_> {
         attempt: &mut Attempt,
         report: &mut StartReport,
     ) -> Result<StateMachines, OpenError> {
-        let paths = self.pool.paths();
         let mut groups = Vec::new();
         for group in all_groups() {
             let why = attempt.anew.remove(&group);
             if why.is_some() {
-                let before = indexes::position(self.world, paths, group, self.limits);
+                let before = self.indexes.position(group);
                 attempt.built.insert(group, before);
             }
             let why = why.as_deref();
-            groups.push(indexes::open(self.world, paths, group, self.limits, why, report)?);
+            groups.push(self.indexes.open(group, why, report)?);
             // The new index stays open as a file without a name.
             let was_there = attempt.built.get(&group).is_some_and(Option::is_some);
             if self.only_checks && why.is_some() && was_there {
-                indexes::put_back(self.world, paths, group)?;
+                self.indexes.put_back(group)?;
             }
         }
         Ok(StateMachines::new(groups, self.limits.planted))
@@ -328,10 +288,15 @@ impl Replay<'_> {
     ) -> Result<ReadLog, RecoveryError<BatchRefused>> {
         // Where something is missing, retired segments may still have it.
         let stepping = gaps == Gaps::SteppedOver;
-        let from = if stepping { From::Everything } else { self.from(states) };
+        let from = match &self.only {
+            _ if stepping => From::Everything,
+            Some(only) => only.from(states),
+            None => oldest_checkpoint(states),
+        };
+        let furthest = states.positions().map(|(_, position)| position.sequence).max().unwrap_or(0);
         let mut commands = 0;
         let mut segments = BTreeMap::new();
-        let (mut judged, mut lost) = (0, false);
+        let (mut judged, mut lost, mut certain) = (0, false, None);
         let lineage = Lineage::of(states);
         let mut each = |batch: &ReadBatch<'_>| {
             let place = batch.end;
@@ -339,106 +304,55 @@ impl Replay<'_> {
                 return Err(BatchRefused::OtherLife(group));
             }
             segments.insert(place.segment, place.offset);
-            let mut logged = Vec::new();
-            let (mut shards, mut damaged) = (Vec::new(), Vec::new());
-            for entry in &batch.entries {
-                match entry {
-                    Entry::Command { group, term, index, times, body } => {
-                        let point = LogPoint { group: *group, index: *index, times: *times };
-                        logged.push(Logged { point, term: *term, body: *body });
-                    }
-                    Entry::Shard { key, location, intact } => {
-                        let entries = if *intact { &mut shards } else { &mut damaged };
-                        entries.push((*key, location.clone()));
-                    }
-                }
-            }
-            let to = Scanned {
-                segment: place.segment,
-                generation: place.generation,
-                stream: Stream::Log,
-                end: place.offset,
-            };
-            self.shards.insert_found(&to, &shards, &damaged).map_err(BatchRefused::Shards)?;
+            let logged = self.commands_of(batch).map_err(BatchRefused::Shards)?;
             if !batch.retired || stepping {
+                // Only up to the batch before: this one may be the last, and on too few drives.
+                if let Some(end) = certain.take() {
+                    commit::relieve(states, end, self.limits.overlay_max)
+                        .map_err(BatchRefused::Checkpoint)?;
+                }
                 let end = BatchEnd::from(place);
                 commands += states.replay(&logged, end, gaps).map_err(BatchRefused::Commands)?;
                 // After a loss that was not accepted, nothing may become durable: the next start
                 // must find the loss again.
                 lost |= stepping || !applied.lacks(&batch.damage[judged..]).is_empty();
                 judged = batch.damage.len();
-                if !lost || (self.accept_loss && !self.only_checks) {
-                    commit::relieve(states, end, self.limits.overlay_max)
-                        .map_err(BatchRefused::Checkpoint)?;
-                }
+                certain = (!lost || (self.accept_loss && !self.only_checks)).then_some(end);
             }
             Ok(())
         };
-        let recovered = read(self.pool, self.segments, from, &mut each)?;
+        let recovered = read(self.segments, from, &mut each)?;
         report.replayed_commands = commands as u64;
         report.replayed_bytes = recovered.bytes;
-        let Recovered { end, place, damage, unused, .. } = recovered;
+        let Recovered { mut end, place, damage, unused, .. } = recovered;
+        // An index gets a batch only when all copies have it.
+        if furthest > end.sequence || self.limits.planted.is(PlantedBug::LastBatchNotRepeated) {
+            end.doubtful = None;
+        }
         Ok(ReadLog { end, place, damage, segments, unused })
     }
 
-    /// Where reading begins: after the oldest checkpoint, or where the drive index stopped
-    /// scanning log segments, whichever comes first.
-    fn from(&self, states: &StateMachines) -> From {
-        if self.read_everything {
-            return From::Everything;
-        }
-        let mut oldest: Option<LogPlace> = None;
-        for (_, position) in states.positions() {
-            let Some(place) = self.place(position) else {
-                return From::Oldest;
-            };
-            let older = |other: LogPlace| before(place, other);
-            if oldest.is_none_or(older) {
-                oldest = Some(place);
+    /// The commands of a batch. Its shards go into the index of the only drive.
+    fn commands_of<'b>(&self, batch: &ReadBatch<'b>) -> Result<Vec<Logged<'b>>, ShardIndexError> {
+        let (mut logged, mut shards, mut damaged) = (Vec::new(), Vec::new(), Vec::new());
+        for entry in &batch.entries {
+            match entry {
+                Entry::Command { group, term, index, times, body } => {
+                    let point = LogPoint { group: *group, index: *index, times: *times };
+                    logged.push(Logged { point, term: *term, body: *body });
+                }
+                Entry::Shard { key, location, intact } => {
+                    let entries = if *intact { &mut shards } else { &mut damaged };
+                    entries.push((*key, location.clone()));
+                }
             }
         }
-        let unscanned = self.first_unscanned();
-        match (oldest, unscanned) {
-            (Some(oldest), Some(unscanned)) if before(unscanned, oldest) => From::Place(unscanned),
-            (Some(oldest), _) => From::Place(oldest),
-            (None, _) => From::Oldest,
+        if let Some(only) = &self.only {
+            let LogPlace { segment, generation, offset: end, .. } = batch.end;
+            let to = Scanned { segment, generation, stream: Stream::Log, end };
+            only.shards.insert_found(&to, &shards, &damaged)?;
         }
-    }
-
-    /// The place after an index's position, if its segment still is a log segment.
-    fn place(&self, position: Position) -> Option<LogPlace> {
-        let found = self.pool.segments().into_iter().find(|info| {
-            info.header.is_ok_and(|header| {
-                header.generation.counter == position.segment && header.stream == Some(Stream::Log)
-            })
-        })?;
-        let retired = found.header.is_ok_and(|header| header.state == SegmentState::Retired);
-        (position.sequence > 0 && !found.free && !retired).then_some(LogPlace {
-            segment: found.id,
-            generation: position.segment,
-            offset: position.offset,
-            sequence: position.sequence,
-        })
-    }
-
-    /// The first log segment, in log order, that the drive index has not scanned to its end.
-    fn first_unscanned(&self) -> Option<LogPlace> {
-        let log = self.pool.segments().into_iter().filter_map(|info| {
-            let header = info.header.ok().filter(|_| !info.free)?;
-            let generation = header.generation.counter;
-            let scanned = self.shards.scanned(info.id, generation);
-            // Read it from its first batch on, because the sequence is known only there.
-            let is_due = header.stream == Some(Stream::Log)
-                && header.state != SegmentState::Retired
-                && scanned < header.len;
-            is_due.then_some(LogPlace {
-                segment: info.id,
-                generation,
-                offset: DATA_START,
-                sequence: 0,
-            })
-        });
-        log.min_by_key(|place| place.generation)
+        Ok(logged)
     }
 
     fn finish(states: StateMachines, mut end: LogEnd, losses: Vec<Loss>) -> Replayed {
@@ -457,36 +371,11 @@ impl Replay<'_> {
     /// Continues after the newest epoch of any shard. Its start is in the log, unless the log has
     /// lost it. Even then no extent may get an id that an earlier one had.
     fn pass_epochs(&self, end: &mut LogEnd) -> Result<(), OpenError> {
-        let known = WriterEpoch(u32::try_from(end.term).unwrap_or(u32::MAX));
-        let newest = self.shards.newest_epoch(known).map_err(|error| refused(&error))?;
-        end.term = end.term.max(newest.0.into());
-        Ok(())
-    }
-
-    /// Reads what bulk segments hold into the drive index. Damaged shards, of bulk segments and of
-    /// the log, are inserted last.
-    fn scan_bulk(&self, report: &mut StartReport) -> Result<(), OpenError> {
-        let found = scan::all(self.pool, self.shards).map_err(|error| refused(&error))?;
-        self.pool.release(&found.unused);
-        report.replayed_bytes += found.bytes;
-        Ok(())
-    }
-
-    /// Marks every log segment as scanned to its end: nothing is ever appended to a log segment of
-    /// an earlier process.
-    fn close_log_segments(&self) -> Result<(), OpenError> {
-        for info in self.pool.segments() {
-            let Ok(header) = info.header else { continue };
-            if info.free || header.stream != Some(Stream::Log) {
-                continue;
-            }
-            let to = Scanned {
-                segment: info.id,
-                generation: header.generation.counter,
-                stream: Stream::Log,
-                end: header.len,
-            };
-            self.shards.insert_found(&to, &[], &[]).map_err(|error| refused(&error))?;
+        end.term = end.term.max(self.segments.set().members().roster.start.term);
+        for member in self.members {
+            let known = WriterEpoch(u32::try_from(end.term).unwrap_or(u32::MAX));
+            let newest = member.shards.newest_epoch(known).map_err(|error| refused(&error))?;
+            end.term = end.term.max(newest.0.into());
         }
         Ok(())
     }
@@ -507,10 +396,6 @@ fn explain(error: &RecoveryError<BatchRefused>) -> OpenError {
     ))
 }
 
-fn before(a: LogPlace, b: LogPlace) -> bool {
-    (a.generation, a.offset) < (b.generation, b.offset)
-}
-
 /// A group whose old index was further ahead than the one that replaced it.
 fn behind_what_was_there(states: &StateMachines, attempt: &Attempt) -> Option<GroupId> {
     let knew_more = |(group, position): &(GroupId, Position)| {
@@ -520,23 +405,13 @@ fn behind_what_was_there(states: &StateMachines, attempt: &Attempt) -> Option<Gr
     states.positions().find(knew_more).map(|(group, _)| group)
 }
 
-/// Whether `a` is further in a group's log than `b`. A history that was abandoned has an older
-/// term, no matter how long it is.
 fn is_ahead(a: Position, b: Position) -> bool {
-    (a.term, a.index) > (b.term, b.index)
+    rank(a) > rank(b)
 }
 
-/// Everything that is missing in the log.
-fn losses(
-    states: &StateMachines,
-    read: &ReadLog,
-    applied: &Applied,
-    known: &BTreeMap<u32, u64>,
-) -> Vec<Loss> {
-    let mut losses = applied.lacks(&read.damage);
-    losses.extend(loss::tails(states, &read.end, read.place));
-    losses.extend(loss::shards(known, &read.segments));
-    let gaps = states.stepped_over().iter();
-    losses.extend(gaps.map(|(&group, &commands)| Loss::Gap { group, commands }));
-    losses
+/// Where reading begins with several drives.
+fn oldest_checkpoint(states: &StateMachines) -> From {
+    let places = states.positions().map(|(_, it)| (it.segment, it.offset, it.sequence));
+    let (generation, offset, sequence) = places.min().unwrap_or_default();
+    From::Place(LogPlace { segment: 0, generation, offset, sequence })
 }

@@ -5,19 +5,18 @@
 //! a start that finds no segment for its log takes the checkpoints and dumps itself, before it
 //! serves.
 
-use crate::commit::{DumpBook, file_len};
+use crate::commit::DumpBook;
 use crate::drive::compaction;
 use crate::drive::log::LogSegments;
 use crate::drive::pool::SegmentPool;
 use crate::drive::shards::ShardIndex;
 use crate::error::chain;
 use crate::format::segment::Stream;
-use crate::index::{CheckpointError, dump};
+use crate::index::CheckpointError;
 use crate::metadata::state_machine::{Group, StateMachines};
-use crate::ports::{World, WriteClass};
+use crate::ports::WriteClass;
 
 pub(super) struct Room<'a> {
-    pub(super) world: &'a World,
     pub(super) pool: &'a SegmentPool,
     pub(super) shards: &'a ShardIndex,
     pub(super) log: &'a LogSegments,
@@ -27,19 +26,16 @@ pub(super) struct Room<'a> {
 impl Room<'_> {
     /// Frees log segments if none is left for the log. A failure does not stop the start: reads need
     /// no room. Blocks.
-    pub(super) fn make(&self, states: &mut StateMachines) {
+    pub(super) async fn make(&self, states: &mut StateMachines) {
         self.pool.keep_checkpoint_room();
         if self.pool.has_room(Stream::Log, WriteClass::Reserve) {
             return;
         }
-        let made = self.recycle(states).or_else(|error| {
-            // Checkpoints and dumps are written outside of segments.
-            if self.is_worth_the_last() && self.pool.give_up_even_the_last() {
-                self.recycle(states)
-            } else {
-                Err(error)
-            }
-        });
+        let mut made = self.recycle(states).await;
+        // Checkpoints and dumps are written outside of segments.
+        if made.is_err() && self.is_worth_the_last() && self.pool.give_up_even_the_last() {
+            made = self.recycle(states).await;
+        }
         if let Err(error) = made {
             tracing::warn!(error, "the drive is full, and no room could be made for the log");
         }
@@ -50,11 +46,11 @@ impl Room<'_> {
     fn is_worth_the_last(&self) -> bool {
         let segments = self.shards.segments();
         let is_any_empty =
-            segments.iter().any(|(id, row)| row.live_records == 0 && !self.log.needs(*id));
+            segments.iter().any(|(id, row)| row.live_records == 0 && !self.log.needs(0, *id));
         self.dumps.are_small(self.pool.shortest()) && (is_any_empty || self.log.held().len() > 1)
     }
 
-    fn recycle(&self, states: &mut StateMachines) -> Result<(), String> {
+    async fn recycle(&self, states: &mut StateMachines) -> Result<(), String> {
         for group in states.groups_mut() {
             checkpoint(group)?;
             self.dump(group)?;
@@ -66,18 +62,14 @@ impl Room<'_> {
         let retirable = self.log.retirable(&floors);
         // A start does not read retired segments, so the drive index has to know their shards.
         self.shards.checkpoint_now().map_err(|error| chain(&error))?;
-        self.log.retire(&retirable).map_err(|error| chain(&error))?;
+        self.log.retire(&retirable).await.map_err(|error| chain(&error))?;
         self.release_empty()
     }
 
     /// Writes as many dumps as the log needs to let go of a group's commands.
     fn dump(&self, group: &Group) -> Result<(), String> {
-        let (fs, folder) = (&self.world.file_system, self.pool.paths().dumps());
-        while self.dumps.of(group.id).older < group.writer.position().index {
-            let file = dump::write(fs, &folder, &group.index.view());
-            let file = file.map_err(|error| chain(&error))?;
-            let bytes = file_len(fs, &file).map_err(|error| chain(&error))?;
-            self.dumps.note(group.id, file.position.index, bytes);
+        while self.dumps.on(0, group.id).older < group.writer.position().index {
+            self.dumps.write(self.pool, group.id, &group.index.view()).map_err(|it| chain(&it))?;
         }
         Ok(())
     }
@@ -85,7 +77,7 @@ impl Room<'_> {
     fn release_empty(&self) -> Result<(), String> {
         for (segment, row) in self.shards.segments() {
             let is_empty = self.shards.is_durably_empty(segment, row.generation);
-            if is_empty && !self.log.needs(segment) {
+            if is_empty && !self.log.needs(0, segment) {
                 compaction::give_back(self.pool, self.shards, segment, row.generation)
                     .map_err(|error| chain(&error))?;
             }

@@ -164,7 +164,8 @@ fn delete(world: &TestWorld, store: &Store, number: u8) {
 
 /// Where the kept objects are stored.
 fn places(store: &Store) -> Vec<Place> {
-    let shards = store.local().drive.shards();
+    let drive = store.drives().first();
+    let shards = drive.shards();
     let place = |number: u8| {
         let extent = store.extents().of_this_start(number.into());
         shards.get(ShardKey::whole(extent, 0)).expect("reads").expect("there").place()
@@ -288,7 +289,13 @@ fn shards_that_cannot_be_found_stop_the_machines() {
         shard: None,
         ticket: Ticket { command: document("lost"), reply },
     };
-    let batch = FlushedBatch { term: 1, commands: vec![command], len: 0, end: LogPlace::default() };
+    let batch = FlushedBatch {
+        term: 1,
+        commands: vec![command],
+        len: 0,
+        end: LogPlace::default(),
+        files: [].into(),
+    };
     let failed = || MetadataError::DriveFailed("no index".to_owned());
     let applied = commit::lock(shared).apply(&batch, |_| Err(failed()));
     assert!(matches!(applied, Err(MetadataError::DriveFailed(_))), "{applied:?}");

@@ -1,14 +1,17 @@
 //! Reads and verifies the bytes of the versions in a loaded store, for the offline check and to
 //! report what a loss would leave.
 
-use coffer_types::{GroupId, VersionSeq};
+use std::ops::Range;
 
-use super::Loaded;
+use coffer_types::{ExtentId, GroupId, VersionSeq};
+
+use super::{Loaded, Member};
 use crate::damage::DamagedVersion;
 use crate::drive::shards::Location;
 use crate::error::chain;
-use crate::extents::ONLY_SHARD;
+use crate::extents::{Extent, Layout};
 use crate::format::crc64;
+use crate::index::IndexView;
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::{ExtentRun, Row, VersionRow};
 use crate::metadata::{MetadataError, query};
@@ -24,6 +27,12 @@ pub struct CheckReport {
     pub replayed_commands: u64,
     /// Versions with damaged or missing bytes; `problems` has a sentence for each of them, too.
     pub damaged: Vec<DamagedVersion>,
+    /// Shards that are damaged or missing on drives that are there, and that others make up for.
+    pub healable: u64,
+    /// Drives that are not there; `notes` names them.
+    pub missing_drives: usize,
+    /// Bytes of shards that no row names. A running store releases them.
+    pub unnamed_bytes: u64,
     /// What is wrong, one sentence each; nothing is wrong if it is empty.
     pub problems: Vec<String>,
     /// Remarks that are needed to interpret the rest, one sentence each.
@@ -49,8 +58,10 @@ pub(crate) fn check_bytes(
                 continue;
             }
             report.versions += 1;
-            let whys: Vec<_> =
-                runs.iter().filter_map(|run| check_run(loaded, run, report).err()).collect();
+            let whys: Vec<_> = runs
+                .iter()
+                .filter_map(|run| check_run(loaded, (group, &view), run, report).err())
+                .collect();
             if whys.is_empty() {
                 continue;
             }
@@ -69,35 +80,73 @@ pub(crate) fn check_uploads(
     let mut views = loaded.states.views();
     let Some((_, system)) = views.next() else { return Ok(()) };
     let names = query::bucket_names(&system)?;
-    views.try_for_each(|(_, view)| {
+    views.try_for_each(|(group, view)| {
         query::open_parts(&names, &view, |part, runs| {
-            if let Err(why) = runs.iter().try_for_each(|run| check_run(loaded, run, report)) {
+            if let Err(why) =
+                runs.iter().try_for_each(|run| check_run(loaded, (group, &view), run, report))
+            {
                 report.problems.push(format!("{part}: {why}"));
             }
         })
     })
 }
 
-fn check_run(loaded: &Loaded, run: &ExtentRun, report: &mut CheckReport) -> Result<(), String> {
-    let fragments =
-        loaded.shards.fragments(run.extent, ONLY_SHARD).map_err(|error| chain(&error))?;
-    let mut at = 0;
-    for (_, location) in &fragments {
-        if u64::from(location.shard_offset) != at {
-            break;
+/// Reads all shards of a run's extent. Fails if too few of them are intact at some offset.
+fn check_run(
+    loaded: &Loaded,
+    (group, view): (GroupId, &IndexView),
+    run: &ExtentRun,
+    report: &mut CheckReport,
+) -> Result<(), String> {
+    let row = Extent::get(view, group, run.extent).map_err(|error| chain(&error))?;
+    let (len, layout) = row
+        .map_or_else(|| (run.offset + run.len, Layout::only()), |it| (it.shard_len(), it.layout));
+    let (mut flaws, mut flawed) = (Vec::new(), 0);
+    for (slot, shard) in layout.shards() {
+        let Some(member) = loaded.members.iter().find(|member| member.pool.slot() == slot) else {
+            flaws.push((0..len, format!("{} is missing", loaded.identity.roster.names([slot]))));
+            continue;
+        };
+        let own = check_shard(member, (run.extent, shard), len, report)?;
+        flawed += u64::from(!own.is_empty());
+        flaws.extend(own);
+    }
+    for (range, _) in &flaws {
+        let whys = flaws.iter().filter(|(other, _)| other.contains(&range.start));
+        let whys: Vec<_> = whys.map(|(_, why)| why.as_str()).collect();
+        if whys.len() > layout.geometry.parity.into() {
+            return Err(whys.join(", "));
         }
-        check_fragment(loaded, location)?;
-        at += u64::from(location.len);
-        report.bytes += u64::from(location.len);
     }
-    if at < run.offset + run.len {
-        return Err(format!("bytes from {at} on are missing"));
-    }
+    report.healable += flawed;
     Ok(())
 }
 
-fn check_fragment(loaded: &Loaded, location: &Location) -> Result<(), String> {
-    let file = loaded.pool.file(location.segment).map_err(|error| error.to_string())?;
+/// The ranges of a shard that cannot be read, and why.
+fn check_shard(
+    member: &Member,
+    (extent, shard): (ExtentId, u16),
+    len: u64,
+    report: &mut CheckReport,
+) -> Result<Vec<(Range<u64>, String)>, String> {
+    let missing =
+        |from, to| (from < to).then(|| (from..to, format!("bytes from {from} on are missing")));
+    let (mut flaws, mut at) = (Vec::new(), 0);
+    for (_, location) in member.shards.fragments(extent, shard).map_err(|error| chain(&error))? {
+        let start = u64::from(location.shard_offset);
+        flaws.extend(missing(at, start));
+        at = start + u64::from(location.len);
+        match check_fragment(member, &location) {
+            Ok(()) => report.bytes += u64::from(location.len),
+            Err(why) => flaws.push((start..at, why)),
+        }
+    }
+    flaws.extend(missing(at, len));
+    Ok(flaws)
+}
+
+fn check_fragment(member: &Member, location: &Location) -> Result<(), String> {
+    let file = member.pool.file(location.segment).map_err(|error| error.to_string())?;
     let mut bytes = vec![0; usize::try_from(location.len).map_err(|error| error.to_string())?];
     let place = format!("segment {:08x} at {}", location.segment, location.offset);
     file.read_exact_at(&mut bytes, location.offset)

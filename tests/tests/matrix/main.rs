@@ -66,7 +66,10 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         | "ListAccessKeys" | "ListMetrics" | "ListSettings" | "ListAuditEntries" => {
             (String::new(), String::new())
         }
-        _ if line.path == SCRUB => (String::new(), String::new()),
+        _ if line.path == SCRUB || line.name == "ListDrives" => (String::new(), String::new()),
+        _ if line.path.starts_with(DRIVES) => {
+            (String::new(), r#"{"path":"/no/such/drive"}"#.to_owned())
+        }
         _ if line.path.starts_with(BACKUPS) => (String::new(), about_backups(server, &line.name)),
         "RevokeSession" => {
             let me = Visitor::signed_in(server, access, secret).ask("GET", "/api/v1/me", "").json();
@@ -143,6 +146,7 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
     }
 }
 
+const DRIVES: &str = "/api/v1/drives";
 const SCRUB: &str = "/api/v1/scrub";
 const BACKUPS: &str = "/api/v1/backups";
 
@@ -198,13 +202,15 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
             // The server's state, and a bucket of the root account.
             None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
-            None if line.path == SCRUB || line.path.starts_with(BACKUPS) => 403,
+            None if [DRIVES, SCRUB, BACKUPS].iter().any(|it| line.path.starts_with(it)) => 403,
             Some(name) if name.starts_with("bucket}") => 403,
             // Other accounts do not learn whether there is such a user, or anything else.
             Some(_) => 404,
             None if line.name == "ChangePassword" => 400,
             None => line.status,
         },
+        // They get as far as the engine, which knows no such drive.
+        _ if line.path.starts_with(DRIVES) && line.method == "POST" => 409,
         Caller::Administrator => line.status,
         // Access keys have no passwords.
         _ if line.name == "ChangePassword" => 400,

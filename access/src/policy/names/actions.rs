@@ -95,9 +95,9 @@ actions! {
         SubmitMultiRegionAccessPointRoutes UpdateAccessGrantsLocation UpdateJobPriority
         UpdateJobStatus UpdateStorageLensGroup;
     "coffer" on Bucket: EmptyBucket ListBucketSweeps;
-    "coffer" on Other: BeginScrub CancelBackupJob CancelScrub CreateBackup CreateSignInLink
-        GetOverview ListAuditEntries ListBackups ListMetrics ListSessions ListSettings
-        RestoreBucket RevokeSession SetBackupRemote VerifyBackups;
+    "coffer" on Other: AddDrive BeginScrub CancelBackupJob CancelDrain CancelScrub CreateBackup
+        CreateSignInLink DrainDrive GetOverview ListAuditEntries ListBackups ListMetrics
+        ListSessions ListSettings RestoreBucket RevokeSession SetBackupRemote VerifyBackups;
     // What the administration of users, groups, policies and keys needs.
     "iam" on Other:
         AddUserToGroup AttachGroupPolicy AttachUserPolicy ChangePassword CreateAccessKey CreateGroup

@@ -68,6 +68,9 @@ fn state(overview: &Overview) -> (String, Mood, String) {
     match overview.state {
         State::Serving => (text::all_is_well(), Mood::Good, text::serving()),
         State::Degraded if refused => (text::some_writes_fail(), Mood::Warning, text::degraded()),
+        State::Degraded if matches!(overview.needs.first(), Some(Need::Drives { .. })) => {
+            (text::not_protected(), Mood::Warning, text::degraded())
+        }
         State::Degraded => (text::something_is_damaged(), Mood::Warning, text::degraded()),
         State::Failed => (text::nothing_is_written(), Mood::Bad, text::failed()),
         State::Stopping => (text::it_is_stopping(), Mood::Plain, text::stopping()),

@@ -33,6 +33,7 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::WritesRefused { why } => {
             (text::writes_refused(), parts::words(why), text::what_to_do())
         }
+        Need::Drives { why } => (text::not_protected(), parts::words(why), text::what_to_do()),
         Need::Damaged { count, .. } => {
             (text::damaged(format::count(*count)), shown(text::damaged_why()), text::what_to_do())
         }
@@ -69,6 +70,7 @@ pub(super) fn explain(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
             (text::what_to_do(), (paragraph(parts::words(&why)), check()).into_any())
         }
         Need::Damaged { found, .. } => (text::what_to_do(), (list(found), check()).into_any()),
+        Need::Drives { why } => (text::what_to_do(), paragraph(parts::words(&why)).into_any()),
         Need::DriveFull { .. } => (text::free_space(), free_space()),
         Need::NotEncrypted => (text::set_up_tls(), tls()),
         // Its way out is a page.

@@ -204,8 +204,15 @@ impl Lane {
         let Some(open) = &self.open else { return Ok(()) };
         let file = Arc::clone(&open.segment.file);
         let (done, helper) = oneshot::channel();
+        let pool = Arc::clone(&self.pool);
         let work = move || {
-            let flushed = file.sync_data().map_err(|error| error.to_string());
+            let flushed = if pool.is_one_of_many() {
+                // The others must not wait for the lane to learn of it.
+                pool.timed(|| file.sync_data()).inspect_err(|error| drop(fail(&pool, error)))
+            } else {
+                file.sync_data()
+            };
+            let flushed = flushed.map_err(|error| error.to_string());
             // The lane may have ended with its queue.
             let _ = done.send(flushed);
         };
@@ -242,9 +249,7 @@ impl Lane {
             return Ok(());
         }
         let open = self.open.as_mut().expect("what is unflushed lies in the open segment");
-        let asked = self.pool.ask();
-        let flushed = open.segment.file.sync_data();
-        drop(asked);
+        let flushed = self.pool.timed(|| open.segment.file.sync_data());
         flushed.map_err(|error| fail(&self.pool, &error))?;
         open.durable = open.next_sequence - 1;
         let header = open.segment.header;
@@ -265,7 +270,7 @@ impl Lane {
             LaneKind::Uploads => {
                 let entries: Vec<_> =
                     entries.into_iter().map(|(key, location, _)| (key, location)).collect();
-                self.shards.insert(to, &entries)
+                self.shards.replace(to, &entries)
             }
             LaneKind::Copies => {
                 let moves: Vec<_> = entries
@@ -355,7 +360,7 @@ impl Lane {
 }
 
 fn fail(pool: &SegmentPool, error: &std::io::Error) -> DriveError {
-    pool.health().fail(format!("a bulk segment: {error}"));
+    pool.health().fail_in("a bulk segment", error);
     DriveError::Failed(error.to_string())
 }
 

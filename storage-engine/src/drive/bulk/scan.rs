@@ -41,10 +41,21 @@ pub(crate) struct Found {
 /// pages, and marks each as scanned to its end: nothing will be appended to it. Then inserts the
 /// damaged shards, including those from the log, which must be read before this is called.
 pub(crate) fn all(pool: &Arc<SegmentPool>, shards: &ShardIndex) -> Result<Found, ScanError> {
+    streams(pool, shards, &[Stream::Bulk])
+}
+
+/// The same for the segments of these streams. One of several drives scans its log segments in
+/// this way, too: whether a batch counts is for the commands to say.
+pub(crate) fn streams(
+    pool: &Arc<SegmentPool>,
+    shards: &ShardIndex,
+    streams: &[Stream],
+) -> Result<Found, ScanError> {
+    let wanted = |header: &SegmentHeader| header.stream.filter(|stream| streams.contains(stream));
     let mut found = Found::default();
     for info in pool.segments() {
         let Ok(header) = info.header else { continue };
-        if info.free || header.stream != Some(Stream::Bulk) {
+        if info.free || wanted(&header).is_none() {
             continue;
         }
         if shards.scanned(info.id, header.generation.counter) >= header.len {
@@ -52,9 +63,9 @@ pub(crate) fn all(pool: &Arc<SegmentPool>, shards: &ShardIndex) -> Result<Found,
         }
         let info = pool.reload(info.id).map_err(ScanError::Io)?;
         if let Ok(header) = info.header
-            && header.stream == Some(Stream::Bulk)
+            && let Some(stream) = wanted(&header)
         {
-            one(pool, shards, header, &mut found)?;
+            one(pool, shards, header, stream, &mut found)?;
         }
     }
     shards.insert_damaged()?;
@@ -65,12 +76,13 @@ fn one(
     pool: &Arc<SegmentPool>,
     shards: &ShardIndex,
     header: SegmentHeader,
+    stream: Stream,
     found: &mut Found,
 ) -> Result<(), ScanError> {
     let generation = header.generation.counter;
     let scanned = shards.scanned(header.segment, generation);
     let file = pool.file(header.segment).map_err(ScanError::Io)?;
-    let reader = SegmentReader::new(header, file, Stream::Bulk, false);
+    let reader = SegmentReader::new(header, file, stream, false);
     let mut at = scanned.max(DATA_START);
     let mut batches = 0_u64;
     while let Some((start, head)) = reader.next(at) {
@@ -87,7 +99,7 @@ fn one(
                 entries.extend(entry(&header, start, &placed));
             }
         }
-        let to = Scanned { segment: header.segment, generation, stream: Stream::Bulk, end };
+        let to = Scanned { segment: header.segment, generation, stream, end };
         shards.insert_found(&to, &intact, &damaged)?;
         found.bytes += head.len as u64;
         at = end;
@@ -97,7 +109,7 @@ fn one(
         return Ok(());
     }
     let end = header.len;
-    let to = Scanned { segment: header.segment, generation, stream: Stream::Bulk, end };
+    let to = Scanned { segment: header.segment, generation, stream, end };
     shards.insert_found(&to, &[], &[])?;
     Ok(())
 }

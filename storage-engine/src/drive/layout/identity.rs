@@ -26,7 +26,8 @@ use super::{
 };
 use crate::drive::refused::DriveRefused;
 use crate::format::FormatError;
-use crate::format::identity::{FormState, Identity, KNOWN_INCOMPATIBLE, Roster, RosterEpoch};
+use crate::format::identity::{FormState, Identity, KNOWN_INCOMPATIBLE};
+use crate::format::roster::{Roster, RosterEpoch};
 use crate::format::segment::{DATA_START, SegmentHeader};
 use crate::format::store_key::StoreKeyId;
 use crate::ports::{FileSystem, OpenMode, World};
@@ -147,7 +148,7 @@ pub(super) fn only_drive(
             parity: 0,
             epoch: RosterEpoch { term: 1, counter: 0 },
             drives: vec![drive],
-            removed: Vec::new(),
+            ..Roster::default()
         },
     })
 }

@@ -30,6 +30,7 @@
 pub(super) mod folder;
 mod identity;
 mod lost_key;
+pub(crate) mod member;
 pub(super) mod new_segment;
 mod restoring;
 
@@ -66,6 +67,7 @@ const CREDENTIALS: &str = "credentials";
 const ENDPOINTS: &str = "endpoints";
 const TRAFFIC: &str = "traffic.jsonl";
 const RESTORING: &str = "restore.unfinished";
+const PROBE: &str = "probe";
 const TEMPORARY: &str = ".tmp";
 /// What file systems and desktops leave in any folder.
 pub(crate) const LITTER: [&str; 4] = ["lost+found", ".DS_Store", "Thumbs.db", "desktop.ini"];
@@ -124,6 +126,11 @@ impl DrivePaths {
         self.root.join(INDEXES)
     }
 
+    /// The file of an index.
+    pub fn index(&self, name: &str) -> PathBuf {
+        self.indexes().join(format!("{name}.redb"))
+    }
+
     /// The folder of the dumps.
     pub fn dumps(&self) -> PathBuf {
         self.root.join(DUMPS)
@@ -179,6 +186,15 @@ pub struct OpenedDrive {
 /// Opens the drive in a folder. A folder without a drive is formatted first, if that is allowed and
 /// it holds no foreign files.
 pub fn open_drive(world: &World, open: &OpenDrive<'_>) -> Result<OpenedDrive, DriveRefused> {
+    open_beside(world, open, None)
+}
+
+/// The same for a drive that belongs, or is to belong, to the store of `other`.
+fn open_beside(
+    world: &World,
+    open: &OpenDrive<'_>,
+    other: Option<&Identity>,
+) -> Result<OpenedDrive, DriveRefused> {
     let fs = &*world.file_system;
     let paths = DrivePaths::new(open.root);
     let search = Search { world, paths: &paths, open };
@@ -194,7 +210,10 @@ pub fn open_drive(world: &World, open: &OpenDrive<'_>) -> Result<OpenedDrive, Dr
     // Checked again under the lock: another process may have formatted the folder meanwhile.
     let (identity, store_key, mended, formatted) = match search.run()? {
         Found::Formed(identity, mended) => {
-            check_identity(&paths, &identity)?;
+            check_features(&paths, &identity)?;
+            if other.is_none() {
+                check_identity(&paths, &identity)?;
+            }
             sync_folders(fs, &paths)?;
             let store_key = read_key(fs, &paths, open)?;
             if store_key.id() != identity.store_key {
@@ -208,7 +227,7 @@ pub fn open_drive(world: &World, open: &OpenDrive<'_>) -> Result<OpenedDrive, Dr
         }
         Found::Empty => {
             check_ours(fs, &paths)?;
-            let (identity, store_key) = format(world, &paths, open)?;
+            let (identity, store_key) = format(world, &paths, open, other)?;
             (identity, store_key, None, true)
         }
     };
@@ -266,7 +285,7 @@ fn check_ours(fs: &dyn FileSystem, paths: &DrivePaths) -> Result<(), DriveRefuse
     let root = paths.root();
     for name in fs.list_dir(root).map_err(DriveRefused::io("list", root))? {
         let ours = match name.strip_suffix(TEMPORARY).unwrap_or(&name) {
-            ID | ID_COPY | STORE_KEY | LOCK | LOG_END | ENDPOINTS | TRAFFIC | SEGMENTS
+            ID | ID_COPY | STORE_KEY | LOCK | LOG_END | ENDPOINTS | TRAFFIC | PROBE | SEGMENTS
             | INDEXES | DUMPS | RESTORING => true,
             other => other.starts_with(CREDENTIALS) || LITTER.contains(&other),
         };
@@ -297,13 +316,19 @@ fn list_if_there(fs: &dyn FileSystem, folder: &Path) -> Result<Vec<String>, Driv
     }
 }
 
-fn check_identity(paths: &DrivePaths, identity: &Identity) -> Result<(), DriveRefused> {
+fn check_features(paths: &DrivePaths, identity: &Identity) -> Result<(), DriveRefused> {
     let path = paths.id();
     let unknown = identity.incompatible & !KNOWN_INCOMPATIBLE;
     if unknown != 0 {
         return Err(DriveRefused::Features { path, bits: unknown });
     }
-    let roster = &identity.roster;
+    Ok(())
+}
+
+/// Refuses all but the only drive of a store.
+fn check_identity(paths: &DrivePaths, identity: &Identity) -> Result<(), DriveRefused> {
+    check_features(paths, identity)?;
+    let (path, roster) = (paths.id(), &identity.roster);
     if !roster.drives.contains(&identity.drive) || roster.removed.contains(&identity.drive) {
         return Err(DriveRefused::Foreign { path });
     }
@@ -374,6 +399,7 @@ fn format(
     world: &World,
     paths: &DrivePaths,
     open: &OpenDrive<'_>,
+    other: Option<&Identity>,
 ) -> Result<(Identity, StoreKey), DriveRefused> {
     let fs = &*world.file_system;
     let (root, rand) = (paths.root(), &*world.rand);
@@ -388,7 +414,11 @@ fn format(
     };
     let drive = DriveId::random(rand);
     let identity = only_drive(world, paths, drive, (store_key.id(), open.limits.segment_len));
-    let identity = identity.map_err(&failed)?;
+    let mut identity = identity.map_err(&failed)?;
+    if let Some(other) = other {
+        // It is not in that roster yet. Until it is, nothing is stored on it.
+        identity = Identity { drive, mount_point: identity.mount_point, ..other.clone() };
+    }
     new_segment::create_first(fs, paths, drive, open.limits).map_err(&failed)?;
     let forming = Identity { state: FormState::Forming, ..identity.clone() };
     replace_file(fs, root, ID, &forming.encode()).map_err(&failed)?;

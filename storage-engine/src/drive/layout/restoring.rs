@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use super::{
-    DrivePaths, ID, ID_COPY, LITTER, OpenedDrive, RESTORING, STORE_KEY, create_root, keep,
+    DrivePaths, ID, ID_COPY, Identity, LITTER, RESTORING, STORE_KEY, StoreKey, create_root, keep,
     list_if_there, replace_file,
 };
 use crate::drive::refused::DriveRefused;
@@ -59,14 +59,15 @@ impl Restoring {
     pub(crate) fn finish(
         self,
         fs: &dyn FileSystem,
-        drive: &OpenedDrive,
-        writes_key: bool,
+        paths: &DrivePaths,
+        identity: &Identity,
+        key: Option<&StoreKey>,
     ) -> io::Result<()> {
-        let root = drive.paths.root();
-        if writes_key {
-            replace_file(fs, root, STORE_KEY, &drive.store_key.encode())?;
+        let root = paths.root();
+        if let Some(key) = key {
+            replace_file(fs, root, STORE_KEY, &key.encode())?;
         }
-        keep(fs, &drive.paths, &drive.identity)?;
+        keep(fs, paths, identity)?;
         fs.remove_file(&root.join(RESTORING))?;
         drop(self);
         fs.sync_dir(root)

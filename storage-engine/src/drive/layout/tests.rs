@@ -5,7 +5,7 @@ use crate::drive::health::DriveHealth;
 use crate::drive::layout::folder::LookError;
 use crate::drive::pool::SegmentPool;
 use crate::drive::testing::{Fate, ROOT, TestWorld, small_limits};
-use crate::format::identity::Roster;
+use crate::format::roster::Roster;
 use crate::format::segment::Stream;
 use crate::format::store_key::StoreKeyId;
 use crate::ports::WriteClass;
@@ -214,7 +214,7 @@ fn damaged_newer_and_strange_identities_are_refused_with_words() {
     damaged[30] ^= 1;
     assert!(words(&refuse(damaged)).contains("damaged"));
     let mut newer = identity.encode();
-    newer[4] = 2;
+    newer[4] = 3;
     newer.truncate(newer.len() - 8);
     assert!(words(&refuse(crate::format::seal(newer))).contains("newer program"));
     let features = Identity { incompatible: 4, ..identity.clone() };

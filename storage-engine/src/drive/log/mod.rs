@@ -1,4 +1,4 @@
-//! The log of a drive: commands and small shards of all groups in one stream of batches.
+//! The log: commands and small shards of all groups in one stream of batches.
 //!
 //! ```text
 //! LogHandle::propose ─► bounded queue ─► Writer: batch ─► write ─► flush ─► Applier::apply
@@ -17,30 +17,81 @@
 //! - A batch that was not acknowledged counts as a whole or not at all.
 //! - After a failed write or flush the drive takes no more writes until the next start. The flush
 //!   is never retried and then trusted.
+//!
+//! With several drives each segment has copies, and four more hold:
+//! - An answer needs the flush of every copy.
+//! - When a copy fails, the segment ends there. The next one names the batch that it follows, and
+//!   takes the unanswered batch again.
+//! - The last batch that a start finds may be on too few drives. The start writes it again in its
+//!   own first batch, and makes nothing else durable before.
+//! - A start writes its term and its generations to a quorum before any log ([`super::set`]).
 
+mod chain;
+mod copies;
 mod opening;
 #[cfg(feature = "planted-bugs")]
 mod planted;
 mod queue;
 pub(crate) mod recovery;
 mod segments;
+mod stream;
 #[cfg(test)]
 mod tests;
 mod time;
 mod writer;
 
 use bytes::Bytes;
-use coffer_types::GroupId;
+use coffer_types::{GroupId, Timestamp};
 
 use super::shards::{Location, ShardKey};
 use crate::format::command_header::CommandHeader;
-use crate::ports::{SmallShard, WriteClass};
+use crate::format::record::RecordHead;
+use crate::format::roster::Slot;
+use crate::ports::{DriveError, SmallShard, WriteClass};
 
 pub(crate) use opening::{StartedLog, start};
 pub(crate) use queue::LogHandle;
-pub(crate) use segments::{GroupTails, HeldSegment, LogSegments};
+pub(crate) use segments::{Files, GroupTails, HeldSegment, LogSegments};
 pub(crate) use time::LogClock;
-pub(crate) use writer::{LogEnd, OpenLog};
+pub(crate) use writer::OpenLog;
+
+/// Where an earlier process left the log.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LogEnd {
+    /// Newest term seen.
+    pub(crate) term: u64,
+    /// Last file sequence that is kept.
+    pub(crate) sequence: u64,
+    /// Checksum of the batch that holds it; 0 if that batch was not read.
+    pub(crate) checksum: u64,
+    /// Generation of the segment that holds it.
+    pub(crate) generation: u64,
+    /// That batch, unless it is known to be in all copies.
+    pub(crate) doubtful: Option<Doubtful>,
+    /// Each group's last term and index.
+    pub(crate) tails: GroupTails,
+    /// Newest log time seen.
+    pub(crate) time: Option<Timestamp>,
+    /// The system clock when the last command or mark was written.
+    pub(crate) clock: Option<Timestamp>,
+}
+
+/// A batch that a start has to write again.
+#[derive(Clone, Debug)]
+pub(crate) struct Doubtful {
+    /// The last sequence that counts before it, and the newest generation that may hold that.
+    pub(crate) after: u64,
+    pub(crate) follows: u64,
+    pub(crate) records: Vec<Repeated>,
+}
+
+/// A record that keeps its term and its index when it is written again.
+#[derive(Clone, Debug)]
+pub(crate) struct Repeated {
+    head: RecordHead,
+    payload: Bytes,
+    checksums: Vec<u64>,
+}
 
 /// A command that is to be logged.
 #[derive(Debug)]
@@ -82,20 +133,44 @@ pub(crate) struct FlushedBatch<T> {
     pub(crate) commands: Vec<FlushedCommand<T>>,
     pub(crate) len: u64,
     pub(crate) end: LogPlace,
+    /// Its copies. `end` and the shards name the file of one of them.
+    pub(crate) files: Files,
 }
 
 /// Why proposals were not logged.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Refusal {
     /// There is no room.
+    #[error("the drive is full")]
     DriveFull,
     /// The drive failed, for this reason.
+    #[error("{0}")]
     DriveFailed(String),
+    /// Too few drives are in service.
+    #[error("{0}")]
+    TooFew(String),
     /// No segment can be opened for now; the drive's health says why.
+    #[error("no segment can be prepared for now")]
     NotNow,
     /// The log is closing.
+    #[error("the store is closing")]
     Closing,
 }
+
+impl From<DriveError> for Refusal {
+    fn from(error: DriveError) -> Self {
+        match error {
+            DriveError::Full => Self::DriveFull,
+            DriveError::Failed(why) => Self::DriveFailed(why),
+            DriveError::TooFew(why) => Self::TooFew(why),
+            DriveError::NotNow(_) => Self::NotNow,
+            DriveError::Closing => Self::Closing,
+        }
+    }
+}
+
+/// The shards of a batch, and the copies of its segment.
+pub(crate) type LoggedShards<'a> = (&'a Files, &'a [(ShardKey, Location)]);
 
 /// Receives the outcome of proposals.
 pub(crate) trait Applier: Send + 'static {
@@ -103,8 +178,11 @@ pub(crate) trait Applier: Send + 'static {
     type Ticket: Send + Sync + 'static;
 
     /// The log has begun a new term: it took this index in every group, and continues at `end`.
-    /// Called once, before anything is applied.
-    fn begin(&mut self, tails: &GroupTails, end: LogPlace);
+    /// Called once, before anything is applied. The shards are those that it has written again.
+    fn begin(&mut self, tails: &GroupTails, end: LogPlace, shards: LoggedShards<'_>);
+
+    /// A proposal is about to be written to these drives: its command has to name them for its shard.
+    fn place(proposal: &mut Proposal<Self::Ticket>, drives: &[Slot]);
 
     /// A batch is durable. Called in log order, on the writer's thread.
     fn apply(&mut self, batch: FlushedBatch<Self::Ticket>);

@@ -5,23 +5,14 @@
 //! nothing could be deleted any more. So there a start that writes nothing takes none.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use coffer_types::WriterEpoch;
-use futures::future::{Either, select};
-use tokio::sync::mpsc;
+use tokio::sync::oneshot;
 
-use super::queue::{Item, channel, refuse_all};
+use super::queue::channel;
 use super::time::LogClock;
 use super::writer::{OpenLog, ThisStart, Writer};
 use super::{Applier, LogHandle, Refusal};
-use crate::drive::pool::{AcquireError, OpenSegment, SegmentPool};
-use crate::error::chain;
-use crate::format::segment::Stream;
-use crate::ports::WriteClass;
-
-/// How often a log that is not open yet checks whether there is plenty of room again.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 /// A log that takes proposals.
 pub(crate) struct StartedLog<T> {
@@ -29,88 +20,33 @@ pub(crate) struct StartedLog<T> {
     pub(crate) start: ThisStart,
 }
 
-/// Starts the log after what an earlier process left. Blocks.
-pub(crate) fn start<A: Applier>(open: OpenLog<A>) -> Result<StartedLog<A::Ticket>, AcquireError> {
-    let term = open.end.term + 1;
-    let epoch = WriterEpoch(u32::try_from(term).map_err(|_| AcquireError::Full)?);
+/// Starts the log after what an earlier process left. If it cannot be written on several drives,
+/// the store only reads.
+pub(crate) async fn start<A: Applier>(open: OpenLog<A>) -> Result<StartedLog<A::Ticket>, Refusal> {
+    let epoch = WriterEpoch(u32::try_from(open.end.term + 1).map_err(|_| Refusal::DriveFull)?);
     let time = Arc::new(LogClock::behind(open.end.time, Arc::clone(&open.world.clock)));
-    let start = ThisStart { term, epoch, time };
-    let (handle, queue) = channel(open.limits.queue_bytes, Arc::clone(&open.pool));
+    let (start, set) = (ThisStart { epoch, time }, Arc::clone(open.segments.set()));
+    let (handle, queue) = channel(open.limits.queue_bytes, Arc::clone(&set));
     let runtime = Arc::clone(&open.world.runtime);
-    let started = StartedLog { handle, start: start.clone() };
-    if has_plenty(&open.pool) {
-        let segment = acquire(&open)?;
-        let mut writer = Writer::new(open, segment, &start);
-        writer.begin().map_err(AcquireError::Io)?;
-        runtime.spawn_writer("log", Box::pin(writer.run(None, queue)));
-    } else {
-        open.pool.hold_uploads(true);
-        runtime.spawn_writer("log", Box::pin(open_later(open, start, queue)));
-    }
-    Ok(started)
-}
-
-/// Whether not even uploads would be refused.
-fn has_plenty(pool: &SegmentPool) -> bool {
-    pool.has_room(Stream::Log, WriteClass::Normal)
-}
-
-fn acquire<A>(open: &OpenLog<A>) -> Result<OpenSegment, AcquireError> {
-    open.pool.acquire(Stream::Log, WriteClass::Last, open.end.sequence + 1)
-}
-
-/// Opens the log with the first proposal, or as soon as there is plenty of room.
-async fn open_later<A: Applier>(
-    mut open: OpenLog<A>,
-    start: ThisStart,
-    mut queue: mpsc::Receiver<Item<A::Ticket>>,
-) {
-    loop {
-        let look = open.world.runtime.sleep(LOOK_EVERY);
-        let received = match select(Box::pin(queue.recv()), look).await {
-            Either::Left((received, _)) => Some(received),
-            Either::Right(_) => None,
-        };
-        let first = match received {
-            Some(None) => return,
-            Some(Some(Item::Close(done))) => {
-                queue.close();
-                refuse_all(&mut queue, &mut open.applier, &Refusal::Closing).await;
-                // The caller may have stopped waiting.
-                let _ = done.send(());
-                return;
+    // A drive that is away may have another last batch, which only the first one rules out.
+    let is_doubtful = open.end.doubtful.is_some() || set.members().away().next().is_some();
+    let (mut writer, (tell, begun)) = (Writer::new(open, start.clone()), oneshot::channel());
+    let run = async move {
+        let begun = if is_doubtful || writer.has_plenty() { writer.begin().await } else { Ok(()) };
+        match begun {
+            Err(why) if !set.is_many() => {
+                // First, so that the drive is free when the start has failed.
+                drop((writer, set));
+                return drop(tell.send(Err(why)));
             }
-            Some(first) => first,
-            None if has_plenty(&open.pool) => None,
-            None => continue,
-        };
-        match acquire(&open) {
-            Ok(segment) => {
-                let mut writer = Writer::new(open, segment, &start);
-                // After an error the drive has failed, and the writer refuses everything.
-                if let Err(error) = writer.begin() {
-                    writer.fail(&error);
-                }
-                return writer.run(first, queue).await;
-            }
-            Err(error) => refuse(&mut open, first, error),
+            Err(why) if !set.is_read_only() => set.only_read(&why),
+            _ => {}
         }
-    }
-}
-
-/// Refuses a proposal for which the log could not be opened.
-fn refuse<A: Applier>(open: &mut OpenLog<A>, item: Option<Item<A::Ticket>>, error: AcquireError) {
-    let why = match error {
-        AcquireError::Full => Refusal::DriveFull,
-        AcquireError::NotNow(_) => Refusal::NotNow,
-        AcquireError::Closing => Refusal::Closing,
-        error => {
-            let why = chain(&error);
-            open.pool.health().fail(why.clone());
-            Refusal::DriveFailed(why)
-        }
+        // The start may have been given up.
+        let _ = tell.send(Ok(()));
+        writer.run(queue).await;
     };
-    if let Some(Item::Proposal { proposal, .. }) = item {
-        open.applier.refuse(vec![proposal.ticket], why);
-    }
+    runtime.spawn_writer("log", Box::pin(run));
+    begun.await.unwrap_or(Err(Refusal::Closing))?;
+    Ok(StartedLog { handle, start })
 }

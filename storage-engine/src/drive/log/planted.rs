@@ -13,7 +13,7 @@ const ROOM: u64 = 8 * PAGE_LEN as u64;
 
 /// The newest segment of the log and the offset after its last batch head, torn or not.
 pub(super) fn old_tail(pool: &SegmentPool, segments: &LogSegments) -> Option<(OpenSegment, u64)> {
-    let log = pool.segments().into_iter().filter(|info| segments.needs(info.id));
+    let log = pool.segments().into_iter().filter(|info| segments.needs(pool.slot(), info.id));
     let header = log.filter_map(|info| info.header.ok()).max_by_key(|header| header.generation)?;
     let file = pool.file(header.segment).ok()?;
     let reader = SegmentReader::new(header, Arc::clone(&file), Stream::Log, false);

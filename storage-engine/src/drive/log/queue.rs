@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::{Applier, Proposal, Refusal};
-use crate::drive::pool::SegmentPool;
+use crate::drive::set::DriveSet;
 use crate::ports::WriteClass;
 
 /// The most proposals in the queue, in addition to the limit in bytes.
@@ -33,7 +33,7 @@ pub(crate) struct LogHandle<T> {
     sender: mpsc::Sender<Item<T>>,
     budget: Arc<Semaphore>,
     budget_bytes: usize,
-    pool: Arc<SegmentPool>,
+    set: Arc<DriveSet>,
 }
 
 impl<T> Clone for LogHandle<T> {
@@ -42,19 +42,19 @@ impl<T> Clone for LogHandle<T> {
             sender: self.sender.clone(),
             budget: Arc::clone(&self.budget),
             budget_bytes: self.budget_bytes,
-            pool: Arc::clone(&self.pool),
+            set: Arc::clone(&self.set),
         }
     }
 }
 
 pub(super) fn channel<T>(
     budget_bytes: usize,
-    pool: Arc<SegmentPool>,
+    set: Arc<DriveSet>,
 ) -> (LogHandle<T>, mpsc::Receiver<Item<T>>) {
     let (sender, receiver) = mpsc::channel(ITEMS_MAX);
     let budget_bytes = budget_bytes.min(Semaphore::MAX_PERMITS);
     let budget = Arc::new(Semaphore::new(budget_bytes));
-    (LogHandle { sender, budget, budget_bytes, pool }, receiver)
+    (LogHandle { sender, budget, budget_bytes, set }, receiver)
 }
 
 impl<T> LogHandle<T> {
@@ -73,10 +73,7 @@ impl<T> LogHandle<T> {
 
     /// Whether a write of this class would be accepted now.
     pub(crate) fn admit(&self, class: WriteClass) -> Result<(), Refusal> {
-        if let Some(why) = self.pool.health().failure() {
-            return Err(Refusal::DriveFailed(why.to_owned()));
-        }
-        if self.pool.admits(class) { Ok(()) } else { Err(Refusal::DriveFull) }
+        Ok(self.set.members().admit(class)?)
     }
 
     /// Whether the log writer takes proposals.

@@ -24,22 +24,20 @@
 //! reported even in the very last batch.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use coffer_types::{ExtentId, GroupId, Timestamp};
 
-use super::LogPlace;
-
-use super::segments::{GroupTails, LogSegments};
-use super::writer::LogEnd;
+use super::chain::{Found, follow_back};
+use super::segments::LogSegments;
+use super::{LogEnd, LogPlace};
 use crate::drive::bulk::scan;
 use crate::drive::pool::{SegmentInfo, SegmentPool};
 use crate::drive::reader::SegmentReader;
 use crate::drive::shards::{Location, ShardKey};
 use crate::format::batch::{BatchHead, BatchView, PlacedRecord};
 use crate::format::command_header::{CommandHeader, LogTimes};
-use crate::format::entries::Start;
 use crate::format::record::RecordKind;
+use crate::format::roster::Slot;
 use crate::format::segment::{DATA_START, SegmentHeader, SegmentState, Stream};
 use crate::planted::PlantedBug;
 
@@ -69,6 +67,8 @@ pub(crate) struct ReadBatch<'b> {
     pub(crate) entries: Vec<Entry<'b>>,
     /// Whether its segment is retired.
     pub(crate) retired: bool,
+    /// The term of its writer. Entries of earlier terms were written again.
+    pub(crate) term: u64,
     /// Its first file sequence.
     pub(crate) first: u64,
     pub(crate) end: LogPlace,
@@ -131,29 +131,62 @@ pub(crate) enum RecoveryError<E> {
 
 /// Reads the log from a place on and calls `each` with every batch that counts, in order.
 pub(crate) fn read<E>(
-    pool: &Arc<SegmentPool>,
     segments: &LogSegments,
     from: From,
     each: &mut dyn FnMut(&ReadBatch<'_>) -> Result<(), E>,
 ) -> Result<Recovered, RecoveryError<E>> {
     let mut recovered = Recovered::default();
-    let readers = open_segments(pool, from, &mut recovered).map_err(RecoveryError::Io)?;
+    let readers = find(segments, from, &mut recovered).map_err(RecoveryError::Io)?;
     let start = position(&readers, from);
     let limits = kept_limits(&readers);
-    let mut walk = Walk { readers: &readers, limits: &limits, recovered, next: 0, at: start, each };
+    let mut walk = Walk {
+        readers: &readers,
+        limits: &limits,
+        recovered,
+        next: 0,
+        at: start,
+        last: None,
+        each,
+    };
     walk.begin(from);
-    walk.run()?;
+    walk.run(segments)?;
     let recovered = walk.finish(segments);
     Ok(recovered)
 }
 
-/// Flushes every log segment, drops its cached pages, and opens those that have batches, in log
-/// order.
+/// The segments of the log on all drives, in order.
+fn find(
+    segments: &LogSegments,
+    from: From,
+    recovered: &mut Recovered,
+) -> std::io::Result<Vec<Found>> {
+    let (members, mut copies) = (segments.set().members(), Vec::new());
+    let roster = &members.roster;
+    let mut doubtful = members.away().filter(|slot| roster.counts(*slot)).count();
+    for pool in members.pools() {
+        let before = recovered.damage.len();
+        let from = if roster.is_many() { From::Oldest } else { from };
+        copies.extend(open_segments(pool, from, recovered)?);
+        doubtful += usize::from(recovered.damage.len() > before && roster.counts(pool.slot()));
+    }
+    if !roster.is_many() {
+        return Ok(Found::all(copies));
+    }
+    // A segment without a header is no worse than a missing drive.
+    if doubtful <= roster.parity.into() {
+        recovered.damage.clear();
+    }
+    recovered.unused.clear();
+    copies.retain(|(_, copy)| copy.header.generation.counter >= roster.log_floor);
+    Ok(follow_back(Found::all(copies)))
+}
+
+/// Flushes every log segment of a drive, drops its cached pages, and opens those that have batches.
 fn open_segments(
     pool: &SegmentPool,
     from: From,
     recovered: &mut Recovered,
-) -> std::io::Result<Vec<SegmentReader>> {
+) -> std::io::Result<Vec<(Slot, SegmentReader)>> {
     let mut readers = Vec::new();
     for info in pool.segments() {
         if info.free || info.header.is_ok_and(|header| header.stream == Some(Stream::Bulk)) {
@@ -176,33 +209,40 @@ fn open_segments(
         if reader.next(DATA_START).is_none() {
             recovered.unused.push(id);
         } else {
-            readers.push(reader);
+            readers.push((pool.slot(), reader));
         }
     }
-    readers.sort_by_key(|reader| reader.header.generation.counter);
     Ok(readers)
 }
 
+/// The last sequence of the log that the segments of a drive state to have been durable. Blocks.
+pub(crate) fn stated_by(pool: &SegmentPool) -> std::io::Result<u64> {
+    let found = Found::all(open_segments(pool, From::Oldest, &mut Recovered::default())?);
+    let Some(newest) = found.last() else { return Ok(0) };
+    let next = |(at, head): &(u64, BatchHead)| newest.next(at + head.len as u64);
+    let batches = std::iter::successors(newest.next(DATA_START), next);
+    Ok(batches.map(|(_, head)| head.durable_sequence).max().unwrap_or(0))
+}
+
 /// Reader and offset to begin with.
-fn position(readers: &[SegmentReader], from: From) -> (usize, u64) {
+fn position(readers: &[Found], from: From) -> (usize, u64) {
     let From::Place(place) = from else {
         return (0, DATA_START);
     };
-    let found = readers.iter().position(|reader| {
-        let header = &reader.header;
-        header.segment == place.segment && header.generation.counter == place.generation
-    });
+    let found = readers.iter().position(|reader| reader.generation() == place.generation);
     found.map_or((0, DATA_START), |reader| (reader, place.offset))
 }
 
 struct Walk<'r, 'c, E> {
-    readers: &'r [SegmentReader],
+    readers: &'r [Found],
     /// For each reader, the last sequence in it that later starts kept.
     limits: &'r [u64],
     recovered: Recovered,
     /// The sequence that comes next; 0 while none is known.
     next: u64,
     at: (usize, u64),
+    /// Where the last batch that counts begins.
+    last: Option<(usize, u64)>,
     each: &'c mut dyn FnMut(&ReadBatch<'_>) -> Result<(), E>,
 }
 
@@ -215,10 +255,9 @@ impl<E> Walk<'_, '_, E> {
         {
             self.next = place.sequence;
             let reader = &self.readers[self.at.0];
-            if let Some(head) = reader.head(DATA_START) {
-                self.recovered.end.term = head.term;
-                self.read_sets(self.at.0, DATA_START, &head);
-            }
+            self.recovered.end.term = reader.batch(DATA_START).map_or(0, |first| first.head.term);
+            self.recovered.end.tails = reader.tails_before();
+            self.recovered.end.generation = place.generation;
             self.recovered.end.sequence = place.sequence.saturating_sub(1);
             self.read_times(self.at);
         }
@@ -246,23 +285,28 @@ impl<E> Walk<'_, '_, E> {
     ///
     /// If there is no d yet, c is the last batch. It is torn, and no later batch states that 26 was
     /// durable. So the log ends with 24.
-    fn run(&mut self) -> Result<(), RecoveryError<E>> {
+    fn run(&mut self, segments: &LogSegments) -> Result<(), RecoveryError<E>> {
         while let Some((reader, at, head)) = self.next_head() {
-            let (bytes, unreadable) = self.readers[reader].batch_as_far(at, &head);
-            let segment = self.readers[reader].segment_ref(&head);
-            let view = BatchView::new(&head, &bytes, &segment);
-            let intact = view.as_ref().is_ok_and(|view| view.verify().is_ok());
-            if !intact && !self.is_stated(reader, at, &head) {
+            let unreadable =
+                || RecoveryError::Io(std::io::Error::other("a batch could be read only once"));
+            let batch = self.readers[reader].batch(at).ok_or_else(unreadable)?;
+            if !batch.is_intact && !self.is_stated(reader, at, &head) {
                 // No later batch states that it was durable: it counts as torn, and the log ends
                 // before it. But if parts of it cannot be read, it may have been complete, so that
                 // is reported.
-                if unreadable {
+                if batch.is_unreadable {
                     self.report((reader, at), head.first_sequence, head.last_sequence);
                 }
                 return Ok(());
             }
-            if let Ok(view) = view {
-                self.deliver(reader, at, &head, &view)?;
+            if let Some(view) = batch.view() {
+                self.deliver(batch.reader.header, at, &batch.head, &view)?;
+            }
+            // The last one is written again anyway.
+            if let Some((reader, at)) = self.last.replace((reader, at))
+                && self.readers[reader].has_flaw(at)
+            {
+                segments.distrust(self.readers[reader].generation());
             }
             self.at = (reader, at + head.len as u64);
         }
@@ -283,12 +327,12 @@ impl<E> Walk<'_, '_, E> {
                 (reader, at) = (reader + 1, DATA_START);
                 continue;
             }
-            let anyway = self.readers[reader].any_generation;
+            let anyway = self.readers[reader].readers().any(|copy| copy.any_generation);
             if self.next == 0 || head.first_sequence == self.next || anyway {
                 return Some((reader, found, head));
             }
             if head.first_sequence > self.next {
-                if self.is_behind_retired(reader, found) {
+                if self.is_behind_retired(reader, found) || self.repeats(reader, found) {
                     return Some((reader, found, head));
                 }
                 if head.durable_sequence < self.next {
@@ -314,6 +358,12 @@ impl<E> Walk<'_, '_, E> {
         retired(reader) || (at == DATA_START && reader > 0 && retired(reader - 1))
     }
 
+    /// Whether the batch takes the place of those that are missing before it.
+    fn repeats(&self, reader: usize, at: u64) -> bool {
+        let start = (at == DATA_START).then(|| self.readers[reader].start()).flatten();
+        start.is_some_and(|start| start.follows.is_some() && start.kept_sequence < self.next)
+    }
+
     fn report(&mut self, at: (usize, u64), first: u64, last: u64) {
         let segment = self.readers.get(at.0).map_or(0, |reader| reader.header.segment);
         let what = Damaged::Records { first, last };
@@ -337,12 +387,11 @@ impl<E> Walk<'_, '_, E> {
 
     fn deliver(
         &mut self,
-        reader: usize,
+        header: SegmentHeader,
         at: u64,
         head: &BatchHead,
         view: &BatchView<'_>,
     ) -> Result<(), RecoveryError<E>> {
-        let header = self.readers[reader].header;
         let mut entries = Vec::new();
         for (sequence, record) in view.records() {
             match record {
@@ -354,6 +403,7 @@ impl<E> Walk<'_, '_, E> {
         end.term = end.term.max(head.term);
         end.sequence = head.last_sequence;
         end.checksum = head.checksum;
+        end.generation = header.generation.counter;
         self.next = head.last_sequence + 1;
         self.recovered.bytes += head.len as u64;
         let place = LogPlace {
@@ -364,8 +414,8 @@ impl<E> Walk<'_, '_, E> {
         };
         let retired = header.state == SegmentState::Retired;
         let damage = &mut self.recovered.damage;
-        let first = head.first_sequence;
-        let taken = (self.each)(&ReadBatch { entries, retired, first, end: place, damage });
+        let (term, first) = (head.term, head.first_sequence);
+        let taken = (self.each)(&ReadBatch { entries, retired, term, first, end: place, damage });
         taken.map_err(|error| RecoveryError::Refused(error, std::mem::take(damage)))
     }
 
@@ -439,25 +489,16 @@ impl<E> Walk<'_, '_, E> {
     /// place, so the times are only there.
     fn read_times(&mut self, (reader, end): (usize, u64)) {
         let reader = &self.readers[reader];
-        let Some((at, head)) = reader.before(end) else { return };
-        let Ok(bytes) = reader.batch(at, &head) else { return };
-        let segment = reader.segment_ref(&head);
-        let Ok(view) = BatchView::new(&head, &bytes, &segment) else { return };
-        for (_, placed) in view.records() {
-            let Ok(placed) = placed else { continue };
-            let (head, payload) = (placed.record.head(), placed.record.payload().ok());
+        let before = reader.readers().find_map(|copy| copy.before(end));
+        let Some(batch) = before.and_then(|(at, _)| reader.batch(at)) else { return };
+        for record in batch.records() {
+            let (head, payload) = (record.head(), record.payload().ok());
             let command = payload.and_then(|payload| CommandHeader::parse(payload).ok());
             match (head.kind, command) {
                 (RecordKind::Command, Some((command, _))) => self.times(command.times()),
                 (RecordKind::Mark, _) => self.times(times_of_mark(head.index, payload)),
                 _ => {}
             }
-        }
-    }
-
-    fn read_sets(&mut self, reader: usize, at: u64, head: &BatchHead) {
-        for (group, tail) in sets(&self.readers[reader], at, head) {
-            self.tail(group, tail.0, tail.1);
         }
     }
 
@@ -470,18 +511,22 @@ impl<E> Walk<'_, '_, E> {
         }
         let mut tails: BTreeMap<_, _> = self.recovered.end.tails.clone();
         for reader in self.readers.iter().rev() {
-            let header = &reader.header;
-            if header.state != SegmentState::Retired {
-                let counter = header.generation.counter;
-                segments.close(counter, header.segment, header.len, &tails);
-            }
-            if let Some(head) = reader.head(DATA_START) {
-                let before = sets(reader, DATA_START, &head);
-                if !before.is_empty() {
-                    tails = before;
+            let before = reader.tails_before();
+            if reader.header.state != SegmentState::Retired {
+                segments.close(reader.generation(), reader.files(), reader.header.len, &tails);
+                if !segments.set().is_many() {
+                    // Its first batch may be damaged: then no dump is known to be missing.
+                    segments.note_retired(tails.keys().map(|group| (*group, 0)));
                 }
+                segments.note_retired(before.iter().map(|(group, (_, index))| (*group, *index)));
+            }
+            if !before.is_empty() {
+                tails = before;
             }
         }
+        let last = self.last.filter(|_| segments.set().is_many());
+        self.recovered.end.doubtful =
+            last.and_then(|(reader, at)| self.readers[reader].doubtful(at));
         self.recovered
     }
 }
@@ -496,51 +541,12 @@ fn times_of_mark(index: u64, payload: Option<&[u8]>) -> LogTimes {
 
 /// For each segment, the last sequence that counts in it. Every start states up to which sequence
 /// it kept the earlier segments; it then used the later sequences again.
-fn kept_limits(readers: &[SegmentReader]) -> Vec<u64> {
+fn kept_limits(readers: &[Found]) -> Vec<u64> {
     let mut limit = u64::MAX;
     let mut limits = vec![limit; readers.len()];
     for (reader, slot) in readers.iter().zip(&mut limits).rev() {
         *slot = limit;
-        limit = limit.min(kept_by(reader).unwrap_or(u64::MAX));
+        limit = limit.min(reader.start().map_or(u64::MAX, |start| start.kept_sequence));
     }
     limits
-}
-
-/// The last sequence that was kept by the start that opened this segment; `None` if it was not
-/// opened by a start.
-fn kept_by(reader: &SegmentReader) -> Option<u64> {
-    let head = reader.head(DATA_START)?;
-    let bytes = reader.batch(DATA_START, &head).ok()?;
-    let segment = reader.segment_ref(&head);
-    let view = BatchView::new(&head, &bytes, &segment).ok()?;
-    let (_, first) = view.records().next()?;
-    let record = first.ok()?.record;
-    if record.head().kind != RecordKind::Start {
-        return None;
-    }
-    Start::parse(record.payload().ok()?).ok().map(|start| start.kept_sequence)
-}
-
-/// The last term and index of each group, from the `GroupSet` records of a batch.
-fn sets(reader: &SegmentReader, at: u64, head: &BatchHead) -> GroupTails {
-    let mut tails = GroupTails::new();
-    let Ok(bytes) = reader.batch(at, head) else {
-        return tails;
-    };
-    let segment = reader.segment_ref(head);
-    let Ok(view) = BatchView::new(head, &bytes, &segment) else {
-        return tails;
-    };
-    if view.verify().is_err() {
-        // A group whose record is damaged would look as if it had no commands before this batch.
-        return tails;
-    }
-    for (_, placed) in view.records() {
-        let Ok(placed) = placed else { continue };
-        let record = placed.record.head();
-        if record.kind == RecordKind::GroupSet {
-            tails.insert(record.group, (record.term, record.index));
-        }
-    }
-    tails
 }

@@ -1,13 +1,20 @@
 //! The segments of the log, and the commands for which each of them must be kept.
 
 use std::collections::BTreeMap;
-use std::io;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use coffer_types::GroupId;
+use futures::future::OptionFuture;
 
 use crate::drive::pool::SegmentPool;
+use crate::drive::set::DriveSet;
+use crate::format::roster::Slot;
+use crate::format::segment::{SegmentState, Stream};
+use crate::ports::DriveError;
+
+/// The copies of a log segment: the number of its file on each of its drives.
+pub(crate) type Files = BTreeMap<Slot, u32>;
 
 /// Each group's last term and index at some place of the log.
 pub(crate) type GroupTails = BTreeMap<GroupId, (u64, u64)>;
@@ -21,39 +28,46 @@ pub(crate) struct HeldSegment {
 }
 
 /// A segment that the log does not need any more.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Retirable {
     pub(crate) generation: u64,
-    pub(crate) id: u32,
-    pub(crate) len: u64,
+    pub(crate) files: Files,
 }
 
 #[derive(Debug)]
 struct Entry {
-    id: u32,
+    files: Files,
     len: u64,
     /// `None` while the writer has it open.
     last: Option<BTreeMap<GroupId, u64>>,
 }
 
-/// The log segments of a drive that are not retired, by generation: in log order.
+/// The log segments that are not retired, by generation: in log order.
 #[derive(Debug)]
 pub(crate) struct LogSegments {
-    pool: Arc<SegmentPool>,
+    set: Arc<DriveSet>,
     entries: Mutex<BTreeMap<u64, Entry>>,
     /// Generation of the newest segment in which this process has flushed a batch; 0 for none.
     begun: AtomicU64,
     /// Generation of the first segment that this process opened; 0 for none.
     first: AtomicU64,
+    /// Generation of the newest segment of which a copy is damaged or outdated; 0 for none.
+    flawed: AtomicU64,
+    /// Whether the drives may hold a batch that was refused, and that the next start would apply.
+    pub(crate) has_unanswered: AtomicBool,
+    retired: Mutex<BTreeMap<GroupId, u64>>,
 }
 
 impl LogSegments {
-    pub(crate) fn new(pool: Arc<SegmentPool>) -> Self {
+    pub(crate) fn new(set: Arc<DriveSet>) -> Self {
         Self {
-            pool,
+            set,
             entries: Mutex::new(BTreeMap::new()),
             begun: AtomicU64::new(0),
             first: AtomicU64::new(0),
+            flawed: AtomicU64::new(0),
+            has_unanswered: AtomicBool::new(false),
+            retired: Mutex::default(),
         }
     }
 
@@ -63,10 +77,10 @@ impl LogSegments {
     }
 
     /// The writer opened a segment.
-    pub(in crate::drive) fn open(&self, generation: u64, id: u32, len: u64) {
+    pub(in crate::drive) fn open(&self, generation: u64, files: Files, len: u64) {
         // Only the first call changes it.
         let _ = self.first.compare_exchange(0, generation, Ordering::AcqRel, Ordering::Acquire);
-        self.lock().insert(generation, Entry { id, len, last: None });
+        self.lock().insert(generation, Entry { files, len, last: None });
     }
 
     /// The first batch of an open segment is durable.
@@ -81,9 +95,51 @@ impl LogSegments {
     }
 
     /// A segment is full or belongs to an earlier process.
-    pub(in crate::drive) fn close(&self, generation: u64, id: u32, len: u64, tails: &GroupTails) {
+    pub(in crate::drive) fn close(
+        &self,
+        generation: u64,
+        files: Files,
+        len: u64,
+        tails: &GroupTails,
+    ) {
         let last = tails.iter().map(|(group, (_, index))| (*group, *index)).collect();
-        self.lock().insert(generation, Entry { id, len, last: Some(last) });
+        self.lock().insert(generation, Entry { files, len, last: Some(last) });
+    }
+
+    /// Takes note of the log segments of one of several drives. Those that are not a part of the
+    /// log, because they were abandoned or the others have let them go, retire with the next ones.
+    pub(crate) fn adopt(&self, pool: &SegmentPool) {
+        let headers = pool.segments().into_iter().filter(|info| !info.free);
+        for header in headers.filter_map(|info| info.header.ok()) {
+            if header.stream == Some(Stream::Log) && header.state != SegmentState::Retired {
+                let stale =
+                    Entry { files: Files::new(), len: header.len, last: Some(BTreeMap::new()) };
+                let mut entries = self.lock();
+                let entry = entries.entry(header.generation.counter).or_insert(stale);
+                entry.files.insert(pool.slot(), header.segment);
+            }
+        }
+    }
+
+    /// A copy of this segment cannot be relied on.
+    pub(super) fn distrust(&self, generation: u64) {
+        self.flawed.fetch_max(generation, Ordering::Relaxed);
+    }
+
+    /// The segments that the log needs, and that have fewer copies than a new one would get. The
+    /// open one is among them without its indexes.
+    pub(crate) fn weak(&self) -> Vec<HeldSegment> {
+        let members = self.set.members();
+        let is_weak = |(generation, entry): &(&u64, &Entry)| {
+            entry.last.as_ref().is_none_or(|last| !last.is_empty())
+                && (**generation == self.flawed.load(Ordering::Relaxed)
+                    || !members.are_enough(|pool| entry.files.contains_key(&pool.slot())))
+        };
+        let held = |(_, it): (_, &Entry)| HeldSegment {
+            bytes: it.len,
+            last: it.last.clone().unwrap_or_default(),
+        };
+        self.lock().iter().filter(is_weak).map(held).collect()
     }
 
     /// Raises the last indices of the newest segment. A start that begins reading in the middle of
@@ -121,8 +177,8 @@ impl LogSegments {
     }
 
     /// Whether the log still needs a segment. If so, compaction leaves it alone.
-    pub(crate) fn needs(&self, segment: u32) -> bool {
-        self.lock().values().any(|entry| entry.id == segment)
+    pub(crate) fn needs(&self, slot: Slot, segment: u32) -> bool {
+        self.lock().values().any(|entry| entry.files.get(&slot) == Some(&segment))
     }
 
     /// The closed segments whose commands are all at or below the floors, oldest first. They are a
@@ -145,19 +201,57 @@ impl LogSegments {
             })
             .map(|(generation, entry)| Retirable {
                 generation: *generation,
-                id: entry.id,
-                len: entry.len,
+                files: entry.files.clone(),
             });
         run.collect()
     }
 
     /// Retires segments durably, oldest first: a start must never find a retired segment between
-    /// those that it reads. Blocks.
-    pub(crate) fn retire(&self, segments: &[Retirable]) -> io::Result<()> {
-        for segment in segments {
-            self.pool.mark_retired(segment.id)?;
-            self.lock().remove(&segment.generation);
+    /// those that it reads. With several drives the roster says it, also for those that are away.
+    pub(crate) async fn retire(&self, segments: &[Retirable]) -> Result<(), DriveError> {
+        let is_many = self.set.is_many();
+        if let Some(newest) = segments.last().filter(|_| is_many) {
+            let raised = self.set.change(|_, roster| {
+                roster.log_floor = roster.log_floor.max(newest.generation + 1);
+                Ok::<_, DriveError>(())
+            });
+            raised.await?;
+        }
+        for &Retirable { generation, ref files } in segments {
+            for (&slot, &id) in files {
+                let pool = self.set.members().pool(slot).cloned();
+                let mark = move |pool: &SegmentPool| match pool.header(id, generation) {
+                    Some(_) => pool.mark_retired(id),
+                    None => Ok(()),
+                };
+                let marked = OptionFuture::from(pool.map(|pool| pool.run("retire", mark))).await;
+                match marked.flatten() {
+                    Some(Err(error)) if !is_many => {
+                        return Err(DriveError::Failed(error.to_string()));
+                    }
+                    None if !is_many => return self.set.members().may_write(),
+                    _ => {}
+                }
+            }
+            let Some(last) = self.lock().remove(&generation).and_then(|it| it.last) else {
+                continue;
+            };
+            self.note_retired(last);
         }
         Ok(())
+    }
+
+    /// Up to which command of a group the log is retired, so that dumps are needed.
+    pub(crate) fn retired(&self, group: GroupId) -> u64 {
+        let retired = self.retired.lock().unwrap_or_else(PoisonError::into_inner);
+        retired.get(&group).copied().unwrap_or(0)
+    }
+
+    pub(super) fn note_retired(&self, last: impl IntoIterator<Item = (GroupId, u64)>) {
+        self.retired.lock().unwrap_or_else(PoisonError::into_inner).extend(last);
+    }
+
+    pub(crate) fn set(&self) -> &Arc<DriveSet> {
+        &self.set
     }
 }

@@ -5,47 +5,32 @@
 //! proposals in it; at concurrency 1 each proposal is flushed at once.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use coffer_types::{GroupId, NodeId, Timestamp, WriterEpoch};
+use coffer_types::{ExtentId, GroupId, NodeId, WriterEpoch};
 use futures::future::{Either, select};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
+use super::copies::Copies;
 use super::queue::{Item, refuse_all};
 use super::segments::{GroupTails, LogSegments};
+use super::stream::{Appended, LogStream};
 use super::time::LogClock;
-use super::{Applier, FlushedBatch, FlushedCommand, LogPlace, Refusal};
-use crate::drive::pool::{AcquireError, Ahead, OpenSegment, SegmentPool};
+use super::{Applier, FlushedBatch, FlushedCommand, LogEnd, Proposal, Refusal, Repeated};
+use crate::drive::set::DriveSet;
 use crate::drive::shards::{Location, ShardKey};
-use crate::format::batch::{BatchBuilder, BatchFields, SealedBatch};
-use crate::format::entries::{EpochStart, GroupSet, MemberRole, Start};
+use crate::format::batch::BatchBuilder;
+use crate::format::entries::EpochStart;
+use crate::format::geometry::{COPY, SHARDS_MAX};
 use crate::format::record::{RecordHead, RecordKind};
-use crate::format::segment::{DATA_START, Stream};
-use crate::limits::{Limits, PAGE_LEN};
-use crate::planted::PlantedBug;
+use crate::format::segment::Stream;
+use crate::limits::Limits;
 use crate::ports::{SmallShard, World, WriteClass};
-
-/// Where an earlier process left the log.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct LogEnd {
-    /// Newest term seen.
-    pub(crate) term: u64,
-    /// Last file sequence that is kept.
-    pub(crate) sequence: u64,
-    /// Checksum of the batch that holds it; 0 if that batch was not read.
-    pub(crate) checksum: u64,
-    /// Each group's last term and index.
-    pub(crate) tails: GroupTails,
-    /// Newest log time seen.
-    pub(crate) time: Option<Timestamp>,
-    /// The system clock when the last command or mark was written.
-    pub(crate) clock: Option<Timestamp>,
-}
 
 /// What is needed to open a log.
 pub(crate) struct OpenLog<A> {
     pub(crate) world: World,
     pub(crate) limits: Limits,
-    pub(crate) pool: Arc<SegmentPool>,
     pub(crate) segments: Arc<LogSegments>,
     pub(crate) applier: A,
     pub(crate) node: NodeId,
@@ -55,7 +40,7 @@ pub(crate) struct OpenLog<A> {
 /// What distinguishes the log of this start from earlier ones.
 #[derive(Clone, Debug)]
 pub(crate) struct ThisStart {
-    pub(crate) term: u64,
+    /// Also its term.
     pub(crate) epoch: WriterEpoch,
     /// Its log time.
     pub(crate) time: Arc<LogClock>,
@@ -65,457 +50,234 @@ pub(crate) struct ThisStart {
 pub(super) struct Writer<A: Applier> {
     world: World,
     limits: Limits,
-    pool: Arc<SegmentPool>,
-    segments: Arc<LogSegments>,
+    set: Arc<DriveSet>,
+    stream: LogStream,
     applier: A,
     node: NodeId,
-    term: u64,
-    epoch: WriterEpoch,
-    tails: GroupTails,
-    segment: OpenSegment,
-    ahead: Ahead,
-    at: u64,
-    next_sequence: u64,
-    durable: u64,
-    /// The last sequence whose durability some later batch states.
-    stated: u64,
-    previous: u64,
-    builder: BatchBuilder,
-    time: Arc<LogClock>,
-    tail_page: Vec<u8>,
+    start: ThisStart,
+    /// What the first batch has to write again; `None` once that batch is durable.
+    to_begin: Option<Vec<Repeated>>,
+    /// Whether no later batch states yet that the last one is durable.
+    needs_mark: bool,
 }
 
-/// Why a batch did not become durable.
-enum Failure {
-    Full,
-    /// Nothing was written; the next batch tries again.
-    NotNow,
-    Drive(String),
-}
+type Queue<A> = mpsc::Receiver<Item<<A as Applier>::Ticket>>;
+
+/// A proposal and its share of the queue's limit.
+type Queued<T> = (Proposal<T>, OwnedSemaphorePermit);
 
 impl<A: Applier> Writer<A> {
-    /// A writer whose first segment was acquired. It has to [`Self::begin`].
-    pub(super) fn new(open: OpenLog<A>, segment: OpenSegment, start: &ThisStart) -> Self {
-        let OpenLog { world, limits, pool, segments, applier, node, end } = open;
-        Self {
-            ahead: Ahead::new(&pool, Stream::Log, WriteClass::Reserve),
-            builder: BatchBuilder::new(Stream::Log, segment.header.segment_ref()),
-            world,
-            limits,
-            pool,
-            segments,
-            applier,
-            node,
-            term: start.term,
-            epoch: start.epoch,
-            tails: end.tails,
-            segment,
-            at: DATA_START,
-            next_sequence: end.sequence + 1,
-            durable: end.sequence,
-            stated: end.sequence,
-            previous: end.checksum,
-            time: Arc::clone(&start.time),
-            tail_page: Vec::new(),
-        }
+    pub(super) fn new(open: OpenLog<A>, start: ThisStart) -> Self {
+        let OpenLog { world, limits, segments, applier, node, end } = open;
+        let set = Arc::clone(segments.set());
+        set.members().pools().for_each(|pool| pool.hold_uploads(true));
+        let stream = LogStream::after(&end, segments, start.epoch, limits.planted);
+        let to_begin = Some(end.doubtful.map(|batch| batch.records).unwrap_or_default());
+        Self { world, limits, set, stream, applier, node, start, to_begin, needs_mark: false }
     }
 
-    /// Flushes the first batch: `Start`, every group's last index, and an `EpochStart` in every
-    /// group, which closes the node's earlier epochs before any shard is written. Blocks.
-    pub(super) fn begin(&mut self) -> std::io::Result<()> {
-        #[cfg(feature = "planted-bugs")]
-        if self.pool.planted().is(PlantedBug::AppendBehindOldTail)
-            && let Some(old) = super::planted::old_tail(&self.pool, &self.segments)
-        {
-            (self.segment, self.at) = old;
-        }
-        self.note_open();
-        self.write_start(self.previous)?;
-        self.applier.begin(&self.tails, self.place());
-        self.pool.hold_uploads(false);
-        self.look_ahead();
+    /// Whether not even uploads would be refused.
+    pub(super) fn has_plenty(&self) -> bool {
+        self.set.members().are_enough(|pool| pool.has_room(Stream::Log, WriteClass::Normal))
+    }
+
+    /// Flushes the first batch, unless that is done: what the last process may not have made
+    /// durable, and an `EpochStart` in every group, which closes the node's earlier epochs before
+    /// any shard is written.
+    pub(super) async fn begin(&mut self) -> Result<(), Refusal> {
+        let Some(repeated) = &self.to_begin else { return Ok(()) };
+        let (epoch, groups) = (self.start.epoch, self.stream.tails.len());
+        let epoch_start = EpochStart { epoch, node: self.node }.encode();
+        let cost: usize = repeated.iter().map(|it| BatchBuilder::cost(it.payload.len())).sum();
+        let size = (repeated.len() + groups, cost + groups * BatchBuilder::cost(epoch_start.len()));
+        let fill = |segment: &mut Copies, tails: &mut GroupTails| {
+            let mut shards = Vec::new();
+            for Repeated { head, payload, checksums } in repeated {
+                let record = segment.push_payload(head, payload, checksums);
+                tails.insert(head.group, (head.term, head.index));
+                if head.kind == RecordKind::Shard {
+                    let (bytes, checksums) = (payload.clone(), checksums.clone());
+                    let shard =
+                        SmallShard { extent: ExtentId::from_bytes(head.id), bytes, checksums };
+                    shards.push((head.group, shard, record));
+                }
+            }
+            for (group, tail) in tails {
+                *tail = (epoch.0.into(), tail.1 + 1);
+                let head = RecordHead::new(RecordKind::EpochStart, *group, tail.0, tail.1);
+                segment.push_parts(&head, &[&epoch_start]);
+            }
+            shards
+        };
+        let batch = self.stream.append(size, fill).await?;
+        let shards = batch.filled.iter().cloned();
+        let shards = shards.map(|(group, shard, record)| batch.locate(group, shard, record));
+        let (shards, files, end) = (shards.collect::<Vec<_>>(), batch.segment.files(), batch.end);
+        self.applier.begin(&self.stream.tails, end, (&files, &shards));
+        self.set.members().pools().for_each(|pool| pool.hold_uploads(false));
+        (self.to_begin, self.needs_mark) = (None, true);
         Ok(())
     }
 
-    /// Fails the drive.
-    pub(super) fn fail(&self, error: &std::io::Error) {
-        self.pool.health().fail(format!("the log: {error}"));
-    }
-
-    /// Requests the next segment in advance. Not while space is scarce: what lies ready for the log
-    /// could be the room that a checkpoint needs, and a restart would lose it for a while.
-    fn look_ahead(&mut self) {
-        if self.pool.is_roomy() {
-            self.ahead.ask(self.next_sequence);
-        }
-    }
-
-    fn write_start(&mut self, kept_checksum: u64) -> std::io::Result<()> {
-        self.builder.begin(self.segment.header.segment_ref());
-        let start =
-            Start { kept_sequence: self.durable, kept_checksum, epoch: self.epoch }.encode();
-        let head = RecordHead::new(RecordKind::Start, GroupId::SYSTEM, self.term, 0);
-        self.builder.push_parts(&head, &[&start]);
-        self.push_group_sets();
-        let epoch_start = EpochStart { epoch: self.epoch, node: self.node }.encode();
-        for (group, tail) in &mut self.tails {
-            *tail = (self.term, tail.1 + 1);
-            let head = RecordHead::new(RecordKind::EpochStart, *group, tail.0, tail.1);
-            self.builder.push_parts(&head, &[&epoch_start]);
-        }
-        let sealed = self.seal();
-        self.write(&sealed)?;
-        self.segment.file.sync_data()?;
-        self.advance(&sealed);
-        Ok(())
-    }
-
-    /// Runs until the log is closed. `next` was taken out of the queue before.
-    pub(super) async fn run(
-        mut self,
-        mut next: Option<Item<A::Ticket>>,
-        mut queue: mpsc::Receiver<Item<A::Ticket>>,
-    ) {
-        loop {
-            let first = match next.take().or_else(|| queue.try_recv().ok()) {
-                Some(item) => Some(item),
-                None => self.wait(&mut queue).await,
+    /// Runs until the log is closed.
+    pub(super) async fn run(mut self, mut queue: Queue<A>) {
+        let done = loop {
+            let mut next = match queue.try_recv() {
+                Ok(item) => Some(item),
+                Err(_) => self.wait(&mut queue).await,
             };
-            let outcome = match first {
-                Some(Item::Close(done)) => {
-                    self.close(&mut queue, done).await;
+            if next.is_none() {
+                if queue.is_closed() && queue.is_empty() {
                     return;
                 }
-                Some(item) => self.turn(item, &mut queue).await,
-                None if queue.is_closed() && queue.is_empty() => return,
-                None => self.mark().await,
-            };
-            if let Err(Failure::Drive(why)) = outcome {
-                self.pool.health().fail(why.clone());
-                refuse_all(&mut queue, &mut self.applier, &Refusal::DriveFailed(why)).await;
-                return;
+                self.idle().await;
             }
+            let (mut items, mut cost) = (Vec::new(), 0);
+            while let Some(Item::Proposal { proposal, permit }) = next {
+                cost += cost_of(&proposal);
+                items.push((proposal, permit));
+                next = if cost < self.limits.log_batch_max { queue.try_recv().ok() } else { None };
+            }
+            if !items.is_empty()
+                && let Err(why) = self.commit(&mut items, cost).await
+            {
+                self.applier.refuse(items.into_iter().map(|(it, _)| it.ticket).collect(), why);
+            }
+            if let Some(Item::Close(done)) = next {
+                break done;
+            }
+        };
+        queue.close();
+        if self.to_begin.is_none() {
+            self.mark().await;
         }
+        self.stream.close().await;
+        refuse_all(&mut queue, &mut self.applier, &Refusal::Closing).await;
+        // The caller may have stopped waiting.
+        let _ = done.send(());
     }
 
-    /// The next item; `None` when it is time for a mark, or when all handles were dropped.
-    async fn wait(
-        &mut self,
-        queue: &mut mpsc::Receiver<Item<A::Ticket>>,
-    ) -> Option<Item<A::Ticket>> {
-        if self.stated == self.durable {
-            return queue.recv().await;
-        }
-        let idle = self.world.runtime.sleep(self.limits.mark_after);
+    /// The next item; `None` after a while without one, or when all handles were dropped.
+    async fn wait(&mut self, queue: &mut Queue<A>) -> Option<Item<A::Ticket>> {
+        let patience: Duration = match &self.to_begin {
+            None if self.needs_mark => self.limits.mark_after,
+            None if !self.set.is_many() => return queue.recv().await,
+            _ => self.limits.look_every,
+        };
         // `select` polls the left side first, so a waiting item has priority over a mark.
-        match select(Box::pin(queue.recv()), idle).await {
+        match select(Box::pin(queue.recv()), self.world.runtime.sleep(patience)).await {
             Either::Left((item, _)) => item,
             Either::Right(_) => None,
         }
     }
 
-    /// Gathers a batch that starts with this item, writes it and flushes it.
-    async fn turn(
-        &mut self,
-        first: Item<A::Ticket>,
-        queue: &mut mpsc::Receiver<Item<A::Ticket>>,
-    ) -> Result<(), Failure> {
-        let mut items = Vec::new();
-        let mut cost = 0;
-        let mut next = Some(first);
-        let mut closing = None;
-        while let Some(item) = next.take() {
-            match item {
-                Item::Proposal { proposal, permit } => {
-                    cost += cost_of(&proposal);
-                    items.push((proposal, permit));
-                }
-                Item::Close(done) => {
-                    closing = Some(done);
-                    break;
-                }
-            }
-            if cost < self.limits.log_batch_max {
-                next = queue.try_recv().ok();
-            }
-        }
-        let result = self.commit(items, cost).await;
-        if let Some(done) = closing {
-            result?;
-            self.close(queue, done).await;
-            return Ok(());
-        }
-        result
-    }
-
-    async fn commit(&mut self, items: Vec<Queued<A::Ticket>>, cost: usize) -> Result<(), Failure> {
-        match self.make_durable(&items, cost).await {
-            Ok((sealed, placed)) => {
-                let batch = self.flushed(&sealed, placed, items);
-                self.applier.apply(batch);
-                Ok(())
-            }
-            Err(failure) => {
-                let why = match &failure {
-                    Failure::Full => Refusal::DriveFull,
-                    Failure::NotNow => Refusal::NotNow,
-                    Failure::Drive(why) => Refusal::DriveFailed(why.clone()),
-                };
-                let tickets = items.into_iter().map(|(proposal, _)| proposal.ticket).collect();
-                self.applier.refuse(tickets, why);
-                match failure {
-                    Failure::Full | Failure::NotNow => Ok(()),
-                    Failure::Drive(_) => Err(failure),
-                }
-            }
+    /// Whatever is refused here is tried again with the next proposal, which gets the reason.
+    async fn idle(&mut self) {
+        if self.needs_mark {
+            self.mark().await;
+        } else if self.to_begin.is_some() && self.has_plenty() {
+            let _ = self.begin().await;
+        } else {
+            // A drive that has failed cannot be opened again as long as the log holds it.
+            let _ = self.stream.follow_members().await;
         }
     }
 
-    /// Writes and flushes one batch; returns its description and the place of each command.
-    async fn make_durable(
+    /// Makes one batch durable, and applies it. After a refusal the items are left.
+    async fn commit(
         &mut self,
-        items: &[Queued<A::Ticket>],
+        items: &mut Vec<Queued<A::Ticket>>,
         cost: usize,
-    ) -> Result<(SealedBatch, Vec<Placed>), Failure> {
-        if let Some(why) = self.pool.health().failure() {
-            return Err(Failure::Drive(why.to_owned()));
-        }
-        let is_first = self.make_room(items.len() * 2, cost).await?;
-        self.builder.begin(self.segment.header.segment_ref());
-        if is_first {
-            self.push_group_sets();
-        }
-        let time = self.time.now();
-        let placed = items.iter().map(|(proposal, _)| self.push(proposal, time)).collect();
-        let sealed = self.seal();
-        self.write_and_flush(&sealed).await?;
-        Ok((sealed, placed))
-    }
-
-    async fn write_and_flush(&mut self, sealed: &SealedBatch) -> Result<(), Failure> {
-        let failed = |error: std::io::Error| Failure::Drive(format!("the log: {error}"));
-        let _asked = self.pool.ask();
-        let written = self.write(sealed);
-        self.builder.let_go();
-        written.map_err(failed)?;
-        self.world.runtime.pause().await;
-        let planted = self.pool.planted();
-        if planted.is(PlantedBug::AnswerBeforeFlush) {
-            let file = Arc::clone(&self.segment.file);
-            let flush = move || drop(file.sync_data());
-            self.world.runtime.spawn_blocking("late-flush", Box::new(flush));
-        } else if !planted.is(PlantedBug::SkippedFlush) {
-            self.segment.file.sync_data().map_err(failed)?;
-        }
-        self.world.runtime.pause().await;
-        self.advance(sealed);
-        Ok(())
-    }
-
-    fn push(&mut self, proposal: &super::Proposal<A::Ticket>, time: Timestamp) -> Placed {
-        let group = proposal.group;
-        let tail = self.tails.entry(group).or_default();
-        *tail = (self.term, tail.1 + 1);
-        let (term, index) = *tail;
-        let shard = proposal.shard.as_ref().map(|shard| {
-            let mut head = RecordHead::new(RecordKind::Shard, group, term, index);
-            head.id = shard.extent.to_bytes();
-            head.last_fragment = true;
-            self.builder.push_payload(&head, &shard.bytes, &shard.checksums);
-            self.builder.records() - 1
-        });
-        let mut header = proposal.header;
-        header.log_time = time;
-        let (encoded, len) = header.encode();
-        let mut head = RecordHead::new(RecordKind::Command, group, term, index);
-        head.id = header.id.to_bytes();
-        self.builder.push_parts(&head, &[&encoded[..len], &proposal.body]);
-        Placed { index, time, shard }
-    }
-
-    /// The first batch of each segment repeats the last index of every group.
-    fn push_group_sets(&mut self) {
-        let set = GroupSet { members: vec![(self.pool.drive(), MemberRole::Full)] }.encode();
-        for (group, (term, index)) in &self.tails {
-            let head = RecordHead::new(RecordKind::GroupSet, *group, *term, *index);
-            self.builder.push_parts(&head, &[&set]);
-        }
-    }
-
-    fn seal(&mut self) -> SealedBatch {
-        self.builder.seal(&BatchFields {
-            term: self.term,
-            first_sequence: self.next_sequence,
-            durable_sequence: self.durable,
-            previous: self.previous,
-        })
-    }
-
-    fn write(&mut self, sealed: &SealedBatch) -> std::io::Result<()> {
-        if self.pool.planted().is(PlantedBug::TailPageRewritten) && self.at > DATA_START {
-            let mut whole = std::mem::take(&mut self.tail_page);
-            let page = whole.len() as u64;
-            whole.extend_from_slice(&self.builder.to_vec());
-            self.tail_page = whole[whole.len() - PAGE_LEN..].to_vec();
-            let slices = &mut [std::io::IoSlice::new(&whole)];
-            return self.segment.file.write_all_at(slices, self.at - page);
-        }
-        debug_assert!(self.at + sealed.len as u64 <= self.segment.header.len, "room was made");
-        self.segment.file.write_all_at(&mut self.builder.io_slices(), self.at)
-    }
-
-    /// The batch is durable.
-    fn advance(&mut self, sealed: &SealedBatch) {
-        if self.at == DATA_START {
-            self.segments.begin(self.segment.header.generation.counter);
-        }
-        self.at += sealed.len as u64;
-        self.stated = self.durable;
-        self.durable = sealed.last_sequence;
-        self.next_sequence = sealed.last_sequence + 1;
-        self.previous = sealed.checksum;
-    }
-
-    fn flushed(
-        &self,
-        sealed: &SealedBatch,
-        placed: Vec<Placed>,
-        items: Vec<Queued<A::Ticket>>,
-    ) -> FlushedBatch<A::Ticket> {
-        let start = self.at - sealed.len as u64;
-        let commands = items.into_iter().zip(placed).map(|((proposal, permit), placed)| {
-            drop(permit);
-            let location = |shard: SmallShard, record: usize| {
-                let key = ShardKey { extent: shard.extent, shard: 0, fragment: 0 };
-                let location = Location {
-                    segment: self.segment.header.segment,
-                    generation: self.segment.header.generation.counter,
-                    offset: start + self.builder.payload_offset(sealed, record) as u64,
-                    len: u32::try_from(shard.bytes.len()).expect("small objects are small"),
-                    group: proposal.group,
-                    shard_offset: 0,
-                    last: true,
-                    checksums: shard.checksums,
-                };
-                (key, location)
+    ) -> Result<(), Refusal> {
+        self.begin().await?;
+        let (term, time) = (self.start.epoch.0.into(), self.start.time.now());
+        let size = (items.len() * 2, cost);
+        let fill = |segment: &mut Copies, tails: &mut GroupTails| -> Vec<_> {
+            let slots: Vec<_> = segment.pools().map(|pool| pool.slot()).collect();
+            let place = |(proposal, _): &mut Queued<A::Ticket>| {
+                proposal.header.log_time = time;
+                A::place(proposal, &slots);
+                let tail = tails.entry(proposal.group).or_default();
+                *tail = (term, tail.1 + 1);
+                (tail.1, push(segment, proposal, *tail))
             };
-            FlushedCommand {
-                group: proposal.group,
-                index: placed.index,
-                header: crate::format::command_header::CommandHeader {
-                    log_time: placed.time,
-                    ..proposal.header
-                },
-                shard: proposal
-                    .shard
-                    .zip(placed.shard)
-                    .map(|(shard, record)| location(shard, record)),
-                ticket: proposal.ticket,
-            }
-        });
-        let commands = commands.collect();
-        FlushedBatch { term: self.term, commands, len: sealed.len as u64, end: self.place() }
-    }
-
-    fn place(&self) -> LogPlace {
-        LogPlace {
-            segment: self.segment.header.segment,
-            generation: self.segment.header.generation.counter,
-            offset: self.at,
-            sequence: self.next_sequence,
-        }
-    }
-
-    /// Opens the next segment if a batch does not fit into the open one; returns whether the batch
-    /// is the first in its segment.
-    async fn make_room(&mut self, records: usize, cost: usize) -> Result<bool, Failure> {
-        let sets = self.tails.len() * BatchBuilder::cost(64);
-        let len = BatchBuilder::len_of(records + self.tails.len(), cost + sets) as u64;
-        if self.at + len <= self.segment.header.len {
-            return Ok(self.at == DATA_START);
-        }
-        let next = match self.ahead.take(self.next_sequence).await {
-            Ok(next) => next,
-            Err(AcquireError::Full) => return Err(Failure::Full),
-            Err(AcquireError::NotNow(_)) => return Err(Failure::NotNow),
-            Err(error) => {
-                return Err(Failure::Drive(crate::error::chain(&error)));
-            }
+            items.iter_mut().map(place).collect()
         };
-        let header = self.segment.header;
-        let (generation, id) = (header.generation.counter, header.segment);
-        self.segments.close(generation, id, header.len, &self.tails);
-        self.segment = next;
-        self.at = DATA_START;
-        self.note_open();
-        self.look_ahead();
-        if len > self.segment.header.len - DATA_START { Err(Failure::Full) } else { Ok(true) }
-    }
-
-    fn note_open(&self) {
-        let header = &self.segment.header;
-        self.segments.open(header.generation.counter, header.segment, header.len);
+        let batch = self.stream.append(size, fill).await?;
+        let commands =
+            items.drain(..).zip(&batch.filled).map(|((proposal, _), &(index, record))| {
+                let Proposal { group, header, shard, ticket, .. } = proposal;
+                let shard =
+                    shard.zip(record).map(|(shard, record)| batch.locate(group, shard, record));
+                FlushedCommand { group, index, header, shard, ticket }
+            });
+        self.applier.apply(batch.flushed(term, commands.collect()));
+        self.needs_mark = true;
+        Ok(())
     }
 
     /// Writes a mark: it states that everything before it is durable, and the current time. After a
     /// clean stop the next start finds the time only here.
-    async fn mark(&mut self) -> Result<(), Failure> {
-        let is_first = match self.make_room(1, BatchBuilder::cost(0)).await {
-            Ok(is_first) => is_first,
-            // Without room no mark is written; a later batch states the same.
-            Err(Failure::Full | Failure::NotNow) => {
-                self.stated = self.durable;
-                return Ok(());
-            }
-            Err(failure) => return Err(failure),
-        };
-        self.builder.begin(self.segment.header.segment_ref());
-        if is_first {
-            self.push_group_sets();
-        }
-        let time = self.time.now().as_millis();
-        let head = RecordHead::new(RecordKind::Mark, GroupId::SYSTEM, self.term, time);
+    async fn mark(&mut self) {
+        // A mark needs no other mark after it. If it is refused, a later batch states the same.
+        self.needs_mark = false;
+        let (term, time) = (self.start.epoch.0.into(), self.start.time.now().as_millis());
+        let head = RecordHead::new(RecordKind::Mark, GroupId::SYSTEM, term, time);
         let clock = self.world.clock.wall().as_millis().to_le_bytes();
-        self.builder.push_parts(&head, &[&clock]);
-        let sealed = self.seal();
-        self.write_and_flush(&sealed).await?;
-        // A mark does not need another mark after it.
-        self.stated = self.durable;
-        // The mark has no commands. It is passed on so that the indexes can count as complete up to
-        // its end: then nothing is lost if the mark rots.
-        let batch = self.flushed(&sealed, Vec::new(), Vec::new());
-        self.applier.apply(batch);
-        Ok(())
-    }
-
-    async fn close(
-        &mut self,
-        queue: &mut mpsc::Receiver<Item<A::Ticket>>,
-        done: oneshot::Sender<()>,
-    ) {
-        queue.close();
-        if let Err(Failure::Drive(why)) = self.mark().await {
-            self.pool.health().fail(why);
+        let fill = |segment: &mut Copies, _: &mut _| segment.push_parts(&head, &[&clock]);
+        if let Ok(batch) = self.stream.append((1, BatchBuilder::cost(clock.len())), fill).await {
+            // The mark has no commands. It is passed on so that the indexes can count as complete
+            // up to its end: then nothing is lost if the mark rots.
+            self.applier.apply(batch.flushed(term, Vec::new()));
         }
-        self.ahead.close().await;
-        refuse_all(queue, &mut self.applier, &Refusal::Closing).await;
-        // The caller may have stopped waiting.
-        let _ = done.send(());
     }
 }
 
-/// A proposal and its share of the queue's limit.
-type Queued<T> = (super::Proposal<T>, tokio::sync::OwnedSemaphorePermit);
+impl<F> Appended<'_, F> {
+    /// Where the shard in a record lies in the first copy.
+    fn locate(&self, group: GroupId, shard: SmallShard, record: usize) -> (ShardKey, Location) {
+        let location = Location {
+            segment: self.end.segment,
+            generation: self.end.generation,
+            offset: self.segment.payload_offset(&self.sealed, record),
+            len: u32::try_from(shard.bytes.len()).expect("small objects are small"),
+            group,
+            shard_offset: 0,
+            last: true,
+            checksums: shard.checksums,
+        };
+        (ShardKey::whole(shard.extent, COPY), location)
+    }
 
-/// The place of a command in the log: its index, its time, and the record of its shard.
-struct Placed {
-    index: u64,
-    time: Timestamp,
-    shard: Option<usize>,
+    fn flushed<T>(&self, term: u64, commands: Vec<FlushedCommand<T>>) -> FlushedBatch<T> {
+        let (len, files) = (self.sealed.len as u64, self.segment.files());
+        FlushedBatch { term, commands, len, end: self.end, files }
+    }
 }
 
-fn cost_of<T>(proposal: &super::Proposal<T>) -> usize {
-    let header = proposal.header.encoded_len();
-    let shard = proposal.shard.as_ref().map_or(0, |shard| BatchBuilder::cost(shard.bytes.len()));
-    BatchBuilder::cost(header + proposal.body.len()) + shard
+/// Adds a command to the batch, after its shard. Returns the record of the shard.
+fn push<T>(
+    segment: &mut Copies,
+    proposal: &Proposal<T>,
+    (term, index): (u64, u64),
+) -> Option<usize> {
+    let shard = proposal.shard.as_ref().map(|shard| {
+        let mut head = RecordHead::new(RecordKind::Shard, proposal.group, term, index);
+        head.id = shard.extent.to_bytes();
+        head.last_fragment = true;
+        segment.push_payload(&head, &shard.bytes, &shard.checksums)
+    });
+    let (encoded, len) = proposal.header.encode();
+    let mut head = RecordHead::new(RecordKind::Command, proposal.group, term, index);
+    head.id = proposal.header.id.to_bytes();
+    segment.push_parts(&head, &[&encoded[..len], &proposal.body]);
+    shard
+}
+
+fn cost_of<T>(proposal: &Proposal<T>) -> usize {
+    // The command grows by the slots of the drives that the shard gets.
+    let with_slots =
+        |it: &SmallShard| BatchBuilder::cost(it.bytes.len()) + 2 * usize::from(SHARDS_MAX);
+    let shard = proposal.shard.as_ref().map_or(0, with_slots);
+    BatchBuilder::cost(proposal.header.encoded_len() + proposal.body.len()) + shard
 }

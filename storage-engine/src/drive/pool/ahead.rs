@@ -29,10 +29,15 @@ impl Ahead {
 
     /// Requests the next segment, in which no batch begins below this sequence. Does not wait.
     pub(crate) fn ask(&mut self, first_sequence: u64) {
+        self.ask_as(first_sequence, None);
+    }
+
+    /// The same, with the generation that the other copies of a log segment have.
+    pub(crate) fn ask_as(&mut self, first_sequence: u64, generation: Option<u64>) {
         let (done, ready) = oneshot::channel();
         let (pool, stream, class) = (Arc::clone(&self.pool), self.stream, self.class);
         let work = move || {
-            let acquired = pool.acquire(stream, class, first_sequence);
+            let acquired = pool.acquire_as(stream, class, first_sequence, generation);
             if let Err(Ok(unused)) = done.send(acquired) {
                 // The writer has ended. If this fails, the next start finds the segment empty.
                 let _ = pool.give_back(&unused);
@@ -67,7 +72,7 @@ impl Ahead {
     }
 
     /// The result of the last request; `None` if there was none, or the store is closing.
-    async fn wait(&mut self) -> Option<Result<OpenSegment, AcquireError>> {
+    pub(crate) async fn wait(&mut self) -> Option<Result<OpenSegment, AcquireError>> {
         self.ready.take()?.await.ok()
     }
 }

@@ -27,6 +27,7 @@
 
 mod ahead;
 mod files;
+mod member;
 mod space;
 mod supply;
 
@@ -40,6 +41,7 @@ use coffer_types::DriveId;
 
 pub(crate) use self::ahead::Ahead;
 use self::files::OpenFiles;
+use self::member::Membership;
 use self::space::SpaceAccount;
 use super::DriveRefused;
 use super::health::{Asked, DriveHealth};
@@ -161,6 +163,7 @@ pub struct SegmentPool {
     state: Mutex<State>,
     files: OpenFiles,
     growing: AtomicBool,
+    membership: Membership,
 }
 
 impl SegmentPool {
@@ -212,6 +215,7 @@ impl SegmentPool {
             state: Mutex::new(state),
             files,
             growing: AtomicBool::new(false),
+            membership: Membership::of(&opened.identity),
         };
         pool.refresh_space().map_err(DriveRefused::io("access", paths.root()))?;
         Ok(pool)
@@ -252,6 +256,12 @@ impl SegmentPool {
         Some(segment.info(id, free))
     }
 
+    /// The header of a segment that is in use with this generation.
+    pub(crate) fn header(&self, id: u32, generation: u64) -> Option<SegmentHeader> {
+        let header = self.segment(id).filter(|info| !info.free)?.header.ok();
+        header.filter(|header| header.generation.counter == generation)
+    }
+
     /// The length of the shortest segment: a batch must fit into any segment.
     pub fn shortest(&self) -> u64 {
         let state = self.state();
@@ -290,13 +300,31 @@ impl SegmentPool {
         class: WriteClass,
         first_sequence: u64,
     ) -> Result<OpenSegment, AcquireError> {
+        self.acquire_as(stream, class, first_sequence, None)
+    }
+
+    /// The same, with the generation that the other copies of a log segment have.
+    fn acquire_as(
+        &self,
+        stream: Stream,
+        class: WriteClass,
+        first_sequence: u64,
+        shared: Option<u64>,
+    ) -> Result<OpenSegment, AcquireError> {
         if let Some(why) = self.health.failure() {
             return Err(AcquireError::Io(io::Error::other(why.to_owned())));
         }
         self.look()?;
         self.refresh_space().map_err(AcquireError::of)?;
         let id = self.supply(stream, class)?;
-        let activated = self.activate(id, stream, first_sequence).map_err(AcquireError::of);
+        let own = self.next_generation();
+        let generation = Generation { counter: shared.unwrap_or(own.counter), ..own };
+        if self.state().counter_of(id) >= generation.counter {
+            self.release(&[id]);
+            return Err(AcquireError::NotNow("its file was used meanwhile".to_owned()));
+        }
+        let activated = self.activate(id, stream, first_sequence, generation);
+        let activated = activated.map_err(AcquireError::of);
         if let Err(AcquireError::NotNow(why)) = &activated {
             self.health.hinder(why);
             self.release(&[id]);
@@ -316,13 +344,19 @@ impl SegmentPool {
                 }
                 Ok(())
             }
+            Err(LookError::Unclear(error)) if self.is_one_of_many() && member::is_fault(&error) => {
+                self.health.fail_in("its folder", &error);
+                Err(AcquireError::Io(error))
+            }
             Err(error @ LookError::Unclear(_)) => {
                 let why = error.to_string();
                 self.health.hinder(&why);
                 Err(AcquireError::NotNow(why))
             }
             Err(LookError::Gone(why)) => {
-                tracing::error!(error = why, "no more writes until restart");
+                if !self.is_one_of_many() {
+                    tracing::error!(error = why, "no more writes until restart");
+                }
                 self.health.lose(why.clone());
                 Err(AcquireError::Gone(why))
             }
@@ -361,8 +395,13 @@ impl SegmentPool {
         used.max().map(|(_, id)| id)
     }
 
-    fn activate(&self, id: u32, stream: Stream, first_sequence: u64) -> io::Result<OpenSegment> {
-        let generation = self.next_generation();
+    fn activate(
+        &self,
+        id: u32,
+        stream: Stream,
+        first_sequence: u64,
+        generation: Generation,
+    ) -> io::Result<OpenSegment> {
         let (len, unwritten) =
             self.state().segments.get(&id).map_or((self.segment_len, false), |segment| {
                 (segment.len, segment.header.is_ok_and(|header| header.unwritten))
@@ -384,7 +423,7 @@ impl SegmentPool {
         Ok(open)
     }
 
-    fn next_generation(&self) -> Generation {
+    pub(super) fn next_generation(&self) -> Generation {
         let mut state = self.state();
         // Not earlier: until then `counter` is that of an existing segment, which must be kept.
         if !state.leaped {
@@ -425,7 +464,7 @@ impl SegmentPool {
             })
         });
         if let Err(error) = &written {
-            self.health.fail(format!("the header of segment {id:08x}: {error}"));
+            self.health.fail_in(&format!("the header of segment {id:08x}"), error);
         }
         written.map(|()| file)
     }
@@ -552,6 +591,7 @@ impl SegmentPool {
     pub fn refresh_space(&self) -> io::Result<()> {
         let space = self.world.file_system.space(self.paths.root())?;
         self.state().space.available(space.available);
+        self.note_space(space);
         Ok(())
     }
 
@@ -581,19 +621,22 @@ impl State {
     /// Never the one with the newest generation: the next start would
     /// assign that generation number again.
     fn take_spare(&mut self, left: u64) -> Option<u32> {
-        let counter = |id: &u32| {
-            let header = self.segments.get(id).map(|segment| segment.header);
-            header.and_then(Result::ok).map_or(0, |header| header.generation.counter)
-        };
+        let counter = |id: &u32| self.counter_of(*id);
+        let newest = self.segments.keys().map(counter).max()?;
         let oldest = self.free.iter().copied().min_by_key(counter)?;
         let len = self.segments.get(&oldest)?.len;
-        if counter(&oldest) == self.counter || !self.space.can_spare(len, left) {
+        if counter(&oldest) == newest || !self.space.can_spare(len, left) {
             return None;
         }
         self.free.remove(&oldest);
         self.segments.remove(&oldest);
         self.account_free();
         Some(oldest)
+    }
+
+    fn counter_of(&self, id: u32) -> u64 {
+        let header = self.segments.get(&id).and_then(|segment| segment.header.ok());
+        header.map_or(0, |header| header.generation.counter)
     }
 
     fn insert_used(&mut self, id: u32, segment: Segment) {

@@ -64,6 +64,11 @@ impl SpaceAccount {
         self.free.saturating_add(self.creatable().saturating_mul(self.segment_len))
     }
 
+    /// The bytes that uploads may still take.
+    pub(super) fn room(&self) -> u64 {
+        self.capacity().saturating_sub(self.reserve())
+    }
+
     fn reserve(&self) -> u64 {
         RESERVED_SEGMENTS * self.segment_len
     }

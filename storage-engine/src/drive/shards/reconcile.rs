@@ -17,6 +17,8 @@ use crate::format::shard_row::{Location, ROW_VERSION, RowError, ShardKey};
 use crate::index::IndexView;
 
 const RECONCILED: &[u8] = b"reconciled";
+/// Up to this epoch shards without an owner are kept, because a loss was accepted.
+const KEPT: &[u8] = b"kept";
 
 /// A page of extents to check.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,7 +31,11 @@ pub struct Questions {
 
 /// The newest reconciled epoch, from the `meta` table.
 pub(super) fn load(view: &IndexView) -> Result<WriterEpoch, RowError> {
-    match view.get(META, RECONCILED).map_err(|_| RowError::Malformed)? {
+    epoch(view, RECONCILED)
+}
+
+fn epoch(view: &IndexView, key: &[u8]) -> Result<WriterEpoch, RowError> {
+    match view.get(META, key).map_err(|_| RowError::Malformed)? {
         None => Ok(WriterEpoch(0)),
         Some(row) => match *row {
             [ROW_VERSION, a, b, c, d] => Ok(WriterEpoch(u32::from_le_bytes([a, b, c, d]))),
@@ -125,12 +131,20 @@ impl ShardIndex {
             view.range(SUSPECTS, Bound::Unbounded, Bound::Unbounded).collect();
         let listed = listed?;
         self.change(|change| {
+            let [a, b, c, d] = epoch.0.to_le_bytes();
+            change.transaction().put(META, KEPT, &[ROW_VERSION, a, b, c, d]);
             for (key, _) in &listed {
                 change.transaction().remove(SUSPECTS, key);
             }
             Ok(())
         })?;
         self.set_reconciled(epoch)
+    }
+
+    /// Has all shards checked again: other drives may have gone on, and deleted, without this one.
+    pub(crate) fn doubt_all(&self) -> Result<(), ShardIndexError> {
+        self.lock().reconciled = epoch(&self.index.view(), KEPT)?;
+        Ok(())
     }
 
     /// Suspects to check. Those that have no shard any more are only in `listed`.

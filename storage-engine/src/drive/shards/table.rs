@@ -18,7 +18,7 @@ use crate::index::{
     ResumeError, TableId, set_aside,
 };
 use crate::limits::Limits;
-use crate::ports::FileSystem;
+use crate::ports::{FileSystem, HeldShard};
 
 pub(super) const SHARDS: TableId = TableId(0);
 pub(super) const SEGMENTS: TableId = TableId(1);
@@ -230,6 +230,33 @@ impl ShardIndex {
         })
     }
 
+    /// The same for keys that may have a place already: a shard that is written again is whole.
+    pub fn replace(
+        &self,
+        to: &Scanned,
+        entries: &[(ShardKey, Location)],
+    ) -> Result<(), ShardIndexError> {
+        // A slow upload has cut it into more fragments.
+        let mut surplus = Vec::new();
+        for (last, _) in entries.iter().filter(|(_, location)| location.last) {
+            let old = self.fragments(last.extent, last.shard)?.into_iter().map(|(key, _)| key);
+            surplus.extend(old.filter(|key| key.fragment > last.fragment));
+        }
+        self.change(|change| {
+            if change.advance(to) {
+                surplus.iter().try_for_each(|key| change.remove(*key))?;
+                for (key, location) in entries {
+                    if change.transaction().get(DAMAGED, &key.to_bytes())?.is_some() {
+                        change.transaction().remove(DAMAGED, &key.to_bytes());
+                    }
+                    change.remove(*key)?;
+                    change.insert(*key, location);
+                }
+            }
+            Ok(())
+        })
+    }
+
     /// Inserts shards that a start found after a segment's scanned offset, unless they are known. A
     /// key that already has a place keeps it. Damaged shards are set aside for
     /// [`Self::insert_damaged`].
@@ -318,6 +345,46 @@ impl ShardIndex {
             keys.iter().try_for_each(|key| change.remove(*key))?;
             Ok(keys.len())
         })
+    }
+
+    /// Removes every fragment of one shard.
+    pub(crate) fn remove_shard(&self, extent: ExtentId, shard: u16) -> Result<(), ShardIndexError> {
+        let fragments = self.fragments(extent, shard)?;
+        self.change(|change| fragments.iter().try_for_each(|(key, _)| change.remove(*key)))
+    }
+
+    /// What the drive has of an extent.
+    pub(crate) fn held(&self, extent: ExtentId) -> Result<Vec<HeldShard>, ShardIndexError> {
+        let view = self.index.view();
+        let rows = |table| rows_of(&view, table, extent).map(|row| decode(&row?));
+        let fragments = rows(SHARDS).collect::<Result<Vec<_>, _>>()?;
+        if fragments.is_empty() {
+            return Ok(Vec::new());
+        }
+        let damaged = rows(DAMAGED).collect::<Result<Vec<_>, _>>()?;
+        let end = |it: &Location| u64::from(it.shard_offset) + u64::from(it.len);
+        // Compaction may have moved a fragment, and recycled its segment, since the view was taken.
+        let has_file = |(key, it): &(ShardKey, Location)| {
+            let is_gone = self.lock().gone.contains(&it.segment);
+            let has_moved = || self.get(*key).is_ok_and(|now| now.as_ref() != Some(it));
+            !is_gone && (self.is_current(it.place()) || has_moved())
+        };
+        let held = fragments.chunk_by(|a, b| a.0.shard == b.0.shard).map(|own| {
+            let (shard, last) = (own[0].0.shard, &own[own.len() - 1].1);
+            let follows =
+                |at, (_, it): &(_, Location)| (at == u64::from(it.shard_offset)).then(|| end(it));
+            let is_whole = last.last
+                && own.iter().try_fold(0, follows).is_some()
+                && own.iter().all(has_file)
+                && damaged.iter().all(|(key, _)| key.shard != shard);
+            HeldShard { shard, len: last.last.then(|| end(last)), is_whole }
+        });
+        Ok(held.collect())
+    }
+
+    /// Payload bytes of all shards.
+    pub(crate) fn live_bytes(&self) -> u64 {
+        self.segments().iter().map(|(_, row)| row.live_bytes).sum()
     }
 
     /// Removes a segment from the index, before it returns to the pool.

@@ -120,6 +120,7 @@ pub(crate) fn engine_config(limits: Limits) -> EngineConfig {
         store_key: StoreKeySource::OnDrive,
         sizes: Sizes::Given(limits),
         accept_loss: false,
+        protection: crate::Protection::default(),
     }
 }
 

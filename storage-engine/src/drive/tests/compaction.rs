@@ -230,7 +230,7 @@ fn log_segment(drive: &mut TestDrive, count: u64) -> (Scanned, Vec<(ShardKey, Lo
     open.file.sync_data().expect("flushes");
     let generation = segment.generation.counter;
     let tails = GroupTails::from([(GroupId(1), (1, 1))]);
-    drive.log.close(generation, segment.segment, open.header.len, &tails);
+    drive.log.close(generation, [(0, segment.segment)].into(), open.header.len, &tails);
     let to = Scanned {
         segment: segment.segment,
         generation,
@@ -262,15 +262,15 @@ fn a_log_segment_is_left_alone_until_it_is_retired() {
     drive.settle();
     drive.check_known();
     assert_eq!(drive.shards.segment(to.segment).expect("known").live_records, 20);
-    assert!(drive.log.needs(to.segment));
+    assert!(drive.log.needs(0, to.segment));
     let floors = [(GroupId(1), 1)].into_iter().collect();
     assert!(drive.log.retirable(&floors).is_empty(), "nothing else tells where the log ended");
     // Once a later segment was begun, this one can retire. Then it is an ordinary segment, and
     // nearly empty.
     let later = to.generation + 1;
-    drive.log.open(later, u32::MAX, 0);
+    drive.log.open(later, [(0, u32::MAX)].into(), 0);
     drive.log.begin(later);
-    drive.log.retire(&drive.log.retirable(&floors)).expect("retires");
+    drive.run(drive.log.retire(&drive.log.retirable(&floors))).expect("retires");
     drive.settle();
     assert!(drive.pool.segment(to.segment).expect("there").free);
     drive.check_known();

@@ -16,6 +16,7 @@ use crate::drive::layout::{OpenDrive, open_drive};
 use crate::drive::local::LocalDrive;
 use crate::drive::log::LogSegments;
 use crate::drive::pool::SegmentPool;
+use crate::drive::set::DriveSet;
 use crate::drive::shards::{ShardIndex, ShardKey};
 use crate::drive::testing::{Fate, ROOT, TestWorld, small_limits};
 use crate::format::block_checksums;
@@ -111,8 +112,8 @@ impl TestDrive {
         let found = scan::all(&pool, &shards).expect("the segments are scanned");
         pool.release(&found.unused);
         shards.set_filled().expect("notes");
-        let log = Arc::new(LogSegments::new(Arc::clone(&pool)));
-        let drive = LocalDrive::start(&world.ports, limits, &pool, &shards, &log, u64::from(epoch));
+        let log = Arc::new(LogSegments::new(DriveSet::only(&pool)));
+        let drive = LocalDrive::start(limits, &pool, &shards, &log, u64::from(epoch));
         let compactor = Some(drive.compactor());
         let (epoch, scanned) = (WriterEpoch(epoch), found.bytes);
         let limits = limits.clone();

@@ -132,22 +132,6 @@ fn a_reader_follows_its_shards_through_compaction_and_recycling() {
     }
 }
 
-#[test]
-fn an_extent_is_leased_while_it_is_read() {
-    let mut drive = TestDrive::first(&tiny());
-    let extent = drive.put(45_000).expect("puts");
-    let mut stream = Box::pin(drive.drive.stream(vec![TestDrive::range(extent, 0..45_000)]));
-    assert!(drive.run(stream.next()).is_some());
-    assert!(drive.drive.is_leased(extent));
-    while let Some(piece) = drive.run(stream.next()) {
-        piece.expect("still there");
-    }
-    drop(stream);
-    assert!(!drive.drive.is_leased(extent));
-    drive.remove(&[extent]);
-    assert!(matches!(drive.read_range(extent, 0..1), Err(ReadError::Absent { .. })));
-}
-
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(30))]
     #[test]

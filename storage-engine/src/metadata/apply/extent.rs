@@ -8,7 +8,7 @@ use coffer_types::ExtentId;
 
 use super::{LogPoint, Tables};
 use crate::metadata::MetadataError;
-use crate::metadata::command::{NewExtent, Outcome};
+use crate::metadata::command::{MovedExtent, NewExtent, Outcome};
 use crate::metadata::rows::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, RefRow};
 use crate::metadata::tables::{REFS, gc_key, parse_ref_key, ref_key};
 
@@ -176,6 +176,26 @@ fn next_owner(
     let (key, _) = tables.first_key(REFS, &extent.to_bytes())?.ok_or_else(damaged)?;
     let (bucket, version, part) = parse_ref_key(&key).ok_or_else(damaged)?;
     Ok(Some((key, Owner { bucket, version, part })))
+}
+
+/// Gives extents their new layouts. One that was deleted meanwhile is collected once more, because
+/// its new shards may have been written after the first time.
+pub(super) fn moved(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    moves: &[MovedExtent],
+) -> Result<Outcome, MetadataError> {
+    for MovedExtent { from, to } in moves {
+        match tables.get::<ExtentRow>(&to.id.to_bytes())? {
+            Some(row) if (row.geometry, &row.drives) == (from.0, &from.1) => {
+                let NewExtent { id, geometry, code, drives, .. } = to.clone();
+                tables.put(&id.to_bytes(), &ExtentRow { geometry, code, drives, ..row });
+            }
+            Some(_) => {}
+            None => refuse(tables, at, std::slice::from_ref(to)),
+        }
+    }
+    Ok(Outcome::Done)
 }
 
 /// Forgets extents whose shards are gone.

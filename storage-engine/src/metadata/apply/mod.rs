@@ -91,6 +91,7 @@ fn change(
             version::delete(tables, at, *bucket, key, *version, condition)
         }
         Command::Collected { rows } => Ok(extent::collected(tables, rows)),
+        Command::MoveExtents(moves) => extent::moved(tables, at, moves),
         Command::PutDocument { kind, name, expected_revision, sealed, bytes } => {
             let document = DocumentWrite {
                 kind: kind.clone(),

@@ -45,7 +45,7 @@ pub(crate) struct Owner {
 /// `extents`: an extent that something refers to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ExtentRow {
-    /// Geometry: 0 is one copy on one drive.
+    /// See [`crate::format::geometry`]; 0 is a copy on each drive.
     pub(crate) geometry: u8,
     /// Erasure code: 0 is none.
     pub(crate) code: u8,

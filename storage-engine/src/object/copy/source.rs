@@ -204,7 +204,8 @@ impl Source {
         runs: &[ExtentRun],
         algorithms: Vec<ChecksumAlgorithm>,
     ) -> Result<StoredBytes, ObjectError> {
-        let bytes = get::open(store, runs, || self.named()).await.map_err(in_source)?;
+        let bytes =
+            get::open(store, self.group(), runs, || self.named()).await.map_err(in_source)?;
         Ok(StoredBytes { bytes, algorithms })
     }
 }

@@ -82,6 +82,7 @@ impl<H: Harm> LocalBench<H> {
             store_key: StoreKeySource::OnDrive,
             sizes: Sizes::Given(limits()),
             accept_loss: false,
+            protection: start::Protection::default(),
         };
         let (store, _) = start::open(config, self.world.ports()).await.expect("a store opens");
         self.store.insert(store)
@@ -89,7 +90,7 @@ impl<H: Harm> LocalBench<H> {
 
     /// The file and the offset where a byte of an extent lies.
     fn place(&self, extent: ExtentId, offset: u64) -> (PathBuf, u64) {
-        let drive = &self.store().local().drive;
+        let drive = &self.store().drives().first();
         let fragments = drive.shards().fragments(extent, 0).expect("the drive index reads");
         let holds = |(_, it): &(ShardKey, Location)| {
             let start = u64::from(it.shard_offset);
@@ -128,7 +129,7 @@ impl<H: Harm> Bench for LocalBench<H> {
 
 impl<H: Harm> DriveBench for LocalBench<H> {
     fn make(&mut self) -> BoxFuture<'_, Arc<dyn Drive>> {
-        Box::pin(async { Arc::new(self.open().await.local().drive.clone()) as _ })
+        Box::pin(async { self.open().await.drives().first() as _ })
     }
 
     fn damage(&self, extent: ExtentId, offset: u64) {
@@ -152,6 +153,6 @@ impl<H: Harm> LogBench for LocalBench<H> {
     }
 
     fn drive(&self) -> Arc<dyn Drive> {
-        Arc::new(self.store().local().drive.clone())
+        self.store().drives().first()
     }
 }

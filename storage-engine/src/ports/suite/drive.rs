@@ -34,7 +34,7 @@ pub async fn drive(bench: &mut dyn DriveBench) {
     a_damaged_block_is_corrupt_and_its_neighbours_are_not(bench).await;
     what_the_device_does_not_give_is_neither_absent_nor_corrupt(bench).await;
     what_is_released_is_absent(bench).await;
-    a_stream_holds_its_extents(bench).await;
+    a_shard_can_be_written_again(bench).await;
     a_broken_upload_leaves_nothing(bench).await;
     a_failed_flush_ends_all_writes_and_no_reads(bench).await;
     a_full_drive_says_so_and_can_be_read(bench).await;
@@ -257,24 +257,17 @@ async fn what_is_released_is_absent(bench: &mut dyn DriveBench) {
     expect(&*drive, extent(2), FRAGMENT + 1).await;
 }
 
-async fn a_stream_holds_its_extents(bench: &mut dyn DriveBench) {
-    let drive = bench.make().await;
-    for n in 1..=3 {
-        put(&*drive, extent(n), 3 * FRAGMENT).await.expect("puts");
-    }
-    let runs = vec![range(extent(1), 0, 10), range(extent(2), 0, 3 * FRAGMENT as u64)];
-    let mut one = drive.stream(runs);
-    let two = drive.stream(vec![range(extent(2), 5, 1)]);
-    let held = |drive: &Arc<dyn Drive>| [1, 2, 3].map(|n| drive.is_leased(extent(n)));
-    assert_eq!(held(&drive), [true, true, false], "from the call on");
-    while let Some(piece) = one.next().await {
-        piece.expect("reads");
-        assert_eq!(held(&drive), [true, true, false], "until the stream is dropped");
-    }
-    drop(one);
-    assert_eq!(held(&drive), [false, true, false], "somebody else reads the second");
-    drop(two);
-    assert_eq!(held(&drive), [false; 3]);
+async fn a_shard_can_be_written_again(bench: &mut dyn DriveBench) {
+    let (drive, len) = (bench.make().await, 3 * FRAGMENT);
+    let is_whole = || drive.held(extent(1)).expect("reads").first().map(|held| held.is_whole);
+    assert_eq!(is_whole(), None);
+    put(&*drive, extent(1), len + FRAGMENT).await.expect("puts");
+    bench.damage(extent(1), 5);
+    drive.read(range(extent(1), 0, 10)).await.expect_err("it is damaged");
+    assert_eq!(is_whole(), Some(false));
+    put(&*drive, extent(1), len).await.expect("puts again");
+    assert_eq!((is_whole(), drive.status().live_bytes), (Some(true), len as u64));
+    expect(&*drive, extent(1), len).await;
 }
 
 async fn a_broken_upload_leaves_nothing(bench: &mut dyn DriveBench) {

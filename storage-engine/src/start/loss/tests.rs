@@ -186,7 +186,7 @@ fn recycled() -> (TestWorld, usize) {
     // Large objects are stored outside the log, and remain when it is recycled.
     (0..20).for_each(|number| put(&world, &store, number, 20_000));
     let oldest = || {
-        let segments = store.local().drive.pool().segments().into_iter();
+        let segments = store.drives().first().pool().segments().into_iter();
         let log = segments.filter_map(|info| info.header.ok().filter(|_| !info.free));
         let log = log.filter(|header| header.stream == Some(Stream::Log));
         let live = log.filter(|header| header.state != SegmentState::Retired);
@@ -208,7 +208,7 @@ fn recycled() -> (TestWorld, usize) {
 }
 
 fn live_bytes(store: &Store) -> usize {
-    let rows = store.local().drive.shards().segments();
+    let rows = store.drives().first().shards().segments();
     rows.iter().map(|(_, row)| usize::try_from(row.live_bytes).expect("small")).sum()
 }
 
@@ -459,7 +459,8 @@ fn a_segment_file_that_is_gone_is_told_until_nothing_refers_to_it() {
     let create = CreateBucket { name: bucket(), owner: OWNER, location: None };
     world.runtime.run(bucket::create::create(&store, create)).expect("created");
     (0..OBJECTS).for_each(|number| put(&world, &store, number, 40_000));
-    let pool = store.local().drive.pool();
+    let drive = store.drives().first();
+    let pool = drive.pool();
     let bulk = pool.segments().into_iter().filter(|info| {
         info.header.is_ok_and(|header| header.stream == Some(Stream::Bulk)) && !info.free
     });

@@ -43,7 +43,7 @@ fn only_damage_is_listed_and_each_object_once() {
 
 /// Makes the first bytes of an extent unreadable.
 pub(super) fn spoil_shard(world: &TestWorld, store: &Store, extent: ExtentId) {
-    let drive = &store.local().drive;
+    let drive = &store.drives().first();
     let location = drive.shards().get(ShardKey::whole(extent, 0)).expect("reads").expect("there");
     world.disk.set_unreadable(&drive.paths().segment(location.segment), location.offset);
 }
@@ -110,7 +110,7 @@ fn an_object_that_could_not_be_read_is_not_copied_by_reference() {
 
 /// Flips a bit of an extent. Doing it again restores the extent, even if it was moved since.
 pub(super) fn flip(world: &TestWorld, store: &Store, extent: ExtentId) {
-    let drive = &store.local().drive;
+    let drive = &store.drives().first();
     let location = drive.shards().get(ShardKey::whole(extent, 0)).expect("reads").expect("there");
     let at = usize::try_from(location.offset).expect("small") + 9;
     world.disk.change(&drive.paths().segment(location.segment), |bytes| bytes[at] ^= 1);

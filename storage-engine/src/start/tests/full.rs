@@ -89,7 +89,8 @@ fn a_full_drive_is_served_after_any_number_of_restarts() {
             world = world.after_kill();
             store = opened(&world);
             assert_eq!(read(&world, &store, 23), vec![23; LEN], "after {number} restarts");
-            let newest = store.local().drive.shards().newest_epoch(WriterEpoch(0)).expect("read");
+            let newest =
+                store.drives().first().shards().newest_epoch(WriterEpoch(0)).expect("read");
             assert!(newest < store.epoch(), "the ids of {newest:?} could be given again");
             if deletes {
                 delete(&world, &store, number);
@@ -148,4 +149,30 @@ fn what_killed_processes_left_of_the_log_is_recycled() {
     for number in 0..8 {
         assert_eq!(read(&world, &store, number), vec![number; 1_000]);
     }
+}
+
+#[test]
+fn a_full_drive_takes_what_is_urgent() {
+    let world = TestWorld::new();
+    let store = opened(&world);
+    create_bucket(&world, &store);
+    world.disk.set_capacity(world.disk.used());
+    let refused = (0..200).find(|number| try_put(&world, &store, *number, 4_000).is_err());
+    assert!(refused.is_some() && super::propose(&world, &store, "usual").is_err());
+    super::propose(&world, &store.urgent(), "urgent").expect("the reserve has room");
+}
+
+#[test]
+fn a_key_that_a_failed_write_may_bring_is_not_said_to_be_deleted() {
+    let world = TestWorld::new();
+    let store = opened(&world);
+    create_bucket(&world, &store);
+    world.runtime.run_for(Duration::from_secs(5));
+    world.disk.fail_flush_after(0);
+    try_put(&world, &store, 1, 10).expect_err("its flush fails");
+    let (bucket, key, condition) =
+        (super::bucket().into(), super::key(1), super::WriteCondition::default());
+    let deleted =
+        delete::delete(&store, delete::DeleteObject { bucket, key, version: None, condition });
+    world.runtime.run(deleted).expect_err("the next start may find the object");
 }

@@ -56,7 +56,7 @@ fn what_is_rotten_unreadable_or_missing_is_named_until_it_is_deleted() {
     }
     world.runtime.run_for(Duration::from_secs(5));
     assert_eq!(damaged_keys(&store), [""; 0]);
-    assert_eq!(store.local().drive.shards().missing(1).expect("read"), []);
+    assert_eq!(store.drives().first().shards().missing(1).expect("read"), []);
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn a_cancelled_pass_does_not_count_and_a_wrong_clock_does_not_put_the_next_one_o
 fn a_damaged_or_deleted_dump_is_replaced() {
     let world = TestWorld::new();
     let store = filled(&world);
-    let (fs, folder) = (&world.ports.file_system, store.local().drive.paths().dumps());
+    let (fs, folder) = (&world.ports.file_system, store.drives().first().paths().dumps());
     let path = dump::write(fs, &folder, &store.view(GroupId::SYSTEM)).expect("written").path;
     world.disk.change(&path, |bytes| *bytes.last_mut().expect("a dump") ^= 1);
     let damaged = || dump::damaged(fs, &folder, "group-0").expect("listed").len();
@@ -107,4 +107,28 @@ fn a_damaged_or_deleted_dump_is_replaced() {
         assert_eq!((damaged(), intact.len()), (0, dump::KEPT));
         fs.remove_file(&intact[0].path).expect("removed");
     }
+}
+
+#[test]
+fn dumps_that_were_deleted_before_a_start_are_missed_and_written_again() {
+    let world = TestWorld::new();
+    // Each start leaves a log segment, and after a few of them the old ones retire.
+    let serve = || {
+        let store = opened(&world);
+        world.runtime.run_for(Duration::from_secs(30));
+        world.runtime.run(close(&store)).expect("it closes");
+    };
+    let problems = || {
+        let checked = world.runtime.run(crate::check::check(config(), world.ports.clone()));
+        checked.expect("checked").problems
+    };
+    (0..7).for_each(|_| serve());
+    assert_eq!(problems(), [""; 0]);
+    let (fs, folder) = (&world.ports.file_system, PathBuf::from(ROOT).join("dump"));
+    for dump in dump::kept(fs, &folder, "group-0").expect("listed").intact {
+        fs.remove_file(&dump.path).expect("removed");
+    }
+    assert!(matches!(&problems()[..], [one] if one.contains("dumps of group-0 are gone")));
+    serve();
+    assert_eq!(problems(), [""; 0]);
 }

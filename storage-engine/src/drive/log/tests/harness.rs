@@ -15,11 +15,12 @@ use crate::drive::log::recovery::{
     Damage, Entry, From, ReadBatch, Recovered, RecoveryError, read as recover,
 };
 use crate::drive::log::{
-    Applier, FlushedBatch, GroupTails, LogEnd, LogHandle, LogPlace, LogSegments, OpenLog, Proposal,
-    Refusal, SmallShard, start,
+    Applier, FlushedBatch, GroupTails, LogEnd, LogHandle, LogPlace, LogSegments, LoggedShards,
+    OpenLog, Proposal, Refusal, SmallShard, start,
 };
 use crate::drive::pool::SegmentPool;
 use crate::drive::reader::SegmentReader;
+use crate::drive::set::DriveSet;
 use crate::drive::shards::{Location, ShardKey};
 use crate::drive::testing::{Fate, ROOT, TestWorld, small_limits};
 use crate::format::command_header::CommandHeader;
@@ -56,7 +57,9 @@ struct Recorder(Arc<Mutex<Events>>);
 impl Applier for Recorder {
     type Ticket = u64;
 
-    fn begin(&mut self, _: &GroupTails, _: LogPlace) {}
+    fn begin(&mut self, _: &GroupTails, _: LogPlace, _: LoggedShards<'_>) {}
+
+    fn place(_: &mut Proposal<u64>, _: &[u16]) {}
 
     fn apply(&mut self, batch: FlushedBatch<u64>) {
         let mut events = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -199,9 +202,9 @@ impl Log {
         let opened = open_drive(&world.ports, &open).map_err(|e| e.to_string())?;
         let pool = SegmentPool::open(&world.ports, &opened, &limits, DriveHealth::default());
         let pool = Arc::new(pool.map_err(|error| error.to_string())?);
-        let segments = Arc::new(LogSegments::new(Arc::clone(&pool)));
+        let segments = Arc::new(LogSegments::new(DriveSet::only(&pool)));
         let (recovered, log) =
-            read_into(&pool, &segments, From::Oldest).map_err(|error| error.to_string())?;
+            read_into(&segments, From::Oldest).map_err(|error| error.to_string())?;
         pool.release(&log.unused);
         let mut end = log.end;
         for group in (0..GROUPS).map(GroupId) {
@@ -211,13 +214,12 @@ impl Log {
         let open = OpenLog {
             world: world.ports.clone(),
             limits: limits.clone(),
-            pool: Arc::clone(&pool),
             segments: Arc::clone(&segments),
             applier: Recorder(Arc::clone(&events)),
             node: NodeId::from_bytes([1; 16]),
             end,
         };
-        let started = start(open).map_err(|error| error.to_string())?;
+        let started = world.runtime.run(start(open)).map_err(|error| error.to_string())?;
         let (world, handle, opened) = (world.clone(), started.handle, Some(opened));
         Ok(Self { world, pool, segments, handle, recovered, events, limits, opened })
     }
@@ -277,8 +279,8 @@ impl Log {
     /// Retires the segments whose commands are all at or below the floors; returns their ids.
     pub(super) fn retire(&self, floors: &BTreeMap<GroupId, u64>) -> Vec<u32> {
         let retirable = self.segments.retirable(floors);
-        self.segments.retire(&retirable).expect("retires");
-        retirable.iter().map(|segment| segment.id).collect()
+        self.world.runtime.run(self.segments.retire(&retirable)).expect("retires");
+        retirable.iter().map(|segment| segment.files[&0]).collect()
     }
 
     pub(super) fn free_segments(&self) -> usize {
@@ -316,7 +318,6 @@ impl Log {
 }
 
 fn read_into(
-    pool: &Arc<SegmentPool>,
     segments: &LogSegments,
     from: From,
 ) -> Result<(Found, Recovered), RecoveryError<std::convert::Infallible>> {
@@ -325,7 +326,7 @@ fn read_into(
         found.take(batch);
         Ok(())
     };
-    let log = recover(pool, segments, from, &mut each)?;
+    let log = recover(segments, from, &mut each)?;
     found.damage.clone_from(&log.damage);
     found.end = log.end.clone();
     Ok((found, log))
@@ -336,8 +337,8 @@ pub(super) fn read(
     pool: &Arc<SegmentPool>,
     from: From,
 ) -> Result<Found, RecoveryError<std::convert::Infallible>> {
-    let segments = LogSegments::new(Arc::clone(pool));
-    read_into(pool, &segments, from).map(|(found, _)| found)
+    let segments = LogSegments::new(DriveSet::only(pool));
+    read_into(&segments, from).map(|(found, _)| found)
 }
 
 /// What recovery finds on a disk on which nothing runs.

@@ -170,17 +170,17 @@ fn what_tells_where_the_log_ended_never_retires() {
         log.settle();
     }
     assert_eq!(log.segments.held().len(), 1);
-    // The next batch opens a segment, and is lost; making yet another one ready takes two flushes.
-    log.world.disk.fail_flush_after(2);
+    // The next batch opens a segment, and is lost: that segment ends, too.
+    log.world.disk.fail_flush_after(0);
     log.propose(small(proposals, 0, &bytes(2000)));
     log.settle();
     assert_eq!(log.refused().len(), 1);
-    assert_eq!(log.segments.held().len(), 2);
-    assert_eq!(log.retire(&everything).len(), 1);
+    assert_eq!(log.segments.held().len(), 3);
+    assert_eq!(log.segments.retirable(&everything).len(), 1);
     let last = log.places().last().expect("answered").last;
     let log = log.cut(|_| Fate::Old);
     assert_eq!(log.recovered.end.sequence, last);
-    assert_eq!(log.retire(&everything).len(), 1, "it goes once a later segment was begun");
+    assert_eq!(log.retire(&everything).len(), 2, "it goes once a later segment was begun");
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Exact statistics, read without scanning the stored objects.
 
+mod drives;
+
 use std::sync::atomic::Ordering;
 
 use coffer_types::GroupId;
@@ -14,6 +16,8 @@ use crate::model::BucketStats;
 use crate::object::find;
 use crate::store::Store;
 
+pub use drives::{DriveReport, DriveState, Safety};
+
 /// Exact statistics of the engine, for metrics and status.
 #[derive(Clone, Debug, Default)]
 pub struct EngineStatus {
@@ -22,9 +26,13 @@ pub struct EngineStatus {
     /// Segment files that are missing, and damaged versions that were found since startup and still
     /// exist: one sentence each.
     pub damage: Vec<String>,
-    /// Total bytes of the drive's file system.
+    /// Each drive of the roster.
+    pub drives: Vec<DriveReport>,
+    /// How well the drives protect what is stored.
+    pub safety: Safety,
+    /// Total bytes of the drives' file systems.
     pub drive_total: u64,
-    /// Bytes available on the drive's file system.
+    /// Bytes available on them.
     pub drive_available: u64,
     /// Bytes of free segments: the file system counts them as used.
     pub drive_reusable: u64,
@@ -68,23 +76,27 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
     let failure = store.checkpoints().failure.get().cloned();
     let refusal = store.refuse_if_full().err().map(|error| error.to_string());
     let hindrance = || {
-        let why = store.local().drive.pool().health().hindrance()?;
+        let why = store.drives().serving().iter().find_map(|it| it.pool().health().hindrance())?;
         Some(format!("some writes are delayed or refused for now: {why}"))
     };
     status.write_refusal = failure.or(refusal).or_else(hindrance).or_else(|| large_refusal(store));
-    status.damage = store.local().drive.shards().gone();
-    status.damage.extend(store.failed_reads().sentences(|version| find::exists(store, version)));
-    let drive = store.extents().status();
-    if let Some(space) = drive.space {
-        status.drive_total = space.total;
-        status.drive_available = space.available;
+    if !store.drives().is_many() {
+        status.damage = store.drives().first().shards().gone();
     }
-    status.scrub = scrub::state(store)?;
-    status.live_bytes = drive.live_bytes;
-    for info in store.local().drive.pool().segments() {
-        if info.free {
-            status.drive_reusable += info.header.map_or(0, |header| header.len);
-        }
+    status.damage.extend(store.failed_reads().sentences(|version| find::exists(store, version)));
+    status.drives = drives::reports(store);
+    status.safety = drives::safety(store, &status.drives);
+    for drive in &status.drives {
+        status.drive_total += drive.total;
+        status.drive_available += drive.available;
+        status.drive_reusable += drive.reusable;
+        status.live_bytes += drive.live;
+    }
+    status.scrub = match scrub::state(store) {
+        Err(_) if store.drives().is_many() => Scrub::default(),
+        scrub => scrub?,
+    };
+    for info in store.drives().serving().iter().flat_map(|drive| drive.pool().segments()) {
         match info.header.map(|header| header.stream) {
             _ if info.free => status.segments_free += 1,
             Ok(Some(Stream::Log)) => status.segments_log += 1,
@@ -111,7 +123,8 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
 /// Says that only small objects are accepted, if that is so.
 fn large_refusal(store: &Store) -> Option<String> {
     let most = store.limits().small_max >> 10;
-    store.local().drive.refuses_uploads().then(|| {
+    let takes = |slot| store.drives().get(slot).is_some_and(|drive| !drive.refuses_uploads());
+    (!store.drives().members().are_enough(|pool| takes(pool.slot()))).then(|| {
         format!("the drive is full for objects above {most} KiB; smaller ones are still accepted")
     })
 }
@@ -119,14 +132,22 @@ fn large_refusal(store: &Store) -> Option<String> {
 /// Why the store accepts no writes until the next start; `None` if it accepts them. A full drive is
 /// not a failure: it still accepts deletions, and after them writes.
 pub(crate) fn failure(store: &Store) -> Option<EngineFailure> {
-    let local = store.local();
-    let health = local.drive.pool().health();
-    let failed = health.failure().map(str::to_owned);
+    let (local, first) = (store.local(), store.drives().first());
+    let health = first.pool().health();
+    // Several drives come and go without a restart.
+    let failed = health.failure().filter(|_| !local.drives.is_many()).map(str::to_owned);
+    let writes = || local.drives.all().iter().all(|it| it.is_running() || it.pool().has_failed());
     let failed = failed.or_else(|| store.checkpoints().failure.get().cloned());
-    let runs = || store.is_closing() || (local.log.handle.is_running() && local.drive.is_running());
+    let runs = || store.is_closing() || (local.log.handle.is_running() && writes());
     let ended = || "a writer of the drive has stopped unexpectedly".to_owned();
     let why = failed.or_else(|| (!runs()).then(ended))?;
     Some(EngineFailure { why, restart_mends: !health.is_lost() })
+}
+
+/// About how many bytes all extents have, without their copies and their parity.
+pub(crate) fn object_bytes(store: &Store) -> u64 {
+    let counted = store.drives().is_many().then(|| read(store).ok()).flatten();
+    store.extents().live_bytes().min(counted.map_or(u64::MAX, |status| status.totals.bytes))
 }
 
 fn add(sum: &mut BucketStats, counts: BucketStats) {

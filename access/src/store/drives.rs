@@ -1,0 +1,56 @@
+//! The drives of the store. The roster is not in the log, so a change gets its entry afterwards.
+
+use std::path::Path;
+
+use coffer_storage_engine::engine::{Drain, DriveChangeError, EngineStatus};
+use coffer_storage_engine::metadata::MetadataError;
+
+use super::Store;
+use crate::{Authorized, Server, action};
+
+impl Store {
+    /// The state of the engine and of its drives.
+    pub fn status(
+        &self,
+        _: &Authorized<action::GetOverview, Server>,
+    ) -> Result<EngineStatus, MetadataError> {
+        self.engine.status()
+    }
+
+    /// Takes a folder into service.
+    pub async fn add_drive(
+        &self,
+        add: Authorized<action::AddDrive, Server>,
+        path: &Path,
+    ) -> Result<(), DriveChangeError> {
+        self.engine.add_drive(path).await?;
+        self.audit_job(&add, path.display().to_string()).await;
+        Ok(())
+    }
+
+    /// Begins to drain a drive, or only says what that would mean.
+    pub async fn drain_drive(
+        &self,
+        drain: Authorized<action::DrainDrive, Server>,
+        path: &Path,
+        is_preview: bool,
+    ) -> Result<Drain, DriveChangeError> {
+        if is_preview {
+            return self.engine.preview_drain(path);
+        }
+        let begun = self.engine.drain_drive(path).await?;
+        self.audit_job(&drain, path.display().to_string()).await;
+        Ok(begun)
+    }
+
+    /// Keeps a drive that is being drained.
+    pub async fn cancel_drain(
+        &self,
+        cancel: Authorized<action::CancelDrain, Server>,
+        path: &Path,
+    ) -> Result<(), DriveChangeError> {
+        self.engine.cancel_drain(path).await?;
+        self.audit_job(&cancel, path.display().to_string()).await;
+        Ok(())
+    }
+}

@@ -1,0 +1,160 @@
+//! The drives of the store, and what they protect. Paths are absolute, on the server's machine.
+
+use serde::{Deserialize, Serialize};
+
+/// Asks for them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ListDrives {}
+
+/// Takes an empty folder into service, or a drive that has returned.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AddDrive {
+    /// Its folder.
+    pub path: String,
+}
+
+/// Begins to move everything off a drive, which then leaves the store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DrainDrive {
+    /// Its folder.
+    pub path: String,
+    /// Only say what that would mean.
+    #[serde(default)]
+    pub preview: bool,
+}
+
+/// Keeps a drive that is being drained.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CancelDrain {
+    /// Its folder.
+    pub path: String,
+}
+
+/// What draining a drive means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Drain {
+    /// The bytes that it has.
+    pub bytes: u64,
+    /// How many drives may be lost before.
+    pub parity_before: u8,
+    /// And afterwards.
+    pub parity_after: u8,
+}
+
+/// All drives.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+#[allow(clippy::struct_field_names)] // the name of the list in JSON
+pub struct Drives {
+    /// Each of them.
+    pub drives: Vec<DriveInfo>,
+    /// How many the store is meant to be able to lose.
+    pub parity: u8,
+    /// Whether it can do so now.
+    pub safe: bool,
+    /// Bytes of large objects that still fit with that parity.
+    pub usable: u64,
+    /// `None` with one drive.
+    pub redundancy: Option<Redundancy>,
+    /// Whether shards have to move, and no drive has room for them.
+    pub lacks_room: bool,
+    /// What is being healed, drained or balanced.
+    pub moving: Option<Moving>,
+}
+
+/// One drive. Its figures are zero while it is out of service beside others.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct DriveInfo {
+    /// Its number, which no other drive of the store ever has.
+    pub slot: u16,
+    /// Its folder.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub path: String,
+    /// What it does.
+    pub state: DriveState,
+    /// Why it is out of service.
+    pub why: Option<String>,
+    /// Whether it is being drained, or replaced.
+    pub leaving: bool,
+    /// Its size.
+    pub total: u64,
+    /// What is free.
+    pub available: u64,
+    /// What its shards take.
+    pub stored: u64,
+    /// Fragments that are known to be damaged, up to a thousand.
+    pub damaged: u64,
+    /// How long its flushes have taken lately.
+    pub latency_micros: u64,
+}
+
+/// What a drive does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum DriveState {
+    /// It is read and written.
+    InService,
+    /// The same, but it has not got all that it should have.
+    CatchingUp,
+    /// It is not in its folder.
+    Missing,
+    /// Its file system takes no writes.
+    ReadOnly,
+    /// It has stopped answering.
+    Hung,
+    /// It has had another error.
+    Failed,
+}
+
+impl DriveState {
+    /// Whether the drive is read and written.
+    pub fn serves(self) -> bool {
+        matches!(self, Self::InService | Self::CatchingUp)
+    }
+}
+
+/// The last count of all extents, by how many more drives each could lose. An object has one for
+/// each part, and for each 64 MiB.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Redundancy {
+    /// Whether the count is complete, for the drives as they are now.
+    pub counted: bool,
+    /// As many as the store is meant to. What was written since the count is not included.
+    pub full: Tally,
+    /// Fewer, but one at least.
+    pub reduced: Tally,
+    /// None.
+    pub last_copy: Tally,
+    /// They cannot be read.
+    pub unreadable: Tally,
+}
+
+/// Some extents.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tally {
+    /// How many.
+    pub extents: u64,
+    /// The bytes of objects in them.
+    pub bytes: u64,
+}
+
+/// Progress in bytes of the shards that are written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Moving {
+    /// So far.
+    pub done: u64,
+    /// In all.
+    pub expected: u64,
+    /// The rate so far.
+    pub bytes_per_second: u64,
+    /// At that rate; `None` until there is one.
+    pub seconds_left: Option<u64>,
+}

@@ -1,0 +1,98 @@
+//! `/api/v1/drives`: for the root account alone, like everything about the server as a whole.
+
+use std::path::Path;
+
+use coffer_access::{Server, action};
+use coffer_mgmt_api::{
+    AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, ListDrives, Moving,
+    Redundancy, Tally,
+};
+use coffer_storage_engine::engine::{self, DriveReport, EngineStatus, Fault};
+
+use crate::api::Api;
+use crate::failure::Failure;
+use crate::route::{Asked, Handled, Reply};
+
+impl Handled for ListDrives {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Drives>, Failure> {
+        let allowed = asked.may(action::GetOverview, Server)?;
+        Ok(Reply::new(shown_drives(&api.store.status(&allowed)?)))
+    }
+}
+
+impl Handled for AddDrive {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        let allowed = asked.may(action::AddDrive, Server)?;
+        api.store.add_drive(allowed, absolute(&asked.what.path)?).await?;
+        Ok(Reply::new(()))
+    }
+}
+
+impl Handled for DrainDrive {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Drain>, Failure> {
+        let (allowed, Self { path, preview }) =
+            (asked.may(action::DrainDrive, Server)?, &asked.what);
+        let engine::Drain { bytes, parity_before, parity_after } =
+            api.store.drain_drive(allowed, absolute(path)?, *preview).await?;
+        Ok(Reply::new(Drain { bytes, parity_before, parity_after }))
+    }
+}
+
+impl Handled for CancelDrain {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        let allowed = asked.may(action::CancelDrain, Server)?;
+        api.store.cancel_drain(allowed, absolute(&asked.what.path)?).await?;
+        Ok(Reply::new(()))
+    }
+}
+
+fn absolute(path: &str) -> Result<&Path, Failure> {
+    Some(Path::new(path)).filter(|path| path.is_absolute()).ok_or_else(Failure::relative_path)
+}
+
+/// The drives of an engine as the API shows them.
+pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drives {
+    let tally = |engine::Tally { extents, bytes }| Tally { extents, bytes };
+    Drives {
+        drives: drives.iter().map(drive).collect(),
+        parity: safety.parity,
+        safe: safety.is_safe,
+        usable: safety.usable,
+        redundancy: safety.redundancy.map(|all| Redundancy {
+            counted: safety.is_counted,
+            full: tally(all.full),
+            reduced: tally(all.reduced),
+            last_copy: tally(all.last_copy),
+            unreadable: tally(all.unreadable),
+        }),
+        lacks_room: safety.lacks_room,
+        moving: safety.moving.map(|engine::Moving { done, expected, elapsed }| {
+            let rate = u128::from(done) * 1_000 / elapsed.as_millis().max(1);
+            let bytes_per_second = rate.try_into().unwrap_or(u64::MAX);
+            let seconds_left = expected.saturating_sub(done).checked_div(bytes_per_second);
+            Moving { done, expected: expected.max(done), bytes_per_second, seconds_left }
+        }),
+    }
+}
+
+fn drive(drive: &DriveReport) -> DriveInfo {
+    DriveInfo {
+        slot: drive.slot,
+        path: drive.path.clone(),
+        state: match drive.state {
+            engine::DriveState::InService => DriveState::InService,
+            engine::DriveState::CatchingUp => DriveState::CatchingUp,
+            engine::DriveState::Failed(Fault::Gone) => DriveState::Missing,
+            engine::DriveState::Failed(Fault::ReadOnly) => DriveState::ReadOnly,
+            engine::DriveState::Failed(Fault::Hung) => DriveState::Hung,
+            engine::DriveState::Failed(Fault::Io) => DriveState::Failed,
+        },
+        why: drive.why.clone(),
+        leaving: drive.is_leaving,
+        total: drive.total,
+        available: drive.available + drive.reusable,
+        stored: drive.live,
+        damaged: drive.damaged,
+        latency_micros: drive.latency.as_micros().try_into().unwrap_or(u64::MAX),
+    }
+}

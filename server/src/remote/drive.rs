@@ -1,0 +1,168 @@
+//! `coffer drive`: the drives of a running server.
+
+use std::path::{Path, PathBuf};
+use std::thread;
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, ListDrives, Moving,
+    Redundancy,
+};
+
+use super::job::{LOOK_EVERY, Line};
+use super::status::{StatusArgs, table};
+use crate::backup::words::span;
+use crate::failure::Failure;
+use crate::output::{json, print};
+use crate::page::bytes;
+
+#[derive(Subcommand)]
+pub(crate) enum DriveCommand {
+    /// Show each drive, and how well they protect what is stored
+    List(StatusArgs),
+    /// Take an empty folder into service; if a drive is missing, in its place
+    Add {
+        /// The folder, on the server's machine
+        path: PathBuf,
+        #[command(flatten)]
+        args: StatusArgs,
+    },
+    /// Move everything off a drive, and wait until it has left the store
+    Drain(DrainArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct DrainArgs {
+    /// The folder, on the server's machine
+    path: PathBuf,
+    /// Only say what it would mean
+    #[arg(long, group = "instead")]
+    preview: bool,
+    /// Keep a drive that is being drained; Ctrl-C ends only the waiting
+    #[arg(long, group = "instead")]
+    cancel: bool,
+    /// Return at once; `coffer status` shows the progress
+    #[arg(long, group = "instead")]
+    no_wait: bool,
+    #[command(flatten)]
+    args: StatusArgs,
+}
+
+impl DriveCommand {
+    /// Carries the command out.
+    pub(crate) fn run(&self) -> Result<(), Failure> {
+        let args = match self {
+            Self::List(args) => args,
+            Self::Add { path, args } => {
+                args.server.call(&AddDrive { path: absolute(path)? }).map(|()| args)?
+            }
+            Self::Drain(DrainArgs { path, cancel: true, args, .. }) => {
+                args.server.call(&CancelDrain { path: absolute(path)? }).map(|()| args)?
+            }
+            Self::Drain(drain) => return drain.run(),
+        };
+        let drives = args.server.call(&ListDrives {})?;
+        print(&if args.json { json(&drives) } else { table(&facts(&drives)) })
+    }
+}
+
+impl DrainArgs {
+    fn run(&self) -> Result<(), Failure> {
+        let (StatusArgs { server, json: is_json }, path) = (&self.args, absolute(&self.path)?);
+        let drain @ Drain { bytes: stored, parity_before, parity_after } =
+            server.call(&DrainDrive { path: path.clone(), preview: self.preview })?;
+        let told = format!(
+            "{path} has {}. Drives that may be lost: {parity_before} with it, {parity_after} without.\n",
+            bytes(stored)
+        );
+        print(&if *is_json { json(&drain) } else { told })?;
+        if self.preview || self.no_wait {
+            return Ok(());
+        }
+        let mut line = Line::new();
+        loop {
+            let all = server.call(&ListDrives {})?;
+            let Some(drive) = all.drives.iter().rfind(|drive| drive.path == path) else { break };
+            if !drive.leaving {
+                return Err(Failure::failed("the drain was cancelled"));
+            }
+            if all
+                .redundancy
+                .is_some_and(|it| it.counted && (all.lacks_room || it.unreadable.extents > 0))
+            {
+                return Err(Failure::found(
+                    "not everything can be moved yet, so keep the drive: see `coffer status`",
+                ));
+            }
+            line.show(
+                &all.moving
+                    .map_or_else(|| "waiting for counts, dumps and backups".to_owned(), progress),
+            );
+            thread::sleep(LOOK_EVERY);
+        }
+        drop(line);
+        if *is_json {
+            Ok(())
+        } else {
+            print("It has left the store: delete it, and take it out of the server's settings.\n")
+        }
+    }
+}
+
+fn absolute(path: &Path) -> Result<String, Failure> {
+    let path = std::path::absolute(path).map_err(|error| Failure::usage(error.to_string()))?;
+    Ok(path.components().collect::<PathBuf>().to_string_lossy().into_owned())
+}
+
+/// The lines of `coffer status` about drives.
+pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
+    let mut facts: Vec<_> = all.drives.iter().map(|it| ("Drive", drive(it))).collect();
+    if let Some(count) = all.redundancy {
+        let (parity, when) = (all.parity, if all.safe { "" } else { " once all is well, not now" });
+        facts.push((
+            "Parity",
+            format!("any {parity} of them may be lost{when}; room for {}", bytes(all.usable)),
+        ));
+        facts.push(("At risk", at_risk(count)));
+    }
+    facts.extend(all.moving.map(|moving| ("Moving", progress(moving))));
+    facts
+}
+
+fn drive(drive: &DriveInfo) -> String {
+    let DriveInfo { slot, path, damaged, latency_micros, .. } = drive;
+    let state = match drive.state {
+        DriveState::InService => "in service",
+        DriveState::CatchingUp => "catching up",
+        DriveState::Missing => "missing",
+        DriveState::ReadOnly => "read-only",
+        DriveState::Hung => "hung",
+        DriveState::Failed => "failed",
+    };
+    let [stored, free, total] = [drive.stored, drive.available, drive.total].map(bytes);
+    let figures = format!(
+        "{stored} stored, {free} free of {total}, flush {latency_micros} us, damaged: {damaged}"
+    );
+    let leaving = if drive.leaving { ", leaving" } else { "" };
+    format!("{slot} {path} ({state}{leaving}): {}", drive.why.as_ref().unwrap_or(&figures))
+}
+
+fn at_risk(count: Redundancy) -> String {
+    let levels = [
+        ("unreadable", count.unreadable),
+        ("last copy", count.last_copy),
+        ("reduced", count.reduced),
+    ];
+    let levels = levels.iter().filter(|(_, tally)| tally.extents > 0);
+    let levels =
+        levels.map(|(level, it)| format!("{level}: {} in {} extents", bytes(it.bytes), it.extents));
+    let told: Vec<_> =
+        levels.chain((!count.counted).then(|| "the count is not complete".to_owned())).collect();
+    if told.is_empty() { "no object".to_owned() } else { told.join("; ") }
+}
+
+fn progress(Moving { done, expected, bytes_per_second, seconds_left }: Moving) -> String {
+    let pace =
+        seconds_left.map(|left| format!(", {}/s, {} left", bytes(bytes_per_second), span(left)));
+    format!("{} of {}{}", bytes(done), bytes(expected), pace.unwrap_or_default())
+}

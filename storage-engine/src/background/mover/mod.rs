@@ -1,0 +1,358 @@
+//! The mover: compares each extent's row with where its shards should be, and makes it so.
+//!
+//! ```text
+//! count ─► last copies ─► reduced ─► drains, new parity, balance ─► count ─► roster
+//! each:    read, verify ─► write the new shards, flush ─► swap the row ─► release the others
+//! ```
+//!
+//! Healing, draining, growing and balancing are this one job. It keeps nothing of its own: what is
+//! left to do follows from the rows and the drive indexes, so each start begins with a count. It has
+//! a thread, on which it may block.
+
+mod plan;
+mod roster;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use coffer_types::{ExtentId, GroupId};
+
+use self::plan::{Balance, Plan, Shards, Situation, Urgency};
+use super::{JobError, damaged};
+use crate::drive::members::Stamp;
+use crate::error::chain;
+use crate::extents::{Census, Extent, Layout, Moving};
+use crate::format::roster::Slot;
+use crate::metadata::command::MovedExtent;
+use crate::metadata::{Command, MetadataError};
+use crate::planted::PlantedBug;
+use crate::ports::{DriveError, ReadError, ShardKey};
+use crate::store::Store;
+
+/// One command swaps the extents of so many fragments.
+const STEP_FRAGMENTS: u64 = 16;
+/// While clients are served, the mover rests so many times as long as it works. Not for last copies.
+const REST: u32 = 2;
+const REST_MAX: Duration = Duration::from_secs(2);
+/// What could not be mended is looked at again after so many times the duration of a count.
+const RETRY: u32 = 10;
+
+/// Moves until the store closes.
+pub(super) async fn run(store: Store) {
+    let mut mover = Mover::new(store.clone());
+    loop {
+        let stamp = store.drives().members().stamp();
+        if let Err(error) = mover.turn().await
+            && !store.is_closing()
+            && stamp == store.drives().members().stamp()
+        {
+            tracing::warn!(
+                error = chain(&*error),
+                "extents could not be moved; this will be retried"
+            );
+            store.sleep(store.limits().look_every * RETRY).await;
+        }
+        store.sleep(store.limits().look_every / 2).await;
+    }
+}
+
+pub(super) struct Mover {
+    store: Store,
+    /// The members that it works for. It begins again when they change.
+    stamp: Stamp,
+    /// Shards that drives list as damaged, and that it has seen.
+    listed: BTreeSet<(Slot, ShardKey)>,
+    retry_at: Option<Duration>,
+}
+
+/// The result of looking at all extents.
+#[derive(Default)]
+struct Count {
+    census: Census,
+    /// Bytes to write.
+    work: BTreeMap<Urgency, u64>,
+    unreadable: BTreeMap<ExtentId, GroupId>,
+}
+
+impl Mover {
+    pub(super) fn new(store: Store) -> Self {
+        Self { store, stamp: Stamp::default(), listed: BTreeSet::new(), retry_at: None }
+    }
+
+    pub(super) async fn turn(&mut self) -> Result<(), JobError> {
+        let store = &self.store.clone();
+        let stamp = store.drives().members().stamp();
+        if std::mem::replace(&mut self.stamp, stamp) != stamp {
+            store.extents().doubt_unfinished();
+        }
+        self.look_at_damage()?;
+        if !store.extents().is_counted() || self.retry_at.is_some_and(|at| at <= self.now()) {
+            let passed = self.pass().await;
+            store.extents().census().moving = None;
+            passed?;
+        }
+        if store.drives().members().may_write().is_ok() {
+            let update = store.drives().set().change(|members, new| {
+                roster::update(store, members, new);
+                Ok::<_, DriveError>(())
+            });
+            update.await?;
+        }
+        Ok(())
+    }
+
+    fn now(&self) -> Duration {
+        self.store.world().clock.monotonic()
+    }
+
+    /// Reads again what reads, compaction and the scrub have listed. New damage asks for a count.
+    fn look_at_damage(&mut self) -> Result<(), JobError> {
+        let mut listed = BTreeSet::new();
+        for drive in self.store.drives().serving() {
+            let (shards, failed) = (drive.shards(), |error| drive.index_failed(&error));
+            for (key, _) in shards.damaged(damaged::SHARDS_MAX).map_err(failed)? {
+                let is_known = self.listed.contains(&(drive.slot(), key));
+                let exists = shards.get(key).map_err(failed)?.is_some();
+                if exists && !is_known {
+                    self.store.extents().count_again();
+                }
+                if exists && (is_known || drive.is_damaged(key).unwrap_or(true)) {
+                    listed.insert((drive.slot(), key));
+                } else {
+                    shards.forget_damaged(key).map_err(failed)?;
+                }
+            }
+        }
+        self.listed = listed;
+        Ok(())
+    }
+
+    async fn pass(&mut self) -> Result<(), JobError> {
+        let store = &self.store.clone();
+        store.extents().begin_count();
+        self.retry_at = Some(self.now());
+        if !store.local().log.segments.weak().is_empty() {
+            // A log segment can retire only after a later one was begun. Reads need no log.
+            let _ = store.propose(GroupId::SYSTEM, Command::MoveExtents(Vec::new())).await;
+        }
+        let (began, mut count) = (self.now(), self.count().await?);
+        let took = self.now().saturating_sub(began);
+        if !count.work.is_empty() {
+            let expected = count.work.values().sum();
+            store.extents().census().moving = Some(Moving { expected, ..Moving::default() });
+            for urgency in count.work.keys() {
+                self.move_all(*urgency).await?;
+            }
+            count = self.count().await?;
+        }
+        let Count { census, work, .. } = count;
+        let is_whole = store.drives().members().away().next().is_none();
+        let is_done =
+            is_whole && work.is_empty() && census.redundancy.is_full() && !census.lacks_room;
+        self.retry_at =
+            (!is_done).then(|| self.now() + took.max(store.limits().look_every) * RETRY);
+        Ok(())
+    }
+
+    /// The next extents of a walk through all groups; none at its end.
+    async fn page(&self, walk: &mut Walk) -> Result<Vec<Extent>, JobError> {
+        let (store, limits) = (&self.store, self.store.limits());
+        store.world().runtime.pause().await;
+        if store.is_closing() || store.drives().members().stamp() != self.stamp {
+            return Err("the drives have changed".into());
+        }
+        let most = (limits.sweep_rows, STEP_FRAGMENTS * limits.fragment_max as u64);
+        while let Some(&group) = walk.groups.last() {
+            let page = Extent::page(&store.view(group), group, (walk.after, walk.before), most)?;
+            walk.after = page.last().map(|extent| extent.id);
+            if walk.after.is_some() {
+                return Ok(page);
+            }
+            walk.groups.pop();
+        }
+        Ok(Vec::new())
+    }
+
+    /// Looks at every extent, and publishes what it has found.
+    async fn count(&self) -> Result<Count, JobError> {
+        let (store, mut count, mut walk) = (&self.store, Count::default(), Walk::new(&self.store));
+        while let page @ [_, ..] = &self.page(&mut walk).await?[..] {
+            let situation = Situation::of(store);
+            for extent in page {
+                self.count_one(extent, &situation, &mut walk, &mut count).await?;
+            }
+        }
+        damaged::name_only(store, &count.unreadable)?;
+        let mut census = store.extents().census();
+        *census = Census { stamp: Some(self.stamp), moved: census.moved, ..count.census.clone() };
+        drop(census);
+        Ok(count)
+    }
+
+    async fn count_one(
+        &self,
+        extent: &Extent,
+        situation: &Situation,
+        walk: &mut Walk,
+        count: &mut Count,
+    ) -> Result<(), JobError> {
+        let shards = situation.shards(extent);
+        let mut urgency = situation.urgency(&shards);
+        let is_readable = shards.spare.is_some() || self.is_readable(extent).await?;
+        if urgency != Urgency::Safe && self.row(extent)?.is_none() {
+            return Ok(());
+        }
+        let is_skipped = self.store.limits().planted.is(PlantedBug::SkipCountedAsHealed);
+        match walk.plan(situation, extent, &shards) {
+            _ if is_skipped => urgency = Urgency::Safe,
+            Plan::Move(to) if is_readable => {
+                *count.work.entry(urgency).or_default() += bytes(extent, &to, &shards);
+            }
+            Plan::NoRoom => count.census.lacks_room = true,
+            _ => {}
+        }
+        let all = &mut count.census.redundancy;
+        let tally = match urgency {
+            _ if !is_readable => &mut all.unreadable,
+            Urgency::LastCopy => &mut all.last_copy,
+            Urgency::Reduced => &mut all.reduced,
+            Urgency::Safe => &mut all.full,
+        };
+        tally.extents += 1;
+        tally.bytes += extent.len;
+        count.census.needs_rescue |= is_readable && shards.spare.is_none();
+        count.census.named.extend(&extent.layout.drives);
+        if !is_readable && count.unreadable.len() < damaged::SHARDS_MAX {
+            count.unreadable.insert(extent.id, extent.group);
+        }
+        Ok(())
+    }
+
+    fn row(&self, extent: &Extent) -> Result<Option<Extent>, MetadataError> {
+        Extent::get(&self.store.view(extent.group), extent.group, extent.id)
+    }
+
+    /// Shards that are damaged in different stripes still make a whole extent.
+    async fn is_readable(&self, extent: &Extent) -> Result<bool, ReadError> {
+        let mut reader = self.store.extents().reader(extent.group, extent.whole());
+        loop {
+            match reader.next().await {
+                Some(Ok(_)) => {}
+                Some(Err(error @ ReadError::NotNow { .. })) => return Err(error),
+                end => return Ok(end.is_none()),
+            }
+        }
+    }
+
+    /// Moves the extents that are this urgent.
+    async fn move_all(&self, urgency: Urgency) -> Result<(), JobError> {
+        let (store, mut walk) = (&self.store, Walk::new(&self.store));
+        while let page @ [_, ..] = &self.page(&mut walk).await?[..] {
+            let (began, situation, mut moves) = (self.now(), Situation::of(store), Vec::new());
+            for extent in page {
+                let shards = situation.shards(extent);
+                if situation.urgency(&shards) == urgency
+                    && let Plan::Move(layout) = walk.plan(&situation, extent, &shards)
+                {
+                    moves.push((extent, layout, shards));
+                }
+            }
+            if moves.is_empty() {
+                continue;
+            }
+            let written = self.move_some(moves, &situation).await?;
+            if store.extents().is_in_demand() && urgency != Urgency::LastCopy {
+                store.sleep((self.now().saturating_sub(began) * REST).min(REST_MAX)).await;
+            }
+            let mut census = store.extents().census();
+            census.moved += written;
+            let moving = census.moving.get_or_insert_default();
+            moving.done += written;
+            moving.elapsed += self.now().saturating_sub(began);
+        }
+        Ok(())
+    }
+
+    /// Moves extents of one group. Returns the bytes that it has written.
+    async fn move_some(
+        &self,
+        moves: Vec<(&Extent, Layout, Shards)>,
+        situation: &Situation,
+    ) -> Result<u64, JobError> {
+        let (store, mut queued, mut swaps, mut written) = (&self.store, Vec::new(), Vec::new(), 0);
+        for (old, layout, shards) in &moves {
+            let new = Extent { layout: layout.clone(), ..(*old).clone() };
+            let stripes = store.extents().rewrite(&new, &shards.whole).await;
+            if store.limits().planted.is(PlantedBug::FreedBeforeSwap) {
+                self.release(&new, &situation.shards(&new).strays);
+                store.extents().checkpoint().await?;
+            }
+            queued.push((stripes.ok(), new));
+        }
+        for ((old, _, shards), (stripes, new)) in moves.iter().zip(queued) {
+            let mut whole = shards.whole.clone();
+            if let Some(mut stripes) = stripes {
+                whole.extend(stripes.flush().await);
+            }
+            // One that could not be moved is named all the same: it may have been deleted meanwhile.
+            let is_moved = new.layout.shards().all(|shard| whole.contains(&shard));
+            written += if is_moved { bytes(old, &new.layout, shards) } else { 0 };
+            let from = (old.layout.geometry.to_row().0, old.layout.drives.clone());
+            swaps.push(MovedExtent {
+                from,
+                to: if is_moved { new } else { (*old).clone() }.into_new(),
+            });
+        }
+        store.propose(moves[0].0.group, Command::MoveExtents(swaps)).await?;
+        for (old, ..) in moves {
+            let Some(now) = self.row(old)? else { continue };
+            let shards = situation.shards(&now);
+            if shards.whole.len() == now.layout.drives.len() {
+                self.release(&now, &shards.strays);
+            }
+        }
+        Ok(written)
+    }
+
+    fn release(&self, extent: &Extent, shards: &[(Slot, u16)]) {
+        for (slot, shard) in shards {
+            let Some(drive) = self.store.drives().get(*slot) else { continue };
+            if let Err(error) = drive.shards().remove_shard(extent.id, *shard) {
+                drive.index_failed(&error);
+            }
+        }
+    }
+}
+
+/// The bytes that have to be written for an extent to have a layout.
+fn bytes(extent: &Extent, layout: &Layout, shards: &Shards) -> u64 {
+    let new = layout.shards().filter(|shard| !shards.whole.contains(shard));
+    new.count() as u64 * layout.geometry.shard_len(extent.len)
+}
+
+/// A walk through the extents that existed when it began.
+struct Walk {
+    groups: Vec<GroupId>,
+    after: Option<ExtentId>,
+    before: ExtentId,
+    balance: Balance,
+}
+
+impl Walk {
+    fn new(store: &Store) -> Self {
+        let balance = Situation::of(store).balance(store.limits().segment_len);
+        Self {
+            groups: store.data_groups().collect(),
+            after: None,
+            before: store.extents().next_id(),
+            balance,
+        }
+    }
+
+    fn plan(&mut self, situation: &Situation, extent: &Extent, shards: &Shards) -> Plan {
+        match situation.plan(extent, shards) {
+            Plan::Stay => self.balance.shift(extent).map_or(Plan::Stay, Plan::Move),
+            plan => plan,
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! What should happen to one extent, given its row and what the drives really have.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::drive::LocalDrive;
+use crate::drive::members::Members;
+use crate::extents::{Extent, Layout, Targets};
+use crate::format::roster::Slot;
+use crate::store::Store;
+
+/// How soon an extent is moved.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Urgency {
+    LastCopy,
+    Reduced,
+    /// It has its full parity.
+    Safe,
+}
+
+/// What the drives in service have of an extent.
+pub(super) struct Shards {
+    /// Those that its row names, and that are whole.
+    pub(super) whole: Vec<(Slot, u16)>,
+    /// Those that it does not name: of an earlier layout, or of a move that was interrupted.
+    pub(super) strays: Vec<(Slot, u16)>,
+    /// How many more of them may go; `None` if too few are whole.
+    pub(super) spare: Option<usize>,
+}
+
+pub(super) enum Plan {
+    Stay,
+    /// Write the shards of this layout that are not whole, and release all others.
+    Move(Layout),
+    NoRoom,
+}
+
+/// The drives at one moment.
+pub(super) struct Situation {
+    members: Arc<Members>,
+    drives: Vec<Arc<LocalDrive>>,
+    /// `None` if nothing can be written.
+    targets: Option<Targets>,
+    /// Drives that are away and may return soon.
+    awaited: Vec<Slot>,
+    parity: u8,
+}
+
+/// Whether a drive that is away is still waited for.
+pub(super) fn is_awaited(store: &Store, members: &Members, slot: Slot) -> bool {
+    let (now, since) =
+        (store.world().clock.monotonic(), store.drives().absences().get(&slot).map(|it| it.since));
+    !members.roster.is_draining(slot)
+        && since.is_none_or(|since| now.saturating_sub(since) < store.local().heal_after)
+}
+
+impl Situation {
+    pub(super) fn of(store: &Store) -> Self {
+        let members = Arc::clone(&store.drives().members());
+        Self {
+            drives: store.drives().serving(),
+            targets: store.extents().targets().ok(),
+            awaited: members.away().filter(|slot| is_awaited(store, &members, *slot)).collect(),
+            parity: members.parity_for(&members.roster),
+            members,
+        }
+    }
+
+    /// Asks each drive: one that was away is not believed to have what the row says.
+    pub(super) fn shards(&self, extent: &Extent) -> Shards {
+        let mut held = BTreeMap::new();
+        for drive in &self.drives {
+            let own = drive.shards().held(extent.id).map_err(|error| drive.index_failed(&error));
+            held.extend(own.into_iter().flatten().map(|it| ((drive.slot(), it.shard), it)));
+        }
+        let len = Some(extent.shard_len());
+        let is_whole =
+            |shard: &_| held.remove(shard).is_some_and(|it| it.is_whole && it.len == len);
+        let whole: Vec<_> = extent.layout.shards().filter(is_whole).collect();
+        let spare = whole.len().checked_sub(extent.layout.geometry.data.into());
+        Shards { whole, strays: held.into_keys().collect(), spare }
+    }
+
+    pub(super) fn urgency(&self, shards: &Shards) -> Urgency {
+        match shards.spare {
+            Some(spare) if spare >= self.parity.into() => Urgency::Safe,
+            None | Some(0) => Urgency::LastCopy,
+            Some(_) => Urgency::Reduced,
+        }
+    }
+
+    pub(super) fn plan(&self, extent: &Extent, shards: &Shards) -> Plan {
+        let (Some(targets), Layout { drives, .. }) = (&self.targets, &extent.layout) else {
+            return Plan::Stay;
+        };
+        let lacking = drives.len() - shards.whole.len();
+        let awaited = drives.iter().filter(|slot| self.awaited.contains(slot)).count();
+        let waits = awaited > 0 && awaited == lacking && shards.spare > Some(0);
+        // The row keeps naming a drive that is away, unless the extent gains by a move.
+        let gains_nothing = targets.parity < self.parity
+            && shards.spare >= Some(targets.parity.into())
+            && !drives.iter().any(|slot| self.members.roster.is_draining(*slot));
+        if waits || gains_nothing {
+            return Plan::Stay;
+        }
+        match targets.mend(extent, &shards.whole) {
+            Some(same) if same == extent.layout && lacking == 0 && shards.strays.is_empty() => {
+                Plan::Stay
+            }
+            Some(layout) => Plan::Move(layout),
+            None => Plan::NoRoom,
+        }
+    }
+
+    /// Nothing, unless all drives are there and one has much less than its share.
+    pub(super) fn balance(&self, least: u64) -> Balance {
+        let is_target = |slot| self.targets.as_ref().is_some_and(|it| it.all.contains(&slot));
+        if !self.members.roster.slots().all(is_target) {
+            return Balance::default();
+        }
+        let sizes =
+            self.drives.iter().map(|it| (it.slot(), it.shards().live_bytes(), it.pool().room()));
+        Balance::of(&sizes.collect::<Vec<_>>(), least)
+    }
+}
+
+/// How many bytes each drive has more than its share, by size, of all that is stored.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Balance(BTreeMap<Slot, i128>);
+
+impl Balance {
+    /// From the slot, the stored bytes and the room of each drive.
+    fn of(drives: &[(Slot, u64, u64)], least: u64) -> Self {
+        let drives = drives
+            .iter()
+            .map(|&(slot, live, room)| (slot, i128::from(live), i128::from(live + room)));
+        let (stored, size) = drives.clone().fold((0, 1), |sum, it| (sum.0 + it.1, sum.1 + it.2));
+        let shares = drives.map(|(slot, live, own)| (slot, live, stored * own / size));
+        let is_due =
+            shares.clone().any(|(_, live, share)| share - live > (share / 5).max(least.into()));
+        Self(shares.filter(|_| is_due).map(|(slot, live, share)| (slot, live - share)).collect())
+    }
+
+    /// Moves one shard from the fullest of its drives to the emptiest other one, if that helps both.
+    pub(super) fn shift(&mut self, extent: &Extent) -> Option<Layout> {
+        let (mut layout, len) = (extent.layout.clone(), i128::from(extent.shard_len()));
+        let others = self.0.iter().filter(|(slot, _)| !layout.drives.contains(slot));
+        let (&to, _) =
+            others.min_by_key(|(_, more)| **more).filter(|(_, more)| -**more * 2 > len)?;
+        let from = layout.drives.iter_mut().max_by_key(|slot| self.0.get(slot).copied())?;
+        *self.0.get_mut(from).filter(|more| **more * 2 > len)? -= len;
+        *self.0.get_mut(&to)? += len;
+        *from = to;
+        Some(layout)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use coffer_types::{ExtentId, GroupId, WriterEpoch};
+
+    use super::*;
+    use crate::format::geometry::Geometry;
+
+    #[test]
+    fn a_sixth_drive_gets_a_sixth_and_nothing_else_moves() {
+        let layout = Layout { geometry: Geometry::new(3, 2, 64), drives: (0..5).collect() };
+        let id = ExtentId { epoch: WriterEpoch(1), counter: 1 };
+        let extent = Extent { group: GroupId(1), id, len: 3 * 64, crc64: 0, layout };
+        let mut drives: Vec<_> = (0..5).map(|slot| (slot, 600 * 64, 400 * 64)).collect();
+        assert_eq!(Balance::of(&drives, 0).shift(&extent), None);
+        drives.push((5, 0, 1_000 * 64));
+        let mut balance = Balance::of(&drives, 0);
+        assert_eq!((0..600).filter_map(|_| balance.shift(&extent)).count(), 500);
+    }
+}

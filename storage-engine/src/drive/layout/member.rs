@@ -1,0 +1,101 @@
+//! The folder of one of several drives: what is in it, and opening it as a part of a known store.
+
+use std::io;
+use std::path::Path;
+
+use super::identity::{Found, Search};
+use super::{DrivePaths, OpenDrive, OpenedDrive, PROBE, STORE_KEY, replace_file};
+use crate::drive::DriveRefused;
+use crate::format::identity::Identity;
+use crate::format::store_key::{StoreKey, StoreKeyId};
+use crate::limits::Limits;
+use crate::ports::World;
+
+/// The reserve, the segments that writers hold, and some for data.
+const SEGMENTS_MIN: u64 = 12;
+
+/// What a folder holds.
+#[derive(Clone, Debug)]
+pub(crate) enum Content {
+    /// There is no such folder.
+    Absent,
+    Empty,
+    Drive(Box<Identity>),
+}
+
+/// A folder that is, or may become, one of several drives. All calls block.
+#[derive(Clone, Copy)]
+pub(crate) struct MemberFolder<'a> {
+    pub(crate) world: &'a World,
+    pub(crate) root: &'a Path,
+    pub(crate) limits: &'a Limits,
+}
+
+impl MemberFolder<'_> {
+    fn how(&self, given_key: Option<StoreKey>, may_format: bool) -> OpenDrive<'_> {
+        OpenDrive {
+            root: self.root,
+            given_key,
+            limits: self.limits,
+            may_format,
+            may_rebuild: false,
+        }
+    }
+
+    /// Changes nothing, and takes no lock.
+    pub(crate) fn content(&self) -> Result<Content, DriveRefused> {
+        let (fs, paths) = (&*self.world.file_system, &DrivePaths::new(self.root));
+        if !fs.exists(self.root).map_err(DriveRefused::io("access", self.root))? {
+            return Ok(Content::Absent);
+        }
+        super::refuse_unfinished(fs, self.root)?;
+        match (Search { world: self.world, paths, open: &self.how(None, false) }).run()? {
+            Found::Formed(it, _) => super::check_features(paths, &it).map(|()| Content::Drive(it)),
+            Found::Empty => super::check_ours(fs, paths).map(|()| Content::Empty),
+        }
+    }
+
+    pub(crate) fn create(&self) -> Result<(), DriveRefused> {
+        super::create_root(&*self.world.file_system, &DrivePaths::new(self.root))
+    }
+
+    /// Refuses a folder that is too small to join.
+    pub(crate) fn check_room(&self) -> Result<(), DriveRefused> {
+        let space = self.world.file_system.space(self.root);
+        let available = space.map_err(DriveRefused::io("access", self.root))?.available;
+        let needed = SEGMENTS_MIN * self.limits.segment_len + self.limits.reserve_bytes();
+        if available < needed {
+            return Err(DriveRefused::TooSmall { folder: self.root.to_owned(), available, needed });
+        }
+        Ok(())
+    }
+
+    /// The store key in it, if it is the one with this id.
+    pub(crate) fn key(&self, id: StoreKeyId) -> Result<StoreKey, DriveRefused> {
+        let paths = DrivePaths::new(self.root);
+        let key = super::read_key(&*self.world.file_system, &paths, &self.how(None, false))?;
+        if key.id() == id { Ok(key) } else { Err(DriveRefused::WrongKey) }
+    }
+
+    /// Writes the store key into it, unless it is there.
+    pub(crate) fn keep_key(&self, key: &StoreKey) -> Result<(), DriveRefused> {
+        let write = |_| replace_file(&*self.world.file_system, self.root, STORE_KEY, &key.encode());
+        self.key(key.id()).map(drop).or_else(write).map_err(DriveRefused::io("write to", self.root))
+    }
+
+    /// Tries whether it can be written to and flushed.
+    pub(crate) fn probe(&self) -> io::Result<()> {
+        replace_file(&*self.world.file_system, self.root, PROBE, PROBE.as_bytes())?;
+        self.world.file_system.remove_file(&self.root.join(PROBE))
+    }
+
+    /// Opens it as a drive of the store that `other` belongs to.
+    pub(crate) fn open(
+        &self,
+        other: &Identity,
+        key: &StoreKey,
+        may_format: bool,
+    ) -> Result<OpenedDrive, DriveRefused> {
+        super::open_beside(self.world, &self.how(Some(key.clone()), may_format), Some(other))
+    }
+}

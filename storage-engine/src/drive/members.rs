@@ -1,0 +1,167 @@
+//! Which drives are in service, and what follows from that: whether the store may write, how many
+//! copies it makes, and where.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::placement;
+use super::pool::SegmentPool;
+use crate::format::roster::{Roster, Slot};
+use crate::format::segment::Stream;
+use crate::ports::{DriveError, WriteClass};
+
+type Pool = Arc<SegmentPool>;
+
+/// A roster and the drives of it that are open. Any of them may fail at any time.
+#[derive(Clone, Debug)]
+pub(crate) struct Members {
+    pub(crate) roster: Roster,
+    pub(super) pools: BTreeMap<Slot, Pool>,
+    /// The setting `parity`.
+    pub(super) asked_parity: u8,
+    /// Why this start may not write at all.
+    pub(super) read_only: Option<DriveError>,
+    pub(super) changes: u64,
+}
+
+/// Differs whenever a drive has come, gone or got another role.
+pub(crate) type Stamp = (u64, usize);
+
+impl Members {
+    pub(crate) fn stamp(&self) -> Stamp {
+        (self.changes, self.in_service().count())
+    }
+
+    /// Including those that have failed.
+    pub(crate) fn pools(&self) -> impl Iterator<Item = &Pool> + Clone {
+        self.pools.values()
+    }
+
+    pub(crate) fn in_service(&self) -> impl Iterator<Item = &Pool> + Clone {
+        self.pools().filter(|pool| !pool.has_failed() && self.roster.has(pool.slot()))
+    }
+
+    /// The pool of a drive that is in service.
+    pub(crate) fn pool(&self, slot: Slot) -> Option<&Pool> {
+        self.pools.get(&slot).filter(|pool| !pool.has_failed() && self.roster.has(slot))
+    }
+
+    pub(crate) fn serves(&self, slot: Slot) -> bool {
+        self.pool(slot).is_some()
+    }
+
+    /// The members that are not in service.
+    pub(crate) fn away(&self) -> impl Iterator<Item = Slot> + Clone {
+        self.roster.slots().filter(|slot| !self.serves(*slot))
+    }
+
+    /// The drives that get new data. One that is being drained does only if it is needed.
+    pub(crate) fn targets(&self) -> impl Iterator<Item = &Pool> + Clone {
+        let stays = |pool: &&Pool| !self.roster.is_draining(pool.slot());
+        let are_enough = self.is_quorum(self.in_service().filter(stays));
+        self.in_service().filter(move |pool| stays(pool) || !are_enough)
+    }
+
+    /// Whether every later start would find one of these drives.
+    fn is_quorum<'a>(&self, pools: impl Iterator<Item = &'a Pool>) -> bool {
+        pools.filter(|pool| self.roster.counts(pool.slot())).count() > self.roster.parity.into()
+    }
+
+    /// The parity that a roster is meant to have.
+    pub(crate) fn parity_for(&self, roster: &Roster) -> u8 {
+        let staying = roster.slots().filter(|slot| !roster.is_draining(*slot));
+        placement::parity(staying.count(), self.asked_parity).max(roster.parity)
+    }
+
+    /// The parity of what is written now.
+    pub(crate) fn parity(&self) -> u8 {
+        let others = self.targets().count().saturating_sub(1);
+        self.parity_for(&self.roster).min(u8::try_from(others).unwrap_or(u8::MAX))
+    }
+
+    /// How many copies log, indexes, dumps and small objects get now.
+    pub(crate) fn copies(&self) -> usize {
+        usize::from(self.parity()) + 1
+    }
+
+    /// Whether one of a pair is left, and has not written that down yet.
+    pub(crate) fn is_left_alone(&self) -> bool {
+        self.roster.is_pair() && self.away().filter(|slot| self.roster.counts(*slot)).count() == 1
+    }
+
+    /// Whether the store may write if these drives go, too.
+    pub(crate) fn can_spare(&self, slots: &[Slot]) -> bool {
+        let left = self.roster.counted().filter(|slot| self.serves(*slot) && !slots.contains(slot));
+        left.count() >= self.needed()
+    }
+
+    fn needed(&self) -> usize {
+        let parity = usize::from(self.roster.parity);
+        let all_but = self.roster.counted().count().saturating_sub(parity);
+        if self.roster.is_pair() { 1 } else { all_but.max(parity + 1) }
+    }
+
+    /// Fails if too few drives are in service for a write.
+    pub(crate) fn may_write(&self) -> Result<(), DriveError> {
+        if let Some(why) = &self.read_only {
+            return Err(why.clone());
+        }
+        if !self.roster.is_many() {
+            let failure = self.pools().next().and_then(|pool| pool.health().failure());
+            return failure.map_or(Ok(()), |why| Err(DriveError::Failed(why.to_owned())));
+        }
+        if self.can_spare(&[]) {
+            return Ok(());
+        }
+        let (all, away) = (self.roster.slots().count(), self.away().count());
+        Err(DriveError::TooFew(format!(
+            "{away} of {all} drives are out of service, too many to write safely: bring them back; \
+             `coffer status` names them"
+        )))
+    }
+
+    /// Whether a write of this class would be accepted now.
+    pub(crate) fn admit(&self, class: WriteClass) -> Result<(), DriveError> {
+        self.may_write()?;
+        if self.are_enough(|pool| pool.admits(class)) { Ok(()) } else { Err(DriveError::Full) }
+    }
+
+    /// Whether something holds for a drive for each copy.
+    pub(crate) fn are_enough(&self, holds: impl Fn(&Pool) -> bool) -> bool {
+        if !self.roster.is_many() {
+            return self.pools().take(1).all(holds);
+        }
+        self.targets().filter(|pool| holds(pool)).count() >= self.copies()
+    }
+
+    /// The drives of the next log segment.
+    pub(super) fn for_log(&self, class: WriteClass, seed: u64) -> Vec<Pool> {
+        let mut order = placement::by_room(self.targets().map(|pool| (pool, pool.room())), seed);
+        order.sort_by_cached_key(|pool| !pool.has_room(Stream::Log, class));
+        self.pick(order)
+    }
+
+    /// Whether the log may go on with a segment on these drives.
+    pub(super) fn suit_log<'a>(&self, pools: impl Iterator<Item = &'a Pool> + Clone) -> bool {
+        pools.clone().all(|pool| self.targets().any(|target| Arc::ptr_eq(pool, target)))
+            && pools.clone().count() == self.copies()
+            && self.is_quorum(pools)
+    }
+
+    /// The drives that keep indexes and dumps: the largest that have room.
+    pub(crate) fn keepers(&self) -> Vec<Pool> {
+        let mut order: Vec<_> = self.targets().collect();
+        // By magnitude, because some file systems report another size all the time.
+        let size = |pool: &Pool| pool.space().total.checked_ilog2();
+        order.sort_by_cached_key(|pool| (!pool.can_checkpoint(), Reverse(size(pool))));
+        self.pick(order)
+    }
+
+    /// The first drives that are a quorum, and then others until there is one for each copy.
+    fn pick(&self, mut order: Vec<&Pool>) -> Vec<Pool> {
+        let counted = order.extract_if(.., |pool| self.roster.counts(pool.slot()));
+        let quorum: Vec<_> = counted.take(usize::from(self.roster.parity) + 1).collect();
+        quorum.into_iter().chain(order).take(self.copies()).cloned().collect()
+    }
+}

@@ -1,0 +1,168 @@
+//! What a pool knows of its drive as one of several: slot, identity, lock, size and speed.
+
+use std::io;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+
+use super::{SegmentPool, lock};
+use crate::drive::layout;
+use crate::format::identity::Identity;
+use crate::format::roster::{Roster, Slot};
+use crate::ports::{FileLock, Space, World};
+
+#[derive(Debug)]
+pub(super) struct Membership {
+    slot: Slot,
+    is_mount: bool,
+    is_one_of_many: AtomicBool,
+    /// Locked while `drive.id` is written.
+    identity: Mutex<Identity>,
+    /// As long as anybody has the pool, the drive cannot be opened again: not even by this process,
+    /// and not while a call to it hangs.
+    lock: Mutex<Option<Box<dyn FileLock>>>,
+    space: Mutex<Space>,
+    /// A moving average.
+    latency_micros: AtomicU64,
+}
+
+impl Membership {
+    pub(super) fn of(identity: &Identity) -> Self {
+        Self {
+            slot: 0,
+            is_mount: identity.mount_point,
+            is_one_of_many: identity.roster.is_many().into(),
+            identity: Mutex::new(identity.clone()),
+            lock: Mutex::default(),
+            space: Mutex::new(Space { total: 0, available: 0 }),
+            latency_micros: AtomicU64::new(0),
+        }
+    }
+}
+
+impl SegmentPool {
+    /// Gives the pool its slot, and the lock of its folder.
+    pub(crate) fn seated(mut self, slot: Slot, lock: Box<dyn FileLock>) -> Self {
+        (self.membership.slot, self.membership.lock) = (slot, Mutex::new(Some(lock)));
+        self
+    }
+
+    pub(crate) fn slot(&self) -> Slot {
+        self.membership.slot
+    }
+
+    pub(crate) fn is_mount(&self) -> bool {
+        self.membership.is_mount
+    }
+
+    pub(crate) fn is_one_of_many(&self) -> bool {
+        self.membership.is_one_of_many.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn has_failed(&self) -> bool {
+        self.health.failure().is_some()
+    }
+
+    /// The world whose file system works only in this drive's folder.
+    pub(crate) fn world(&self) -> &World {
+        &self.world
+    }
+
+    /// Lets other processes open the drive.
+    pub(crate) fn unlock(&self) {
+        *lock(&self.membership.lock) = None;
+    }
+
+    #[cfg(test)]
+    pub(crate) fn identity(&self) -> Identity {
+        lock(&self.membership.identity).clone()
+    }
+
+    /// Writes a roster into `drive.id`, unless that has a newer one. Blocks.
+    pub(crate) fn write_roster(&self, roster: &Roster) -> io::Result<()> {
+        let mut identity = lock(&self.membership.identity);
+        if identity.roster.epoch <= roster.epoch {
+            identity.roster = roster.clone();
+        }
+        self.membership.is_one_of_many.store(roster.is_many(), Ordering::Relaxed);
+        let keep = || layout::keep(&*self.world.file_system, &self.paths, &identity);
+        let is_full = |error: &io::Error| error.kind() == io::ErrorKind::StorageFull;
+        keep().or_else(
+            |error| if is_full(&error) && self.give_up_one() { keep() } else { Err(error) },
+        )
+    }
+
+    /// The newest generation counter of the drive.
+    pub(crate) fn generation(&self) -> u64 {
+        self.state().counter
+    }
+
+    /// Goes on after a generation that the whole store has reached, without a leap of its own.
+    pub(crate) fn pass_generation(&self, counter: u64) {
+        let mut state = self.state();
+        (state.counter, state.leaped) = (state.counter.max(counter), true);
+    }
+
+    /// The bytes that uploads may still take.
+    pub(crate) fn room(&self) -> u64 {
+        self.state().space.room()
+    }
+
+    /// Whether the file system has room for a checkpoint.
+    pub(crate) fn can_checkpoint(&self) -> bool {
+        self.state().space.can_checkpoint()
+    }
+
+    /// What the file system said last. Does not block.
+    pub(crate) fn space(&self) -> Space {
+        *lock(&self.membership.space)
+    }
+
+    pub(super) fn note_space(&self, space: Space) {
+        *lock(&self.membership.space) = space;
+    }
+
+    /// How long [`Self::timed`] calls have taken lately.
+    pub(crate) fn latency(&self) -> Duration {
+        Duration::from_micros(self.membership.latency_micros.load(Ordering::Relaxed))
+    }
+
+    /// Makes a short call to the drive, which counts as unanswered meanwhile.
+    pub(crate) fn timed<T>(&self, call: impl FnOnce() -> T) -> T {
+        let began = self.world.clock.monotonic();
+        let _asked = self.health.ask(began);
+        let result = call();
+        let average = (self.latency() * 7 + self.world.clock.monotonic().saturating_sub(began)) / 8;
+        let micros = u64::try_from(average.as_micros()).unwrap_or(u64::MAX);
+        self.membership.latency_micros.store(micros, Ordering::Relaxed);
+        result
+    }
+
+    /// Begins blocking work on the drive at once. `None` if the drive fails, or the store closes,
+    /// before it is done.
+    pub(crate) fn run<T: Send + 'static, W: FnOnce(&Self) -> T + Send + 'static>(
+        self: &Arc<Self>,
+        name: &'static str,
+        work: W,
+    ) -> impl Future<Output = Option<T>> + use<T, W> {
+        let ((done, result), pool) = (oneshot::channel(), Arc::clone(self));
+        self.world.runtime.spawn_blocking(name, Box::new(move || drop(done.send(work(&pool)))));
+        let health = self.health.clone();
+        async move { health.unless_failed(result).await?.ok() }
+    }
+
+    /// Fails the drive if an error in `what` is its fault.
+    pub(crate) fn judge(&self, what: &str, error: &io::Error) {
+        if is_fault(error) {
+            self.health.fail_in(what, error);
+        }
+    }
+}
+
+/// Whether an error says more than that the drive is full, or the process busy.
+pub(super) fn is_fault(error: &io::Error) -> bool {
+    use io::ErrorKind::{OutOfMemory, QuotaExceeded, ResourceBusy, StorageFull};
+    !matches!(error.kind(), OutOfMemory | QuotaExceeded | ResourceBusy | StorageFull)
+}

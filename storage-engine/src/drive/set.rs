@@ -1,0 +1,251 @@
+//! The roster of a running store, and how it changes durably.
+//!
+//! A start needs all drives but `parity`, and takes the newest roster among them. So a change counts
+//! once `parity + 1` of the old and of the new drives have it. One that fewer have may or may not be
+//! found; the log waits until a later roster has replaced it.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use arc_swap::{ArcSwap, Guard};
+use futures::future::join_all;
+use tokio::sync::Mutex;
+
+use super::members::Members;
+use super::pool::SegmentPool;
+use crate::format::roster::{Roster, RosterEpoch, Slot, StartNumber};
+use crate::planted::PlantedBug;
+use crate::ports::DriveError;
+use crate::switch::Switch;
+
+/// More generations than one process uses.
+const GENERATIONS: u64 = 1 << 32;
+
+/// The drives of a store.
+#[derive(Debug)]
+pub(crate) struct DriveSet {
+    members: ArcSwap<Members>,
+    /// Locked while the roster changes.
+    turn: Mutex<Turn>,
+    /// The newest generation of a log segment, or the one that this start begins after.
+    generation: AtomicU64,
+    /// The last sequence of the log that is durable.
+    durable: AtomicU64,
+    many: Switch,
+}
+
+#[derive(Debug, Default)]
+struct Turn {
+    /// The newest epoch that may be on a drive.
+    epoch: RosterEpoch,
+    /// Whether that is a change which has failed.
+    is_unsettled: bool,
+}
+
+impl DriveSet {
+    pub(crate) fn new(roster: Roster, pools: &[Arc<SegmentPool>], asked_parity: u8) -> Arc<Self> {
+        let pools = pools.iter().map(|pool| (pool.slot(), Arc::clone(pool))).collect();
+        let many = Switch::default();
+        many.turn(roster.is_many());
+        let members = Members { roster, pools, asked_parity, read_only: None, changes: 0 };
+        let members = ArcSwap::from_pointee(members);
+        Arc::new(Self {
+            members,
+            turn: Mutex::default(),
+            generation: AtomicU64::new(0),
+            durable: AtomicU64::new(0),
+            many,
+        })
+    }
+
+    /// The set of a store with one drive.
+    #[cfg(test)]
+    pub(crate) fn only(pool: &Arc<SegmentPool>) -> Arc<Self> {
+        Self::new(pool.identity().roster, std::slice::from_ref(pool), 0)
+    }
+
+    pub(crate) fn members(&self) -> Guard<Arc<Members>> {
+        self.members.load()
+    }
+
+    pub(crate) fn is_many(&self) -> bool {
+        self.many.is_on()
+    }
+
+    pub(crate) async fn until_many(&self) {
+        self.many.until(true).await;
+    }
+
+    fn update(&self, is_change: bool, edit: impl Fn(&mut Members)) {
+        self.members.rcu(|old| {
+            let mut new =
+                Members { changes: old.changes + u64::from(is_change), ..(**old).clone() };
+            edit(&mut new);
+            new
+        });
+    }
+
+    /// Refuses all writes until the next start.
+    pub(crate) fn only_read(&self, why: &dyn std::fmt::Display) {
+        let why =
+            DriveError::TooFew(format!("the store only reads until it is started again: {why}"));
+        self.update(true, |members| members.read_only = Some(why.clone()));
+    }
+
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.members().read_only.is_some()
+    }
+
+    /// Takes a drive into service that has returned, or is about to join. `before` is called once
+    /// that is certain.
+    pub(super) async fn insert(
+        &self,
+        pool: &Arc<SegmentPool>,
+        before: impl FnOnce(),
+    ) -> Result<(), DriveError> {
+        let (mut turn, mut roster) = (self.turn.lock().await, self.members().roster.clone());
+        // The log that it gets from now on must not be taken for one of its own.
+        if roster.seats.get_mut(usize::from(pool.slot())).and_then(|it| it.left_at.take()).is_some()
+        {
+            self.commit(&mut turn, roster, None).await?;
+        }
+        before();
+        pool.pass_generation(self.generation.load(Ordering::Relaxed));
+        self.update(true, |members| drop(members.pools.insert(pool.slot(), Arc::clone(pool))));
+        Ok(())
+    }
+
+    pub(crate) fn remove(&self, slot: Slot) {
+        // It has failed before, which was the change.
+        self.update(false, |members| drop(members.pools.remove(&slot)));
+    }
+
+    pub(super) fn note_durable(&self, sequence: u64) {
+        self.durable.store(sequence, Ordering::SeqCst);
+    }
+
+    /// The generation for all copies of the next log segment; `None` with only one drive.
+    pub(super) fn next_generation(&self, members: &Members) -> Option<u64> {
+        members.roster.is_many().then(|| {
+            let next = self.newest_generation(members) + 1;
+            self.pass_generation(members, next);
+            next
+        })
+    }
+
+    fn newest_generation(&self, members: &Members) -> u64 {
+        let own = members.pools().map(|pool| pool.generation());
+        own.fold(self.generation.load(Ordering::Relaxed), u64::max)
+    }
+
+    fn pass_generation(&self, members: &Members, counter: u64) {
+        self.generation.fetch_max(counter, Ordering::Relaxed);
+        members.pools().for_each(|pool| pool.pass_generation(counter));
+    }
+
+    /// Writes the numbers of a start to the drives, and only then its roster: otherwise a start
+    /// that got no further than one drive could outrank a later one that has not seen it.
+    pub(crate) async fn begin(
+        &self,
+        term: u64,
+        leap: u64,
+        mut roster: Roster,
+    ) -> Result<(), DriveError> {
+        let (mut turn, members) = (self.turn.lock().await, self.members.load_full());
+        turn.epoch = RosterEpoch { term, counter: 0 };
+        if !roster.is_many() {
+            return Ok(());
+        }
+        let after = self.newest_generation(&members).max(roster.start.generation + GENERATIONS);
+        roster.start = StartNumber { term, generation: after + leap % GENERATIONS };
+        let numbered = Roster { start: roster.start, ..members.roster.clone() };
+        write(&members, &numbered, &[&roster]).await?;
+        self.pass_generation(&members, roster.start.generation);
+        self.commit(&mut turn, roster, None).await
+    }
+
+    /// The members, once the log may be written on them. The one that is left of a pair writes down
+    /// here that it is alone.
+    pub(super) async fn ready(&self) -> Result<Arc<Members>, DriveError> {
+        let mut turn = self.turn.lock().await;
+        self.settle(&mut turn).await
+    }
+
+    async fn settle(&self, turn: &mut Turn) -> Result<Arc<Members>, DriveError> {
+        loop {
+            let members = self.members.load_full();
+            let (mut roster, serving) = (members.roster.clone(), members.in_service().count());
+            members.may_write()?;
+            if members.is_left_alone() {
+                roster.go_on_with(self.durable.load(Ordering::SeqCst), |slot| members.serves(slot));
+            } else if !turn.is_unsettled {
+                return Ok(members);
+            }
+            let committed = self.commit(turn, roster, None).await;
+            if members.in_service().count() == serving {
+                committed?;
+            }
+        }
+    }
+
+    /// Changes the roster. `edit` may refuse; nothing else changes it meanwhile.
+    pub(crate) async fn change<E: From<DriveError>>(
+        &self,
+        edit: impl FnOnce(&Members, &mut Roster) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut turn = self.turn.lock().await;
+        let members = self.settle(&mut turn).await?;
+        let mut roster = members.roster.clone();
+        edit(&members, &mut roster)?;
+        if roster != members.roster {
+            self.commit(&mut turn, roster, Some(&members.roster)).await?;
+        }
+        Ok(())
+    }
+
+    async fn commit(
+        &self,
+        turn: &mut Turn,
+        mut roster: Roster,
+        old: Option<&Roster>,
+    ) -> Result<(), DriveError> {
+        let members = self.members.load_full();
+        // A higher floor is true whether or not a start finds it.
+        let is_change =
+            old.is_none_or(|old| roster != Roster { log_floor: roster.log_floor, ..old.clone() });
+        turn.epoch.counter += 1;
+        turn.is_unsettled = is_change;
+        self.update(is_change, |_| ());
+        roster.epoch = turn.epoch;
+        if roster.is_many() {
+            let generation = self.newest_generation(&members);
+            self.pass_generation(&members, generation);
+            roster.start = StartNumber { term: turn.epoch.term, generation };
+        }
+        write(&members, &roster, &[&roster, old.unwrap_or(&roster)]).await?;
+        turn.is_unsettled = false;
+        self.many.turn(roster.is_many());
+        self.update(is_change, |members| members.roster.clone_from(&roster));
+        Ok(())
+    }
+}
+
+/// Writes a roster to every drive. Fails unless a quorum of each of `quorums` has it.
+async fn write(members: &Members, roster: &Roster, quorums: &[&Roster]) -> Result<(), DriveError> {
+    let writes = members.pools().filter(|pool| !pool.has_failed()).enumerate().map(|(at, pool)| {
+        let roster = roster.clone();
+        pool.run("roster", move |pool| {
+            if at == 0 || !pool.planted().is(PlantedBug::RosterOnOneDrive) {
+                let written = pool.timed(|| pool.write_roster(&roster));
+                written.inspect_err(|error| pool.judge("drive.id", error)).ok()?;
+            }
+            Some(pool.slot())
+        })
+    });
+    let written: Vec<Slot> = join_all(writes).await.into_iter().flatten().flatten().collect();
+    let has_it = |it: &&Roster| it.counted().filter(|slot| written.contains(slot)).count();
+    if quorums.iter().all(|roster| has_it(roster) > roster.parity.into()) {
+        return Ok(());
+    }
+    Err(DriveError::TooFew("too few drives could be written to: see `coffer status`".to_owned()))
+}

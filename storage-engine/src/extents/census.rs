@@ -1,0 +1,63 @@
+//! What the last count of all extents has found, and how far the mover is.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crate::drive::members::Stamp;
+use crate::format::roster::Slot;
+
+/// Some extents. An object has one for each part, and for each 64 MiB.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Tally {
+    /// How many.
+    pub extents: u64,
+    /// The bytes of objects in them.
+    pub bytes: u64,
+}
+
+/// All extents, by how many more drives each could lose.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Redundancy {
+    /// As many as the store is meant to.
+    pub full: Tally,
+    /// Fewer, but one at least.
+    pub reduced: Tally,
+    /// None.
+    pub last_copy: Tally,
+    /// They cannot be read.
+    pub unreadable: Tally,
+}
+
+impl Redundancy {
+    /// Whether no extent has less than it should.
+    pub fn is_full(&self) -> bool {
+        *self == Self { full: self.full, ..Self::default() }
+    }
+}
+
+/// The progress of the mover, in bytes of the shards that it writes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Moving {
+    /// Written so far.
+    pub done: u64,
+    /// To be written in all.
+    pub expected: u64,
+    /// For how long it has worked.
+    pub elapsed: Duration,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Census {
+    /// The members that it holds for; `None` while it is being taken again.
+    pub(crate) stamp: Option<Stamp>,
+    pub(crate) redundancy: Redundancy,
+    /// The drives that rows name.
+    pub(crate) named: BTreeSet<Slot>,
+    /// Whether some extent should move, and there is no room for it.
+    pub(crate) lacks_room: bool,
+    /// Whether some extent can be read only with shards that are damaged, or on failed drives.
+    pub(crate) needs_rescue: bool,
+    pub(crate) moving: Option<Moving>,
+    /// Bytes that the mover has written since the start.
+    pub(crate) moved: u64,
+}

@@ -1,0 +1,91 @@
+//! Reed-Solomon on the units of one stripe.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use reed_solomon_simd::{ReedSolomonDecoder, ReedSolomonEncoder};
+
+use crate::format::geometry::Geometry;
+
+const VALID: &str = "a stripe has few units, of one even length";
+
+/// All units of a stripe, whose length is a multiple of 64 bytes for each data shard.
+pub(super) fn encode(geometry: Geometry, stripe: &Bytes) -> Vec<Bytes> {
+    let (data, parity) = (geometry.data.into(), geometry.parity.into());
+    let len = stripe.len() / data;
+    let mut units: Vec<_> = (0..data).map(|at| stripe.slice(at * len..(at + 1) * len)).collect();
+    if parity > 0 {
+        let mut encoder = ReedSolomonEncoder::new(data, parity, len).expect(VALID);
+        units.iter().try_for_each(|unit| encoder.add_original_shard(unit)).expect(VALID);
+        units.extend(encoder.encode().expect(VALID).recovery_iter().map(Bytes::copy_from_slice));
+    }
+    units
+}
+
+/// Keeps its memory from one stripe to the next.
+#[derive(Default)]
+pub(super) struct Decoder(Option<ReedSolomonDecoder>);
+
+impl Decoder {
+    /// The data units of a stripe, from as many verified units of any kind, by their indexes.
+    pub(super) fn decode(
+        &mut self,
+        geometry: Geometry,
+        mut units: BTreeMap<usize, Bytes>,
+    ) -> Vec<Bytes> {
+        let (data, parity) = (geometry.data.into(), geometry.parity.into());
+        let recovery = units.split_off(&data);
+        if let Some(len) = recovery.values().next().map(Bytes::len) {
+            let new = || ReedSolomonDecoder::new(data, parity, len).expect(VALID);
+            let decoder = self.0.get_or_insert_with(new);
+            decoder.reset(data, parity, len).expect(VALID);
+            units.iter().try_for_each(|(at, it)| decoder.add_original_shard(*at, it)).expect(VALID);
+            for (at, unit) in recovery {
+                decoder.add_recovery_shard(at - data, unit).expect(VALID);
+            }
+            let decoded = decoder.decode().expect(VALID);
+            units.extend(decoded.restored_original_iter().map(|(at, it)| (at, it.to_vec().into())));
+        }
+        units.into_values().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn units(geometry: Geometry) -> Vec<Bytes> {
+        let stripe = (0..=250).cycle().take(128 * usize::from(geometry.data));
+        encode(geometry, &stripe.collect())
+    }
+
+    /// Another version of the library must compute the same, or get another code id.
+    #[test]
+    fn golden_parity() {
+        let checksum = |(data, parity)| {
+            crate::format::crc64(&units(Geometry::new(data, parity, 128)).concat())
+        };
+        assert_eq!(
+            [(2, 1), (2, 2), (3, 2), (4, 2), (6, 2), (3, 3), (2, 4)].map(checksum),
+            [
+                0x7b1e_fb3c_b6a8_247a,
+                0x0e2f_d544_0676_8508,
+                0xc7ea_9269_74a9_9543,
+                0x40ec_e854_d4c8_8d0d,
+                0xfc71_bd08_7977_471a,
+                0xc3a3_71c8_eaff_02f3,
+                0x335f_97c2_f778_b4e7
+            ]
+        );
+    }
+
+    #[test]
+    fn any_four_of_six_units_do() {
+        let (geometry, mut decoder) = (Geometry::new(4, 2, 128), Decoder::default());
+        let all = units(geometry);
+        for lost in (0..64_u8).filter(|lost| lost.count_ones() == 2) {
+            let left = all.iter().cloned().enumerate().filter(|(at, _)| lost >> at & 1 == 0);
+            assert_eq!(decoder.decode(geometry, left.collect()), all[..4]);
+        }
+    }
+}

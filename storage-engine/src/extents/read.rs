@@ -1,0 +1,304 @@
+//! Reading runs of extents.
+//!
+//! Bytes come straight from the shard that holds them, on the drive that the row names. If that
+//! fails or is slow, whole stripes are read from any shards, and decoded. If those do not suffice,
+//! all drives are asked what they have: the extent may have been moved, or deleted, since its row
+//! was read. So the mover waits for no reader.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use coffer_types::{ExtentId, GroupId};
+use futures::StreamExt;
+use futures::future::{Either, join_all, select};
+use futures::stream::{self, BoxStream};
+
+use super::code::Decoder;
+use super::{Extent, Extents, Layout, Pieces, UNIT_MAX};
+use crate::drive::LocalDrive;
+use crate::drive::health::Fault;
+use crate::format::geometry::{COPY, Geometry, Stripe};
+use crate::limits::BLOCK_LEN;
+use crate::metadata::rows::ExtentRun;
+use crate::planted::PlantedBug;
+use crate::ports::{Drive, ReadError, ShardRange};
+
+/// How long one drive is waited for while others may answer.
+const PATIENCE: Duration = Duration::from_millis(250);
+/// How often all drives are asked for one stripe: it may move while they are.
+const SEARCHES: usize = 2;
+
+type Stream = BoxStream<'static, Result<Bytes, ReadError>>;
+
+/// Verified bytes.
+pub(crate) enum Opened {
+    /// They are few, and read already.
+    Whole(Bytes),
+    /// They are read while this is polled. Their extents are leased until it is dropped.
+    Pieces(Stream),
+}
+
+/// Shards of one geometry, each with its index, the most promising first. Copies have index 0.
+struct Sources {
+    geometry: Geometry,
+    shard_len: u64,
+    shards: Vec<(usize, Arc<LocalDrive>)>,
+}
+
+impl Extents {
+    /// Opens the bytes of runs, in order.
+    pub(crate) async fn open(
+        self: &Arc<Self>,
+        group: GroupId,
+        runs: &[ExtentRun],
+    ) -> Result<Opened, ReadError> {
+        self.note_request();
+        if let &[run @ ExtentRun { extent, offset, len }] = runs
+            && len <= BLOCK_LEN as u64
+        {
+            if !self.drives.is_many() {
+                let read =
+                    self.drives.first().read(ShardRange { extent, shard: COPY, offset, len }).await;
+                if read.is_ok() || !self.drives.is_many() {
+                    return read.map(Opened::Whole);
+                }
+            }
+            return Box::pin(self.reader(group, run).all()).await.map(Opened::Whole);
+        }
+        let leases: Vec<_> = runs.iter().map(|run| self.leases.hold(run.extent)).collect();
+        let (extents, runs) = (Arc::clone(self), Vec::from(runs));
+        let readers = runs.into_iter().map(move |run| extents.reader(group, run)).peekable();
+        let pieces =
+            stream::try_unfold((Box::new(readers), leases), |(mut readers, leases)| async {
+                while let Some(reader) = readers.peek_mut() {
+                    if let Some(piece) = reader.next().await {
+                        return Ok(Some((piece?, (readers, leases))));
+                    }
+                    readers.next();
+                }
+                Ok(None)
+            });
+        Ok(Opened::Pieces(pieces.boxed()))
+    }
+
+    /// A reader without a lease.
+    pub(crate) fn reader(self: &Arc<Self>, group: GroupId, run: ExtentRun) -> RunReader {
+        let row =
+            || Extent::get(&self.indexes[usize::from(group.0)].view(), group, run.extent).ok()?;
+        let row = self.drives.is_many().then(row).flatten();
+        let (shard_len, layout) =
+            row.map_or_else(|| (0, Layout::only()), |it| (it.shard_len(), it.layout));
+        let shards = layout.shards().filter_map(|(slot, shard)| {
+            let serves = |it: &Arc<LocalDrive>| !it.pool().has_failed() || !self.drives.is_many();
+            Some((Geometry::of_shard(shard).1, self.drives.get(slot).filter(serves)?))
+        });
+        let sources = Sources { geometry: layout.geometry, shard_len, shards: shards.collect() };
+        RunReader { extents: Arc::clone(self), left: run, sources, way: Way::Straight(None) }
+    }
+
+    /// What all drives have of an extent, even those that take no more writes.
+    fn search(&self, extent: ExtentId) -> Vec<Sources> {
+        let mut found = BTreeMap::<_, Vec<_>>::new();
+        let mut drives = self.drives.all();
+        drives.retain(|it| !matches!(it.pool().health().fault(), Some(Fault::Gone | Fault::Hung)));
+        for drive in drives {
+            for held in drive.held(extent).unwrap_or_default() {
+                let (geometry, index) = Geometry::of_shard(held.shard);
+                if let Some(len) = held.len.filter(|_| index < geometry.width()) {
+                    found.entry((geometry, len)).or_default().push((index, Arc::clone(&drive)));
+                }
+            }
+        }
+        let sources = |((geometry, shard_len), mut shards): (_, Vec<(usize, Arc<LocalDrive>)>)| {
+            shards.sort_by_cached_key(|(index, drive)| (drive.pool().has_failed(), *index));
+            Sources { geometry, shard_len, shards }
+        };
+        found.into_iter().map(sources).collect()
+    }
+}
+
+/// Waits for a drive: briefly, or else until it fails.
+async fn wait<T>(drive: &LocalDrive, is_brief: bool, work: impl Future<Output = T>) -> Option<T> {
+    let pool = drive.pool();
+    if !pool.is_one_of_many() || (pool.has_failed() && !is_brief) {
+        return Some(work.await);
+    }
+    if !is_brief {
+        return pool.health().unless_failed(work).await;
+    }
+    // The timer is made only if the bytes are not in memory.
+    match select(pin!(work), pin!(async { pool.world().runtime.sleep(PATIENCE).await })).await {
+        Either::Left((done, _)) => Some(done),
+        Either::Right(_) => None,
+    }
+}
+
+/// Reads one run.
+pub(crate) struct RunReader {
+    extents: Arc<Extents>,
+    left: ExtentRun,
+    sources: Sources,
+    way: Way,
+}
+
+enum Way {
+    /// With the place in the sources of the shard that is being read.
+    Straight(Option<(usize, Stream)>),
+    /// With what is left of the last stripe.
+    Decoding(Box<Decoder>, VecDeque<Bytes>),
+}
+
+impl RunReader {
+    /// The next piece. Nothing may be asked after an error.
+    pub(crate) async fn next(&mut self) -> Option<Result<Bytes, ReadError>> {
+        while self.left.len > 0 {
+            let piece = match &mut self.way {
+                Way::Straight(_) => self.straight().await,
+                Way::Decoding(_, ready) => ready.pop_front().map(Ok),
+            };
+            match piece {
+                Some(Ok(piece)) => {
+                    self.left.offset += piece.len() as u64;
+                    self.left.len -= piece.len() as u64;
+                    return Some(Ok(piece));
+                }
+                Some(Err(error)) if !self.extents.drives.is_many() => return Some(Err(error)),
+                _ => {}
+            }
+            if let Err(error) = Box::pin(self.decode()).await {
+                return Some(Err(error));
+            }
+        }
+        None
+    }
+
+    async fn all(mut self) -> Result<Bytes, ReadError> {
+        let mut pieces = Pieces::default();
+        while let Some(piece) = self.next().await {
+            pieces.push(piece?);
+        }
+        Ok(pieces.join())
+    }
+
+    /// `None` if the shard that holds the next byte is away or slow.
+    async fn straight(&mut self) -> Option<Result<Bytes, ReadError>> {
+        let Way::Straight(open) = &mut self.way else { return None };
+        loop {
+            if let Some((at, stream)) = open {
+                match wait(&self.sources.shards[*at].1, true, stream.next()).await {
+                    Some(Some(piece)) => return Some(piece),
+                    Some(None) => {}
+                    None => {
+                        self.sources.shards[*at..].rotate_left(1);
+                        return None;
+                    }
+                }
+            }
+            let (at, range) = self.sources.holder(self.left)?;
+            *open = Some((at, self.sources.shards[at].1.stream(vec![range])));
+        }
+    }
+
+    /// Reads the stripe that holds the next byte.
+    async fn decode(&mut self) -> Result<(), ReadError> {
+        let (stripe, units) = self.gather().await?;
+        let mut decoder = match std::mem::replace(&mut self.way, Way::Straight(None)) {
+            Way::Decoding(decoder, _) => decoder,
+            Way::Straight(_) => Box::default(),
+        };
+        let mut bytes = Pieces::default();
+        decoder.decode(self.sources.geometry, units).into_iter().for_each(|unit| bytes.push(unit));
+        let within = |len| usize::try_from(len).expect("an extent is bounded");
+        bytes.take(within(self.left.offset - stripe.start));
+        self.way = Way::Decoding(decoder, bytes.take(within(self.left.len)).list.into());
+        Ok(())
+    }
+
+    async fn gather(&mut self) -> Result<(Stripe, Units), ReadError> {
+        let (run, mut errors) = (self.left, Vec::new());
+        if let Some(found) = self.sources.gather(run, true, &mut errors).await {
+            return Ok(found);
+        }
+        for _ in 0..SEARCHES {
+            errors.clear();
+            for mut sources in self.extents.search(run.extent) {
+                if let Some(found) = sources.gather(run, false, &mut errors).await {
+                    self.sources = sources;
+                    return Ok(found);
+                }
+            }
+        }
+        let worst = errors.into_iter().max_by_key(|it| matches!(it, ReadError::NotNow { .. }));
+        Err(worst.unwrap_or(ReadError::Absent { extent: run.extent, offset: run.offset }))
+    }
+}
+
+/// Verified units of one stripe, by index.
+type Units = BTreeMap<usize, Bytes>;
+
+impl Sources {
+    /// Which source holds the first byte of a run, and how much of the run follows it there.
+    fn holder(
+        &self,
+        ExtentRun { extent, mut offset, mut len }: ExtentRun,
+    ) -> Option<(usize, ShardRange)> {
+        let mut index = 0;
+        if self.geometry.is_coded() {
+            let Stripe { start, shard_offset, unit } =
+                self.geometry.stripe(offset, self.shard_len)?;
+            let within = (offset - start) % unit;
+            index = usize::try_from((offset - start) / unit).ok()?;
+            (offset, len) = (shard_offset + within, len.min(unit - within));
+        }
+        let at = self.shards.iter().position(|(own, _)| *own == index)?;
+        Some((at, ShardRange { extent, shard: self.geometry.shard(index), offset, len }))
+    }
+
+    /// Enough units of the stripe in which a run begins. Sources that fail are asked last from then on.
+    async fn gather(
+        &mut self,
+        ExtentRun { extent, offset, len }: ExtentRun,
+        is_brief: bool,
+        errors: &mut Vec<ReadError>,
+    ) -> Option<(Stripe, Units)> {
+        let (geometry, needed) = (self.geometry, usize::from(self.geometry.data));
+        let stripe = if geometry.is_coded() {
+            geometry.stripe(offset, self.shard_len)?
+        } else {
+            let most = UNIT_MAX as u64;
+            Stripe { start: offset, shard_offset: offset, unit: len.min(most - offset % most) }
+        };
+        let (mut units, mut untried, mut failed) = (Units::new(), self.shards.clone(), Vec::new());
+        while units.len() < needed {
+            untried.retain(|(index, _)| !units.contains_key(index));
+            let lacking = needed - units.len();
+            let mut reads = Vec::new();
+            for (index, drive) in (untried.len() >= lacking).then(|| untried.drain(..lacking))? {
+                let (shard, offset) = (geometry.shard(index), stripe.shard_offset);
+                let range = ShardRange { extent, shard, offset, len: stripe.unit };
+                reads.push(async move {
+                    (index, wait(&drive, is_brief, drive.read(range)).await, drive)
+                });
+            }
+            for (index, read, drive) in join_all(reads).await {
+                match read {
+                    Some(Ok(unit)) => drop(units.insert(index, unit)),
+                    Some(Err(ReadError::Corrupt { .. }))
+                        if drive.pool().planted().is(PlantedBug::DamagedBlockDecoded) =>
+                    {
+                        units.insert(index, (0..stripe.unit).map(|_| 0).collect());
+                    }
+                    _ => {
+                        errors.extend(read.and_then(Result::err));
+                        failed.push(drive.slot());
+                    }
+                }
+            }
+        }
+        self.shards.sort_by_key(|(_, drive)| failed.contains(&drive.slot()));
+        Some((stripe, units))
+    }
+}

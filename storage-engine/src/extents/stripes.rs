@@ -1,0 +1,197 @@
+//! Cuts the bytes of one extent into fragments of its shards, and queues them on their drives.
+
+use std::sync::Arc;
+
+use bytes::{Bytes, BytesMut};
+use coffer_types::{ExtentId, GroupId};
+use crc_fast::{CrcAlgorithm, Digest};
+use futures::future::join_all;
+
+use super::{Extent, Extents, Pieces, code};
+use crate::drive::LocalDrive;
+use crate::format::geometry::Geometry;
+use crate::format::roster::Slot;
+use crate::limits::BLOCK_LEN;
+use crate::ports::{Drive, DriveError, Fragment, LaneNumber, Receipt, ShardKey};
+
+/// Writes some or all shards of an extent. One whose drive fails is left out from then on.
+pub(crate) struct Stripes {
+    id: ExtentId,
+    group: GroupId,
+    geometry: Geometry,
+    /// The bytes that make one fragment of each shard.
+    step: usize,
+    waiting: Pieces,
+    fragments: u32,
+    shard_offset: u32,
+    shards: Vec<Shard>,
+    /// Why the first shard was left out.
+    error: Option<DriveError>,
+}
+
+struct Shard {
+    index: usize,
+    drive: Arc<LocalDrive>,
+    lane: LaneNumber,
+    receipts: Vec<Receipt>,
+    _writer: Arc<()>,
+}
+
+impl Stripes {
+    /// For the shards of its layout that are not `whole` yet.
+    pub(super) fn new(extents: &Extents, extent: &Extent, whole: &[(Slot, u16)]) -> Self {
+        let (&Extent { id, group, .. }, geometry) = (extent, extent.layout.geometry);
+        let wanted = extent.layout.shards().enumerate().filter(|(_, shard)| !whole.contains(shard));
+        let shards = wanted.filter_map(|(index, (slot, _))| {
+            let drive = extents.drives.get(slot)?;
+            let (lane, receipts) = (drive.choose_lane(), Vec::new());
+            Some(Shard { index, lane, receipts, _writer: Arc::clone(&drive.writers), drive })
+        });
+        let stripe = usize::try_from(geometry.stripe_len()).expect("a stripe is bounded");
+        let step = if geometry.is_coded() { stripe } else { extents.limits.fragment_max };
+        let (waiting, shards) = (Pieces::default(), shards.collect());
+        Self {
+            id,
+            group,
+            geometry,
+            step,
+            waiting,
+            fragments: 0,
+            shard_offset: 0,
+            shards,
+            error: None,
+        }
+    }
+
+    /// Whether no shard is being written.
+    pub(super) fn is_idle(&self) -> bool {
+        self.shards.is_empty()
+    }
+
+    /// Fails if the extent could not be read from the shards that are left.
+    pub(super) fn suffice(&self) -> Result<(), DriveError> {
+        if self.shards.len() < self.geometry.data.into() { Err(self.error()) } else { Ok(()) }
+    }
+
+    pub(super) fn error(&self) -> DriveError {
+        self.error.clone().unwrap_or_else(|| DriveError::NotNow("a drive has left".to_owned()))
+    }
+
+    /// Queues the next bytes, of which there have to be some.
+    pub(super) async fn push(&mut self, pieces: impl IntoIterator<Item = Bytes>, is_end: bool) {
+        pieces.into_iter().for_each(|piece| self.waiting.push(piece));
+        while self.waiting.len >= self.step || (is_end && self.waiting.len > 0) {
+            let next = self.waiting.take(self.step);
+            self.append(next, is_end && self.waiting.len == 0).await;
+        }
+    }
+
+    /// Holds no pieces of the body any more: they count towards the memory of all uploads. A copy
+    /// gets a short fragment; a stripe has to wait for its rest, in memory of its own.
+    pub(super) async fn let_go(&mut self) {
+        let waiting = std::mem::take(&mut self.waiting);
+        if self.geometry.is_coded() {
+            self.waiting.push(waiting.list.concat().into());
+        } else if waiting.len > 0 {
+            self.append(waiting, false).await;
+        }
+    }
+
+    async fn append(&mut self, bytes: Pieces, last: bool) {
+        let (geometry, group, shard_offset) = (self.geometry, self.group, self.shard_offset);
+        let len =
+            u32::try_from(geometry.shard_len(bytes.len as u64)).expect("a fragment is bounded");
+        let (mut units, mut of_copy) = (Vec::new(), Vec::new());
+        if geometry.is_coded() {
+            let padded = len as usize * usize::from(geometry.data);
+            let mut stripe = BytesMut::with_capacity(padded);
+            bytes.list.iter().for_each(|piece| stripe.extend_from_slice(piece));
+            stripe.resize(padded, 0);
+            units = code::encode(geometry, &stripe.freeze());
+        } else {
+            of_copy = block_checksums(&bytes.list);
+        }
+        for mut shard in std::mem::take(&mut self.shards) {
+            let (payload, checksums) = match units.get(shard.index) {
+                Some(unit) => (vec![unit.clone()], crate::format::block_checksums(unit)),
+                None => (bytes.list.clone(), of_copy.clone()),
+            };
+            let key = ShardKey {
+                extent: self.id,
+                shard: geometry.shard(shard.index),
+                fragment: self.fragments,
+            };
+            let fragment = Fragment { key, group, shard_offset, last, payload, checksums };
+            match shard.drive.wait(shard.drive.append(shard.lane, fragment)).await {
+                Ok(receipt) => {
+                    shard.receipts.push(receipt);
+                    self.shards.push(shard);
+                }
+                Err(error) => _ = self.error.get_or_insert(error),
+            }
+        }
+        self.fragments += 1;
+        self.shard_offset += len;
+    }
+
+    /// Makes the shards durable, on all drives at once. Returns those that are.
+    pub(crate) async fn flush(&mut self) -> Vec<(Slot, u16)> {
+        let flushes = self
+            .shards
+            .iter_mut()
+            .map(|Shard { drive, receipts, .. }| drive.wait(drive.flush(std::mem::take(receipts))));
+        let (flushed, mut durable) = (join_all(flushes.collect::<Vec<_>>()).await, Vec::new());
+        for (shard, flushed) in self.shards.iter().zip(flushed) {
+            match flushed {
+                Ok(()) => durable.push((shard.drive.slot(), self.geometry.shard(shard.index))),
+                Err(error) => _ = self.error.get_or_insert(error),
+            }
+        }
+        durable
+    }
+}
+
+/// The plain checksum of each 64 KiB block of a payload that consists of several pieces.
+fn block_checksums(pieces: &[Bytes]) -> Vec<u64> {
+    let new = || Digest::new(CrcAlgorithm::Crc64Nvme);
+    let mut checksums = Vec::new();
+    let mut digest = new();
+    let mut room = BLOCK_LEN;
+    for piece in pieces {
+        let mut left = &piece[..];
+        while !left.is_empty() {
+            let (now, later) = left.split_at(left.len().min(room));
+            digest.update(now);
+            room -= now.len();
+            left = later;
+            if room == 0 {
+                checksums.push(digest.finalize());
+                digest = new();
+                room = BLOCK_LEN;
+            }
+        }
+    }
+    if room < BLOCK_LEN {
+        checksums.push(digest.finalize());
+    }
+    checksums
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn checksums_do_not_depend_on_the_pieces(
+            cuts in proptest::collection::vec(1..100_000_usize, 1..6),
+        ) {
+            let whole: Vec<u8> = (0..cuts.iter().sum::<usize>()).map(|i| u8::try_from(i % 251).expect("small")).collect();
+            let mut bytes = Bytes::from(whole.clone());
+            let pieces: Vec<_> = cuts.iter().map(|cut| bytes.split_to(*cut)).collect();
+            prop_assert_eq!(block_checksums(&pieces), crate::format::block_checksums(&whole));
+        }
+    }
+}

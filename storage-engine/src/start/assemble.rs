@@ -1,0 +1,364 @@
+//! From the folders that were named to the drives of one store. Everything here blocks.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use super::loss::Loss;
+use super::member::{LoadMember, Member};
+use super::{EngineConfig, StartReport, refused};
+use crate::drive::DriveRefused;
+use crate::drive::drives::Absence;
+use crate::drive::health::Fault;
+use crate::drive::layout::member::{Content, MemberFolder};
+use crate::drive::log::recovery;
+use crate::drive::pool::SegmentPool;
+use crate::error::{OpenError, chain};
+use crate::format::identity::Identity;
+use crate::format::roster::{Roster, Slot};
+use crate::format::store_key::StoreKey;
+use crate::limits::Limits;
+use crate::ports::World;
+
+/// What the folders hold.
+pub(super) struct Folders<'a> {
+    world: &'a World,
+    limits: &'a Limits,
+    drives: Vec<(PathBuf, Identity)>,
+    empty: Vec<PathBuf>,
+    absent: Vec<PathBuf>,
+    unreadable: Vec<(PathBuf, DriveRefused)>,
+}
+
+/// The drives of a store that has several.
+pub(super) struct Assembled {
+    pub(super) key: StoreKey,
+    pub(super) members: Vec<Member>,
+    pub(super) absences: BTreeMap<Slot, Absence>,
+}
+
+fn refuse<T>(why: &str) -> Result<T, OpenError> {
+    Err(OpenError::Refused(format!("{why}; nothing was changed")))
+}
+
+impl<'a> Folders<'a> {
+    /// Looks into the folders that are named, and where the roster has last seen the others.
+    pub(super) fn look(
+        world: &'a World,
+        limits: &'a Limits,
+        named: &[PathBuf],
+    ) -> Result<Self, OpenError> {
+        let fs = &world.file_system;
+        let (drives, empty, absent, unreadable) = Default::default();
+        let mut all = Self { world, limits, drives, empty, absent, unreadable };
+        for (at, root) in named.iter().enumerate() {
+            let is_same = |other: &&PathBuf| {
+                let ids = fs.folder_id(other).ok().zip(fs.folder_id(root).ok());
+                ids.map_or_else(|| fs.absolute(other) == fs.absolute(root), |(a, b)| a == b)
+            };
+            if let Some(other) = named[..at].iter().find(is_same) {
+                return refuse(&format!(
+                    "{} and {} are the same folder: name it once",
+                    other.display(),
+                    root.display()
+                ));
+            }
+            match all.folder(root).content() {
+                Ok(Content::Drive(identity)) => all.add(root, *identity)?,
+                Ok(Content::Empty) => all.empty.push(root.clone()),
+                Ok(Content::Absent) => all.absent.push(root.clone()),
+                Err(error) if named.len() == 1 || is_of_one_drive(&error, root) => {
+                    all.unreadable.push((root.clone(), error));
+                }
+                Err(error) => return Err(refused(&error)),
+            }
+        }
+        while let Some((root, identity)) = all.unnamed() {
+            all.add(&root, identity)?;
+        }
+        Ok(all)
+    }
+
+    fn folder<'f>(&'f self, root: &'f Path) -> MemberFolder<'f> {
+        MemberFolder { world: self.world, root, limits: self.limits }
+    }
+
+    fn add(&mut self, root: &Path, new: Identity) -> Result<(), OpenError> {
+        for (other, known) in &self.drives {
+            let both = format!("{} and {}", other.display(), root.display());
+            if (known.store, known.node) != (new.store, new.node) {
+                return refuse(&format!(
+                    "{both} belong to different stores: name the drives of one"
+                ));
+            }
+            if known.drive == new.drive {
+                return refuse(&format!(
+                    "{both} are copies of the same drive: name the one that was used last, and an \
+                     empty folder for a new drive"
+                ));
+            }
+        }
+        self.drives.push((root.to_owned(), new));
+        Ok(())
+    }
+
+    /// A member that is where the roster says. Not if any has moved: it may be a copy of the store,
+    /// which must not meet the drives of the original.
+    fn unnamed(&self) -> Option<(PathBuf, Identity)> {
+        let roster = self.newest()?.roster;
+        let seat = |id| roster.seat(roster.slot(id)?);
+        let has_moved = |(root, it): &(PathBuf, Identity)| {
+            seat(it.drive)
+                .is_some_and(|seat| self.world.file_system.absolute(root) != Path::new(&seat.path))
+        };
+        let ids = roster.slots().map(|slot| roster.drives[usize::from(slot)]);
+        let mut unnamed =
+            ids.filter(|id| self.drives.iter().all(|it| it.1.drive != *id && !has_moved(it)));
+        unnamed.find_map(|id| {
+            let root = PathBuf::from(&seat(id)?.path);
+            let Ok(Content::Drive(found)) = self.folder(&root).content() else { return None };
+            (found.drive == id).then_some((root, *found))
+        })
+    }
+
+    /// The identity with the newest roster, and in it the highest numbers that any drive has.
+    pub(super) fn newest(&self) -> Option<Identity> {
+        let all = || self.drives.iter().map(|(_, identity)| identity);
+        let mut newest = all().max_by_key(|identity| identity.roster.epoch)?.clone();
+        let start = &mut newest.roster.start;
+        for Identity { roster, .. } in all().filter(|identity| identity.roster.is_many()) {
+            start.term = start.term.max(roster.start.term);
+            start.generation = start.generation.max(roster.start.generation);
+        }
+        Some(newest)
+    }
+
+    /// The folder of a store that has one drive so far, or none. For a new store all are created.
+    pub(super) fn only(
+        &mut self,
+        named: &[PathBuf],
+        may_format: bool,
+    ) -> Result<PathBuf, OpenError> {
+        let Some(first) = named.first() else { return refuse("no drive is named") };
+        if named.len() == 1 {
+            (self.empty, self.absent) = Default::default();
+            return Ok(first.clone());
+        }
+        if let Some((_, error)) = self.unreadable.first() {
+            return Err(refused(error));
+        }
+        if let Some(Identity { roster, .. }) = self.newest() {
+            let only = self.drives.iter().find(|(_, it)| roster.slot(it.drive).is_some());
+            let missing = || {
+                refuse("the drive that holds this store is not among these folders: name it, too")
+            };
+            return only.map_or_else(missing, |(root, _)| Ok(root.clone()));
+        }
+        for folder in named.iter().filter(|_| may_format).map(|root| self.folder(root)) {
+            folder.create().and_then(|()| folder.check_room()).map_err(|error| refused(&error))?;
+        }
+        (self.empty, self.absent) = (named[1..].to_vec(), Vec::new());
+        Ok(first.clone())
+    }
+
+    /// The folders that are to join. Says why each of the others is not used.
+    pub(super) fn joining(&self, roster: &Roster, report: &mut StartReport) -> Vec<PathBuf> {
+        let is_seat = |root: &Path| {
+            let root = self.world.file_system.absolute(root);
+            roster
+                .slots()
+                .filter_map(|slot| roster.seat(slot))
+                .any(|seat| root == Path::new(&seat.path))
+        };
+        let absent = self.absent.iter().filter(|root| !is_seat(root));
+        report.left_out.extend(absent.map(|root| {
+            format!("{} does not exist: create it, if it is to become a drive", root.display())
+        }));
+        let unreadable =
+            self.unreadable.iter().filter(|(root, _)| !is_seat(root) && roster.is_many());
+        report.left_out.extend(unreadable.map(|(_, error)| why_unusable(error).1));
+        let removed = self.drives.iter().filter(|(_, it)| roster.removed.contains(&it.drive));
+        report.left_out.extend(removed.map(|(root, _)| has_left(root)));
+        let unseated = self.drives.iter().filter(|(_, it)| roster.slot(it.drive).is_none());
+        unseated.map(|(root, _)| root).chain(&self.empty).cloned().collect()
+    }
+
+    /// Loads the members of a roster. One that cannot be loaded is missing.
+    pub(super) fn load(
+        &self,
+        newest: &Identity,
+        config: &EngineConfig,
+        how: LoadMember<'_>,
+        report: &mut StartReport,
+    ) -> Result<Assembled, OpenError> {
+        let (roster, key) = (&newest.roster, self.key(newest, config)?);
+        let found = |slot| self.drives.iter().find(|(_, it)| roster.slot(it.drive) == Some(slot));
+        for (root, identity) in roster.slots().filter_map(found) {
+            check_history(roster, root, identity).or_else(|why| refuse(&why))?;
+        }
+        let (mut members, mut absences) = (Vec::new(), BTreeMap::new());
+        for slot in roster.slots() {
+            let opened = found(slot).map(|(root, seen)| {
+                let drive = self.folder(root).open(newest, &key, false)?;
+                if drive.identity != *seen {
+                    return Err(DriveRefused::Locked { folder: root.clone() });
+                }
+                if config.given_key().is_none() && !how.only_checks {
+                    self.folder(root).keep_key(&key)?;
+                }
+                Ok(drive)
+            });
+            let loaded = match opened {
+                Some(Ok(drive)) => {
+                    how.scanned(drive, slot, report).map_err(|it| (Fault::Io, it.to_string()))
+                }
+                Some(Err(error @ DriveRefused::Locked { .. })) => return Err(refused(&error)),
+                Some(Err(error)) => Err(why_unusable(&error)),
+                None => Err(self.why_missing(&roster.names([slot]))),
+            };
+            match loaded {
+                Ok(member) => members.push(member),
+                Err((fault, why)) => {
+                    report
+                        .left_out
+                        .push(format!("the drive {} is missing: {why}", roster.names([slot])));
+                    absences
+                        .insert(slot, Absence { fault, why, since: self.world.clock.monotonic() });
+                }
+            }
+        }
+        members
+            .iter()
+            .try_for_each(|it| check_log(roster, &it.pool))
+            .or_else(|why| refuse(&why))?;
+        Ok(Assembled { key, members, absences })
+    }
+
+    fn why_missing(&self, path: &str) -> (Fault, String) {
+        let is_it = |root: &Path| self.world.file_system.absolute(root) == Path::new(path);
+        let error = self.unreadable.iter().find(|(root, _)| is_it(root));
+        error.map_or_else(
+            || (Fault::Gone, "it was not found at the start".to_owned()),
+            |(_, it)| why_unusable(it),
+        )
+    }
+
+    /// The key that is given, or else that of any drive.
+    fn key(&self, newest: &Identity, config: &EngineConfig) -> Result<StoreKey, OpenError> {
+        let on_drives = self.drives.iter().map(|(root, _)| self.folder(root).key(newest.store_key));
+        let key = match config.given_key() {
+            Some(given) => (given.id() == newest.store_key).then_some(Ok(given)),
+            None => on_drives.min_by_key(Result::is_err),
+        };
+        key.unwrap_or(Err(DriveRefused::WrongKey)).map_err(|error| refused(&error))
+    }
+}
+
+/// Whether a folder is a drive that is broken, rather than the wrong folder.
+fn is_of_one_drive(error: &DriveRefused, root: &Path) -> bool {
+    match error {
+        DriveRefused::NotOurs { folder, .. } => folder != root,
+        DriveRefused::Newer { .. }
+        | DriveRefused::Features { .. }
+        | DriveRefused::Unfinished { .. } => false,
+        _ => true,
+    }
+}
+
+/// The remedies for the only drive of a store are not those for one of several.
+pub(super) fn why_unusable(error: &DriveRefused) -> (Fault, String) {
+    match error {
+        DriveRefused::Io { source, .. } => (Fault::of(source), chain(error)),
+        DriveRefused::IdentityLost { folder, .. }
+        | DriveRefused::IdentityForeign { folder, .. }
+        | DriveRefused::SegmentsMissing { folder } => {
+            let why = format!(
+                "files in {} are missing or damaged: empty the drive and add it again",
+                folder.display()
+            );
+            (Fault::Io, why)
+        }
+        _ => (Fault::Io, chain(error)),
+    }
+}
+
+pub(super) fn has_left(root: &Path) -> String {
+    format!(
+        "{} has left the store, which has its data on other drives: empty the folder to use it again",
+        root.display()
+    )
+}
+
+/// Refuses a member that has been written to without the drives of this roster.
+pub(super) fn check_history(roster: &Roster, root: &Path, own: &Identity) -> Result<(), String> {
+    let counts = roster.slot(own.drive).is_some_and(|slot| roster.counts(slot));
+    let is_from_before =
+        !own.roster.is_many() && own.roster.slot(own.drive).is_some() && roster.parity > 0;
+    let went_on = own.roster.slot(own.drive).is_some_and(|slot| own.roster.counts(slot));
+    let has_parted = if counts {
+        own.roster.has_left_one_of(roster)
+    } else {
+        went_on && roster.has_parted_from(&own.roster)
+    };
+    if is_from_before || has_parted {
+        return Err(parted(roster, root, roster.slot(own.drive)));
+    }
+    Ok(())
+}
+
+/// Refuses a member that has changes which the store went on without: taking it back would delete
+/// them.
+pub(super) fn check_log(roster: &Roster, pool: &SegmentPool) -> Result<(), String> {
+    let Some(left_at) = roster.seat(pool.slot()).and_then(|seat| seat.left_at) else {
+        return Ok(());
+    };
+    let root = pool.paths().root();
+    let stated =
+        recovery::stated_by(pool).map_err(|it| format!("cannot read {}: {it}", root.display()))?;
+    if left_at == 0 || stated > left_at {
+        Err(parted(roster, root, Some(pool.slot())))
+    } else {
+        Ok(())
+    }
+}
+
+fn parted(roster: &Roster, root: &Path, own: Option<Slot>) -> String {
+    format!(
+        "{} and {} have each been used without the other, and cannot be merged: move the drives away \
+         that are not to count, and name empty folders in their place",
+        root.display(),
+        roster.names(roster.counted().filter(|slot| own != Some(*slot)))
+    )
+}
+
+/// Whether the drives that are there have all that was acknowledged. Returns the loss if that is
+/// not known, and accepted.
+pub(super) fn check_quorum(
+    roster: &Roster,
+    found: &Assembled,
+    config: &EngineConfig,
+    only_checks: bool,
+) -> Result<Option<Loss>, OpenError> {
+    let missing: Vec<_> =
+        roster.counted().filter(|slot| found.absences.contains_key(slot)).collect();
+    let told = |slot: &Slot| format!("{} ({})", roster.names([*slot]), found.absences[slot].why);
+    let told = missing.iter().map(told).collect::<Vec<_>>().join(", ");
+    let is_accepted = only_checks || config.protection.accept_degraded;
+    if missing.len() > roster.parity.into() {
+        if is_accepted && config.accept_loss && !found.members.is_empty() {
+            return Ok(Some(Loss::Drives(roster.names(missing))));
+        }
+        return refuse(&format!(
+            "too many drives are missing, the store can do without {}: {told}. Bring them back; if \
+             they are lost for good, restore a backup, or start once with --accept-degraded \
+             --accept-loss to continue with what is left",
+            roster.parity
+        ));
+    }
+    if roster.is_pair() && !missing.is_empty() && !is_accepted {
+        return refuse(&format!(
+            "the other drive of this mirror is missing, and may have gone on alone: {told}. Bring it \
+             back; if it is lost for good, start once with --accept-degraded"
+        ));
+    }
+    Ok(None)
+}

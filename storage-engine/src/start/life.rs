@@ -1,0 +1,392 @@
+//! The life of a drive in a running store: it joins, fails and returns, is drained, and leaves.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::StartReport;
+use super::assemble::{check_history, check_log, has_left, why_unusable};
+use super::member::{LoadMember, Member};
+use crate::background::{self, presence};
+use crate::drive::layout::member::{Content, MemberFolder};
+use crate::drive::members::Members;
+use crate::drive::pool::SegmentPool;
+use crate::drive::{DriveRefused, LocalDrive, placement};
+use crate::error::OpenError;
+use crate::format::identity::Identity;
+use crate::format::roster::{Roster, Seat, Slot};
+use crate::ports::DriveError;
+use crate::store::Store;
+use crate::tasks::{apart, blocking};
+
+/// How many drives a store may ever have had.
+const SLOTS_MAX: Slot = 1_000;
+/// After so many checks of its folder a drive that has failed is tried again; after twice as many
+/// each time that it has returned before.
+const RETURN_AFTER: u32 = 5;
+
+/// Why the drives were not changed, and what to do.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct DriveChangeError(String);
+
+impl From<DriveError> for DriveChangeError {
+    fn from(error: DriveError) -> Self {
+        Self(error.to_string())
+    }
+}
+
+impl From<OpenError> for DriveChangeError {
+    fn from(error: OpenError) -> Self {
+        Self(error.to_string())
+    }
+}
+
+impl From<DriveRefused> for DriveChangeError {
+    fn from(error: DriveRefused) -> Self {
+        Self(why_unusable(&error).1)
+    }
+}
+
+fn refuse<T>(root: &Path, why: &str) -> Result<T, DriveChangeError> {
+    Err(DriveChangeError(format!("{} {why}", root.display())))
+}
+
+/// What draining a drive means.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Drain {
+    /// The bytes that it has.
+    pub bytes: u64,
+    /// How many drives may be lost before.
+    pub parity_before: u8,
+    /// And afterwards.
+    pub parity_after: u8,
+}
+
+/// Takes a folder into service.
+pub(crate) async fn add(store: &Store, root: &Path) -> Result<(), DriveChangeError> {
+    let (own, root) = (store.clone(), store.world().file_system.absolute(root));
+    apart(store.world(), async move { take(&own, &root, true).await }).await?
+}
+
+/// Blocks.
+async fn take(store: &Store, root: &Path, may_join: bool) -> Result<(), DriveChangeError> {
+    let folder = MemberFolder { world: store.world(), root, limits: store.limits() };
+    if store.drives().set().is_read_only() {
+        store.drives().members().may_write()?;
+    }
+    // Before the lock is taken, because the drive may hang.
+    if known_slot(store, folder)?.is_some() {
+        folder.probe().map_err(DriveRefused::io("write to", root))?;
+    }
+    let _turn = store.drives().opening.lock().await;
+    let drive = match known_slot(store, folder)? {
+        Some(slot) => {
+            close(store, slot);
+            let drive = open(store, folder, slot, false).await?;
+            store.extents().catch_up(&drive).await;
+            // It may be at another path now. If too few are back yet, the next start writes that down.
+            let _ = store
+                .drives()
+                .set()
+                .change(|_, roster| {
+                    sit(store.world(), roster, drive.pool());
+                    Ok::<_, DriveError>(())
+                })
+                .await;
+            drive
+        }
+        None if may_join => join(store, folder).await?,
+        None => return refuse(root, "is empty"),
+    };
+    tracing::info!(drive = %root.display(), "a drive is in service");
+    background::start_drive(store, &drive);
+    Ok(())
+}
+
+/// The slot of the member that has returned to a folder; `None` if the folder can join.
+fn known_slot(store: &Store, folder: MemberFolder<'_>) -> Result<Option<Slot>, DriveChangeError> {
+    let (root, ours) = (folder.root, store.identity());
+    let found = match folder.content()? {
+        Content::Absent => {
+            return refuse(root, "does not exist on the server's machine: create or mount it");
+        }
+        Content::Empty => return Ok(None),
+        Content::Drive(found) => found,
+    };
+    let members = store.drives().members();
+    if (found.store, found.node) != (ours.store, ours.node) {
+        return refuse(root, "belongs to another store: name an empty folder");
+    }
+    match members.roster.slot(found.drive) {
+        None => Ok(None),
+        Some(slot) if !members.roster.has(slot) => Err(DriveChangeError(has_left(root))),
+        Some(slot) if members.serves(slot) || !members.roster.is_many() => {
+            refuse(root, "is a drive of this store already, or a copy of one: name an empty folder")
+        }
+        slot => {
+            check_history(&members.roster, root, &found).map(|()| slot).map_err(DriveChangeError)
+        }
+    }
+}
+
+/// Loads a drive, and starts its writers.
+async fn open(
+    store: &Store,
+    folder: MemberFolder<'_>,
+    slot: Slot,
+    is_new: bool,
+) -> Result<Arc<LocalDrive>, DriveChangeError> {
+    let ours =
+        Identity { roster: store.drives().members().roster.clone(), ..store.identity().clone() };
+    let mut opened = folder.open(&ours, store.key(), is_new);
+    // Its lock is released when the last task has let go of it.
+    for _ in 0..2 * RETURN_AFTER {
+        if matches!(opened, Err(DriveRefused::Locked { .. })) && !store.is_closing() {
+            store.sleep(store.limits().look_every / 4).await;
+            opened = folder.open(&ours, store.key(), is_new);
+        }
+    }
+    let (opened, MemberFolder { world, limits, .. }) = (opened?, folder);
+    if store.local().keeps_key {
+        folder.keep_key(store.key())?;
+    }
+    let how = LoadMember { world, limits, rebuild: false, only_checks: false };
+    let Member { pool, shards } = how.scanned(opened, slot, &mut StartReport::default())?;
+    check_log(&ours.roster, &pool).map_err(DriveChangeError)?;
+    pool.write_roster(&ours.roster).map_err(DriveRefused::io("write to", folder.root))?;
+    let log = &store.local().log.segments;
+    log.adopt(&pool);
+    let drive = Arc::new(LocalDrive::start(limits, &pool, &shards, log, store.epoch().0.into()));
+    store.dump_book().forget(slot);
+    if let Err(error) = store.drives().insert(&drive).await {
+        drive.close().await;
+        return Err(error.into());
+    }
+    if store.is_closing() {
+        drive.close().await;
+    }
+    Ok(drive)
+}
+
+/// Lets go of a drive that has failed or left. Its lock and its files are released when it answers.
+fn close(store: &Store, slot: Slot) {
+    let Some(drive) = store.drives().get(slot) else { return };
+    drive.pool().health().fail("it is no member");
+    presence::note_failure(store, &drive);
+    store.drives().remove(slot);
+    let close = async move {
+        drive.close().await;
+        // What it has not written is found again by a scan.
+        let _ = drive.shards().close();
+    };
+    store.world().runtime.spawn_writer("drives", Box::pin(close));
+}
+
+/// Closes the drives that have left, and those that have failed unless they have something to
+/// rescue: only then can they be unmounted.
+fn close_unneeded(store: &Store) {
+    let Ok(_turn) = store.drives().opening.try_lock() else { return };
+    let failed: Vec<_> = store.drives().members().away().collect();
+    let is_rescued = store.extents().is_counted() && !store.extents().census().needs_rescue;
+    let members = store.drives().members();
+    for drive in store.drives().all() {
+        if !members.roster.has(drive.slot()) {
+            tracing::info!(drive = %drive.paths().root().display(), "a drive has left the store");
+            close(store, drive.slot());
+        } else if is_rescued && failed.contains(&drive.slot()) && members.in_service().count() > 0 {
+            close(store, drive.slot());
+        }
+    }
+}
+
+async fn join(
+    store: &Store,
+    folder: MemberFolder<'_>,
+) -> Result<Arc<LocalDrive>, DriveChangeError> {
+    let (slot, replaced) = seat_for(store, folder)?;
+    folder.check_room()?;
+    let drive = open(store, folder, slot, true).await?;
+    let joined = store.drives().set().change(|members, roster| {
+        roster.drives.push(drive.pool().drive());
+        roster.seats.resize(roster.drives.len(), Seat::default());
+        members.pools().for_each(|pool| sit(store.world(), roster, pool));
+        if let Some(replaced) = replaced {
+            roster.seats[usize::from(replaced)].is_draining = true;
+        }
+        // Otherwise one more drive could stop the store before any has a copy.
+        roster.seats[usize::from(slot)].is_behind = roster.parity == 0;
+        Ok::<_, DriveError>(())
+    });
+    if let Err(error) = joined.await {
+        close(store, slot);
+        return Err(error.into());
+    }
+    Ok(drive)
+}
+
+/// The slot of a new drive, and the missing one whose place it takes.
+fn seat_for(
+    store: &Store,
+    folder: MemberFolder<'_>,
+) -> Result<(Slot, Option<Slot>), DriveChangeError> {
+    let (members, root) = (store.drives().members(), folder.root);
+    let roster = &members.roster;
+    members.may_write()?;
+    let fs = &store.world().file_system;
+    let is_drive = |id| {
+        members.in_service().any(|it| fs.folder_id(it.paths().root()).is_ok_and(|own| own == id))
+    };
+    if root.ancestors().filter_map(|folder| fs.folder_id(folder).ok()).any(is_drive) {
+        return refuse(root, "is in the folder of another drive: name one of its own");
+    }
+    let is_mount = fs.is_mount_point(root).map_err(DriveRefused::io("access", root))?;
+    let was_here = |slot: &Slot| root == Path::new(&roster.names([*slot]));
+    let fits = |slot: &Slot| is_mount || roster.seat(*slot).is_none_or(|seat| !seat.is_mount);
+    if (0..).take(roster.seats.len()).filter(was_here).last().is_some_and(|slot| !fits(&slot)) {
+        return refuse(
+            root,
+            "was a mount point and is none now, so it is not used: mount its drive",
+        );
+    }
+    let missing = members.away().filter(|slot| !roster.is_draining(*slot) && fits(slot));
+    match Slot::try_from(roster.drives.len()) {
+        Ok(slot) if slot < SLOTS_MAX => Ok((slot, missing.max_by_key(was_here))),
+        _ => refuse(root, "cannot join: the store has had too many drives"),
+    }
+}
+
+/// Notes in a roster where a drive is.
+pub(super) fn sit(world: &crate::ports::World, roster: &mut Roster, pool: &SegmentPool) {
+    if let Some(seat) = roster.seats.get_mut(usize::from(pool.slot())) {
+        seat.path = world.file_system.absolute(pool.paths().root()).to_string_lossy().into_owned();
+        seat.is_mount = pool.is_mount();
+    }
+}
+
+/// Takes drives back that have returned to their folders, and lets go of those that have left.
+pub(super) async fn watch(store: Store) {
+    let (every, mut returns) =
+        (store.limits().look_every * RETURN_AFTER, BTreeMap::<Slot, u32>::new());
+    loop {
+        store.sleep(store.limits().look_every).await;
+        let (roster, now) =
+            (store.drives().members().roster.clone(), store.world().clock.monotonic());
+        close_unneeded(&store);
+        let absences = store.drives().absences().clone();
+        for (slot, absence) in absences.into_iter().filter(|(slot, _)| roster.has(*slot)) {
+            let returns = returns.entry(slot).or_default();
+            if now >= absence.since + every * (1 << (*returns).min(10)) {
+                *returns += u32::from(try_again(&store, slot, roster.names([slot]).into()).await);
+            }
+        }
+    }
+}
+
+/// Returns whether the drive is in its folder.
+async fn try_again(store: &Store, slot: Slot, root: PathBuf) -> bool {
+    let (own, path) = (store.clone(), root.clone());
+    let look = move || {
+        let folder = MemberFolder { world: own.world(), root: &path, limits: own.limits() };
+        let found = known_slot(&own, folder);
+        if let (Err(error), Ok(true)) = (&found, own.world().file_system.exists(&path)) {
+            own.drives().absences().entry(slot).and_modify(|it| it.why = error.to_string());
+        }
+        found.is_ok_and(|found| found == Some(slot)) && folder.probe().is_ok()
+    };
+    if store.drives().set().is_read_only() || !blocking(store.world(), look).await.unwrap_or(false)
+    {
+        return false;
+    }
+    let own = store.clone();
+    if let Ok(Err(error)) =
+        apart(store.world(), async move { take(&own, &root, false).await }).await
+    {
+        tracing::info!(%error, "a drive could not be taken back");
+        store.drives().absences().entry(slot).and_modify(|it| it.why = error.to_string());
+    }
+    true
+}
+
+/// The member at a path; of two, the newer one.
+fn find(store: &Store, roster: &Roster, root: &Path) -> Result<Slot, DriveChangeError> {
+    if !roster.is_many() {
+        return refuse(
+            root,
+            "cannot be drained, the store has only one drive: add another one first",
+        );
+    }
+    let root = store.world().file_system.absolute(root);
+    let found = roster.slots().filter(|slot| root == Path::new(&roster.names([*slot]))).last();
+    let all = || format!("is no drive of this store, which has {}", roster.names(roster.slots()));
+    found.map_or_else(|| refuse(&root, &all()), Ok)
+}
+
+pub(crate) fn preview(store: &Store, root: &Path) -> Result<Drain, DriveChangeError> {
+    let members = store.drives().members();
+    members.may_write()?;
+    mark_draining(store, &members, &mut members.roster.clone(), root)
+}
+
+pub(crate) async fn drain(store: &Store, root: &Path) -> Result<Drain, DriveChangeError> {
+    let mut drain = Drain::default();
+    let mark = |members: &_, roster: &mut _| {
+        mark_draining(store, members, roster, root).map(|it| drain = it)
+    };
+    store.drives().set().change(mark).await?;
+    Ok(drain)
+}
+
+pub(crate) async fn cancel(store: &Store, root: &Path) -> Result<(), DriveChangeError> {
+    let cancelled = store.drives().set().change(|_, roster| {
+        let slot = find(store, roster, root)?;
+        let was_draining = std::mem::take(&mut roster.seats[usize::from(slot)].is_draining);
+        if was_draining { Ok(()) } else { refuse(root, "is not being drained") }
+    });
+    cancelled.await
+}
+
+fn mark_draining(
+    store: &Store,
+    members: &Members,
+    roster: &mut Roster,
+    root: &Path,
+) -> Result<Drain, DriveChangeError> {
+    let (slot, parity_before) = (find(store, roster, root)?, members.parity_for(roster));
+    if members.in_service().any(|pool| pool.slot() != slot && roster.is_draining(pool.slot())) {
+        return refuse(root, "has to wait, another drive is being drained: see `coffer status`");
+    }
+    // Of a pair, the other drive goes on alone.
+    let is_pair = roster.is_pair();
+    let seat = &mut roster.seats[usize::from(slot)];
+    (seat.is_draining, seat.is_behind) = (true, seat.is_behind || is_pair);
+    let parity_after = members.parity_for(&Roster { parity: 0, ..roster.clone() });
+    roster.parity = roster.parity.min(if is_pair { 0 } else { parity_after });
+    let stays = |slot: &Slot| members.serves(*slot) && !roster.is_draining(*slot);
+    let missing = roster.counted().filter(|slot| !members.serves(*slot)).count();
+    if roster.counted().filter(stays).count() <= roster.parity.into()
+        || missing > roster.parity.into()
+    {
+        return refuse(
+            root,
+            "cannot be drained, too few drives would be left: add one, and wait until `coffer status` says that the store is healthy",
+        );
+    }
+    let drives = store.drives().serving();
+    let left = drives.iter().filter(|it| stays(&it.slot()));
+    let rooms = left.map(|it| it.pool().room() + it.shards().live_bytes()).collect();
+    let data = u64::from(placement::data_shards(drives.len(), members.parity()));
+    let stored = store.extents().live_bytes() / (data + u64::from(members.parity())) * data;
+    let fits = placement::usable(rooms, parity_after);
+    if fits < stored {
+        let (stored, fits) = (stored >> 20, fits >> 20);
+        return refuse(
+            root,
+            &format!(
+                "cannot be drained, the other drives can hold about {fits} MiB of {stored} MiB: add a drive, or delete something"
+            ),
+        );
+    }
+    let bytes = store.drives().get(slot).map_or(0, |drive| drive.shards().live_bytes());
+    Ok(Drain { bytes, parity_before, parity_after })
+}

@@ -1,0 +1,168 @@
+//! Loading one drive: its segments and its drive index. Everything here blocks.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::loss::{self, Loss};
+use super::{StartReport, refused};
+use crate::drive::bulk::scan;
+use crate::drive::health::DriveHealth;
+use crate::drive::layout::{DrivePaths, OpenedDrive};
+use crate::drive::pool::SegmentPool;
+use crate::drive::shards::{OpenedShards, ShardIndex, ShardIndexError};
+use crate::error::OpenError;
+use crate::format::roster::Slot;
+use crate::format::segment::Stream;
+use crate::limits::Limits;
+use crate::planted::PlantedBug;
+use crate::ports::World;
+
+/// A drive whose writers have not started.
+pub(crate) struct Member {
+    pub(crate) pool: Arc<SegmentPool>,
+    pub(crate) shards: Arc<ShardIndex>,
+}
+
+/// How a drive is loaded.
+#[derive(Clone, Copy)]
+pub(super) struct LoadMember<'a> {
+    pub(super) world: &'a World,
+    pub(super) limits: &'a Limits,
+    /// Whether its drive index is built anew.
+    pub(super) rebuild: bool,
+    pub(super) only_checks: bool,
+}
+
+impl LoadMember<'_> {
+    /// Also returns whether the drive index is empty, and the loss that the old one has proved.
+    pub(super) fn unscanned(
+        self,
+        drive: OpenedDrive,
+        slot: Slot,
+        accept_loss: bool,
+        report: &mut StartReport,
+    ) -> Result<(Member, bool, Option<Loss>), OpenError> {
+        let Self { limits, rebuild, only_checks, .. } = self;
+        let world = World { file_system: Arc::new(drive.folder.clone()), ..self.world.clone() };
+        make_folders(&world, &drive.paths)?;
+        let pool = SegmentPool::open(&world, &drive, limits, DriveHealth::default());
+        let pool = Arc::new(pool.map_err(|error| refused(&error))?.seated(slot, drive.lock));
+        pool.reserve_bytes(limits.reserve_bytes());
+        let (shards, loss) =
+            OpenShards { pool: &pool, limits, rebuild, accept_loss, only_checks }.run(report)?;
+        Ok((Member { pool, shards: shards.index }, shards.rebuild.is_some(), loss))
+    }
+
+    /// Loads one of several drives. What it has lost is for the mover to find.
+    pub(super) fn scanned(
+        self,
+        drive: OpenedDrive,
+        slot: Slot,
+        report: &mut StartReport,
+    ) -> Result<Member, OpenError> {
+        let mut own = StartReport { formatted: drive.formatted, ..StartReport::default() };
+        report.mended.extend(drive.mended.clone());
+        let (member, ..) = self.unscanned(drive, slot, true, &mut own)?;
+        let Member { pool, shards } = &member;
+        let root = pool.paths().root().display();
+        report
+            .rebuilt_indexes
+            .extend(own.rebuilt_indexes.iter().map(|it| format!("{it} of {root}")));
+        if !self.limits.planted.is(PlantedBug::ReturnedDriveBelieved) {
+            shards.doubt_all().map_err(|error| refused(&error))?;
+        }
+        let found = scan::streams(pool, shards, &[Stream::Log, Stream::Bulk]);
+        pool.release(&found.map_err(|error| refused(&error))?.unused);
+        list_cut_off(&member).map_err(|error| refused(&error))?;
+        if !self.only_checks {
+            shards.set_filled().map_err(|error| refused(&error))?;
+        }
+        Ok(member)
+    }
+}
+
+/// Lists the shards as damaged that lie past the end of a truncated file.
+fn list_cut_off(Member { pool, shards }: &Member) -> Result<(), ShardIndexError> {
+    for info in pool.segments().iter().filter(|info| info.missing > 0 || info.header.is_err()) {
+        let Some(row) = shards.segment(info.id).filter(|row| row.live_records > 0) else {
+            continue;
+        };
+        for (key, location) in shards.rows_in(info.id, row.generation)? {
+            // Without a header nothing in the file is certain. The mover reads what is listed.
+            if info.header.is_err() || location.offset + u64::from(location.len) > info.len {
+                shards.note_damaged(key, &location)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Creates the folders of indexes and dumps if they are missing: their contents can be rebuilt.
+fn make_folders(world: &World, paths: &DrivePaths) -> Result<(), OpenError> {
+    let fs = &world.file_system;
+    for folder in [paths.indexes(), paths.dumps()] {
+        if !fs.exists(&folder).map_err(|error| refused(&error))? {
+            fs.create_dir(&folder).map_err(|error| refused(&error))?;
+            fs.sync_dir(paths.root()).map_err(|error| refused(&error))?;
+        }
+    }
+    Ok(())
+}
+
+/// How the drive index is opened.
+struct OpenShards<'a> {
+    pool: &'a SegmentPool,
+    limits: &'a Limits,
+    rebuild: bool,
+    accept_loss: bool,
+    only_checks: bool,
+}
+
+impl OpenShards<'_> {
+    /// Opens the drive index, or creates an empty one that has to be filled. Also returns the loss
+    /// that the old file has proved, if there was one and it was accepted.
+    fn run(&self, report: &mut StartReport) -> Result<(OpenedShards, Option<Loss>), OpenError> {
+        let mut opened = if self.rebuild { self.anew()? } else { self.open()? };
+        let loss = loss::later_life(self.pool, &opened.index);
+        if let Some(loss) = &loss {
+            if !self.accept_loss {
+                return Err(OpenError::Lost(loss.to_string()));
+            }
+            drop(opened);
+            opened = self.anew()?;
+        }
+        if let Some(why) = opened.rebuild.as_ref().filter(|_| !report.formatted) {
+            report.rebuilt_indexes.push(format!("shards: {why}; rebuilt by reading all segments"));
+        }
+        if let Some((last, _)) = opened.index.segments().last() {
+            self.pool.number_after(*last);
+        }
+        opened.index.keep_in_use(&self.pool.segments()).map_err(|error| refused(&error))?;
+        report.gone = opened.index.gone();
+        Ok((opened, loss))
+    }
+
+    fn path(&self) -> PathBuf {
+        self.pool.paths().index("shards")
+    }
+
+    fn open(&self) -> Result<OpenedShards, OpenError> {
+        let opened = ShardIndex::open(&self.pool.world().file_system, &self.path(), self.limits);
+        opened.map_err(|error| refused(&error))
+    }
+
+    /// Creates a new drive index in place of the old one. A check then gives the old file its name
+    /// back, and uses the new one as an open file without a name.
+    fn anew(&self) -> Result<OpenedShards, OpenError> {
+        let (fs, path) = (&self.pool.world().file_system, self.path());
+        let was_there = fs.exists(&path).map_err(|error| refused(&error))?;
+        if was_there {
+            crate::index::set_aside(fs, &path).map_err(|error| refused(&error))?;
+        }
+        let opened = self.open()?;
+        if was_there && self.only_checks {
+            crate::index::put_back(fs, &path).map_err(|error| refused(&error))?;
+        }
+        Ok(opened)
+    }
+}

@@ -1,0 +1,132 @@
+//! The state of each drive, and what they protect together. Nothing here waits for one of several.
+
+use std::time::Duration;
+
+use crate::background::keepers;
+use crate::drive::health::Fault;
+use crate::drive::placement;
+use crate::extents::{Moving, Redundancy};
+use crate::format::roster::Slot;
+use crate::ports::Drive;
+use crate::store::Store;
+
+/// Damaged fragments of one drive are counted up to here.
+const DAMAGED_MAX: usize = 1_000;
+
+/// What a drive does.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum DriveState {
+    /// It is read and written.
+    #[default]
+    InService,
+    /// It is read and written, but has not got all that it should have.
+    CatchingUp,
+    /// It is out of service.
+    Failed(Fault),
+}
+
+/// One drive. Its figures are zero while it is out of service beside others.
+#[derive(Clone, Debug, Default)]
+pub struct DriveReport {
+    /// Its place in the roster.
+    pub slot: Slot,
+    /// Its folder.
+    pub path: String,
+    /// What it does.
+    pub state: DriveState,
+    /// Why it is out of service.
+    pub why: Option<String>,
+    /// Whether it is being drained, or replaced.
+    pub is_leaving: bool,
+    /// Bytes of its file system.
+    pub total: u64,
+    /// Free bytes there.
+    pub available: u64,
+    /// Bytes of its free segments.
+    pub reusable: u64,
+    /// Bytes of its shards.
+    pub live: u64,
+    /// Fragments that are known to be damaged, up to a thousand.
+    pub damaged: u64,
+    /// How long its flushes have taken lately.
+    pub latency: Duration,
+}
+
+/// How well the drives protect what is stored.
+#[derive(Clone, Debug, Default)]
+#[allow(clippy::struct_excessive_bools)] // independent facts
+pub struct Safety {
+    /// How many drives the store is meant to be able to lose.
+    pub parity: u8,
+    /// Whether it can: every drive is in service, and everything has all its shards and copies.
+    pub is_safe: bool,
+    /// Whether `redundancy` holds for the drives as they are now.
+    pub is_counted: bool,
+    /// The last count; `None` with one drive.
+    pub redundancy: Option<Redundancy>,
+    /// Whether shards have to move, and no drive has room for them.
+    pub lacks_room: bool,
+    /// What the mover is doing.
+    pub moving: Option<Moving>,
+    /// Bytes that it has written since the start.
+    pub moved: u64,
+    /// Bytes of large objects that still fit.
+    pub usable: u64,
+}
+
+pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
+    let members = store.drives().members();
+    let (roster, absences) = (&members.roster, store.drives().absences().clone());
+    let report = |slot| {
+        let (drive, is_leaving) = (store.drives().get(slot), roster.is_draining(slot));
+        let mut report =
+            DriveReport { slot, path: roster.names([slot]), is_leaving, ..DriveReport::default() };
+        if !members.serves(slot) {
+            let health = drive.as_ref().map(|drive| drive.pool().health());
+            let noted = absences.get(&slot).map(|absence| (absence.fault, absence.why.as_str()));
+            let (fault, why) = noted.or_else(|| health?.fault().zip(health?.failure())).unzip();
+            (report.state, report.why) =
+                (DriveState::Failed(fault.unwrap_or(Fault::Gone)), why.map(Into::into));
+        } else if !roster.counts(slot) && !is_leaving {
+            report.state = DriveState::CatchingUp;
+        }
+        let Some(drive) = drive.filter(|_| members.serves(slot) || !roster.is_many()) else {
+            return report;
+        };
+        let space =
+            if roster.is_many() { Some(drive.pool().space()) } else { drive.status().space };
+        (report.total, report.available) = space.map_or((0, 0), |it| (it.total, it.available));
+        let free = drive.pool().segments().into_iter().filter(|info| info.free);
+        DriveReport {
+            path: store.world().file_system.absolute(drive.paths().root()).display().to_string(),
+            reusable: free.map(|info| info.header.map_or(0, |header| header.len)).sum(),
+            live: drive.shards().live_bytes(),
+            damaged: drive.shards().damaged(DAMAGED_MAX).map_or(1, |list| list.len() as u64),
+            latency: drive.pool().latency(),
+            ..report
+        }
+    };
+    roster.slots().map(report).collect()
+}
+
+pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
+    let (members, is_many) = (store.drives().members(), store.drives().is_many());
+    let (census, parity) = (store.extents().census().clone(), members.parity_for(&members.roster));
+    let is_counted =
+        !is_many || (census.stamp == Some(members.stamp()) && store.extents().is_counted());
+    let is_sound = |drive: &DriveReport| drive.state == DriveState::InService && drive.damaged == 0;
+    let is_spread = || members.roster.parity >= parity && keepers::have_all(store);
+    Safety {
+        parity,
+        is_safe: is_counted
+            && drives.iter().all(is_sound)
+            && census.redundancy.is_full()
+            && (!is_many || is_spread()),
+        is_counted,
+        redundancy: is_many.then_some(census.redundancy),
+        lacks_room: census.lacks_room,
+        moving: census.moving,
+        moved: census.moved,
+        usable: placement::usable(members.targets().map(|pool| pool.room()).collect(), parity),
+    }
+}

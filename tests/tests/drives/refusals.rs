@@ -1,0 +1,100 @@
+//! What is refused, each time with words that say what to do.
+
+use super::Site;
+
+#[track_caller]
+fn refuses(site: &Site, drives: &str, words: &str) {
+    site.run(
+        &format!("serve {drives} --listen 127.0.0.1:0 --management-listen 127.0.0.2:0"),
+        1,
+        words,
+    );
+}
+
+#[test]
+fn wrong_folders() {
+    let mut site = Site::on("other");
+    site.run("drive drain other", 1, "add another one first");
+    site.server.stop();
+    site.serve("a b c");
+    site.shell("mkdir mine a/inner && touch mine/letter");
+    for (line, words) in [
+        ("add other", "belongs to another store"),
+        ("add mine", "name an empty folder"),
+        ("add b", "a drive of this store already"),
+        ("add nowhere", "create or mount it"),
+        ("add a/inner", "in the folder of another drive"),
+        ("drain mine", "is no drive of this store"),
+        ("drain a --cancel", "is not being drained"),
+    ] {
+        site.run(&format!("drive {line}"), 1, words);
+    }
+    refuses(&site, "c", "in use by another process");
+    site.server.stop();
+    site.shell("cp -r a copy");
+    refuses(&site, "a b ./a", "the same folder");
+    refuses(&site, "a b copy", "copies of the same drive");
+    refuses(&site, "a b other", "different stores");
+    refuses(&site, "a b c mine", "name an empty folder");
+    refuses(&site, "copy", "too many drives are missing");
+    site.run("rebuild-index a b c", 0, "rebuilt");
+    site.serve("c");
+    site.until_healthy(3);
+}
+
+#[test]
+fn two_that_went_on_alone_are_not_merged() {
+    let mut site = Site::on("a b");
+    site.server.stop();
+    for (here, other) in [("a", "b"), ("b", "a")] {
+        site.shell(&format!("mv {other} away"));
+        refuses(&site, "a b", "--accept-degraded");
+        site.serve(&format!("{here} --accept-degraded"));
+        site.run(&format!("drive drain {here}"), 1, "too few drives would be left");
+        site.server.stop();
+        site.shell(&format!("mv away {other}"));
+    }
+    refuses(&site, "a b", "each been used without the other");
+}
+
+#[test]
+fn two_of_four_only_read() {
+    let mut site = Site::on("a b c d");
+    assert_eq!(site.ask("PUT", "key", &vec![7; 300_000]).status, 200);
+    site.destroy("a b");
+    site.until_away(&["/a", "/b"]);
+    for _ in 0..2 {
+        site.server.announce("drives");
+        let refused = site.ask("PUT", "key", b"new");
+        assert!(refused.status == 503 && refused.text().contains("Too few drives"), "{refused:?}");
+        assert_eq!(site.ask("GET", "key", b"").body.len(), 300_000);
+        site.server.stop();
+        site.serve("c d");
+    }
+    site.server.stop();
+    site.shell("mkdir a b");
+    site.serve("c d a b --accept-degraded");
+    assert_eq!(site.until_healthy(4)["parity"], 2);
+}
+
+#[test]
+fn drives_that_have_what_was_given_up_are_not_taken_back_and_emptied() {
+    for (all, others, flags) in [("a b", "b", ""), ("a b c", "b c", " --accept-loss")] {
+        let mut site = Site::on(all);
+        site.server.stop();
+        site.shell("cp -r a older");
+        site.serve(all);
+        assert_eq!(site.ask("PUT", "key", b"newer").status, 200);
+        site.server.stop();
+        site.shell(&format!("rm -r a && mv older a && mkdir away && mv {others} away"));
+        site.serve(&format!("a --accept-degraded{flags}"));
+        site.server.announce("dumps");
+        site.shell("mv away/* .");
+        site.run("drive add b", 1, "cannot be merged");
+        site.server.stop();
+        refuses(&site, all, "cannot be merged");
+        site.destroy("a");
+        site.serve(&format!("{others} --accept-degraded"));
+        assert_eq!(site.ask("GET", "key", b"").body, b"newer");
+    }
+}
