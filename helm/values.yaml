@@ -32,13 +32,16 @@ tls:
   # A secret of type kubernetes.io/tls. A renewed certificate is used without a restart.
   existingSecret: ""
 
-# The volume with the whole store. It outlives `helm uninstall`.
+# The volumes with the whole store. They outlive `helm uninstall`.
 persistence:
-  # Its size at the first install; later, edit the claim itself.
+  # How many drives, each with a claim: `data` at /data, `data-2` at /data-2, and so on. The
+  # volumeClaimTemplates of a StatefulSet cannot be changed in place: see the README to change this.
+  drives: 1
+  # The size of each at the first install; later, edit the claim itself.
   size: 50Gi
-  # Its storage class; the cluster's default if empty. Choose block storage, not NFS.
+  # Their storage class; the cluster's default if empty. Choose block storage, not NFS.
   storageClass: ""
-  # A claim of yours, instead of a new one.
+  # A claim of yours for the first drive, instead of a new one.
   existingClaim: ""
 
 # Settings by their keys in docs/settings.md, as in `s3.region: eu-1` or `trusted_proxies: [10.0.0.0/8]`.

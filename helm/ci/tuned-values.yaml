@@ -1,5 +1,5 @@
 image: {repository: example.com/coffer, tag: "1", pullPolicy: Always, pullSecrets: [pull]}
-persistence: {size: 2Ti, storageClass: fast}
+persistence: {drives: 3, size: 2Ti, storageClass: fast}
 settings:
   s3: {region: eu-1, block_public_access: false}
   audit.max_entries: 1000000

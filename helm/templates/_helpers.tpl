@@ -20,6 +20,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{ .Values.rootKey.existingSecret | default (printf "%s-root" (include "coffer.name" .)) }}
 {{- end -}}
 
+{{/* The volumes of the drives, separated by commas. Each is mounted at /NAME. */}}
+{{- define "coffer.drives" -}}
+data{{ range until (int .Values.persistence.drives) | rest }},data-{{ add1 . }}{{ end }}
+{{- end -}}
+
 {{/* All settings as variables, so that a changed one restarts the pod. */}}
 {{- define "coffer.env" -}}
 {{- $all := dict "log.format" "json" -}}
@@ -30,6 +35,10 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}{{ end -}}
 {{- range list "drives" "root_key_file" "store_key_file" "s3.listen" "management.listen" "tls.cert" "tls.key" "limits.shutdown_grace" -}}
   {{- if hasKey $all . }}{{ fail (printf "settings: the chart sets %s itself; see its other values" .) }}{{ end -}}
+{{- end -}}
+{{- /* The image names /data. */ -}}
+{{- if gt (int .Values.persistence.drives) 1 -}}
+  {{- $_ := set $all "drives" (include "coffer.drives" . | replace "," ",/" | printf "/%s") -}}
 {{- end -}}
 {{- $_ := set $all "root_key_file" "/run/secrets/root/key" -}}
 {{- $_ := set $all "limits.shutdown_grace" (printf "%ds" (int .Values.shutdownGraceSeconds)) -}}

@@ -1,4 +1,5 @@
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tls.existingSecret) -}}
+{{- $drives := include "coffer.drives" . | splitList "," -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -60,7 +61,9 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
-            - {name: data, mountPath: /data}
+            {{- range $drives }}
+            - {name: {{ . }}, mountPath: /{{ . }}}
+            {{- end }}
             - {name: root-key, mountPath: /run/secrets/root, readOnly: true}
             {{- if .Values.storeKey.existingSecret }}
             - {name: store-key, mountPath: /run/secrets/store, readOnly: true}
@@ -94,15 +97,17 @@ spec:
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-  {{- if not .Values.persistence.existingClaim }}
+  {{- with ternary $drives (rest $drives) (empty .Values.persistence.existingClaim) }}
   volumeClaimTemplates:
     # Without labels of a version: this part of a StatefulSet can never be changed.
-    - metadata: {name: data}
+    {{- range . }}
+    - metadata: {name: {{ . }}}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
+        {{- with $.Values.persistence.storageClass }}
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
-          requests: {storage: {{ .Values.persistence.size }}}
+          requests: {storage: {{ $.Values.persistence.size }}}
+    {{- end }}
   {{- end }}

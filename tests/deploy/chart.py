@@ -61,8 +61,8 @@ def helm(command, values, *flags, **more):
                "--values", CHART / f"ci/{values}-values.yaml", *flags, **more)
 
 
-def rendered(values, kind=None):
-    manifests = filter(None, yaml.safe_load_all(helm("template", values)))
+def rendered(values, kind=None, *flags):
+    manifests = filter(None, yaml.safe_load_all(helm("template", values, *flags)))
     return [manifest for manifest in manifests if kind in (None, manifest["kind"])]
 
 
@@ -85,10 +85,26 @@ class Chart(Case):
         for mistake, word in [
             ("replicas=2", "replicas"),
             ("persistence.size=50GB", "size"),
+            ("persistence.drives=0", "drives"),
             ("image.repository=", "make image"),
             ("settings.s3.listen=:80", "sets s3.listen itself"),
         ]:
             self.assertIn(word, helm("template", "default", "--set", mistake, code=1))
+
+    def test_each_drive_has_a_claim_and_is_named_to_the_server(self):
+        for values, flags, claims, named in [
+            ("default", [], ["data"], None),
+            ("tuned", [], ["data", "data-2", "data-3"], "/data,/data-2,/data-3"),
+            ("existing", ["--set", "persistence.drives=2"], ["data-2"], "/data,/data-2"),
+        ]:
+            with self.subTest(values):
+                spec = rendered(values, "StatefulSet", *flags)[0]["spec"]
+                self.assertEqual([claim["metadata"]["name"] for claim in spec["volumeClaimTemplates"]], claims)
+                [container] = spec["template"]["spec"]["containers"]
+                env = {variable["name"]: variable["value"] for variable in container["env"]}
+                self.assertEqual(env.get("COFFER_DRIVES"), named)
+                mounts = [it["mountPath"] for it in container["volumeMounts"] if it["name"] in ("data", *claims)]
+                self.assertEqual(",".join(mounts), named or "/data")
 
     def test_a_rollback_does_not_touch_the_root_key(self):
         self.assertNotIn("kind: Secret", helm("template", "default", "--no-hooks"))
@@ -139,7 +155,11 @@ class Chart(Case):
             items = {item["path"]: secret[item["key"]] for item in volume["secret"].get("items", [])}
             self.mount(mounts[volume["name"]], items or secret)
         env = {variable["name"]: below(variable["value"]) for variable in container["env"]}
-        self.serve(env=env)
+        # `serve` makes the first drive itself, and its command line wins over the variable.
+        further = [Path(below(path)) for path in env.pop("COFFER_DRIVES", "").split(",")[1:]]
+        for drive in further:
+            drive.mkdir()
+        self.serve(*further, env=env)
         return container, env
 
     def mount(self, folder, files):
