@@ -10,6 +10,7 @@ mod backup_section;
 mod before_section;
 mod checksums_section;
 mod console_section;
+mod drives_section;
 mod engine_section;
 mod large_gets_section;
 mod large_puts_section;
@@ -222,6 +223,12 @@ pub const GOALS: &[Goal] = &[
         AtMost(1.5),
         "x",
     ),
+    goal("drives-put", "PUT 4 KiB, six drives: times the server CPU with one", AtMost(1.6), "x"),
+    goal("drives-get", "GET 64 MiB, 4+2: times the server CPU with one drive", AtMost(1.3), "x"),
+    goal("drives-degraded", "the same, two drives gone, per server CPU-second", AtLeast(1.0), "GB"),
+    goal("drives-heal", "one of six replaced: objects per server CPU-second", AtLeast(1.0), "GB"),
+    goal("drives-heal-p99", "PUT 4 KiB during healing: times the p99 without", AtMost(1.5), "x"),
+    goal("drives-add", "a sixth drive added to five: times the ideal bytes", AtMost(1.2), "x"),
     goal(
         "rebuild-20m",
         "`coffer rebuild-index` with 20 M objects of 100 bytes: highest resident memory",
@@ -323,7 +330,7 @@ impl Bench {
     /// Measures all that is wanted. A section that fails leaves its goals unmeasured.
     pub fn measure(&self) -> Report {
         let mut report = Report::new(|name| self.wants(name));
-        let sections: [(&str, &[&str], Section); 13] = [
+        let sections: [(&str, &[&str], Section); 14] = [
             ("engine", engine_section::NAMES, engine_section::measure),
             ("objects", object_section::NAMES, object_section::measure),
             ("uploads", uploads_section::NAMES, uploads_section::measure),
@@ -336,6 +343,7 @@ impl Bench {
             ("PUT of large objects", large_puts_section::NAMES, large_puts_section::measure),
             ("a million keys", million_section::NAMES, million_section::measure),
             ("backups", backup_section::NAMES, backup_section::measure),
+            ("several drives", drives_section::NAMES, drives_section::measure),
             ("indexes built anew", rebuild_section::NAMES, rebuild_section::measure),
         ];
         for (title, names, section) in sections {
@@ -379,6 +387,7 @@ mod tests {
             large_puts_section::NAMES,
             million_section::NAMES,
             backup_section::NAMES,
+            drives_section::NAMES,
             rebuild_section::NAMES,
         ]
         .concat();

@@ -108,11 +108,22 @@ impl Drive {
 
     /// The same, with another time limit.
     pub(super) fn start_within(&self, binary: &Path, limit: Duration) -> anyhow::Result<Server> {
+        self.start_with(binary, &[], limit)
+    }
+
+    /// The same, with further drives.
+    pub(super) fn start_with(
+        &self,
+        binary: &Path,
+        others: &[PathBuf],
+        limit: Duration,
+    ) -> anyhow::Result<Server> {
         let (s3, management) = free_ports()?;
         let mut command = self.command(binary)?;
         command
             .arg("serve")
             .arg(self.store())
+            .args(others)
             .args(["--listen", &s3.to_string(), "--management-listen", &management.to_string()])
             .env("COFFER_ROOT_ACCESS_KEY", &self.credentials.access_key)
             .env("COFFER_ROOT_SECRET_KEY", &self.credentials.secret_key);
