@@ -324,6 +324,11 @@ fn cut_segments_and_a_deleted_key_are_written_again_and_a_failed_drive_is_closed
     site.server.announce("damaged");
     site.until_healthy(2);
     assert_eq!(site.server.figure("coffer_moved_bytes_total"), 3_000_000);
+    // What is healed stays so.
+    site.server.kill();
+    site.serve("a b");
+    site.until_healthy(2);
+    assert_eq!(site.server.figure("coffer_moved_bytes_total"), 0);
     site.shell("rm b/store.key");
     site.run("scrub", 0, "damaged extents: 0");
     site.shell("cmp a/store.key b/store.key && mv a away");

@@ -303,6 +303,10 @@ impl Mover {
                 to: if is_moved { new } else { (*old).clone() }.into_new(),
             });
         }
+        // Of two places of a shard, a start keeps the one that the drive index has.
+        if moves.iter().any(|(old, layout, shards)| shards.are_replaced(&old.layout, layout)) {
+            store.extents().checkpoint().await?;
+        }
         store.propose(moves[0].0.group, Command::MoveExtents(swaps)).await?;
         for (old, ..) in moves {
             let Some(now) = self.row(old)? else { continue };

@@ -28,6 +28,14 @@ pub(super) struct Shards {
     pub(super) spare: Option<usize>,
 }
 
+impl Shards {
+    /// Whether a move writes a shard to a drive that may have a damaged one of that number.
+    pub(super) fn are_replaced(&self, from: &Layout, to: &Layout) -> bool {
+        let mut written = to.shards().filter(|shard| !self.whole.contains(shard));
+        written.any(|shard| self.strays.contains(&shard) || from.shards().any(|old| old == shard))
+    }
+}
+
 pub(super) enum Plan {
     Stay,
     /// Write the shards of this layout that are not whole, and release all others.
