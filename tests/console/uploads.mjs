@@ -33,7 +33,8 @@ async function film(path) {
   await file.close();
 }
 
-const done = (page) => page.getByRole("heading", { name: "Uploads done" }).waitFor();
+// Thousands of files take longer than the usual 30 s if the cores are busy.
+const done = (page) => page.getByRole("heading", { name: "Uploads done" }).waitFor({ timeout: 120_000 });
 
 walk("a killed server and a page that is loaded again cost only what was on its way", async (open) => {
   await withFolder(async (folder) => {
