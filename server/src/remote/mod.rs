@@ -11,6 +11,7 @@ mod audit;
 mod backup;
 mod client;
 mod drive;
+mod drive_facts;
 mod empty;
 mod health;
 mod job;

@@ -50,7 +50,7 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
 fn text(status: Status) -> String {
     let never = || "never".to_owned();
     let mut facts = vec![("State", format!("{:?}", status.state).to_lowercase())];
-    facts.extend(status.drives.iter().flat_map(super::drive::facts));
+    facts.extend(status.drives.iter().flat_map(super::drive_facts::facts));
     facts.extend(status.stored.map(|Stored { buckets, objects, bytes: all, .. }| {
         ("Stored", format!("{} (buckets: {buckets}, objects: {objects})", bytes(all)))
     }));

@@ -1,0 +1,61 @@
+//! The drives in words, for `coffer status` and `coffer drive`.
+
+use coffer_mgmt_api::{DriveInfo, DriveState, Drives, Moving, Redundancy};
+
+use crate::backup::words::span;
+use crate::page::bytes;
+
+/// The lines of `coffer status` about drives.
+pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
+    let mut facts: Vec<_> = all.drives.iter().map(|it| ("Drive", drive(it))).collect();
+    if let Some(count) = all.redundancy {
+        let (parity, when) = (all.parity, if all.safe { "" } else { " once all is well, not now" });
+        facts.push((
+            "Parity",
+            format!("any {parity} of them may be lost{when}; room for {}", bytes(all.usable)),
+        ));
+        facts.push(("At risk", at_risk(count)));
+    }
+    facts.extend(all.moving.map(|moving| ("Moving", progress(moving))));
+    facts
+}
+
+fn drive(drive: &DriveInfo) -> String {
+    let DriveInfo { slot, path, damaged, latency_micros, .. } = drive;
+    let state = match drive.state {
+        DriveState::InService => "in service",
+        DriveState::CatchingUp => "catching up",
+        DriveState::Missing => "missing",
+        DriveState::ReadOnly => "read-only",
+        DriveState::Hung => "hung",
+        DriveState::Failed => "failed",
+    };
+    let [stored, free, total] = [drive.stored, drive.available, drive.total].map(bytes);
+    let figures = format!(
+        "{stored} stored, {free} free of {total}, flush {latency_micros} us, damaged: {damaged}"
+    );
+    let leaving = if drive.leaving { ", leaving" } else { "" };
+    format!("{slot} {path} ({state}{leaving}): {}", drive.why.as_ref().unwrap_or(&figures))
+}
+
+fn at_risk(count: Redundancy) -> String {
+    let levels = [
+        ("unreadable", count.unreadable),
+        ("last copy", count.last_copy),
+        ("reduced", count.reduced),
+    ];
+    let levels = levels.iter().filter(|(_, tally)| tally.extents > 0);
+    let levels =
+        levels.map(|(level, it)| format!("{level}: {} in {} extents", bytes(it.bytes), it.extents));
+    let told: Vec<_> =
+        levels.chain((!count.counted).then(|| "the count is not complete".to_owned())).collect();
+    if told.is_empty() { "no object".to_owned() } else { told.join("; ") }
+}
+
+pub(super) fn progress(
+    Moving { done, expected, bytes_per_second, seconds_left }: Moving,
+) -> String {
+    let pace =
+        seconds_left.map(|left| format!(", {}/s, {} left", bytes(bytes_per_second), span(left)));
+    format!("{} of {}{}", bytes(done), bytes(expected), pace.unwrap_or_default())
+}
