@@ -18,7 +18,7 @@ use super::checkpoint::{CheckpointState, Checkpoints};
 use crate::drive::drives::Drives;
 use crate::drive::log::{
     Applier, FlushedBatch, GroupTails, HeldSegment, LogClock, LogHandle, LogPlace, LogSegments,
-    LoggedShards, Proposal, Refusal,
+    LoggedShards, Proposal,
 };
 use crate::drive::shards::{Location, Scanned, ShardIndex, ShardIndexError, ShardKey};
 use crate::error::chain;
@@ -30,7 +30,7 @@ use crate::metadata::apply::LogPoint;
 use crate::metadata::state_machine::{BatchEnd, Placed, StateMachines, Ticket};
 use crate::metadata::{Applied, Command, MetadataError, MetadataLog, Outcome};
 use crate::model::{Asker, all_groups};
-use crate::ports::{Runtime, SmallShard, WriteClass};
+use crate::ports::{DriveError, Runtime, SmallShard, WriteClass};
 
 /// How long a command that frees space waits on a full drive for the segment that the log needs.
 /// The background jobs make room within a few seconds, if they can.
@@ -125,22 +125,11 @@ impl Applier for LogApplier {
         answer(batch, outcomes);
     }
 
-    fn refuse(&mut self, tickets: Vec<Ticket>, why: Refusal) {
+    fn refuse(&mut self, tickets: Vec<Ticket>, why: DriveError) {
         let error = MetadataError::from(why);
         for ticket in tickets {
             // A caller that went away needs no answer.
             let _ = ticket.reply.send(Err(error.clone()));
-        }
-    }
-}
-
-impl From<Refusal> for MetadataError {
-    fn from(why: Refusal) -> Self {
-        match why {
-            Refusal::DriveFull => Self::DriveFull,
-            Refusal::DriveFailed(why) => Self::DriveFailed(why),
-            Refusal::TooFew(why) => Self::TooFewDrives(why),
-            Refusal::NotNow | Refusal::Closing => Self::Unavailable,
         }
     }
 }

@@ -10,7 +10,6 @@ use bytes::Bytes;
 use coffer_types::DriveId;
 use futures::future::join_all;
 
-use super::Refusal;
 use super::segments::Files;
 use crate::drive::members::Members;
 use crate::drive::pool::{AcquireError, Ahead, OpenSegment, SegmentPool};
@@ -21,7 +20,7 @@ use crate::format::record::RecordHead;
 use crate::format::segment::{DATA_START, SegmentHeader, Stream};
 use crate::limits::PAGE_LEN;
 use crate::planted::PlantedBug;
-use crate::ports::WriteClass;
+use crate::ports::{DriveError, WriteClass};
 
 /// A segment whose copies are being made ready.
 pub(super) struct Coming(Vec<(Arc<SegmentPool>, Ahead)>);
@@ -42,7 +41,7 @@ impl Coming {
     }
 
     /// Waits for all copies. `None` if a drive has failed.
-    pub(super) async fn wait(self) -> Result<Option<Copies>, Refusal> {
+    pub(super) async fn wait(self) -> Result<Option<Copies>, DriveError> {
         let (mut copies, mut refusal, wanted) = (Vec::new(), None, self.0.len());
         let wait = |(pool, mut ahead): (Arc<SegmentPool>, Ahead)| async move {
             let _asked = pool.is_one_of_many().then(|| pool.ask());
@@ -51,9 +50,9 @@ impl Coming {
         for (acquired, pool) in join_all(self.0.into_iter().map(wait)).await {
             match acquired.map(|it| it.unwrap_or(Err(AcquireError::Closing))) {
                 Some(Ok(segment)) => copies.push(Copy::new(pool, segment)),
-                Some(Err(AcquireError::Full)) => refusal = Some(Refusal::DriveFull),
-                Some(Err(AcquireError::NotNow(_))) => refusal = Some(Refusal::NotNow),
-                Some(Err(AcquireError::Closing)) => refusal = Some(Refusal::Closing),
+                Some(Err(AcquireError::Full)) => refusal = Some(DriveError::Full),
+                Some(Err(AcquireError::NotNow(why))) => refusal = Some(DriveError::NotNow(why)),
+                Some(Err(AcquireError::Closing)) => refusal = Some(DriveError::Closing),
                 Some(Err(error)) => pool.health().fail(chain(&error)),
                 None => {}
             }

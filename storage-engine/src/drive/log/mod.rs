@@ -15,8 +15,8 @@
 //!   batch begins with `Start`. That record states the last sequence that was kept, and later
 //!   sequences in older segments are ignored for ever.
 //! - A batch that was not acknowledged counts as a whole or not at all.
-//! - After a failed write or flush the drive takes no more writes until the next start. The flush
-//!   is never retried and then trusted.
+//! - After a failed write or flush the drive takes no more writes until it is opened again. The
+//!   flush is never retried and then trusted.
 //!
 //! With several drives each segment has copies, and four more hold:
 //! - An answer needs the flush of every copy.
@@ -137,38 +137,6 @@ pub(crate) struct FlushedBatch<T> {
     pub(crate) files: Files,
 }
 
-/// Why proposals were not logged.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Refusal {
-    /// There is no room.
-    #[error("the drive is full")]
-    DriveFull,
-    /// The drive failed, for this reason.
-    #[error("{0}")]
-    DriveFailed(String),
-    /// Too few drives are in service.
-    #[error("{0}")]
-    TooFew(String),
-    /// No segment can be opened for now; the drive's health says why.
-    #[error("no segment can be prepared for now")]
-    NotNow,
-    /// The log is closing.
-    #[error("the store is closing")]
-    Closing,
-}
-
-impl From<DriveError> for Refusal {
-    fn from(error: DriveError) -> Self {
-        match error {
-            DriveError::Full => Self::DriveFull,
-            DriveError::Failed(why) => Self::DriveFailed(why),
-            DriveError::TooFew(why) => Self::TooFew(why),
-            DriveError::NotNow(_) => Self::NotNow,
-            DriveError::Closing => Self::Closing,
-        }
-    }
-}
-
 /// The shards of a batch, and the copies of its segment.
 pub(crate) type LoggedShards<'a> = (&'a Files, &'a [(ShardKey, Location)]);
 
@@ -188,5 +156,5 @@ pub(crate) trait Applier: Send + 'static {
     fn apply(&mut self, batch: FlushedBatch<Self::Ticket>);
 
     /// These were not logged, or it is not known whether they were.
-    fn refuse(&mut self, tickets: Vec<Self::Ticket>, why: Refusal);
+    fn refuse(&mut self, tickets: Vec<Self::Ticket>, why: DriveError);
 }

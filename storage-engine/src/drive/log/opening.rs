@@ -12,7 +12,8 @@ use tokio::sync::oneshot;
 use super::queue::channel;
 use super::time::LogClock;
 use super::writer::{OpenLog, ThisStart, Writer};
-use super::{Applier, LogHandle, Refusal};
+use super::{Applier, LogHandle};
+use crate::ports::DriveError;
 
 /// A log that takes proposals.
 pub(crate) struct StartedLog<T> {
@@ -22,8 +23,10 @@ pub(crate) struct StartedLog<T> {
 
 /// Starts the log after what an earlier process left. If it cannot be written on several drives,
 /// the store only reads.
-pub(crate) async fn start<A: Applier>(open: OpenLog<A>) -> Result<StartedLog<A::Ticket>, Refusal> {
-    let epoch = WriterEpoch(u32::try_from(open.end.term + 1).map_err(|_| Refusal::DriveFull)?);
+pub(crate) async fn start<A: Applier>(
+    open: OpenLog<A>,
+) -> Result<StartedLog<A::Ticket>, DriveError> {
+    let epoch = WriterEpoch(u32::try_from(open.end.term + 1).map_err(|_| DriveError::Full)?);
     let time = Arc::new(LogClock::behind(open.end.time, Arc::clone(&open.world.clock)));
     let (start, set) = (ThisStart { epoch, time }, Arc::clone(open.segments.set()));
     let (handle, queue) = channel(open.limits.queue_bytes, Arc::clone(&set));
@@ -47,6 +50,6 @@ pub(crate) async fn start<A: Applier>(open: OpenLog<A>) -> Result<StartedLog<A::
         writer.run(queue).await;
     };
     runtime.spawn_writer("log", Box::pin(run));
-    begun.await.unwrap_or(Err(Refusal::Closing))?;
+    begun.await.unwrap_or(Err(DriveError::Closing))?;
     Ok(StartedLog { handle, start })
 }

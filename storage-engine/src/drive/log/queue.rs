@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
-use super::{Applier, Proposal, Refusal};
+use super::{Applier, Proposal};
 use crate::drive::set::DriveSet;
-use crate::ports::WriteClass;
+use crate::ports::{DriveError, WriteClass};
 
 /// The most proposals in the queue, in addition to the limit in bytes.
 const ITEMS_MAX: usize = 4_096;
@@ -60,20 +60,20 @@ pub(super) fn channel<T>(
 impl<T> LogHandle<T> {
     /// Queues a proposal; waits while the queue is full. The result is sent through its ticket; an
     /// error is returned only if the proposal is not queued.
-    pub(crate) async fn propose(&self, proposal: Proposal<T>) -> Result<(), Refusal> {
+    pub(crate) async fn propose(&self, proposal: Proposal<T>) -> Result<(), DriveError> {
         self.admit(proposal.class)?;
         let shard = proposal.shard.as_ref().map_or(0, |shard| shard.bytes.len());
         let cost = (proposal.body.len() + shard + ITEM_COST).min(self.budget_bytes);
         let cost = u32::try_from(cost).unwrap_or(u32::MAX);
         let permit = Arc::clone(&self.budget).acquire_many_owned(cost).await;
-        let permit = permit.map_err(|_| Refusal::Closing)?;
+        let permit = permit.map_err(|_| DriveError::Closing)?;
         let item = Item::Proposal { proposal, permit };
-        self.sender.send(item).await.map_err(|_| Refusal::Closing)
+        self.sender.send(item).await.map_err(|_| DriveError::Closing)
     }
 
     /// Whether a write of this class would be accepted now.
-    pub(crate) fn admit(&self, class: WriteClass) -> Result<(), Refusal> {
-        Ok(self.set.members().admit(class)?)
+    pub(crate) fn admit(&self, class: WriteClass) -> Result<(), DriveError> {
+        self.set.members().admit(class)
     }
 
     /// Whether the log writer takes proposals.
@@ -95,7 +95,7 @@ impl<T> LogHandle<T> {
 pub(super) async fn refuse_all<A: Applier>(
     queue: &mut mpsc::Receiver<Item<A::Ticket>>,
     applier: &mut A,
-    why: &Refusal,
+    why: &DriveError,
 ) {
     while let Some(item) = queue.recv().await {
         match item {

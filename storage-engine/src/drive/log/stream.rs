@@ -7,14 +7,14 @@ use coffer_types::{GroupId, WriterEpoch};
 
 use super::copies::{Coming, Copies};
 use super::segments::{GroupTails, LogSegments};
-use super::{LogEnd, LogPlace, Refusal};
+use super::{LogEnd, LogPlace};
 use crate::drive::members::Stamp;
 use crate::format::batch::{BatchBuilder, BatchFields, SealedBatch};
 use crate::format::entries::{GroupSet, MemberRole, Start};
 use crate::format::record::{RecordHead, RecordKind};
 use crate::format::segment::DATA_START;
 use crate::planted::{Planted, PlantedBug};
-use crate::ports::WriteClass;
+use crate::ports::{DriveError, WriteClass};
 
 /// Appends batches to the log.
 pub(super) struct LogStream {
@@ -84,7 +84,7 @@ impl LogStream {
         &mut self,
         (records, cost): (usize, usize),
         mut fill: impl FnMut(&mut Copies, &mut GroupTails) -> T,
-    ) -> Result<Appended<'_, T>, Refusal> {
+    ) -> Result<Appended<'_, T>, DriveError> {
         self.make_room(records, cost).await?;
         loop {
             let (fields, mut tails) = (self.begin_batch(), self.tails.clone());
@@ -114,7 +114,10 @@ impl LogStream {
             self.segments.has_unanswered.store(true, Ordering::Release);
             self.end_segment();
             // "Full" promises that nothing was written, but the next start may find this batch.
-            let unknown = |why| if why == Refusal::DriveFull { Refusal::NotNow } else { why };
+            let unknown = |why| match why {
+                DriveError::Full => DriveError::NotNow("the other drives are full".to_owned()),
+                other => other,
+            };
             self.make_room(records, cost).await.map_err(unknown)?;
         }
     }
@@ -146,7 +149,7 @@ impl LogStream {
 
     /// Opens the next segment if a batch does not fit into the open one, or that is on the wrong
     /// drives by now.
-    async fn make_room(&mut self, records: usize, cost: usize) -> Result<(), Refusal> {
+    async fn make_room(&mut self, records: usize, cost: usize) -> Result<(), DriveError> {
         self.follow_members().await?;
         let own = self.tails.len() + 1;
         let fits = |open: &Copies| {
@@ -165,11 +168,11 @@ impl LogStream {
         self.class = WriteClass::Reserve;
         self.end_segment();
         self.segments.open(next.generation(), next.files(), next.len());
-        if fits(self.open.insert(next)) { Ok(()) } else { Err(Refusal::DriveFull) }
+        if fits(self.open.insert(next)) { Ok(()) } else { Err(DriveError::Full) }
     }
 
     /// Lets go of the segments that are on the wrong drives, if the members have changed.
-    pub(super) async fn follow_members(&mut self) -> Result<(), Refusal> {
+    pub(super) async fn follow_members(&mut self) -> Result<(), DriveError> {
         let set = self.segments.set();
         let stamp = set.members().stamp();
         if stamp == self.stamp {
@@ -195,7 +198,7 @@ impl LogStream {
         Ok(())
     }
 
-    async fn next_segment(&mut self) -> Result<Copies, Refusal> {
+    async fn next_segment(&mut self) -> Result<Copies, DriveError> {
         let set = Arc::clone(self.segments.set());
         // A drive that turns out to be full is not picked again.
         let mut attempts = set.members().pools().count() + usize::from(self.coming.is_some());

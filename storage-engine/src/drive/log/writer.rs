@@ -16,7 +16,7 @@ use super::queue::{Item, refuse_all};
 use super::segments::{GroupTails, LogSegments};
 use super::stream::{Appended, LogStream};
 use super::time::LogClock;
-use super::{Applier, FlushedBatch, FlushedCommand, LogEnd, Proposal, Refusal, Repeated};
+use super::{Applier, FlushedBatch, FlushedCommand, LogEnd, Proposal, Repeated};
 use crate::drive::set::DriveSet;
 use crate::drive::shards::{Location, ShardKey};
 use crate::format::batch::BatchBuilder;
@@ -25,7 +25,7 @@ use crate::format::geometry::{COPY, SHARDS_MAX};
 use crate::format::record::{RecordHead, RecordKind};
 use crate::format::segment::Stream;
 use crate::limits::Limits;
-use crate::ports::{SmallShard, World, WriteClass};
+use crate::ports::{DriveError, SmallShard, World, WriteClass};
 
 /// What is needed to open a log.
 pub(crate) struct OpenLog<A> {
@@ -84,7 +84,7 @@ impl<A: Applier> Writer<A> {
     /// Flushes the first batch, unless that is done: what the last process may not have made
     /// durable, and an `EpochStart` in every group, which closes the node's earlier epochs before
     /// any shard is written.
-    pub(super) async fn begin(&mut self) -> Result<(), Refusal> {
+    pub(super) async fn begin(&mut self) -> Result<(), DriveError> {
         let Some(repeated) = &self.to_begin else { return Ok(()) };
         let (epoch, groups) = (self.start.epoch, self.stream.tails.len());
         let epoch_start = EpochStart { epoch, node: self.node }.encode();
@@ -152,7 +152,7 @@ impl<A: Applier> Writer<A> {
             self.mark().await;
         }
         self.stream.close().await;
-        refuse_all(&mut queue, &mut self.applier, &Refusal::Closing).await;
+        refuse_all(&mut queue, &mut self.applier, &DriveError::Closing).await;
         // The caller may have stopped waiting.
         let _ = done.send(());
     }
@@ -188,7 +188,7 @@ impl<A: Applier> Writer<A> {
         &mut self,
         items: &mut Vec<Queued<A::Ticket>>,
         cost: usize,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), DriveError> {
         self.begin().await?;
         let (term, time) = (self.start.epoch.0.into(), self.start.time.now());
         let size = (items.len() * 2, cost);

@@ -15,8 +15,8 @@ use crate::drive::log::recovery::{
     Damage, Entry, From, ReadBatch, Recovered, RecoveryError, read as recover,
 };
 use crate::drive::log::{
-    Applier, FlushedBatch, GroupTails, LogEnd, LogHandle, LogPlace, LogSegments, LoggedShards,
-    OpenLog, Proposal, Refusal, SmallShard, start,
+    Applier, DriveError, FlushedBatch, GroupTails, LogEnd, LogHandle, LogPlace, LogSegments,
+    LoggedShards, OpenLog, Proposal, SmallShard, start,
 };
 use crate::drive::pool::SegmentPool;
 use crate::drive::reader::SegmentReader;
@@ -49,7 +49,7 @@ struct Events {
     /// Where each batch ends, and how long it is.
     batches: Vec<(LogPlace, u64)>,
     shards: Vec<(ShardKey, Location)>,
-    refused: Vec<(u64, Refusal)>,
+    refused: Vec<(u64, DriveError)>,
 }
 
 struct Recorder(Arc<Mutex<Events>>);
@@ -70,7 +70,7 @@ impl Applier for Recorder {
         }
     }
 
-    fn refuse(&mut self, tickets: Vec<u64>, why: Refusal) {
+    fn refuse(&mut self, tickets: Vec<u64>, why: DriveError) {
         let mut events = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         events.refused.extend(tickets.into_iter().map(|ticket| (ticket, why.clone())));
     }
@@ -224,7 +224,7 @@ impl Log {
         Ok(Self { world, pool, segments, handle, recovered, events, limits, opened })
     }
 
-    pub(super) fn try_propose(&mut self, proposal: Proposal<u64>) -> Result<(), Refusal> {
+    pub(super) fn try_propose(&mut self, proposal: Proposal<u64>) -> Result<(), DriveError> {
         self.world.runtime.run(self.handle.propose(proposal))
     }
 
@@ -254,7 +254,7 @@ impl Log {
         self.events(|events| events.applied.clone())
     }
 
-    pub(super) fn refused(&self) -> Vec<(u64, Refusal)> {
+    pub(super) fn refused(&self) -> Vec<(u64, DriveError)> {
         self.events(|events| events.refused.clone())
     }
 

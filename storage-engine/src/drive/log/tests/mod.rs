@@ -114,7 +114,7 @@ fn a_clean_end_gives_back_what_was_made_ready() {
     // The segment that was written, and the same two as before: one open, one ahead.
     assert_eq!(log.free_segments(), free - 1);
     log.world.runtime.run(log.handle.close());
-    assert_eq!(log.try_propose(proposal(9, 0)), Err(Refusal::Closing));
+    assert_eq!(log.try_propose(proposal(9, 0)), Err(DriveError::Closing));
 }
 
 #[test]
@@ -243,9 +243,9 @@ fn a_flush_error_refuses_and_fences() {
     log.propose(proposal(2, 0));
     log.settle();
     assert_eq!(log.applied(), [1]);
-    assert!(matches!(log.refused()[..], [(2, Refusal::DriveFailed(_))]));
+    assert!(matches!(log.refused()[..], [(2, DriveError::Failed(_))]));
     let flushes = log.world.disk.flushes();
-    assert!(matches!(log.try_propose(proposal(3, 0)), Err(Refusal::DriveFailed(_))));
+    assert!(matches!(log.try_propose(proposal(3, 0)), Err(DriveError::Failed(_))));
     log.settle_for(Duration::from_secs(5));
     assert_eq!(log.world.disk.flushes(), flushes, "never flushed again");
     log.world.runtime.run(log.handle.close());
@@ -273,7 +273,7 @@ fn a_write_error_refuses_and_fences() {
 fn a_failed_drive_is_noticed_by_the_log() {
     let mut log = Log::first(&TestWorld::new());
     log.pool.health().fail("a bulk flush failed");
-    assert!(matches!(log.try_propose(proposal(1, 0)), Err(Refusal::DriveFailed(_))));
+    assert!(matches!(log.try_propose(proposal(1, 0)), Err(DriveError::Failed(_))));
 }
 
 #[test]
@@ -290,7 +290,7 @@ fn a_full_drive_refuses_writes_takes_deletes_and_recovers() {
         number += 1;
         assert!(number < 2000, "it never fills");
     };
-    assert_eq!(refused, Refusal::DriveFull);
+    assert_eq!(refused, DriveError::Full);
     assert_eq!(log.pool.health().failure(), None);
     assert!(number > 50, "{number}");
     for delete in 0..5 {
