@@ -5,7 +5,8 @@
 //! measured and tested runs as the product does.
 
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::{Duration, Instant, SystemTime};
@@ -15,6 +16,9 @@ use coffer_storage_engine::ports::{BlockingTask, Runtime, Task, World};
 use coffer_types::{Clock, Rand, Timestamp};
 use futures::future::{self, BoxFuture, FutureExt};
 use tokio::runtime::Handle;
+
+/// How often a caller is asked whether it still waits for work that it may abandon.
+const ASK_EVERY: Duration = Duration::from_millis(100);
 
 /// Everything that the engine needs from the system. Call it inside the tokio runtime to use.
 pub fn system_world() -> World {
@@ -60,6 +64,27 @@ impl Runtime for TokioRuntime {
     fn spawn_blocking(&self, name: &'static str, work: BlockingTask) {
         tracing::trace!(name, "blocking work begins");
         self.handle.spawn_blocking(work);
+    }
+
+    /// Not on the pool: its threads may all be waiting here.
+    fn run_abandonable(&self, name: &'static str, work: BlockingTask, waits: &dyn Fn() -> bool) {
+        let (work, (running, ended)) =
+            (Arc::new(Mutex::new(Some(work))), mpsc::sync_channel::<()>(0));
+        let run = move || {
+            if let Some(work) = work.lock().ok().and_then(|mut work| work.take()) {
+                work();
+            }
+        };
+        let run_there = run.clone();
+        let spawned = thread::Builder::new().name(name.to_owned()).spawn(move || {
+            run_there();
+            drop(running);
+        });
+        if spawned.is_err() {
+            // The process may have no more threads, which is no fault of a drive.
+            return run();
+        }
+        while ended.recv_timeout(ASK_EVERY) == Err(RecvTimeoutError::Timeout) && waits() {}
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {

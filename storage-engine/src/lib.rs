@@ -41,6 +41,7 @@ mod start;
 mod status;
 mod store;
 mod switch;
+mod sync;
 mod tasks;
 
 pub use check::{CheckReport, check, rebuild_index};

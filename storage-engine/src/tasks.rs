@@ -155,6 +155,11 @@ impl Runtime for Tasks {
         self.shared.below.runtime.spawn_blocking(name, Box::new(counted));
     }
 
+    /// Not counted: its caller is, and what that has abandoned may never end.
+    fn run_abandonable(&self, name: &'static str, work: BlockingTask, waits: &dyn Fn() -> bool) {
+        self.shared.below.runtime.run_abandonable(name, work, waits);
+    }
+
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
         self.shared.below.runtime.sleep(duration)
     }
@@ -176,6 +181,17 @@ pub(crate) async fn apart<R: Send + 'static>(
     let (done, result) = oneshot::channel();
     world.runtime.spawn_writer("start", Box::pin(async move { drop(done.send(task.await)) }));
     result.await.map_err(|_| OpenError::Refused("the store was stopped".to_owned()))
+}
+
+/// The result of blocking work, unless `waits` says no before it is done. Blocks.
+pub(crate) fn abandonable<R: Send + 'static>(
+    runtime: &dyn Runtime,
+    work: impl FnOnce() -> R + Send + 'static,
+    waits: impl Fn() -> bool,
+) -> Option<R> {
+    let (done, mut result) = oneshot::channel();
+    runtime.run_abandonable("drive-call", Box::new(move || drop(done.send(work()))), &waits);
+    result.try_recv().ok()
 }
 
 /// Runs blocking work on a thread that may block, and waits for its result.

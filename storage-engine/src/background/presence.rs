@@ -9,17 +9,21 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use crate::drive::LocalDrive;
 use crate::drive::drives::Absence;
-use crate::drive::health::{Fault, SILENT_MAX};
+use crate::drive::layout;
 use crate::drive::pool::SegmentPool;
 use crate::model::all_groups;
 use crate::ports::Runtime;
 use crate::store::Store;
 
+/// Every so many checks, one of several drives has to flush a byte. Otherwise one that hangs or is
+/// read-only would pass for healthy as long as it gets no data.
+const PROBE_EVERY: u32 = 5;
+
 /// Checks until the drive has failed, for this or any other reason. This does not wait for a check
 /// that takes long, but begins no other one until it has ended.
 pub(crate) async fn watch(pool: Arc<SegmentPool>, runtime: Arc<dyn Runtime>, every: Duration) {
     let mut last: Option<oneshot::Receiver<()>> = None;
-    while pool.health().failure().is_none() {
+    for turn in (1..=PROBE_EVERY).cycle().take_while(|_| !pool.has_failed()) {
         runtime.sleep(every).await;
         pool.listen();
         if last.as_mut().is_some_and(|last| last.try_recv() == Err(TryRecvError::Empty)) {
@@ -31,7 +35,10 @@ pub(crate) async fn watch(pool: Arc<SegmentPool>, runtime: Arc<dyn Runtime>, eve
         let look = move || {
             let asked = pool.ask();
             // The result is recorded in the drive's health.
-            let _ = pool.look();
+            if pool.look().is_ok() && turn == PROBE_EVERY && pool.is_one_of_many() {
+                let probed = pool.timed(|| layout::probe(&*pool.world().file_system, pool.paths()));
+                probed.unwrap_or_else(|error| pool.judge("a test write", &error));
+            }
             drop((asked, done));
         };
         runtime.spawn_blocking("presence", Box::new(look));
@@ -41,22 +48,18 @@ pub(crate) async fn watch(pool: Arc<SegmentPool>, runtime: Arc<dyn Runtime>, eve
 /// Draws the consequences when one of several drives fails or hangs.
 pub(super) async fn watch_all(store: Store) {
     loop {
-        fail_hung(&store);
+        for pool in store.drives().members().pools() {
+            let (set, clock) = (Arc::downgrade(store.drives().set()), store.world().clock.clone());
+            pool.health().review_by(move || {
+                set.upgrade().inspect(|set| set.members().fail_hung(clock.monotonic()));
+            });
+        }
+        store.drives().members().fail_hung(store.world().clock.monotonic());
         for (slot, error) in all_groups().flat_map(|it| store.index(it).mirror().take_errors()) {
             store.drives().members().pool(slot).inspect(|pool| pool.judge("an index", &error));
         }
         store.drives().all().iter().for_each(|drive| note_failure(&store, drive));
         store.sleep(store.limits().look_every / 4).await;
-    }
-}
-
-/// Gives up the drives that do not answer, if enough others do. If most are slow, the machine is.
-fn fail_hung(store: &Store) {
-    let (members, now) = (store.drives().members(), store.world().clock.monotonic());
-    let silent = |least| members.in_service().filter(move |it| it.health().silence(now) >= least);
-    if members.can_spare(&silent(SILENT_MAX / 4).map(|pool| pool.slot()).collect::<Vec<_>>()) {
-        let why = format!("it has not answered for {} s", SILENT_MAX.as_secs());
-        silent(SILENT_MAX).for_each(|pool| pool.health().fail_as(Fault::Hung, why.clone()));
     }
 }
 

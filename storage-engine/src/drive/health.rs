@@ -12,11 +12,11 @@
 //! writers only wait and return no error.
 
 use std::collections::BTreeSet;
-use std::io;
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
+use std::{fmt, io};
 
 use futures::future::{Either, select};
 
@@ -44,6 +44,7 @@ impl Fault {
         match error.kind() {
             io::ErrorKind::NotFound => Self::Gone,
             io::ErrorKind::ReadOnlyFilesystem => Self::ReadOnly,
+            io::ErrorKind::TimedOut => Self::Hung,
             _ => Self::Io,
         }
     }
@@ -57,6 +58,16 @@ pub struct DriveHealth {
     lost: Arc<Switch>,
     hindrance: Arc<Mutex<Option<String>>>,
     unanswered: Arc<Unanswered>,
+    review: Arc<OnceLock<Review>>,
+}
+
+/// Fails the drive if it hangs while the others answer.
+struct Review(Box<dyn Fn() + Send + Sync>);
+
+impl fmt::Debug for Review {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Review")
+    }
 }
 
 /// Calls that the drive has not answered yet: when each began, and its number.
@@ -165,6 +176,22 @@ impl DriveHealth {
     /// For how long the oldest call has not been answered.
     pub(crate) fn silence(&self, now: Duration) -> Duration {
         self.unanswered.calls().first().map_or(Duration::ZERO, |call| now.saturating_sub(call.0))
+    }
+
+    /// Says how it is decided that the drive hangs, once other drives can stand in for it.
+    pub(crate) fn review_by(&self, review: impl Fn() + Send + Sync + 'static) {
+        self.review.get_or_init(|| Review(Box::new(review)));
+    }
+
+    /// Whether other drives can stand in for it.
+    pub(crate) fn may_be_given_up(&self) -> bool {
+        self.review.get().is_some()
+    }
+
+    /// Decides now whether it hangs. For callers that block: they may hold up the task that usually
+    /// does so.
+    pub(crate) fn review(&self) {
+        self.review.get().inspect(|review| review.0());
     }
 
     /// What hinders the drive now.

@@ -7,6 +7,7 @@ use coffer_types::ExtentId;
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use tokio::sync::Semaphore;
 
 use super::buffers::Buffers;
 use super::bulk::Bulk;
@@ -14,7 +15,7 @@ use super::compaction::Compactor;
 use super::layout::DrivePaths;
 use super::log::LogSegments;
 use super::pool::SegmentPool;
-use super::read::{PIECE, Reader};
+use super::read::{PIECE, Reader, THREADS_MAX};
 use super::shards::{ShardIndex, ShardIndexError};
 use crate::error::chain;
 use crate::format::roster::Slot;
@@ -61,6 +62,7 @@ impl LocalDrive {
                 shards: Arc::clone(shards),
                 runtime: Arc::clone(&world.runtime),
                 streams: Arc::default(),
+                threads: Arc::new(Semaphore::new(THREADS_MAX)),
                 buffers: Buffers::new(PIECE),
             },
         }

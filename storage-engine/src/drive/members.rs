@@ -4,7 +4,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
+use super::health::{Fault, SILENT_MAX};
 use super::placement;
 use super::pool::SegmentPool;
 use crate::format::roster::{Roster, Slot};
@@ -94,6 +96,15 @@ impl Members {
     pub(crate) fn can_spare(&self, slots: &[Slot]) -> bool {
         let left = self.roster.counted().filter(|slot| self.serves(*slot) && !slots.contains(slot));
         left.count() >= self.needed()
+    }
+
+    /// Gives up the drives that do not answer, if enough others do. If most are slow, the machine is.
+    pub(crate) fn fail_hung(&self, now: Duration) {
+        let silent = |least| self.in_service().filter(move |it| it.health().silence(now) >= least);
+        if self.can_spare(&silent(SILENT_MAX / 4).map(|pool| pool.slot()).collect::<Vec<_>>()) {
+            let why = || format!("it has not answered for {} s", SILENT_MAX.as_secs());
+            silent(SILENT_MAX).for_each(|pool| pool.health().fail_as(Fault::Hung, why()));
+        }
     }
 
     fn needed(&self) -> usize {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use coffer_types::ExtentId;
 use futures::stream::{self, Stream};
-use tokio::sync::oneshot;
+use tokio::sync::{Semaphore, oneshot};
 
 use super::buffers::{Buffer, Buffers};
 use super::pool::SegmentPool;
@@ -28,6 +28,8 @@ const STREAM_BLOCKS: usize = 4;
 pub(super) const PIECE: usize = STREAM_BLOCKS * BLOCK_LEN;
 /// Blocks read at once for all streams together: if there are many, each reads less at a time.
 const ALL_BLOCKS: usize = 512;
+/// Threads that may wait for one of several drives. If it hangs, the others still need some.
+pub(super) const THREADS_MAX: usize = 24;
 /// How often a place is looked up before giving up. After the second time, it is looked up again
 /// only if it has changed.
 pub(super) const LOOKUPS: usize = 8;
@@ -41,6 +43,7 @@ pub(crate) struct Reader {
     pub(super) buffers: Arc<Buffers>,
     /// Its reference count approximates the number of streams: each one holds a clone.
     pub(super) streams: Arc<()>,
+    pub(super) threads: Arc<Semaphore>,
 }
 
 impl Reader {
@@ -184,8 +187,13 @@ impl Reader {
         if read == cut.len {
             return Ok(bytes);
         }
+        let (mut thread, pool) = (None, Arc::clone(&self.pool));
+        if pool.is_one_of_many() {
+            thread = Arc::clone(&self.threads).acquire_owned().await.ok();
+        }
         let (done, answer) = oneshot::channel();
         let work = move || {
+            let _asked = thread.as_ref().map(|_| pool.ask());
             let result = file.read_exact_at(&mut bytes.as_mut()[read..], at + read as u64);
             // The reader may be gone.
             let _ = done.send(result.map(|()| bytes));

@@ -13,7 +13,7 @@ mod stripes;
 mod write;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use coffer_types::{ExtentId, WriterEpoch};
 use futures::future::join_all;
@@ -24,6 +24,7 @@ use crate::drive::drives::Drives;
 use crate::index::Index;
 use crate::limits::Limits;
 use crate::ports::{Drive, DriveError, WriteClass};
+use crate::sync::lock;
 
 pub(crate) use census::Census;
 pub use census::{Moving, Redundancy, Tally};
@@ -223,8 +224,4 @@ impl Extents {
     pub(crate) fn is_in_demand(&self) -> bool {
         self.had_request.swap(false, Ordering::Relaxed)
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -6,7 +6,7 @@
 
 use std::io::{self, IoSlice};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use arc_swap::ArcSwap;
 
@@ -14,6 +14,7 @@ use super::open::{replace, sync_parent, with_suffix};
 use crate::format::roster::Slot;
 use crate::planted::{Planted, PlantedBug};
 use crate::ports::{File, FileSystem};
+use crate::sync::lock;
 
 /// Bytes that are copied while writes wait.
 const CHUNK: usize = 64 << 10;
@@ -187,10 +188,6 @@ impl Mirror {
         }
         result
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl File for Mirror {

@@ -28,6 +28,14 @@ pub trait Runtime: Send + Sync + Debug + 'static {
     /// through a channel.
     fn spawn_blocking(&self, name: &'static str, work: BlockingTask);
 
+    /// Blocks until `work` is done, or until `waits`, which is asked several times a second, says
+    /// no. The work then goes on by itself: a call to a drive that hangs cannot be interrupted. A
+    /// runtime without threads does the work at once, on the caller's.
+    fn run_abandonable(&self, name: &'static str, work: BlockingTask, waits: &dyn Fn() -> bool) {
+        let _ = (name, waits);
+        work();
+    }
+
     /// Completes after this duration.
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()>;
 

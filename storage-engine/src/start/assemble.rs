@@ -51,6 +51,9 @@ impl<'a> Folders<'a> {
         let (drives, empty, absent, unreadable) = Default::default();
         let mut all = Self { world, limits, drives, empty, absent, unreadable };
         for (at, root) in named.iter().enumerate() {
+            // Without the only folder that is named, not even the others are known.
+            let folder = all.folder(root);
+            let content = if named.len() > 1 { folder.content_in_time() } else { folder.content() };
             let is_same = |other: &&PathBuf| {
                 let ids = fs.folder_id(other).ok().zip(fs.folder_id(root).ok());
                 ids.map_or_else(|| fs.absolute(other) == fs.absolute(root), |(a, b)| a == b)
@@ -62,7 +65,7 @@ impl<'a> Folders<'a> {
                     root.display()
                 ));
             }
-            match all.folder(root).content() {
+            match content {
                 Ok(Content::Drive(identity)) => all.add(root, *identity)?,
                 Ok(Content::Empty) => all.empty.push(root.clone()),
                 Ok(Content::Absent) => all.absent.push(root.clone()),
@@ -103,7 +106,7 @@ impl<'a> Folders<'a> {
 
     /// A member that is where the roster says. Not if any has moved: it may be a copy of the store,
     /// which must not meet the drives of the original.
-    fn unnamed(&self) -> Option<(PathBuf, Identity)> {
+    fn unnamed(&mut self) -> Option<(PathBuf, Identity)> {
         let roster = self.newest()?.roster;
         let seat = |id| roster.seat(roster.slot(id)?);
         let has_moved = |(root, it): &(PathBuf, Identity)| {
@@ -111,13 +114,27 @@ impl<'a> Folders<'a> {
                 .is_some_and(|seat| self.world.file_system.absolute(root) != Path::new(&seat.path))
         };
         let ids = roster.slots().map(|slot| roster.drives[usize::from(slot)]);
-        let mut unnamed =
+        let unnamed =
             ids.filter(|id| self.drives.iter().all(|it| it.1.drive != *id && !has_moved(it)));
-        unnamed.find_map(|id| {
-            let root = PathBuf::from(&seat(id)?.path);
-            let Ok(Content::Drive(found)) = self.folder(&root).content() else { return None };
-            (found.drive == id).then_some((root, *found))
-        })
+        let unnamed: Vec<_> =
+            unnamed.filter_map(|id| Some((id, PathBuf::from(&seat(id)?.path)))).collect();
+        for (id, root) in unnamed {
+            if self.error_in(&root).is_some() {
+                continue;
+            }
+            match self.folder(&root).content_in_time() {
+                Ok(Content::Drive(found)) if found.drive == id => return Some((root, *found)),
+                Ok(_) => {}
+                Err(error) => self.unreadable.push((root, error)),
+            }
+        }
+        None
+    }
+
+    /// Why the folder with this absolute path could not be read.
+    fn error_in(&self, path: &Path) -> Option<&DriveRefused> {
+        let is_it = |root: &Path| self.world.file_system.absolute(root) == path;
+        self.unreadable.iter().find(|(root, _)| is_it(root)).map(|(_, error)| error)
     }
 
     /// The identity with the newest roster, and in it the highest numbers that any drive has.
@@ -234,12 +251,8 @@ impl<'a> Folders<'a> {
     }
 
     fn why_missing(&self, path: &str) -> (Fault, String) {
-        let is_it = |root: &Path| self.world.file_system.absolute(root) == Path::new(path);
-        let error = self.unreadable.iter().find(|(root, _)| is_it(root));
-        error.map_or_else(
-            || (Fault::Gone, "it was not found at the start".to_owned()),
-            |(_, it)| why_unusable(it),
-        )
+        let not_found = || (Fault::Gone, "it was not found at the start".to_owned());
+        self.error_in(Path::new(path)).map_or_else(not_found, why_unusable)
     }
 
     /// The key that is given, or else that of any drive.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::StartReport;
 use super::assemble::{check_history, check_log, has_left, why_unusable};
@@ -267,7 +268,7 @@ pub(super) fn sit(world: &crate::ports::World, roster: &mut Roster, pool: &Segme
 /// Takes drives back that have returned to their folders, and lets go of those that have left.
 pub(super) async fn watch(store: Store) {
     let (every, mut returns) =
-        (store.limits().look_every * RETURN_AFTER, BTreeMap::<Slot, u32>::new());
+        (store.limits().look_every * RETURN_AFTER, BTreeMap::<Slot, Arc<AtomicU32>>::new());
     loop {
         store.sleep(store.limits().look_every).await;
         let (roster, now) =
@@ -275,9 +276,15 @@ pub(super) async fn watch(store: Store) {
         close_unneeded(&store);
         let absences = store.drives().absences().clone();
         for (slot, absence) in absences.into_iter().filter(|(slot, _)| roster.has(*slot)) {
-            let returns = returns.entry(slot).or_default();
-            if now >= absence.since + every * (1 << (*returns).min(10)) {
-                *returns += u32::from(try_again(&store, slot, roster.names([slot]).into()).await);
+            // Each drive is tried by a task of its own, because it may hang; the task has a clone.
+            let returns = Arc::clone(returns.entry(slot).or_default());
+            let wait = every * (1 << returns.load(Ordering::Relaxed).min(10));
+            if Arc::strong_count(&returns) == 2 && now >= absence.since + wait {
+                let (own, root) = (store.clone(), roster.names([slot]).into());
+                let attempt = async move {
+                    returns.fetch_add(try_again(&own, slot, root).await.into(), Ordering::Relaxed);
+                };
+                store.world().runtime.spawn("return", background::until_closing(&store, attempt));
             }
         }
     }

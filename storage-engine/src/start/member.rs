@@ -43,9 +43,11 @@ impl LoadMember<'_> {
         report: &mut StartReport,
     ) -> Result<(Member, bool, Option<Loss>), OpenError> {
         let Self { limits, rebuild, only_checks, .. } = self;
-        let world = World { file_system: Arc::new(drive.folder.clone()), ..self.world.clone() };
+        let health = DriveHealth::default();
+        let folder = drive.folder.watched(self.world, &health, &drive.lock);
+        let world = World { file_system: Arc::new(folder), ..self.world.clone() };
         make_folders(&world, &drive.paths)?;
-        let pool = SegmentPool::open(&world, &drive, limits, DriveHealth::default());
+        let pool = SegmentPool::open(&world, &drive, limits, health);
         let pool = Arc::new(pool.map_err(|error| refused(&error))?.seated(slot, drive.lock));
         pool.reserve_bytes(limits.reserve_bytes());
         let (shards, loss) =

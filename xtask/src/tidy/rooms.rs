@@ -17,7 +17,7 @@ const ENGINE: &str = "storage-engine/src/";
 /// The rooms by floor, the lowest first.
 const FLOORS: &[&[&str]] = &[
     // Values, and what needs nothing but them.
-    &["damage", "encryption", "error", "limits", "model", "planted", "read_gate", "switch"],
+    &["damage", "encryption", "error", "limits", "model", "planted", "read_gate", "switch", "sync"],
     // Bytes on disk, the world as traits, and what needs only these.
     &["format", "md5", "ports", "shadow", "tasks"],
     // What holds rows and bytes.

@@ -22,8 +22,10 @@ use std::sync::Arc;
 
 use coffer_types::DriveId;
 
+use super::index_file::{IndexFile, Waiting};
 use super::{DrivePaths, named_drive};
-use crate::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Space};
+use crate::drive::health::DriveHealth;
+use crate::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Space, World};
 
 /// The folder of a drive that this process has locked.
 #[derive(Clone, Debug)]
@@ -32,6 +34,7 @@ pub struct Folder {
     paths: DrivePaths,
     id: FolderId,
     drive: DriveId,
+    indexes: Option<Arc<Waiting>>,
 }
 
 /// Why a check did not find the drive.
@@ -53,7 +56,18 @@ impl Folder {
         drive: DriveId,
     ) -> io::Result<Self> {
         let id = below.folder_id(paths.root())?;
-        Ok(Self { below: Arc::clone(below), paths: paths.clone(), id, drive })
+        Ok(Self { below: Arc::clone(below), paths: paths.clone(), id, drive, indexes: None })
+    }
+
+    /// The same folder, whose index files are not waited for once the drive is given up.
+    pub(crate) fn watched(
+        &self,
+        world: &World,
+        health: &DriveHealth,
+        lock: &Arc<dyn FileLock>,
+    ) -> Self {
+        let (world, health, lock) = (world.clone(), health.clone(), Arc::downgrade(lock));
+        Self { indexes: Some(Arc::new(Waiting { world, health, lock })), ..self.clone() }
     }
 
     /// Checks that the path leads to this folder, that this drive is still in it, and that the file
@@ -119,7 +133,10 @@ impl FileSystem for Folder {
         let file = self.below.open(path, mode)?;
         // Checked after opening, which proves that the file was opened in this folder.
         self.reach()?;
-        Ok(file)
+        Ok(match self.indexes.as_ref().filter(|_| path.starts_with(self.paths.indexes())) {
+            Some(waiting) => Arc::new(IndexFile::new(file, Arc::clone(waiting))),
+            None => file,
+        })
     }
 
     fn create_dir(&self, path: &Path) -> io::Result<()> {

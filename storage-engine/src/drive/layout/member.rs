@@ -4,13 +4,16 @@ use std::io;
 use std::path::Path;
 
 use super::identity::{Found, Search};
-use super::{DrivePaths, OpenDrive, OpenedDrive, PROBE, STORE_KEY, replace_file};
+use super::{DrivePaths, OpenDrive, OpenedDrive, STORE_KEY, replace_file};
 use crate::drive::DriveRefused;
 use crate::format::identity::Identity;
 use crate::format::store_key::{StoreKey, StoreKeyId};
 use crate::limits::Limits;
 use crate::ports::World;
+use crate::tasks::abandonable;
 
+/// A start waits for a drive as long as so many checks of a folder take. Disks have to spin up.
+const PATIENCE: u32 = 30;
 /// The reserve, the segments that writers hold, and some for data.
 const SEGMENTS_MIN: u64 = 12;
 
@@ -55,6 +58,26 @@ impl MemberFolder<'_> {
         }
     }
 
+    /// The same, but a drive that hangs, if only in writes, is an error.
+    pub(crate) fn content_in_time(&self) -> Result<Content, DriveRefused> {
+        let (world, root, limits) = (self.world.clone(), self.root.to_owned(), self.limits.clone());
+        let look = move || {
+            let folder = MemberFolder { world: &world, root: &root, limits: &limits };
+            let content = folder.content();
+            if let Ok(Content::Drive(_)) = content {
+                // Any answer will do: a check reads drives that are read-only.
+                let _ = folder.probe();
+            }
+            content
+        };
+        let (clock, patience) = (&self.world.clock, self.limits.look_every * PATIENCE);
+        let until = clock.monotonic() + patience;
+        abandonable(&*self.world.runtime, look, || clock.monotonic() < until).unwrap_or_else(|| {
+            let why = format!("it has not answered for {} s", patience.as_secs());
+            Err(DriveRefused::io("access", self.root)(io::Error::new(io::ErrorKind::TimedOut, why)))
+        })
+    }
+
     pub(crate) fn create(&self) -> Result<(), DriveRefused> {
         super::create_root(&*self.world.file_system, &DrivePaths::new(self.root))
     }
@@ -85,8 +108,7 @@ impl MemberFolder<'_> {
 
     /// Tries whether it can be written to and flushed.
     pub(crate) fn probe(&self) -> io::Result<()> {
-        replace_file(&*self.world.file_system, self.root, PROBE, PROBE.as_bytes())?;
-        self.world.file_system.remove_file(&self.root.join(PROBE))
+        super::probe(&*self.world.file_system, &DrivePaths::new(self.root))
     }
 
     /// Opens it as a drive of the store that `other` belongs to.

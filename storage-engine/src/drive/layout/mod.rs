@@ -6,6 +6,7 @@
 //! log.end         how far the log was durable at the last clean stop
 //! store.key       the key that seals secrets, unless it is given from outside
 //! lock            locked in addition to the folder itself
+//! probe           one of several drives shows with it that it takes writes
 //! credentials*    reserved for the server
 //! endpoints       written by the server while it runs
 //! restore.unfinished   exists while a backup is restored to the folder
@@ -29,6 +30,7 @@
 
 pub(super) mod folder;
 mod identity;
+mod index_file;
 mod lost_key;
 pub(crate) mod member;
 pub(super) mod new_segment;
@@ -180,7 +182,7 @@ pub struct OpenedDrive {
     /// Its folder, which checks that the path still leads to it.
     pub folder: Folder,
     /// Keeps other processes out.
-    pub lock: Box<dyn FileLock>,
+    pub lock: Arc<dyn FileLock>,
 }
 
 /// Opens the drive in a folder. A folder without a drive is formatted first, if that is allowed and
@@ -233,7 +235,7 @@ fn open_beside(
     };
     let folder = Folder::of(&world.file_system, &paths, identity.drive)
         .map_err(DriveRefused::io("access", paths.root()))?;
-    Ok(OpenedDrive { paths, identity, store_key, formatted, mended, folder, lock })
+    Ok(OpenedDrive { paths, identity, store_key, formatted, mended, folder, lock: lock.into() })
 }
 
 /// Refuses a folder without a drive, before anything is created in it.
@@ -275,6 +277,19 @@ pub fn replace_file(
     drop(file);
     fs.rename(&temporary, &folder.join(name))?;
     fs.sync_dir(folder)
+}
+
+/// Tries whether a drive can be written to and flushed. Several processes may do so at once.
+pub(crate) fn probe(fs: &dyn FileSystem, paths: &DrivePaths) -> io::Result<()> {
+    let path = paths.root().join(PROBE);
+    let file = match fs.open(&path, OpenMode::CreateNew) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+            fs.open(&path, OpenMode::ReadWrite)
+        }
+        created => created,
+    }?;
+    file.write_all_at(&mut [IoSlice::new(b"\n")], 0)?;
+    file.sync_data()
 }
 
 /// Refuses a folder without a formed drive if it holds foreign files: anything but what an

@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::{SegmentPool, lock};
+use super::SegmentPool;
 use crate::drive::layout;
 use crate::format::identity::Identity;
 use crate::format::roster::{Roster, Slot};
 use crate::ports::{FileLock, Space, World};
+use crate::sync::lock;
 
 #[derive(Debug)]
 pub(super) struct Membership {
@@ -22,7 +23,7 @@ pub(super) struct Membership {
     identity: Mutex<Identity>,
     /// As long as anybody has the pool, the drive cannot be opened again: not even by this process,
     /// and not while a call to it hangs.
-    lock: Mutex<Option<Box<dyn FileLock>>>,
+    lock: Mutex<Option<Arc<dyn FileLock>>>,
     space: Mutex<Space>,
     /// A moving average.
     latency_micros: AtomicU64,
@@ -44,7 +45,7 @@ impl Membership {
 
 impl SegmentPool {
     /// Gives the pool its slot, and the lock of its folder.
-    pub(crate) fn seated(mut self, slot: Slot, lock: Box<dyn FileLock>) -> Self {
+    pub(crate) fn seated(mut self, slot: Slot, lock: Arc<dyn FileLock>) -> Self {
         (self.membership.slot, self.membership.lock) = (slot, Mutex::new(Some(lock)));
         self
     }

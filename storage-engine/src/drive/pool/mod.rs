@@ -35,7 +35,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IoSlice};
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 
 use coffer_types::DriveId;
 
@@ -53,6 +53,7 @@ use crate::format::{FormatError, Generation, SegmentRef};
 use crate::limits::{Limits, PAGE_LEN};
 use crate::planted::{Planted, PlantedBug};
 use crate::ports::{File, World, WriteClass};
+use crate::sync::lock;
 
 /// Why no segment could be acquired.
 #[derive(Debug, thiserror::Error)]
@@ -598,11 +599,6 @@ impl SegmentPool {
     fn state(&self) -> MutexGuard<'_, State> {
         lock(&self.state)
     }
-}
-
-/// No state is left half changed by a panic: every change under these locks is one assignment.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl State {
