@@ -75,7 +75,11 @@ pub(crate) fn note_failure(store: &Store, drive: &Arc<LocalDrive>) {
     all_groups().for_each(|group| store.index(group).mirror().leave(slot));
     store.dump_book().forget(slot);
     if store.drives().members().roster.has(slot) && !absences.contains_key(&slot) {
-        let why = if health.is_lost() { "its folder was moved, deleted or unmounted" } else { why };
+        let why = if health.is_lost() {
+            "it was moved or unmounted, or its files were deleted or truncated"
+        } else {
+            why
+        };
         tracing::error!(drive = %drive.paths().root().display(), why, "a drive is out of service");
         let since = store.world().clock.monotonic();
         absences.insert(slot, Absence { fault, why: why.to_owned(), since });

@@ -1,5 +1,5 @@
-//! The scrub: reads every stored extent and every dump from the device, so that rot is found while
-//! a backup still has the bytes.
+//! The scrub: reads every stored extent, every dump and the log from the device, so that rot is found
+//! while another drive or a backup still has the bytes.
 //!
 //! A pass follows each group's table of extents, not the drive's own index: so it also finds what
 //! the drive has lost altogether. Ids ascend, so that is about the order in which bytes were
@@ -166,6 +166,9 @@ fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError
     let most = (limits.sweep_rows, STEP_FRAGMENTS * limits.fragment_max as u64);
     let extents = Extent::page(&view, group, (running.after, running.before), most)?;
     drop(view);
+    if group == GroupId::SYSTEM {
+        verify_log(store)?;
+    }
     for drive in store.drives().serving() {
         if extents.is_empty() {
             verify_dumps(store, drive.pool(), group)?;
@@ -204,6 +207,16 @@ fn verify_shards(
                 drive.shards().note_missing(id, group)?;
             }
         }
+    }
+    Ok(())
+}
+
+/// The indexes have all that the log has, so dumps take the place of a segment that is damaged.
+fn verify_log(store: &Store) -> Result<(), JobError> {
+    for path in store.local().log.segments.verify(|| !store.is_closing())? {
+        let segment = path.display();
+        tracing::warn!(%segment, "the log is damaged and is replaced by dumps: check the drive");
+        store.extents().count_again();
     }
     Ok(())
 }

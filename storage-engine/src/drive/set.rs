@@ -120,6 +120,10 @@ impl DriveSet {
         self.update(false, |members| drop(members.pools.remove(&slot)));
     }
 
+    pub(super) fn durable(&self) -> u64 {
+        self.durable.load(Ordering::SeqCst)
+    }
+
     pub(super) fn note_durable(&self, sequence: u64) {
         self.durable.store(sequence, Ordering::SeqCst);
     }
@@ -177,7 +181,7 @@ impl DriveSet {
             let (mut roster, serving) = (members.roster.clone(), members.in_service().count());
             members.may_write()?;
             if members.is_left_alone() {
-                roster.go_on_with(self.durable.load(Ordering::SeqCst), |slot| members.serves(slot));
+                roster.go_on_with(self.durable(), |slot| members.serves(slot));
             } else if !turn.is_unsettled {
                 return Ok(members);
             }

@@ -312,6 +312,35 @@ fn a_mirror_goes_on_alone_and_takes_the_other_drive_back() {
 }
 
 #[test]
+fn damage_to_a_copy_of_the_log_is_mended_before_the_other_drive_goes() {
+    for is_cut in [false, true] {
+        let mut site = Site::on("a b");
+        site.server.announce("damaged");
+        // Empty objects have no shards, so only the log has them.
+        (0..50).for_each(|it| assert_eq!(site.ask("PUT", &it.to_string(), b"").status, 200));
+        site.until_healthy(2);
+        for log in segments(&site.at("b")).iter().filter(|it| it.purpose == SegmentUse::Log) {
+            let harm = if is_cut {
+                "truncate -s 12K "
+            } else {
+                "dd if=/dev/zero conv=notrunc seek=24 count=400 of="
+            };
+            site.shell(&format!("{harm}b/seg/{:08x}.seg", log.id));
+        }
+        if is_cut {
+            site.until_away(&["/b"]);
+        } else {
+            site.output("scrub");
+        }
+        site.until_healthy(2);
+        site.server.kill();
+        site.destroy("a");
+        site.serve("b --accept-degraded");
+        (0..50).for_each(|it| assert_eq!(site.ask("GET", &it.to_string(), b"").status, 200));
+    }
+}
+
+#[test]
 fn cut_segments_and_a_deleted_key_are_written_again_and_a_failed_drive_is_closed() {
     let mut site = Site::on("a b");
     let content = pattern(1, 3_000_000);

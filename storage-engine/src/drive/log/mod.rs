@@ -38,6 +38,7 @@ mod stream;
 #[cfg(test)]
 mod tests;
 mod time;
+mod verify;
 mod writer;
 
 use bytes::Bytes;

@@ -509,11 +509,18 @@ impl<E> Walk<'_, '_, E> {
         if let Some(reader) = self.readers.get(reader) {
             self.recovered.place = (reader.header.segment, offset);
         }
-        let mut tails: BTreeMap<_, _> = self.recovered.end.tails.clone();
+        let last = self.last.filter(|_| segments.set().is_many());
+        let end = &mut self.recovered.end;
+        end.doubtful = last.and_then(|(reader, at)| self.readers[reader].doubtful(at));
+        let mut tails: BTreeMap<_, _> = end.tails.clone();
+        let mut sequence = end.doubtful.as_ref().map_or(end.sequence, |batch| batch.after);
         for reader in self.readers.iter().rev() {
-            let before = reader.tails_before();
+            let (before, first) = (reader.tails_before(), reader.next(DATA_START));
+            let is_kept = first.as_ref().is_some_and(|(_, head)| head.first_sequence <= sequence);
+            let last = (&tails, if is_kept { sequence } else { 0 });
+            sequence = first.map_or(0, |(_, head)| head.durable_sequence.min(sequence));
             if reader.header.state != SegmentState::Retired {
-                segments.close(reader.generation(), reader.files(), reader.header.len, &tails);
+                segments.close(reader.generation(), reader.files(), reader.header.len, last);
                 if !segments.set().is_many() {
                     // Its first batch may be damaged: then no dump is known to be missing.
                     segments.note_retired(tails.keys().map(|group| (*group, 0)));
@@ -524,9 +531,6 @@ impl<E> Walk<'_, '_, E> {
                 tails = before;
             }
         }
-        let last = self.last.filter(|_| segments.set().is_many());
-        self.recovered.end.doubtful =
-            last.and_then(|(reader, at)| self.readers[reader].doubtful(at));
         self.recovered
     }
 }

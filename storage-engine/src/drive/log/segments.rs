@@ -1,12 +1,15 @@
 //! The segments of the log, and the commands for which each of them must be kept.
 
 use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use coffer_types::GroupId;
 use futures::future::OptionFuture;
 
+use super::verify::has_batches;
 use crate::drive::pool::SegmentPool;
 use crate::drive::set::DriveSet;
 use crate::format::roster::Slot;
@@ -40,6 +43,8 @@ struct Entry {
     len: u64,
     /// `None` while the writer has it open.
     last: Option<BTreeMap<GroupId, u64>>,
+    /// Once it is closed, the last sequence that each copy must have; 0 for none.
+    sequence: u64,
 }
 
 /// The log segments that are not retired, by generation: in log order.
@@ -80,7 +85,7 @@ impl LogSegments {
     pub(in crate::drive) fn open(&self, generation: u64, files: Files, len: u64) {
         // Only the first call changes it.
         let _ = self.first.compare_exchange(0, generation, Ordering::AcqRel, Ordering::Acquire);
-        self.lock().insert(generation, Entry { files, len, last: None });
+        self.lock().insert(generation, Entry { files, len, last: None, sequence: 0 });
     }
 
     /// The first batch of an open segment is durable.
@@ -100,25 +105,59 @@ impl LogSegments {
         generation: u64,
         files: Files,
         len: u64,
-        tails: &GroupTails,
+        (tails, sequence): (&GroupTails, u64),
     ) {
         let last = tails.iter().map(|(group, (_, index))| (*group, *index)).collect();
-        self.lock().insert(generation, Entry { files, len, last: Some(last) });
+        self.lock().insert(generation, Entry { files, len, last: Some(last), sequence });
     }
 
     /// Takes note of the log segments of one of several drives. Those that are not a part of the
     /// log, because they were abandoned or the others have let them go, retire with the next ones.
     pub(crate) fn adopt(&self, pool: &SegmentPool) {
-        let headers = pool.segments().into_iter().filter(|info| !info.free);
-        for header in headers.filter_map(|info| info.header.ok()) {
+        let mut entries = self.lock();
+        // It may have lost files while it was away.
+        entries.values_mut().for_each(|entry| _ = entry.files.remove(&pool.slot()));
+        for info in pool.segments().into_iter().filter(|info| !info.free) {
+            let Ok(header) = info.header else { continue };
             if header.stream == Some(Stream::Log) && header.state != SegmentState::Retired {
-                let stale =
-                    Entry { files: Files::new(), len: header.len, last: Some(BTreeMap::new()) };
-                let mut entries = self.lock();
+                let (files, last) = (Files::new(), Some(BTreeMap::new()));
+                let stale = Entry { files, len: header.len, last, sequence: 0 };
                 let entry = entries.entry(header.generation.counter).or_insert(stale);
                 entry.files.insert(pool.slot(), header.segment);
+                if info.missing > 0 {
+                    self.distrust(header.generation.counter);
+                }
             }
         }
+    }
+
+    /// Reads every copy of the log from its device, as long as `goes_on` says so. A segment with a
+    /// damaged copy is let go like one that has lost a copy. Returns the damaged files. Blocks.
+    pub(crate) fn verify(&self, goes_on: impl Fn() -> bool) -> io::Result<Vec<PathBuf>> {
+        // In this order, so that the open segment has at least what is asked of it.
+        let (durable, begun) = (self.set.durable(), self.begun.load(Ordering::Acquire));
+        let wanted = |(&generation, entry): (&u64, &Entry)| {
+            let is_written = entry.last.is_none() && generation <= begun;
+            (generation, entry.files.clone(), if is_written { durable } else { entry.sequence })
+        };
+        let (all, mut damaged) = (self.lock().iter().map(wanted).collect::<Vec<_>>(), Vec::new());
+        for (generation, files, sequence) in all.into_iter().filter(|it| it.2 > 0) {
+            for (slot, id) in files.into_iter().take_while(|_| goes_on()) {
+                let Some(pool) = self.set.members().pool(slot).cloned() else { continue };
+                let Some(header) = pool.header(id, generation) else { continue };
+                // It may have been retired, and recycled, while it was read.
+                if !has_batches(&pool, header, sequence)? && self.lock().contains_key(&generation) {
+                    self.distrust(generation);
+                    damaged.push(pool.paths().segment(id));
+                }
+            }
+        }
+        Ok(damaged)
+    }
+
+    /// Whether a copy of this segment, or of a later one, cannot be relied on.
+    pub(super) fn is_distrusted(&self, generation: u64) -> bool {
+        generation <= self.flawed.load(Ordering::Relaxed)
     }
 
     /// A copy of this segment cannot be relied on.
@@ -132,7 +171,7 @@ impl LogSegments {
         let members = self.set.members();
         let is_weak = |(generation, entry): &(&u64, &Entry)| {
             entry.last.as_ref().is_none_or(|last| !last.is_empty())
-                && (**generation == self.flawed.load(Ordering::Relaxed)
+                && (self.is_distrusted(**generation)
                     || !members.are_enough(|pool| entry.files.contains_key(&pool.slot())))
         };
         let held = |(_, it): (_, &Entry)| HeldSegment {

@@ -147,8 +147,8 @@ impl LogStream {
         BatchFields { term, first_sequence, durable_sequence, previous: self.previous }
     }
 
-    /// Opens the next segment if a batch does not fit into the open one, or that is on the wrong
-    /// drives by now.
+    /// Opens the next segment if a batch does not fit into the open one, or that is damaged,
+    /// or on the wrong drives by now.
     async fn make_room(&mut self, records: usize, cost: usize) -> Result<(), DriveError> {
         self.follow_members().await?;
         let own = self.tails.len() + 1;
@@ -156,7 +156,8 @@ impl LogStream {
             let cost = cost + own * BatchBuilder::cost(16 + 24 * open.pools().count());
             open.at + BatchBuilder::len_of(records + own, cost) as u64 <= open.len()
         };
-        if self.open.as_ref().is_some_and(fits) {
+        let is_sound = |open: &&Copies| !self.segments.is_distrusted(open.generation());
+        if self.open.as_ref().filter(is_sound).is_some_and(fits) {
             return Ok(());
         }
         #[cfg_attr(not(feature = "planted-bugs"), allow(unused_mut))]
@@ -228,8 +229,9 @@ impl LogStream {
 
     fn end_segment(&mut self) {
         let Some(open) = self.open.take() else { return };
-        let tails = if open.at == DATA_START { &GroupTails::new() } else { &self.tails };
-        self.segments.close(open.generation(), open.files(), open.len(), tails);
+        let is_empty = open.at == DATA_START;
+        let last = if is_empty { (&GroupTails::new(), 0) } else { (&self.tails, self.durable) };
+        self.segments.close(open.generation(), open.files(), open.len(), last);
     }
 
     pub(super) async fn close(&mut self) {

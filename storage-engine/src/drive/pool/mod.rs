@@ -338,7 +338,8 @@ impl SegmentPool {
     /// until a check succeeds. Blocks.
     pub(crate) fn look(&self) -> Result<(), AcquireError> {
         let in_use = self.deleted_under_writer().or_else(|| self.newest());
-        match self.folder.look(in_use.map(|id| self.paths.segment(id)).as_deref()) {
+        let looked = self.folder.look(in_use.map(|id| self.paths.segment(id)).as_deref());
+        match looked.and_then(|()| self.check_lengths()) {
             Ok(()) => {
                 if self.listen() {
                     self.health.recover();
@@ -374,16 +375,30 @@ impl SegmentPool {
         self.health.ask(self.world.clock.monotonic())
     }
 
+    /// The segments that writers have, and their lengths.
+    fn written(&self) -> BTreeMap<u32, u64> {
+        let State { handed_out, segments, .. } = &mut *self.state();
+        handed_out.retain(|(id, open)| open.strong_count() > 0 && segments.contains_key(id));
+        handed_out.iter().map(|(id, _)| (*id, segments[id].len)).collect()
+    }
+
     /// A writer does not notice that its file is deleted: writes and flushes go on succeeding.
     fn deleted_under_writer(&self) -> Option<u32> {
-        let written = || {
-            let State { handed_out, segments, .. } = &mut *self.state();
-            handed_out.retain(|(id, open)| open.strong_count() > 0 && segments.contains_key(id));
-            handed_out.iter().map(|(id, _)| *id).collect::<Vec<_>>()
-        };
         let exists = |id| self.world.file_system.exists(&self.paths.segment(id)).unwrap_or(true);
         // Asked again, because the pool itself may have given the segment up meanwhile.
-        written().into_iter().find(|id| !exists(*id) && written().contains(id))
+        self.written().into_keys().find(|id| !exists(*id) && self.written().contains_key(id))
+    }
+
+    /// Nor that it was truncated.
+    fn check_lengths(&self) -> Result<(), LookError> {
+        let own = |id| self.files.get(id).and_then(|file| file.len()).unwrap_or(u64::MAX);
+        let Some((id, _)) = self.written().into_iter().find(|(id, len)| own(*id) < *len) else {
+            return Ok(());
+        };
+        Err(LookError::Gone(format!(
+            "{} was truncated while it was in use: restore the store from a copy, then start again",
+            self.paths.segment(id).display()
+        )))
     }
 
     /// The segment that was activated last.

@@ -230,7 +230,7 @@ fn log_segment(drive: &mut TestDrive, count: u64) -> (Scanned, Vec<(ShardKey, Lo
     open.file.sync_data().expect("flushes");
     let generation = segment.generation.counter;
     let tails = GroupTails::from([(GroupId(1), (1, 1))]);
-    drive.log.close(generation, [(0, segment.segment)].into(), open.header.len, &tails);
+    drive.log.close(generation, [(0, segment.segment)].into(), open.header.len, (&tails, 0));
     let to = Scanned {
         segment: segment.segment,
         generation,
