@@ -35,7 +35,7 @@ pub struct CancelDrain {
 }
 
 /// What draining a drive means.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Drain {
     /// The bytes that it has.
@@ -44,6 +44,17 @@ pub struct Drain {
     pub parity_before: u8,
     /// And afterwards.
     pub parity_after: u8,
+    /// The drives that stay.
+    pub gains: Vec<Gain>,
+}
+
+/// What a drain means for another drive.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Gain {
+    /// Its folder.
+    pub path: String,
+    /// About how many bytes more it will hold.
+    pub bytes: u64,
 }
 
 /// All drives.
@@ -90,8 +101,10 @@ pub struct DriveInfo {
     pub stored: u64,
     /// Fragments that are known to be damaged, up to a thousand.
     pub damaged: u64,
-    /// How long its flushes have taken lately.
+    /// How long its flushes have taken lately, or how long it has not answered, if that is longer.
     pub latency_micros: u64,
+    /// Whether that is far longer than on the other drives. Writes wait for it.
+    pub slow: bool,
 }
 
 /// What a drive does.
@@ -119,8 +132,7 @@ impl DriveState {
     }
 }
 
-/// The last count of all extents, by how many more drives each could lose. An object has one for
-/// each part, and for each 64 MiB.
+/// The last count of all that is stored, by how many more drives it could lose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Redundancy {
@@ -136,10 +148,12 @@ pub struct Redundancy {
     pub unreadable: Tally,
 }
 
-/// Some extents.
+/// What has one level of redundancy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// How many.
+    /// Versions and open uploads whose weakest extent has it. Empty ones have no extent.
+    pub objects: u64,
+    /// Extents. An object has one for each part, and for each 64 MiB.
     pub extents: u64,
     /// The bytes of objects in them.
     pub bytes: u64,

@@ -45,8 +45,8 @@ pub use bucket::{
     GetBucket, ListBuckets, ListSweeps, Reach, SetVersioning, Sweep, Sweeps, Versioning,
 };
 pub use drives::{
-    AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, ListDrives, Moving,
-    Redundancy, Tally,
+    AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, Gain, ListDrives,
+    Moving, Redundancy, Tally,
 };
 pub use endpoint::{At, ENDPOINTS, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
 pub use hidden::Hidden;

@@ -301,6 +301,8 @@ impl Put<'_, '_> {
             ("last_copy", it.last_copy),
             ("unreadable", it.unreadable),
         ];
+        let objects = levels.map(|(level, tally)| (level.to_owned(), tally.objects));
+        self.gauges(("redundancy_objects", "Objects at the last count"), "level", objects)?;
         let extents = levels.map(|(level, tally)| (level.to_owned(), tally.extents));
         self.gauges(("redundancy_extents", "Extents at the last count"), "level", extents)?;
         let bytes = levels.map(|(level, tally)| (level.to_owned(), tally.bytes));

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use coffer_access::{Server, action};
 use coffer_mgmt_api::{
-    AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, ListDrives, Moving,
-    Redundancy, Tally,
+    AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, Gain, ListDrives,
+    Moving, Redundancy, Tally,
 };
 use coffer_storage_engine::engine::{self, DriveReport, EngineStatus, Fault};
 
@@ -32,9 +32,10 @@ impl Handled for DrainDrive {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Drain>, Failure> {
         let (allowed, Self { path, preview }) =
             (asked.may(action::DrainDrive, Server)?, &asked.what);
-        let engine::Drain { bytes, parity_before, parity_after } =
+        let engine::Drain { bytes, parity_before, parity_after, gains } =
             api.store.drain_drive(allowed, absolute(path)?, *preview).await?;
-        Ok(Reply::new(Drain { bytes, parity_before, parity_after }))
+        let gains = gains.into_iter().map(|(path, bytes)| Gain { path, bytes }).collect();
+        Ok(Reply::new(Drain { bytes, parity_before, parity_after, gains }))
     }
 }
 
@@ -52,7 +53,7 @@ fn absolute(path: &str) -> Result<&Path, Failure> {
 
 /// The drives of an engine as the API shows them.
 pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drives {
-    let tally = |engine::Tally { extents, bytes }| Tally { extents, bytes };
+    let tally = |engine::Tally { objects, extents, bytes }| Tally { objects, extents, bytes };
     Drives {
         drives: drives.iter().map(drive).collect(),
         parity: safety.parity,
@@ -93,6 +94,7 @@ fn drive(drive: &DriveReport) -> DriveInfo {
         available: drive.available + drive.reusable,
         stored: drive.live,
         damaged: drive.damaged,
+        slow: drive.is_slow,
         latency_micros: drive.latency.as_micros().try_into().unwrap_or(u64::MAX),
     }
 }

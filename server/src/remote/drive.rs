@@ -66,11 +66,14 @@ impl DriveCommand {
 impl DrainArgs {
     fn run(&self) -> Result<(), Failure> {
         let (StatusArgs { server, json: is_json }, path) = (&self.args, absolute(&self.path)?);
-        let drain @ Drain { bytes: stored, parity_before, parity_after } =
-            server.call(&DrainDrive { path: path.clone(), preview: self.preview })?;
+        let drain = server.call(&DrainDrive { path: path.clone(), preview: self.preview })?;
+        let Drain { bytes: stored, parity_before, parity_after, gains } = &drain;
+        let gains =
+            gains.iter().map(|it| format!("  {} gets about {}\n", it.path, bytes(it.bytes)));
         let told = format!(
-            "{path} has {}. Drives that may be lost: {parity_before} with it, {parity_after} without.\n",
-            bytes(stored)
+            "{path} has {}. Drives that may be lost: {parity_before} with it, {parity_after} without.\n{}",
+            bytes(*stored),
+            gains.collect::<String>()
         );
         print(&if *is_json { json(&drain) } else { told })?;
         if self.preview || self.no_wait {

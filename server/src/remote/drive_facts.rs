@@ -35,7 +35,8 @@ fn drive(drive: &DriveInfo) -> String {
         "{stored} stored, {free} free of {total}, flush {latency_micros} us, damaged: {damaged}"
     );
     let leaving = if drive.leaving { ", leaving" } else { "" };
-    format!("{slot} {path} ({state}{leaving}): {}", drive.why.as_ref().unwrap_or(&figures))
+    let slow = if drive.slow { ", slow" } else { "" };
+    format!("{slot} {path} ({state}{leaving}{slow}): {}", drive.why.as_ref().unwrap_or(&figures))
 }
 
 fn at_risk(count: Redundancy) -> String {
@@ -46,7 +47,7 @@ fn at_risk(count: Redundancy) -> String {
     ];
     let levels = levels.iter().filter(|(_, tally)| tally.extents > 0);
     let levels =
-        levels.map(|(level, it)| format!("{level}: {} in {} extents", bytes(it.bytes), it.extents));
+        levels.map(|(level, it)| format!("{level}: {} (objects: {})", bytes(it.bytes), it.objects));
     let told: Vec<_> =
         levels.chain((!count.counted).then(|| "the count is not complete".to_owned())).collect();
     if told.is_empty() { "no object".to_owned() } else { told.join("; ") }

@@ -67,9 +67,33 @@ pub(crate) fn usable(mut rooms: Vec<u64>, parity: u8) -> u64 {
     usable
 }
 
+/// About how many bytes each drive holds of so many bytes of large objects: a share by its size, but
+/// no more than one shard of each extent.
+pub(crate) fn shares(stored: u64, sizes: &[u64], parity: u8) -> Vec<u64> {
+    let data = data_shards(sizes.len(), parity);
+    let shard = stored / u64::from(data);
+    let mut left = u128::from(shard) * u128::from(data + parity);
+    let mut size: u128 = sizes.iter().map(|size| u128::from(*size)).sum();
+    let (mut order, mut shares): (Vec<_>, _) = ((0..sizes.len()).collect(), vec![0; sizes.len()]);
+    order.sort_by_key(|at| std::cmp::Reverse(sizes[*at]));
+    for at in order {
+        let share = (left * u128::from(sizes[at])).checked_div(size).unwrap_or(0);
+        shares[at] = u64::try_from(share).map_or(shard, |share| share.min(shard));
+        (left, size) = (left - u128::from(shares[at]), size - u128::from(sizes[at]));
+    }
+    shares
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_large_drive_holds_more_but_no_two_shards_of_an_extent() {
+        assert_eq!(shares(100, &[1_000, 9_000], 1), [100, 100]);
+        assert_eq!(shares(700, &[1_000; 7], 2), [150; 7]);
+        assert_eq!(shares(480, &[1, 1, 1, 99, 1, 1, 1], 2), [100, 100, 100, 120, 100, 100, 100]);
+    }
 
     #[test]
     fn shards_follow_the_number_of_drives() {

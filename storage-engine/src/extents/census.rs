@@ -6,10 +6,12 @@ use std::time::Duration;
 use crate::drive::members::Stamp;
 use crate::format::roster::Slot;
 
-/// Some extents. An object has one for each part, and for each 64 MiB.
+/// What has one level of redundancy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// How many.
+    /// Versions and open uploads whose weakest extent has it. Empty ones have no extent.
+    pub objects: u64,
+    /// Extents. An object has one for each part, and for each 64 MiB.
     pub extents: u64,
     /// The bytes of objects in them.
     pub bytes: u64,

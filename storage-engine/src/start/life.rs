@@ -54,7 +54,7 @@ fn refuse<T>(root: &Path, why: &str) -> Result<T, DriveChangeError> {
 }
 
 /// What draining a drive means.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Drain {
     /// The bytes that it has.
     pub bytes: u64,
@@ -62,6 +62,8 @@ pub struct Drain {
     pub parity_before: u8,
     /// And afterwards.
     pub parity_after: u8,
+    /// The folders of the drives that stay, and about how many bytes more each will hold.
+    pub gains: Vec<(String, u64)>,
 }
 
 /// Takes a folder into service.
@@ -380,10 +382,11 @@ fn mark_draining(
         );
     }
     let drives = store.drives().serving();
-    let left = drives.iter().filter(|it| stays(&it.slot()));
-    let rooms = left.map(|it| it.pool().room() + it.shards().live_bytes()).collect();
+    let left: Vec<_> = drives.iter().filter(|it| stays(&it.slot())).collect();
+    let rooms: Vec<_> = left.iter().map(|it| it.pool().room() + it.shards().live_bytes()).collect();
     let data = u64::from(placement::data_shards(drives.len(), members.parity()));
     let stored = store.extents().live_bytes() / (data + u64::from(members.parity())) * data;
+    let shares = placement::shares(stored, &rooms, parity_after);
     let fits = placement::usable(rooms, parity_after);
     if fits < stored {
         let (stored, fits) = (stored >> 20, fits >> 20);
@@ -395,5 +398,9 @@ fn mark_draining(
         );
     }
     let bytes = store.drives().get(slot).map_or(0, |drive| drive.shards().live_bytes());
-    Ok(Drain { bytes, parity_before, parity_after })
+    let gain = |(it, share): (&Arc<LocalDrive>, u64)| {
+        (roster.names([it.slot()]), share.saturating_sub(it.shards().live_bytes()))
+    };
+    let gains = left.into_iter().zip(shares).map(gain).collect();
+    Ok(Drain { bytes, parity_before, parity_after, gains })
 }

@@ -13,6 +13,9 @@ use crate::store::Store;
 /// Damaged fragments of one drive are counted up to here.
 const DAMAGED_MAX: usize = 1_000;
 
+/// A drive is slow if its flushes take so long, and so many times as long as those of most others.
+const SLOW: (Duration, u32) = (Duration::from_millis(100), 10);
+
 /// What a drive does.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum DriveState {
@@ -48,8 +51,10 @@ pub struct DriveReport {
     pub live: u64,
     /// Fragments that are known to be damaged, up to a thousand.
     pub damaged: u64,
-    /// How long its flushes have taken lately.
+    /// How long its flushes have taken lately, or how long it has not answered, if that is longer.
     pub latency: Duration,
+    /// Whether that is far longer than on the other drives. Writes wait for it.
+    pub is_slow: bool,
 }
 
 /// How well the drives protect what is stored.
@@ -77,6 +82,7 @@ pub struct Safety {
 pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
     let members = store.drives().members();
     let (roster, absences) = (&members.roster, store.drives().absences().clone());
+    let now = store.world().clock.monotonic();
     let report = |slot| {
         let (drive, is_leaving) = (store.drives().get(slot), roster.is_draining(slot));
         let mut report =
@@ -102,11 +108,22 @@ pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
             reusable: free.map(|info| info.header.map_or(0, |header| header.len)).sum(),
             live: drive.shards().live_bytes(),
             damaged: drive.shards().damaged(DAMAGED_MAX).map_or(1, |list| list.len() as u64),
-            latency: drive.pool().latency(),
+            latency: drive.pool().latency().max(drive.pool().health().silence(now)),
             ..report
         }
     };
-    roster.slots().map(report).collect()
+    let mut all: Vec<_> = roster.slots().map(report).collect();
+    mark_slow(&mut all);
+    all
+}
+
+fn mark_slow(drives: &mut [DriveReport]) {
+    let mut known: Vec<_> = drives.iter().map(|it| it.latency).filter(|it| !it.is_zero()).collect();
+    known.sort_unstable();
+    let Some(usual) = known.get(known.len().saturating_sub(1) / 2) else { return };
+    for drive in drives {
+        drive.is_slow = drive.latency >= SLOW.0.max(*usual * SLOW.1);
+    }
 }
 
 pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
@@ -128,5 +145,28 @@ pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
         moving: census.moving,
         moved: census.moved,
         usable: placement::usable(members.targets().map(|pool| pool.room()).collect(), parity),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_drive_is_slow_only_beside_fast_ones() {
+        for (millis, slow) in [
+            (&[900][..], &[false][..]),
+            (&[1, 900], &[false, true]),
+            (&[1, 90, 1], &[false; 3]),
+            (&[500, 900, 0, 400], &[false; 4]),
+        ] {
+            let report = |it: &u64| DriveReport {
+                latency: Duration::from_millis(*it),
+                ..DriveReport::default()
+            };
+            let mut drives: Vec<_> = millis.iter().map(report).collect();
+            mark_slow(&mut drives);
+            assert_eq!(drives.iter().map(|it| it.is_slow).collect::<Vec<_>>(), slow);
+        }
     }
 }

@@ -265,6 +265,7 @@ fn exactly_what_has_lost_too_much_fails_and_is_named() {
     let key = |line: &Value| line.as_str()?.split(['/', ':']).nth(1)?.parse().ok();
     let named: BTreeSet<u64> = found.map(|line| key(line).expect("a key")).collect();
     assert!((1..30).contains(&named.len()), "{status}");
+    assert_eq!(status["redundancy"]["unreadable"]["objects"], named.len());
     for number in 0..40 {
         // An error in the middle of a body can only end the connection.
         let (mut connection, get) =

@@ -11,6 +11,7 @@
 
 mod plan;
 mod roster;
+mod tally;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,13 +19,14 @@ use std::time::Duration;
 use coffer_types::{ExtentId, GroupId};
 
 use self::plan::{Balance, Plan, Shards, Situation, Urgency};
+use self::tally::{Level, Tallies};
 use super::{JobError, damaged};
 use crate::drive::members::Stamp;
 use crate::error::chain;
 use crate::extents::{Census, Extent, Layout, Moving};
 use crate::format::roster::Slot;
 use crate::metadata::command::MovedExtent;
-use crate::metadata::{Command, MetadataError};
+use crate::metadata::{Command, MetadataError, query};
 use crate::planted::PlantedBug;
 use crate::ports::{DriveError, ReadError, ShardKey};
 use crate::store::Store;
@@ -69,6 +71,7 @@ pub(super) struct Mover {
 #[derive(Default)]
 struct Count {
     census: Census,
+    tallies: Tallies,
     /// Bytes to write.
     work: BTreeMap<Urgency, u64>,
     unreadable: BTreeMap<ExtentId, GroupId>,
@@ -183,6 +186,7 @@ impl Mover {
             }
         }
         damaged::name_only(store, &count.unreadable)?;
+        count.census.redundancy = count.tallies.sum();
         let mut census = store.extents().census();
         *census = Census { stamp: Some(self.stamp), moved: census.moved, ..count.census.clone() };
         drop(census);
@@ -199,7 +203,9 @@ impl Mover {
         let shards = situation.shards(extent);
         let mut urgency = situation.urgency(&shards);
         let is_readable = shards.spare.is_some() || self.is_readable(extent).await?;
-        if urgency != Urgency::Safe && self.row(extent)?.is_none() {
+        let holders = query::holders(&self.store.view(extent.group), extent.id)?;
+        if holders.is_empty() {
+            // It was deleted meanwhile.
             return Ok(());
         }
         let is_skipped = self.store.limits().planted.is(PlantedBug::SkipCountedAsHealed);
@@ -211,15 +217,14 @@ impl Mover {
             Plan::NoRoom => count.census.lacks_room = true,
             _ => {}
         }
-        let all = &mut count.census.redundancy;
-        let tally = match urgency {
-            _ if !is_readable => &mut all.unreadable,
-            Urgency::LastCopy => &mut all.last_copy,
-            Urgency::Reduced => &mut all.reduced,
-            Urgency::Safe => &mut all.full,
+        let level = match urgency {
+            _ if !is_readable => Level::Unreadable,
+            Urgency::LastCopy => Level::LastCopy,
+            Urgency::Reduced => Level::Reduced,
+            Urgency::Safe => Level::Full,
         };
-        tally.extents += 1;
-        tally.bytes += extent.len;
+        let holders = holders.into_iter().map(|(_, position)| position);
+        count.tallies.add(level, extent.len, extent.group, holders);
         count.census.needs_rescue |= is_readable && shards.spare.is_none();
         count.census.named.extend(&extent.layout.drives);
         if !is_readable && count.unreadable.len() < damaged::SHARDS_MAX {

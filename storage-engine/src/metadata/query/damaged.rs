@@ -46,6 +46,9 @@ pub(crate) fn holders(
 ) -> Result<Vec<(BucketId, u64)>, MetadataError> {
     let Some(row) = get::<ExtentRow>(view, &extent.to_bytes())? else { return Ok(Vec::new()) };
     let mut holders = vec![(row.owner.bucket, row.owner.version.0)];
+    if row.shared == 0 {
+        return Ok(holders);
+    }
     for reference in with_prefix(view, RefRow::TABLE, &extent.to_bytes()) {
         let parsed = parse_ref_key(&reference?.0);
         let (bucket, version, _) = parsed.ok_or(MetadataError::Row { table: "refs" })?;
