@@ -71,6 +71,9 @@ enum Command {
         /// Really do it
         #[arg(long)]
         yes: bool,
+        /// Although drives are missing, on which the key may still be
+        #[arg(long)]
+        accept_degraded: bool,
     },
     /// Ask the server on this machine whether it is ready; exit code 1 if it is not
     Health {
@@ -246,9 +249,12 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
             loaded.settings.accept_loss |= accept_loss;
             offline::rebuild_index(&loaded.settings)
         }
-        Command::ResetStoreKey { drive, yes } => {
-            let (loaded, drive) = load_for_drive(&drive.flags().without_root_key(), log)?;
-            offline::reset_store_key(&loaded.settings, &drive, yes)
+        Command::ResetStoreKey { drive, yes, accept_degraded } => {
+            let mut flags = drive.flags().without_root_key();
+            flags
+                .values
+                .extend(accept_degraded.then(|| ("accept_degraded", vec!["true".to_owned()])));
+            offline::reset_store_key(&load_for_drive(&flags, log)?.0.settings, yes)
         }
         Command::Health { drive, json } => {
             let is_named = !drive.drives.is_empty();

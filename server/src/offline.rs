@@ -2,7 +2,6 @@
 //! using.
 
 use std::future::Future;
-use std::path::Path;
 
 use coffer_access::Forgotten;
 
@@ -34,14 +33,14 @@ pub(crate) fn rebuild_index(settings: &Settings) -> Result<(), Failure> {
 }
 
 /// Replaces a store key that is lost.
-pub(crate) fn reset_store_key(settings: &Settings, drive: &Path, yes: bool) -> Result<(), Failure> {
+pub(crate) fn reset_store_key(settings: &Settings, yes: bool) -> Result<(), Failure> {
     if !yes {
         return Err(Failure::usage(
             "this deletes all users and access keys, even if the old key is found later; buckets, \
              objects, groups and policies stay. Add --yes if the store key is lost for good",
         ));
     }
-    owner::check_drive(drive)?;
+    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
     let Some(Forgotten { access_keys, users }) = block_on(wire_up::reset_store_key(settings))??
     else {
         return Err(Failure::failed("the key of this store is not lost; nothing was deleted"));

@@ -1,7 +1,7 @@
-//! `coffer restore SOURCE DRIVE` makes a whole store, without a server. `coffer restore SOURCE
+//! `coffer restore SOURCE DRIVE...` makes a whole store, without a server. `coffer restore SOURCE
 //! --bucket NAME` asks a running one.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
 use coffer_access::LastBackup;
@@ -26,9 +26,9 @@ pub(crate) struct RestoreArgs {
     /// Where the backups are: a folder, or s3://bucket/prefix
     #[arg(value_parser = Location::typed)]
     source: Location,
-    /// An empty folder for the whole store
+    /// Empty folders for the whole store, one for each drive; any number, whatever the original had
     #[arg(required_unless_present = "bucket")]
-    drive: Option<PathBuf>,
+    drive: Vec<PathBuf>,
     /// Take the newest backup that is not later, as in 2026-12-24T18:00 (UTC) [default: the newest]
     #[arg(long, value_name = "TIME", value_parser = time)]
     at: Option<Timestamp>,
@@ -73,13 +73,12 @@ impl RestoreArgs {
             self.job.set_remote(false, Some(self.source.to_string()))?;
             return self.job.follow(self.job.call(&restore)?);
         }
-        let drive = self.drive.as_deref().expect("required without a bucket");
-        owner::check_folder(drive)?;
+        self.drive.iter().try_for_each(|drive| owner::check_folder(drive))?;
         let values = self.store_key_file.iter().map(|file| ("store_key_file", vec![file.clone()]));
         let settings = load(&Flags { config: None, values: values.collect() }.without_root_key())?;
         let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
         self.job.end(self.job.locally(&self.source, async |repository, progress| {
-            self.whole(&repository.find(which).await?, settings, drive, progress).await
+            self.whole(&repository.find(which).await?, settings, progress).await
         })?)
     }
 
@@ -87,7 +86,6 @@ impl RestoreArgs {
         &self,
         backup: &Backup,
         mut settings: Settings,
-        drive: &Path,
         progress: &Progress,
     ) -> Result<Ended, Failure> {
         if let Some(file) = &self.passphrase_file
@@ -102,14 +100,14 @@ impl RestoreArgs {
         // A key that the settings name stays away from the drive, as it does for a server.
         let writes_key = self.store_key_file.is_some() || self.passphrase_file.is_some();
         let config =
-            EngineConfig { drives: vec![drive.to_owned()], ..wire_up::engine_config(&settings) };
+            EngineConfig { drives: self.drive.clone(), ..wire_up::engine_config(&settings) };
         let accepting = EngineConfig { accept_loss: self.accept_loss, ..config.clone() };
         let lacking =
-            backup.restore_drive(accepting, writes_key, &system_world(), progress).await?;
+            backup.restore_drives(accepting, writes_key, &system_world(), progress).await?;
         let made = backup.summary().time;
         let last = LastBackup { made, good: (lacking == 0).then_some(made), unfinished: false };
         self.first_start(config, last).await.map_err(|error| Failure::from_error(&*error))?;
-        Ok(told(backup, drive, opens == Some(true), lacking))
+        Ok(told(backup, &self.drive, opens == Some(true), lacking))
     }
 
     /// Proves that the store opens, and removes what its key does not.
@@ -142,8 +140,9 @@ fn ask_for_key(was_given: bool, went_along: bool) -> Failure {
     ))
 }
 
-fn told(backup: &Backup, drive: &Path, has_secrets: bool, lacking: u64) -> Ended {
-    let (summary, drive) = (backup.summary(), quoted(&drive.to_string_lossy()));
+fn told(backup: &Backup, drives: &[PathBuf], has_secrets: bool, lacking: u64) -> Ended {
+    let drives: Vec<_> = drives.iter().map(|drive| quoted(&drive.to_string_lossy())).collect();
+    let (summary, drive) = (backup.summary(), drives.join(" "));
     let mut lines = vec![format!("{} is restored.", words::holds(backup.number, summary))];
     let mut list = |head: &str, of_settings: bool| {
         let notes = summary.notes.iter().filter(|note| note.starts_with(SETTING) == of_settings);

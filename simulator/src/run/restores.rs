@@ -34,11 +34,17 @@ impl Run {
             async |ports| Backups::repository(&ports, Duration::ZERO).list().await.map_err(failed);
         for (newer, (number, summary)) in self.attempts(0, list)?.into_iter().enumerate() {
             let expected = backups.picture_of(&summary.map_err(failed)?.notes);
-            let drives = vec![Path::new(RESTORED).join(number.to_string())];
+            let count = if self.fleet.is_some() { self.rng.between(1, 6) } else { 1 };
+            let drives =
+                (0..count).map(|it| Path::new(RESTORED).join(format!("{number}-{it}"))).collect();
             let config = EngineConfig { drives, ..self.config() };
             let with_key =
                 EngineConfig { store_key: StoreKeySource::Given(key.into()), ..config.clone() };
-            self.attempts(2, async |ports| restore_drive(number, with_key.clone(), ports).await)?;
+            // Between the commit points of two drives, somebody has to empty the first.
+            let faults = if count == 1 { 2 } else { 0 };
+            self.attempts(faults, async |ports| {
+                restore_drive(number, with_key.clone(), ports).await
+            })?;
             let (session, watch) = (self.session.clone(), self.world.watch());
             self.attempts(0, async |ports: World| {
                 let (engine, _) =
@@ -99,7 +105,7 @@ async fn restore_drive(number: u64, config: EngineConfig, ports: World) -> Resul
     // What an interrupted restore has left is refused, or is the whole store.
     if check(config.clone(), ports.clone()).await.is_err() {
         let backup = find(number, &ports).await?;
-        backup.restore_drive(config, true, &ports, &Progress::default()).await.map_err(failed)?;
+        backup.restore_drives(config, true, &ports, &Progress::default()).await.map_err(failed)?;
     }
     Ok(())
 }

@@ -1,60 +1,75 @@
-//! Restores a whole store into an empty folder: a new drive gets the extents as fragments, and the
-//! rows as its indexes and their dumps. Its log begins with its first start.
+//! Restores a whole store into empty folders: new drives get the extents as shards, and the rows as
+//! indexes and their dumps. The log begins with the first start.
 
 use bytes::Bytes;
 use coffer_types::GroupId;
+use futures::future::join_all;
 
 use super::repository::{PACKS, PLACES, if_whole, path};
 use super::{Backup, BackupError, Progress, Stage, chunks};
 use crate::drive::bulk::Bulk;
 use crate::drive::layout::Restoring;
 use crate::drive::shards::ShardIndex;
+use crate::extents::{self, Targets};
 use crate::format::backup::{Blob, Extent, Packed};
 use crate::format::batch::BatchBuilder;
+use crate::format::crc64;
 use crate::format::geometry::COPY;
-use crate::format::{block_checksums, crc64};
+use crate::format::identity::Identity;
 use crate::index::{IndexWriter, Position, TableId, dump};
 use crate::metadata::rows::{ExtentRow, Row};
 use crate::metadata::tables::{EXTENTS, TABLES};
 use crate::model::all_groups;
 use crate::ports::{Fragment, ShardKey, World};
-use crate::start::{self, EngineConfig, Expects, Load, Loaded, Member};
+use crate::start::{self, EngineConfig, Loaded, Member};
 use crate::tasks::Tasks;
 
 impl Backup {
-    /// Makes the drive of `config` hold this backup, or refuses to serve until a restore has.
+    /// Makes the drives of `config` hold this backup, with the parity that their number gives. They
+    /// refuse to serve until a restore has.
     ///
     /// A key that is given has to be the backup's for its secrets to open; it is written to the
-    /// drive if `writes_key`. With `accept_loss`, damaged packs give what they can. Returns the
+    /// drives if `writes_key`. With `accept_loss`, damaged packs give what they can. Returns the
     /// number of extents that the store lacks.
-    pub async fn restore_drive(
+    pub async fn restore_drives(
         &self,
         config: EngineConfig,
         writes_key: bool,
         world: &World,
         progress: &Progress,
     ) -> Result<u64, BackupError> {
-        let restoring = Restoring::begin(&*world.file_system, config.only_drive()?);
+        let restoring = Restoring::begin_all(&*world.file_system, &config.drives);
         let restoring = restoring.map_err(BackupError::store)?;
         let ((tasks, world), accept_loss) = (Tasks::of(world), config.accept_loss);
-        let load = Load { expects: Expects::Restore, ..Load::of(world.clone(), config) };
-        let mut loaded = start::load(load)?;
-        self.restore_rows(&mut loaded, progress).await?;
-        let (limits, Member { pool, shards }) = (&loaded.limits, &loaded.members[0]);
-        let bulk = Bulk::start(pool.world(), limits, pool, shards, self.manifest.groups[0].term);
-        let filling = Filling { backup: self, loaded: &loaded, bulk: &bulk, accept_loss };
+        let mut loaded = start::format_for_restore(&config, &world)?;
+        // Drawn up once, so that rows and shards get the same layouts.
+        let targets = &targets(&loaded);
+        self.restore_rows(&mut loaded, targets, progress).await?;
+        let (limits, term) = (&loaded.limits, self.manifest.groups[0].term);
+        let start = |it: &Member| Bulk::start(it.pool.world(), limits, &it.pool, &it.shards, term);
+        let bulks: &Vec<_> = &loaded.members.iter().map(start).collect();
+        let filling = Filling { backup: self, loaded: &loaded, targets, bulks, accept_loss };
         let filled = filling.fill(progress).await;
-        bulk.close().await;
+        for bulk in bulks {
+            bulk.close().await;
+        }
         tasks.end().await;
         let lacking = filled?;
-        if lacking > 0 {
-            self.list_missing(shards).await?;
+        // With several drives, the mover finds them.
+        if let ([only], 1..) = (&loaded.members[..], lacking) {
+            self.list_missing(&only.shards).await?;
         }
-        shards.checkpoint_now().and(shards.close()).map_err(BackupError::store)?;
-        loaded.identity.store = self.manifest.store;
-        let (fs, key) = (&*pool.world().file_system, writes_key.then_some(&loaded.key));
-        let finished = restoring.finish(fs, pool.paths(), &loaded.identity, key);
-        finished.map_err(BackupError::store)?;
+        for Member { shards, .. } in &loaded.members {
+            shards.checkpoint_now().and(shards.close()).map_err(BackupError::store)?;
+        }
+        let (store, key) = (self.manifest.store, writes_key.then_some(&loaded.key));
+        for (restoring, Member { pool, .. }) in restoring.into_iter().zip(&loaded.members) {
+            let (drive, mount_point) = (pool.drive(), pool.is_mount());
+            let identity = Identity { drive, store, mount_point, ..loaded.identity.clone() };
+            let finished =
+                restoring.finish(&*pool.world().file_system, pool.paths(), &identity, key);
+            finished.map_err(BackupError::store)?;
+        }
         Ok(lacking)
     }
 
@@ -78,6 +93,7 @@ impl Backup {
     async fn restore_rows(
         &self,
         loaded: &mut Loaded,
+        targets: &Targets,
         progress: &Progress,
     ) -> Result<(), BackupError> {
         progress.begin(Stage::Rows, self.manifest.chunks().map(|chunk| chunk.rows.len).sum());
@@ -95,7 +111,8 @@ impl Backup {
                 let table = self.repository.table(chunk).await?;
                 let mut transaction = group.writer.begin();
                 for (key, value) in table.rows() {
-                    let placed = (id == EXTENTS).then(|| on_one_drive(value)).transpose()?;
+                    let placed =
+                        (id == EXTENTS).then(|| place_row(targets, key, value)).transpose()?;
                     transaction.put(id, key, placed.as_deref().unwrap_or(value));
                 }
                 transaction.commit(position);
@@ -106,10 +123,11 @@ impl Backup {
             }
             checkpoint(&mut group.writer)?;
             // No log has these rows.
-            for _ in 0..dump::KEPT {
-                let (fs, folder) =
-                    (&loaded.world.file_system, loaded.members[0].pool.paths().dumps());
-                dump::write(fs, &folder, &group.index.view()).map_err(BackupError::store)?;
+            for Member { pool, .. } in &loaded.members[..=targets.parity.into()] {
+                for _ in 0..dump::KEPT {
+                    let (fs, folder) = (&pool.world().file_system, pool.paths().dumps());
+                    dump::write(fs, &folder, &group.index.view()).map_err(BackupError::store)?;
+                }
             }
             group.index.close().map_err(BackupError::store)?;
         }
@@ -117,10 +135,21 @@ impl Backup {
     }
 }
 
+fn targets(Loaded { members, identity, limits, .. }: &Loaded) -> Targets {
+    let rooms = members.iter().map(|member| (member.pool.slot(), member.pool.room())).collect();
+    Targets::new(identity.roster.parity, identity.roster.slots().collect(), rooms, limits)
+}
+
+fn place(targets: &Targets, extent: Extent) -> extents::Layout {
+    targets.place(extent.id, extent.len).expect("every drive is a target")
+}
+
 /// The row of an extent, wherever that was in the original store.
-fn on_one_drive(row: &[u8]) -> Result<Vec<u8>, BackupError> {
-    let row = ExtentRow::decode(row).map_err(BackupError::store)?;
-    Ok(ExtentRow { geometry: 0, code: 0, drives: vec![0], ..row }.encode())
+fn place_row(targets: &Targets, key: &[u8], row: &[u8]) -> Result<Vec<u8>, BackupError> {
+    let extents::Layout { geometry, drives } = place(targets, chunks::extent(key, row)?);
+    let (row, (geometry, code)) =
+        (ExtentRow::decode(row).map_err(BackupError::store)?, geometry.to_row());
+    Ok(ExtentRow { geometry, code, drives, ..row }.encode())
 }
 
 fn checkpoint(writer: &mut IndexWriter) -> Result<(), BackupError> {
@@ -128,11 +157,13 @@ fn checkpoint(writer: &mut IndexWriter) -> Result<(), BackupError> {
     begun.map_or(Ok(()), |checkpoint| checkpoint.run().map(drop).map_err(BackupError::store))
 }
 
-/// A drive that gets the extents of a backup.
+/// Drives that get the extents of a backup.
 struct Filling<'a> {
     backup: &'a Backup,
     loaded: &'a Loaded,
-    bulk: &'a Bulk,
+    targets: &'a Targets,
+    /// By slot.
+    bulks: &'a [Bulk],
     accept_loss: bool,
 }
 
@@ -189,44 +220,34 @@ impl Filling<'_> {
         extents: Vec<(Extent, Bytes)>,
     ) -> Result<(), BackupError> {
         let limits = &self.loaded.limits;
-        let (mut batches, mut cost) = (Vec::<Vec<Fragment>>::new(), 0);
-        for (extent, bytes) in extents {
-            for fragment in fragments(group, extent, &bytes, limits.fragment_max) {
+        let mut drives: Vec<(Vec<Vec<Fragment>>, usize)> =
+            self.bulks.iter().map(|_| (Vec::new(), 0)).collect();
+        for (extent @ Extent { id, len, crc64 }, bytes) in extents {
+            let placed =
+                extents::Extent { group, id, len, crc64, layout: place(self.targets, extent) };
+            for (slot, fragment) in placed.fragments(bytes, limits.fragment_max) {
+                let (batches, cost) = &mut drives[usize::from(slot)];
                 let own = BatchBuilder::cost(fragment.len());
-                cost += own;
+                *cost += own;
                 match batches.last_mut() {
-                    Some(batch) if cost <= limits.copy_batch_max() => batch.push(fragment),
+                    Some(batch) if *cost <= limits.copy_batch_max() => batch.push(fragment),
                     _ => {
-                        cost = own;
+                        *cost = own;
                         batches.push(vec![fragment]);
                     }
                 }
             }
         }
-        let mut receipts = Vec::new();
-        for batch in batches {
-            receipts.push(self.bulk.append_all(batch).await.map_err(BackupError::store)?);
-        }
-        self.bulk.flush(receipts).await.map_err(BackupError::store)?;
-        self.loaded.members[0].shards.checkpoint_now().map_err(BackupError::store)
+        let write = async |((batches, _), bulk): ((Vec<_>, _), &Bulk)| {
+            let mut receipts = Vec::new();
+            for batch in batches {
+                receipts.push(bulk.append_all(batch).await?);
+            }
+            bulk.flush(receipts).await
+        };
+        let written = join_all(drives.into_iter().zip(self.bulks).map(write)).await;
+        written.into_iter().try_for_each(|it| it.map_err(BackupError::store))?;
+        let checkpoint = |it: &Member| it.shards.checkpoint_now().map_err(BackupError::store);
+        self.loaded.members.iter().try_for_each(checkpoint)
     }
-}
-
-fn fragments(
-    group: GroupId,
-    extent: Extent,
-    bytes: &Bytes,
-    most: usize,
-) -> impl Iterator<Item = Fragment> {
-    (0..).zip((0..bytes.len()).step_by(most)).map(move |(fragment, start)| {
-        let payload = bytes.slice(start..bytes.len().min(start + most));
-        Fragment {
-            key: ShardKey { extent: extent.id, shard: COPY, fragment },
-            group,
-            shard_offset: u32::try_from(start).expect("an extent is bounded"),
-            last: start + payload.len() == bytes.len(),
-            checksums: block_checksums(&payload),
-            payload: vec![payload],
-        }
-    })
 }

@@ -4,10 +4,12 @@ use std::ops::Bound;
 
 use coffer_types::{ExtentId, GroupId};
 
+use super::UNIT_MAX;
 use crate::drive::placement;
 use crate::format::geometry::Geometry;
 use crate::format::roster::Slot;
 use crate::index::IndexView;
+use crate::limits::Limits;
 use crate::metadata::MetadataError;
 use crate::metadata::command::NewExtent;
 use crate::metadata::rows::{ExtentRow, ExtentRun, Row};
@@ -112,20 +114,30 @@ pub(crate) struct Targets {
     pub(crate) all: Vec<Slot>,
     /// Those of them that take new shards, and their room.
     pub(crate) rooms: Vec<(Slot, u64)>,
-    pub(super) unit: usize,
-    pub(super) small_max: u64,
+    unit: usize,
+    small_max: u64,
 }
 
 impl Targets {
+    pub(crate) fn new(
+        parity: u8,
+        all: Vec<Slot>,
+        rooms: Vec<(Slot, u64)>,
+        limits: &Limits,
+    ) -> Self {
+        let (unit, small_max) = (UNIT_MAX.min(limits.fragment_max), limits.small_max as u64);
+        Self { parity, all, rooms, unit, small_max }
+    }
+
     fn geometry(&self, drives: usize, len: u64) -> Geometry {
         let is_small = len <= self.small_max;
         let data = if is_small { 1 } else { placement::data_shards(drives, self.parity) };
         Geometry::new(data, self.parity, self.unit)
     }
 
-    /// The layout of a new large extent; `None` if too few drives have room.
-    pub(super) fn place(&self, id: ExtentId) -> Option<Layout> {
-        self.fill(self.geometry(self.rooms.len(), u64::MAX), id, &[])
+    /// The layout of a new extent of up to this length; `None` if too few drives have room.
+    pub(crate) fn place(&self, id: ExtentId, len: u64) -> Option<Layout> {
+        self.fill(self.geometry(self.rooms.len(), len), id, &[])
     }
 
     /// The layout that an extent should have, with as many of its `whole` shards as can stay; `None`

@@ -107,9 +107,7 @@ impl Extents {
         let rooms = roomy.map(|drive| (drive.slot(), drive.pool().room())).collect();
         // Last, because the parity is too low if drives have failed meanwhile.
         members.may_write()?;
-        let (unit, small_max) =
-            (UNIT_MAX.min(self.limits.fragment_max), self.limits.small_max as u64);
-        Ok(Targets { parity, all, rooms, unit, small_max })
+        Ok(Targets::new(parity, all, rooms, &self.limits))
     }
 
     /// Whether somebody is still reading the extent. Code that releases extents must check this,

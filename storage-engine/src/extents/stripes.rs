@@ -47,8 +47,7 @@ impl Stripes {
             let (lane, receipts) = (drive.choose_lane(), Vec::new());
             Some(Shard { index, lane, receipts, _writer: Arc::clone(&drive.writers), drive })
         });
-        let stripe = usize::try_from(geometry.stripe_len()).expect("a stripe is bounded");
-        let step = if geometry.is_coded() { stripe } else { extents.limits.fragment_max };
+        let step = step(geometry, extents.limits.fragment_max);
         let (waiting, shards) = (Pieces::default(), shards.collect());
         Self {
             id,
@@ -99,23 +98,9 @@ impl Stripes {
 
     async fn append(&mut self, bytes: Pieces, last: bool) {
         let (geometry, group, shard_offset) = (self.geometry, self.group, self.shard_offset);
-        let len =
-            u32::try_from(geometry.shard_len(bytes.len as u64)).expect("a fragment is bounded");
-        let (mut units, mut of_copy) = (Vec::new(), Vec::new());
-        if geometry.is_coded() {
-            let padded = len as usize * usize::from(geometry.data);
-            let mut stripe = BytesMut::with_capacity(padded);
-            bytes.list.iter().for_each(|piece| stripe.extend_from_slice(piece));
-            stripe.resize(padded, 0);
-            units = code::encode(geometry, &stripe.freeze());
-        } else {
-            of_copy = block_checksums(&bytes.list);
-        }
+        let cut = Cut::of(geometry, bytes);
         for mut shard in std::mem::take(&mut self.shards) {
-            let (payload, checksums) = match units.get(shard.index) {
-                Some(unit) => (vec![unit.clone()], crate::format::block_checksums(unit)),
-                None => (bytes.list.clone(), of_copy.clone()),
-            };
+            let (payload, checksums) = cut.fragment(shard.index);
             let key = ShardKey {
                 extent: self.id,
                 shard: geometry.shard(shard.index),
@@ -131,7 +116,7 @@ impl Stripes {
             }
         }
         self.fragments += 1;
-        self.shard_offset += len;
+        self.shard_offset += cut.len;
     }
 
     /// Makes the shards durable, on all drives at once. Returns those that are.
@@ -148,6 +133,65 @@ impl Stripes {
             }
         }
         durable
+    }
+}
+
+/// The bytes of an extent that make one fragment of each shard.
+fn step(geometry: Geometry, fragment_max: usize) -> usize {
+    let stripe = usize::try_from(geometry.stripe_len()).expect("a stripe is bounded");
+    if geometry.is_coded() { stripe } else { fragment_max }
+}
+
+/// One step of an extent, as its shards hold it.
+struct Cut {
+    /// The length of each fragment.
+    len: u32,
+    /// One for each shard; none for copies.
+    units: Vec<Bytes>,
+    copy: (Vec<Bytes>, Vec<u64>),
+}
+
+impl Cut {
+    fn of(geometry: Geometry, bytes: Pieces) -> Self {
+        let len =
+            u32::try_from(geometry.shard_len(bytes.len as u64)).expect("a fragment is bounded");
+        if !geometry.is_coded() {
+            let checksums = block_checksums(&bytes.list);
+            return Self { len, units: Vec::new(), copy: (bytes.list, checksums) };
+        }
+        let padded = len as usize * usize::from(geometry.data);
+        let mut stripe = BytesMut::with_capacity(padded);
+        bytes.list.iter().for_each(|piece| stripe.extend_from_slice(piece));
+        stripe.resize(padded, 0);
+        Self { len, units: code::encode(geometry, &stripe.freeze()), copy: Default::default() }
+    }
+
+    /// The payload and the checksums of a shard's fragment.
+    fn fragment(&self, index: usize) -> (Vec<Bytes>, Vec<u64>) {
+        match self.units.get(index) {
+            Some(unit) => (vec![unit.clone()], crate::format::block_checksums(unit)),
+            None => self.copy.clone(),
+        }
+    }
+}
+
+impl Extent {
+    /// All its fragments, each with its drive, from all its bytes.
+    pub(crate) fn fragments(&self, bytes: Bytes, fragment_max: usize) -> Vec<(Slot, Fragment)> {
+        let (geometry, mut left, mut all) = (self.layout.geometry, Pieces::default(), Vec::new());
+        left.push(bytes);
+        let (mut fragment, mut shard_offset) = (0, 0);
+        while left.len > 0 {
+            let cut = Cut::of(geometry, left.take(step(geometry, fragment_max)));
+            let (group, last) = (self.group, left.len == 0);
+            for (index, (slot, shard)) in self.layout.shards().enumerate() {
+                let (key, (payload, checksums)) =
+                    (ShardKey { extent: self.id, shard, fragment }, cut.fragment(index));
+                all.push((slot, Fragment { key, group, shard_offset, last, payload, checksums }));
+            }
+            (fragment, shard_offset) = (fragment + 1, shard_offset + cut.len);
+        }
+        all
     }
 }
 

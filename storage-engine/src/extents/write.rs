@@ -89,7 +89,7 @@ impl Extents {
         if !self.drives.is_many() {
             return Ok(Layout::only());
         }
-        let mut layout = self.targets()?.place(id).ok_or(DriveError::Full)?;
+        let mut layout = self.targets()?.place(id, EXTENT_MAX).ok_or(DriveError::Full)?;
         if self.limits.planted.is(PlantedBug::TwoShardsOnOneDrive) {
             layout.drives[0] = layout.drives[layout.drives.len() - 1];
         }

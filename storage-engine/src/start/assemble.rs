@@ -177,6 +177,24 @@ impl<'a> Folders<'a> {
         Ok(first.clone())
     }
 
+    /// The drives that get another key. Not while one is missing that may have the old one.
+    pub(super) fn for_new_key(mut self, config: &EngineConfig) -> Result<Vec<PathBuf>, OpenError> {
+        let Some(Identity { roster, .. }) = self.newest().filter(|it| it.roster.is_many()) else {
+            return Ok(vec![self.only(&config.drives, false)?]);
+        };
+        self.drives.retain(|(_, it)| roster.slot(it.drive).is_some_and(|slot| roster.has(slot)));
+        let is_missing =
+            |slot: &Slot| self.drives.iter().all(|it| roster.slot(it.1.drive) != Some(*slot));
+        let missing = roster.names(roster.slots().filter(is_missing));
+        if !missing.is_empty() && !config.protection.accept_degraded {
+            return refuse(&format!(
+                "the key may still be on {missing}: bring every drive back or, if that is \
+                 impossible, add --accept-degraded"
+            ));
+        }
+        Ok(self.drives.into_iter().map(|(root, _)| root).collect())
+    }
+
     /// The folders that are to join. Says why each of the others is not used.
     pub(super) fn joining(&self, roster: &Roster, report: &mut StartReport) -> Vec<PathBuf> {
         let is_seat = |root: &Path| {

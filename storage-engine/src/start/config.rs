@@ -1,9 +1,8 @@
 //! How an engine is opened, and what its start reports.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::error::OpenError;
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
 
@@ -67,16 +66,6 @@ impl Default for Protection {
 }
 
 impl EngineConfig {
-    pub(crate) fn only_drive(&self) -> Result<&Path, OpenError> {
-        match self.drives.as_slice() {
-            [root] => Ok(root),
-            all => Err(OpenError::Refused(format!(
-                "this works with exactly one drive, {} were given: name one folder",
-                all.len()
-            ))),
-        }
-    }
-
     pub(crate) fn given_key(&self) -> Option<StoreKey> {
         match &self.store_key {
             StoreKeySource::OnDrive => None,

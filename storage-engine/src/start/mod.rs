@@ -22,6 +22,7 @@ pub(crate) mod loss;
 mod member;
 mod only;
 mod replay;
+mod restored;
 mod room;
 #[cfg(test)]
 mod tests;
@@ -69,6 +70,7 @@ pub use config::{EngineConfig, Protection, Sizes, StartReport, StoreKeySource};
 pub use versions::CheckReport;
 
 pub(crate) use member::Member;
+pub(crate) use restored::format_for_restore;
 pub(crate) use versions::{check_bytes, check_uploads};
 
 /// What a start has read, before it writes to the log.
@@ -113,7 +115,7 @@ pub(crate) enum Expects {
     Store,
     /// A store, or nothing: then it is formatted.
     StoreOrNothing,
-    /// Only the mark of the restore that formats it.
+    /// Only the mark of the restore that formats it. Further folders are left to that.
     Restore,
 }
 
@@ -262,7 +264,9 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
         let index_check_max = if only_checks { u64::MAX } else { limits.index_check_max };
         limits.check().map(|()| Limits { index_check_max, ..limits }).map_err(|it| refused(&it))
     };
-    let mut folders = Folders::look(world, &of_new, &config.drives)?;
+    let most = if expects == Expects::Restore { 1 } else { usize::MAX };
+    let named = &config.drives[..config.drives.len().min(most)];
+    let mut folders = Folders::look(world, &of_new, named)?;
     if let Some(identity) = folders.newest().filter(|newest| newest.roster.is_many()) {
         let (limits, joining) = (fit(&identity)?, folders.joining(&identity.roster, report));
         let how = LoadMember { world, limits: &limits, rebuild, only_checks };
@@ -280,7 +284,7 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
         });
     }
     let (may_format, given_key) = (expects != Expects::Store, config.given_key());
-    let root = &folders.only(&config.drives, may_format)?;
+    let root = &folders.only(named, may_format)?;
     if expects != Expects::Restore {
         layout::refuse_unfinished(&*world.file_system, root).map_err(|error| refused(&error))?;
     }
@@ -302,10 +306,17 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
 /// Gives a stopped store another key, if its own is lost: the configured one, or a new one on its
 /// drive. What the lost key has sealed stays, and cannot be read. Blocks.
 pub fn replace_lost_key(config: &EngineConfig, world: &World) -> Result<(), OpenError> {
-    let (root, given_key) = (config.only_drive()?, config.given_key());
     let limits = &limits(world, config)?;
-    let open = OpenDrive { root, given_key, limits, may_format: false, may_rebuild: false };
-    layout::replace_lost_key(world, &open).map_err(|error| refused(&error))
+    let roots = Folders::look(world, limits, &config.drives)?.for_new_key(config)?;
+    let open = |root| OpenDrive {
+        root,
+        given_key: config.given_key(),
+        limits,
+        may_format: false,
+        may_rebuild: false,
+    };
+    let drives: Vec<_> = roots.iter().map(PathBuf::as_path).map(open).collect();
+    layout::replace_lost_key(world, &drives).map_err(|error| refused(&error))
 }
 
 /// The limits for a new store, by its smallest drive. One that exists keeps its segment length.

@@ -228,6 +228,36 @@ fn one_drive_grows_to_four_and_goes() {
     site.run("restore saved restored --store-key-file n3/store.key", 0, "");
     site.serve("restored");
     site.compare();
+    site.server.stop();
+    site.run("restore saved r1 n1 --store-key-file n3/store.key", 1, "not empty");
+    assert!(!site.at("r1").exists(), "a restore that is refused changes nothing");
+    // It has its parity at once.
+    site.run(
+        "restore saved r1 r2 r3 r4 r5 --store-key-file n3/store.key",
+        0,
+        "serve r1 r2 r3 r4 r5",
+    );
+    site.destroy("r1 r2");
+    site.serve("r3 r4 r5");
+    assert_eq!(versions(&site), before.0);
+    site.compare();
+}
+
+#[test]
+fn a_key_that_no_drive_has_is_replaced_on_all() {
+    let mut site = Site::on("a b c");
+    assert_eq!(site.ask("PUT", "key", b"kept").status, 200);
+    site.server.stop();
+    site.shell("rm a/store.key b/store.key && mv c away");
+    site.run("reset-store-key a b --yes", 1, "may still be on");
+    site.shell("mv away c");
+    site.run("reset-store-key a --yes", 1, "is not lost");
+    site.shell("rm a/store.key b/store.key && echo rot > c/store.key");
+    site.run("reset-store-key a b c --yes", 0, "has a new key");
+    site.shell("cmp a/store.key c/store.key && grep rot c/store.key.damaged");
+    site.destroy("a");
+    site.serve("b c");
+    assert_eq!(site.ask("GET", "key", b"").body, b"kept");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! after the last. As long as it exists nothing serves the folder, and the next restore empties it.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::{
     DrivePaths, ID, ID_COPY, Identity, LITTER, RESTORING, STORE_KEY, StoreKey, create_root, keep,
@@ -19,14 +19,34 @@ pub(crate) fn refuse_unfinished(fs: &dyn FileSystem, root: &Path) -> Result<(), 
     Ok(())
 }
 
+/// The names in a folder that a restore may take.
+fn names_in(fs: &dyn FileSystem, root: &Path) -> Result<Vec<String>, DriveRefused> {
+    let names = list_if_there(fs, root)?;
+    match names.iter().find(|name| !LITTER.contains(&name.as_str())) {
+        Some(name) if !names.iter().any(|name| name == RESTORING) => {
+            Err(DriveRefused::NotEmpty { folder: root.to_owned(), name: name.clone() })
+        }
+        _ => Ok(names),
+    }
+}
+
 /// Keeps other restores out of the folder.
 pub(crate) struct Restoring {
     _lock: Box<dyn FileLock>,
 }
 
 impl Restoring {
-    /// Takes a folder that is missing, empty, or was left by an interrupted restore.
-    pub(crate) fn begin(fs: &dyn FileSystem, root: &Path) -> Result<Self, DriveRefused> {
+    /// Takes folders that are missing, empty, or were left by an interrupted restore. If one has
+    /// anything else, none is changed.
+    pub(crate) fn begin_all(
+        fs: &dyn FileSystem,
+        roots: &[PathBuf],
+    ) -> Result<Vec<Self>, DriveRefused> {
+        roots.iter().try_for_each(|root| names_in(fs, root).map(drop))?;
+        roots.iter().map(|root| Self::begin(fs, root)).collect()
+    }
+
+    fn begin(fs: &dyn FileSystem, root: &Path) -> Result<Self, DriveRefused> {
         let (paths, marker) = (DrivePaths::new(root), root.join(RESTORING));
         let failed = DriveRefused::io("write to", root);
         let lock = |path| {
@@ -35,11 +55,8 @@ impl Restoring {
         };
         create_root(fs, &paths)?;
         let _folder = lock(root)?;
-        let names = list_if_there(fs, root)?;
+        let names = names_in(fs, root)?;
         if !names.iter().any(|name| name == RESTORING) {
-            if let Some(name) = names.iter().find(|name| !LITTER.contains(&name.as_str())) {
-                return Err(DriveRefused::NotEmpty { folder: root.to_owned(), name: name.clone() });
-            }
             fs.open(&marker, OpenMode::CreateNew).map_err(&failed)?;
         }
         let restoring = Self { _lock: lock(&marker)? };
@@ -55,7 +72,7 @@ impl Restoring {
         Ok(restoring)
     }
 
-    /// The commit point of a restore. Everything else has to be durable.
+    /// The commit point of a restore. Everything else has to be durable, on all drives.
     pub(crate) fn finish(
         self,
         fs: &dyn FileSystem,

@@ -1,0 +1,37 @@
+//! The drives that a backup is restored to. They become one store without a log: until the restore
+//! has finished them, nothing serves them.
+
+use super::member::LoadMember;
+use super::{EngineConfig, Expects, Load, Loaded, StartReport, life, load, refused};
+use crate::drive::layout::member::MemberFolder;
+use crate::drive::placement;
+use crate::error::OpenError;
+use crate::format::roster::Seat;
+use crate::ports::World;
+
+/// Formats the folders, which have the mark of a restore. Their roster is only in the result. Blocks.
+pub(crate) fn format_for_restore(
+    config: &EngineConfig,
+    world: &World,
+) -> Result<Loaded, OpenError> {
+    let mut loaded =
+        load(Load { expects: Expects::Restore, ..Load::of(world.clone(), config.clone()) })?;
+    let Loaded { limits, identity, key, members, .. } = &mut loaded;
+    for (slot, root) in (0..).zip(&config.drives).skip(1) {
+        let folder = MemberFolder { world, root, limits };
+        let drive = folder.check_room().and_then(|()| folder.open(identity, key, true));
+        let how = LoadMember { world, limits, rebuild: false, only_checks: false };
+        let drive = drive.map_err(|error| refused(&error))?;
+        members.push(how.scanned(drive, slot, &mut StartReport::default())?);
+    }
+    if members.len() > 1 {
+        let roster = &mut identity.roster;
+        roster.drives = members.iter().map(|member| member.pool.drive()).collect();
+        roster.seats = vec![Seat::default(); members.len()];
+        roster.parity = placement::parity(members.len(), config.protection.parity);
+        for member in members {
+            life::sit(world, roster, &member.pool);
+        }
+    }
+    Ok(loaded)
+}
