@@ -30,10 +30,11 @@ pub const BUGS: [PlantedBug; 13] = [
 ];
 
 /// Those that take several.
-pub const DRIVE_BUGS: [PlantedBug; 10] = [
+pub const DRIVE_BUGS: [PlantedBug; 11] = [
     PlantedBug::AnswerBeforeAllCopies,
     PlantedBug::SegmentOutlivesCopy,
     PlantedBug::LastBatchNotRepeated,
+    PlantedBug::StartNumberNotWritten,
     PlantedBug::RosterOnOneDrive,
     PlantedBug::IndexCopyWithGap,
     PlantedBug::TwoShardsOnOneDrive,

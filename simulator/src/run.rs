@@ -371,7 +371,7 @@ impl Run {
         self.world.disk().disarm();
         let mut session = self.session.lock();
         session.cut();
-        session.may_fail = false;
+        (session.may_fail, session.may_fill) = (false, false);
         drop(session);
         self.fleet.iter().for_each(|fleet| fleet.lock().restart());
         if self.formatted && self.rng.chance(1, 8) {

@@ -51,6 +51,7 @@ fn every_golden_drive_opens_and_is_whole() {
             opens_as_it_is(&folder);
             opens_without(&folder, &["idx"]);
             opens_without(&folder, &["idx", "newest dumps"]);
+            grows_to_four_and_goes(&folder);
             seen += 1;
         }
     }
@@ -75,6 +76,27 @@ fn opens_as_it_is(folder: &Path) {
 fn opens_without(folder: &Path, lost: &[&str]) {
     let found = contents(&loaded(folder, lost));
     assert_eq!(found, expected(folder), "{} without {lost:?}", folder.display());
+}
+
+fn grows_to_four_and_goes(folder: &Path) {
+    let (world, others) = (loaded(folder, &[]), ["/b", "/c", "/d"].map(PathBuf::from));
+    for root in &others {
+        world.disk().make_folder(root);
+    }
+    let all = EngineConfig { drives: [&[DRIVE.into()], &others[..]].concat(), ..config() };
+    let grow = async {
+        let (engine, _) = Engine::open(all, world.ports()).await.expect("it opens");
+        while !engine.status().is_ok_and(|it| it.safety.is_safe && it.safety.parity == 2) {
+            world.ports().runtime.sleep(Duration::from_secs(1)).await;
+        }
+        engine.close().await.expect("it closes");
+    };
+    world.run(grow).expect("nothing stops it");
+    for (path, _) in world.disk().files_below(Path::new(DRIVE)) {
+        world.ports().file_system.remove_file(&path).expect("removed");
+    }
+    let found = contents_of(&world, EngineConfig { drives: others.into(), ..config() });
+    assert_eq!(found, expected(folder), "{} on other drives", folder.display());
 }
 
 fn config() -> EngineConfig {
@@ -140,10 +162,14 @@ fn newest_dumps(folder: &Path) -> BTreeSet<PathBuf> {
 
 /// Everything that is on the drive, as text.
 fn contents(world: &SimWorld) -> String {
+    contents_of(world, config())
+}
+
+fn contents_of(world: &SimWorld, config: EngineConfig) -> String {
     let ports = world.ports();
     let runtime = ports.runtime.clone();
     let look = async {
-        let (engine, report) = Engine::open(config(), ports).await.expect("it opens");
+        let (engine, report) = Engine::open(config, ports).await.expect("it opens");
         assert_eq!(report.damage, [] as [&str; 0]);
         let mut lines = Vec::new();
         for name in BUCKETS {

@@ -38,6 +38,9 @@ pub enum PlantedBug {
     SegmentOutlivesCopy,
     /// A start relies on the last batch that it finds, without writing it again.
     LastBatchNotRepeated,
+    /// A start writes log although no drive durably has its number: neither in the roster, nor in the
+    /// header of its first segment.
+    StartNumberNotWritten,
     /// A change of the roster is written to one drive.
     RosterOnOneDrive,
     /// A new copy of an index lacks some of its pages.

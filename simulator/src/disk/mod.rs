@@ -39,6 +39,7 @@ pub use fault::{Aim, Counts, DiskFaults, Fault, FaultKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use crate::place::{HeaderWrite, Op, Place};
 use crate::rng::Rng;
@@ -168,6 +169,11 @@ impl Disk {
     /// How often each kind of fault happened.
     pub fn counts(&self) -> Counts {
         self.state().counts.clone()
+    }
+
+    /// Lets a call take longer.
+    pub(crate) fn delay(&self, by: Duration) {
+        self.scene.advance(by);
     }
 
     /// Operations so far that change or flush something.

@@ -1,12 +1,15 @@
-//! Folders of the simulated disk as drives: each has a size, and fails by itself.
+//! Folders of the simulated disk as drives: each has a size and a speed, and fails by itself.
 
 use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use coffer_storage_engine::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Space};
+
+use crate::disk::Disk;
 
 /// What is wrong with a drive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,26 +21,47 @@ pub(super) enum Fate {
     ReadOnly,
     /// Writes reach its cache, and flushes fail.
     Unflushed,
+    /// Another program has filled its file system: no file grows. That is no failure.
+    Full,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Call {
     Read,
     Write,
+    /// A write that needs more space.
+    Grow,
     Flush,
 }
 
 /// The fates of the drives that have one, by their folders.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Fates(Arc<Mutex<BTreeMap<PathBuf, Fate>>>);
+#[derive(Clone, Debug)]
+pub(super) struct Fates(Arc<Mutex<BTreeMap<PathBuf, Fate>>>, Disk);
+
+/// A number below `count` that stays the same for a drive: `/drive-0/seg` has that of `/drive-0`.
+fn trait_of(path: &Path, count: u8) -> u8 {
+    path.iter().nth(1).and_then(|it| it.as_encoded_bytes().last()).map_or(0, |it| it % count)
+}
 
 impl Fates {
+    pub(super) fn on(disk: &Disk) -> Self {
+        Self(Arc::default(), disk.clone())
+    }
+
     pub(super) fn lock(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Fate>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn of(&self, path: &Path) -> Option<Fate> {
+        self.lock().iter().find(|(root, _)| path.starts_with(root)).map(|(_, fate)| *fate)
+    }
+
     fn allow(&self, path: &Path, call: Call) -> io::Result<()> {
-        match self.lock().iter().find(|(root, _)| path.starts_with(root)).map(|(_, fate)| *fate) {
+        if call == Call::Flush {
+            self.1.delay(Duration::from_micros([0, 100, 0, 1_000][usize::from(trait_of(path, 4))]));
+        }
+        match self.of(path) {
+            Some(Fate::Full) if call == Call::Grow => Err(io::ErrorKind::StorageFull.into()),
             Some(Fate::Gone) => Err(io::ErrorKind::NotFound.into()),
             Some(Fate::Dead) => Err(io::Error::other("the drive is dead")),
             Some(Fate::ReadOnly) if call != Call::Read => {
@@ -109,7 +133,8 @@ impl FileSystem for FatedFileSystem {
     /// All, a half or a third of the disk, by the name of the folder.
     fn space(&self, path: &Path) -> io::Result<Space> {
         let Space { total, available } = self.below(path, Call::Read)?.space(path)?;
-        let part = 1 + path.as_os_str().as_encoded_bytes().last().map_or(0, |it| u64::from(it % 3));
+        let available = if self.1.of(path) == Some(Fate::Full) { 0 } else { available };
+        let part = 1 + u64::from(trait_of(path, 3));
         Ok(Space { total: total / part, available: available / part })
     }
 
@@ -125,15 +150,20 @@ impl FatedFile {
     fn below(&self, call: Call) -> io::Result<&dyn File> {
         self.1.allow(&self.2, call).map(|()| &*self.0)
     }
+
+    fn for_write(&self, end: u64) -> io::Result<&dyn File> {
+        self.below(if self.0.len()? < end { Call::Grow } else { Call::Write })
+    }
 }
 
 impl File for FatedFile {
     fn write_all_at(&self, slices: &mut [IoSlice<'_>], offset: u64) -> io::Result<()> {
-        self.below(Call::Write)?.write_all_at(slices, offset)
+        let len: usize = slices.iter().map(|slice| slice.len()).sum();
+        self.for_write(offset + len as u64)?.write_all_at(slices, offset)
     }
 
     fn allocate(&self, range: Range<u64>) -> io::Result<()> {
-        self.below(Call::Write)?.allocate(range)
+        self.for_write(range.end)?.allocate(range)
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {

@@ -1,7 +1,8 @@
 //! The drives of a run that has several, and what happens to them.
 //!
 //! The store is taken at its word: whenever its status says that it is safe, as many drives as it
-//! says may go. Then nothing may be lost, and no request may fail.
+//! says may go. Then nothing may be lost, and no request may fail. Any drive may fill up at any time;
+//! the store may be full only if few have room.
 
 mod fates;
 
@@ -40,6 +41,8 @@ pub(crate) struct State {
     /// The drives that have failed since, and those that never return.
     hurt: BTreeSet<PathBuf>,
     destroyed: BTreeSet<PathBuf>,
+    /// Those that this process may have found full.
+    filled: BTreeSet<PathBuf>,
     pub(crate) events: BTreeMap<&'static str, u64>,
 }
 
@@ -55,8 +58,8 @@ impl Fleet {
         let flaps = drives > 2 && rng.chance(1, 2);
         let heal_after =
             if flaps || rng.chance(1, 2) { Duration::from_hours(9) } else { LOOK_EVERY };
-        let (fates, named, members, hurt, destroyed, events) = Default::default();
-        let disk = disk.clone();
+        let (named, members, hurt, destroyed, filled, events) = Default::default();
+        let (fates, disk) = (Fates::on(disk), disk.clone());
         let mut state = State {
             rng,
             disk,
@@ -68,6 +71,7 @@ impl Fleet {
             parity: 0,
             hurt,
             destroyed,
+            filled,
             events,
         };
         (0..drives).for_each(|_| drop(state.new_folder()));
@@ -96,7 +100,8 @@ impl Fleet {
             // An upload that began before may now lose more shards than it has to spare.
             client.session.lock().may_fail |= self.lock().allowance() != before;
             let order = self.lock().next(&status, is_safe);
-            client.watch.tell("fleet", 0, || format!("{:?}", self.lock().fates));
+            client.session.lock().may_fill |= self.lock().may_be_full(&status);
+            client.watch.tell("fleet", 0, || format!("{:?}", self.lock().fates.lock()));
             // Each may be refused. One that is taken shows in the status.
             match order {
                 Some(Order::Add(root)) => drop(client.engine.add_drive(&root).await),
@@ -105,6 +110,7 @@ impl Fleet {
                 None => {}
             }
         }
+        self.lock().make_room();
     }
 
     /// Brings back or replaces every drive, and waits until the store is safe and at rest.
@@ -191,9 +197,26 @@ impl State {
             (Fate::Unflushed, "drive unflushed"),
         ]);
         self.count(event);
-        self.fates.lock().entry(root.clone()).or_insert(fate);
+        let mut fates = self.fates.lock();
+        let own = fates.entry(root.clone()).or_insert(fate);
+        if *own == Fate::Full {
+            *own = fate;
+        }
+        drop(fates);
         self.hurt.insert(root.clone());
         Some(root)
+    }
+
+    /// With one drive to spare, because the next order may take it away, or raise the parity.
+    fn may_be_full(&self, status: &EngineStatus) -> bool {
+        let serving = status.drives.iter().filter(|it| it.why.is_none() && !it.is_leaving);
+        let has_room = |root: &&Path| !self.filled.contains(*root) && !self.hurt.contains(*root);
+        let roomy = serving.map(|it| Path::new(&it.path)).filter(has_room).count();
+        !self.filled.is_empty() && roomy <= usize::from(status.safety.parity) + 1
+    }
+
+    fn make_room(&mut self) {
+        self.fates.lock().retain(|_, fate| *fate != Fate::Full);
     }
 
     fn cure(&mut self) {
@@ -209,6 +232,12 @@ impl State {
         match self.rng.below(if self.flaps { 4 } else { 12 }) {
             0 | 1 => drop(self.hurt_one(self.spare())),
             2 => self.cure(),
+            3 if !self.flaps && self.rng.chance(1, 4) => {
+                let root = self.any_folder();
+                self.filled.insert(root.clone());
+                self.fates.lock().entry(root).or_insert(Fate::Full);
+                self.count("drive full");
+            }
             4 => {
                 let root = self.hurt_one(self.spare())?;
                 self.destroyed.insert(root);
@@ -238,6 +267,8 @@ impl State {
 
     /// Decides which drives the next process finds.
     pub(crate) fn restart(&mut self) {
+        self.make_room();
+        self.filled.clear();
         if self.flaps || self.rng.chance(1, 2) {
             self.cure();
         }

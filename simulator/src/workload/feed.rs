@@ -152,14 +152,17 @@ impl FeedLog {
 }
 
 impl Client {
-    /// Judges an error of the feed: it is allowed only if the drive may fail.
+    /// Judges an error of the feed: it is allowed only if the drive may fail, or fill up.
     fn feed_failed(&self, error: &FeedError) {
         let mut session = self.session.lock();
-        let unavailable = match error {
-            FeedError::Metadata(error) => error.kind() == ErrorKind::Unavailable,
-            FeedError::NoReader(_) | FeedError::Lost { .. } => false,
+        let is_allowed = match error {
+            FeedError::Metadata(error) if error.kind() == ErrorKind::Full => session.may_fill,
+            FeedError::Metadata(error) if error.kind() == ErrorKind::Unavailable => {
+                session.may_fail || session.may_fill
+            }
+            _ => false,
         };
-        if unavailable && session.may_fail {
+        if is_allowed {
             session.stopping = true;
         } else if !self.watch.is_over() {
             session.violated(format!("the feed: {error}"));

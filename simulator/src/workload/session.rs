@@ -64,7 +64,7 @@ pub(crate) struct Session {
     pub(crate) stopping: bool,
     /// Faults were aimed that make calls fail without a cut.
     pub(crate) may_fail: bool,
-    /// The disk is small enough to fill.
+    /// Too many drives may be full.
     pub(crate) may_fill: bool,
     /// Why the run ends: the first answer that is impossible or cannot be judged.
     pub(crate) violation: Option<Violation>,

@@ -163,6 +163,12 @@ impl DriveSet {
         let after = self.newest_generation(&members).max(roster.start.generation + GENERATIONS);
         roster.start = StartNumber { term, generation: after + leap % GENERATIONS };
         let numbered = Roster { start: roster.start, ..members.roster.clone() };
+        let is_planted =
+            members.pools().any(|it| it.planted().is(PlantedBug::StartNumberNotWritten));
+        if is_planted && numbered == roster {
+            self.pass_generation(&members, roster.start.generation);
+            return Ok(());
+        }
         write(&members, &numbered, &[&roster]).await?;
         self.pass_generation(&members, roster.start.generation);
         self.commit(&mut turn, roster, None).await

@@ -453,7 +453,10 @@ impl SegmentPool {
     /// Writes and flushes one slot, then the other: whatever a power cut does to one, the other is
     /// intact.
     fn write_header(&self, header: &SegmentHeader) -> io::Result<Arc<dyn File>> {
-        self.write_slots(header, !self.planted.is(PlantedBug::UnsyncedSegmentHeader))
+        let is_unsynced = self.planted.is(PlantedBug::UnsyncedSegmentHeader)
+            || (self.planted.is(PlantedBug::StartNumberNotWritten)
+                && header.stream == Some(Stream::Log));
+        self.write_slots(header, !is_unsynced)
     }
 
     /// The slots in the order in which they must be written: the one that counts now comes last.
