@@ -7,9 +7,8 @@ use coffer_mgmt_api::{
 };
 use futures::future::LocalBoxFuture;
 use gloo_net::http::RequestBuilder;
-use serde::de::DeserializeOwned;
-use wasm_bindgen::{JsCast, JsValue};
 
+use crate::json::parse;
 use crate::text;
 
 /// After how many milliseconds a question is given up that is asked again anyway.
@@ -82,26 +81,6 @@ pub(crate) async fn poll(
 pub(crate) fn read<E: Endpoint>(text: &str) -> Result<E::Answer, Failed> {
     let text = if has_fields::<E::Answer>() { text } else { "null" };
     parse(text).ok_or(Failed::Away)
-}
-
-/// A value from its JSON.
-pub(crate) fn parse<T: DeserializeOwned>(json: &str) -> Option<T> {
-    let value = js_sys::JSON::parse(json).ok()?;
-    let read = || serde_wasm_bindgen::from_value(value.clone()).ok();
-    read().or_else(|| widen(&value).and_then(|()| read()))
-}
-
-/// Turns numbers above 2^53, which are not accepted as integers, into `BigInt`. Some network file
-/// systems report a capacity of 8 EiB.
-fn widen(value: &JsValue) -> Option<()> {
-    for key in value.dyn_ref::<js_sys::Object>().map(js_sys::Object::keys).unwrap_or_default() {
-        let inner = js_sys::Reflect::get(value, &key).ok()?;
-        if inner.as_f64().is_some_and(|number| number > js_sys::Number::MAX_SAFE_INTEGER) {
-            js_sys::Reflect::set(value, &key, &js_sys::BigInt::new(&inner).ok()?.into()).ok()?;
-        }
-        widen(&inner)?;
-    }
-    Some(())
 }
 
 /// A request without its type, so that all endpoints share the code that sends it.

@@ -144,3 +144,9 @@ pub(crate) async fn copy(element: &Element) -> bool {
             .exec_command("copy")
             .unwrap_or(false)
 }
+
+/// JavaScript has no whole numbers, but sizes are.
+#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
+pub(crate) fn whole(size: f64) -> u64 {
+    size as u64
+}

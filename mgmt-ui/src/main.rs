@@ -16,6 +16,8 @@ mod format;
 mod fuzzy;
 #[cfg(target_arch = "wasm32")]
 mod icon;
+#[cfg(target_arch = "wasm32")]
+mod json;
 mod kind;
 #[cfg(target_arch = "wasm32")]
 mod live;

@@ -9,8 +9,9 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use web_sys::{ProgressEvent, XmlHttpRequest};
 
-use crate::api::{self, Failed};
+use crate::api::Failed;
 use crate::browser::encode;
+use crate::browser::whole;
 use crate::{s3_error, text};
 
 /// The address of an object. Its slashes are encoded, because browsers would resolve `../`.
@@ -77,15 +78,9 @@ pub(crate) async fn put(
     }
 }
 
-/// JavaScript has no whole numbers, but sizes are.
-#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-pub(crate) fn whole(size: f64) -> u64 {
-    size as u64
-}
-
 /// An error of the gateway, of the management port, or of a proxy before them.
 fn failure(status: u16, body: &str) -> Failed {
-    if let Some(problem) = api::parse(body) {
+    if let Some(problem) = crate::json::parse(body) {
         return Failed::Problem(problem);
     }
     let element = |name| s3_error::element(body, name);

@@ -8,7 +8,7 @@ use leptos::prelude::*;
 use super::batch::{AT_ONCE, Batch, Choice};
 use super::file::{Sender, Stop};
 use super::{Item, Job, Uploads};
-use crate::s3::whole;
+use crate::browser::whole;
 use crate::{browser, plan};
 
 /// How many files are looked at without a rest.

@@ -6,7 +6,7 @@ use coffer_mgmt_api::{
 };
 use coffer_types::Timestamp;
 
-use crate::api::parse;
+use crate::json::parse;
 
 const ME: &str = r#"{
     "name": "ada", "kind": "user", "account": "root", "accountNumber": "012345678901",
