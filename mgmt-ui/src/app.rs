@@ -7,8 +7,8 @@ use leptos::prelude::*;
 use crate::address::{self, Address};
 use crate::live::Pulse;
 use crate::pages::{
-    audit, backups, bucket, buckets, connect, first, gallery, keys, metrics, not_found, overview,
-    people, policies, sessions, settings, shell, sign_in, welcome,
+    audit, backups, bucket, buckets, connect, drives, first, gallery, keys, metrics, not_found,
+    overview, people, policies, sessions, settings, shell, sign_in, welcome,
 };
 use crate::parts::{anew, coming, gone};
 use crate::session::Session;
@@ -17,7 +17,7 @@ use crate::uploads::{Uploads, tray};
 type Route = (&'static str, fn() -> AnyView);
 
 /// All pages. A path that ends with `:name` stands for any one segment there.
-const ROUTES: [Route; 16] = [
+const ROUTES: [Route; 17] = [
     ("/", home),
     ("/buckets", buckets::page),
     ("/buckets/:bucket", bucket::page),
@@ -31,6 +31,7 @@ const ROUTES: [Route; 16] = [
     ("/sessions", sessions::page),
     ("/traffic", metrics::page),
     ("/audit", audit::page),
+    ("/drives", drives::page),
     ("/backups", backups::page),
     ("/settings", settings::page),
     ("/gallery", gallery::page),

@@ -26,6 +26,7 @@ pub(crate) const POLICY: &str = r#"<path d="M8 1.8 13 3.6v4c0 3.2-2 5.4-5 6.6-3-
 pub(crate) const CHART: &str = r#"<path d="M2.5 2.5v11h11M5 10l2.5-3.5 2.3 2L13.3 4"/>"#;
 pub(crate) const CLOCK: &str = r#"<circle cx="8" cy="8" r="6"/><path d="M8 4.5V8l2.3 1.5"/>"#;
 pub(crate) const SLIDERS: &str = r#"<path d="M2.5 5h11M2.5 11h11M6 3v4M10 9v4"/>"#;
+pub(crate) const DRIVE: &str = r#"<path d="M2 9l2-5.5h8L14 9v3.5H2zM2 9h12M11.5 10.8h.01"/>"#;
 pub(crate) const PLUS: &str = r#"<path d="M8 3v10M3 8h10"/>"#;
 pub(crate) const THEME: &str =
     r#"<path d="M12.8 9.8A5.5 5.5 0 0 1 6.2 3.2a5.5 5.5 0 1 0 6.6 6.6z"/>"#;

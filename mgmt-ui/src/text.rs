@@ -437,6 +437,53 @@ texts! {
     nothing_found = "Nothing matches.";
     nothing_so_far = "Nothing matches so far. The next page searches older entries.";
 
+    // Drives.
+    drives = "Drives";
+    drives_why = "Each is a folder on the server's machine, best on a device of its own.";
+    show_drives = "Show drives";
+    protection = "Protection";
+    may_be_lost(count) = "Everything survives the loss of any {count} of these drives.";
+    room_for(size) = "Room for more with full parity: {size}.";
+    drive_away_why = "Bring it back, or add an empty folder in its place.";
+    lacks_room = "No drive has room for what has to move: add one.";
+    counting = "Counting.";
+    counting_why = "The figures below may be out of date.";
+    at_last_count = "At the last count";
+    full_parity = "Full parity";
+    less_parity = "Less parity";
+    last_copy = "Last copy";
+    lost = "Unreadable";
+    moving = "Moving shards.";
+    so_far(done, all) = "{done} of {all}.";
+    pace(rate, left) = "{rate} a second, {left} left.";
+    drive(slot) = "Drive {slot}";
+    in_service = "In service";
+    slow = "Slow";
+    catching_up = "Catching up";
+    drive_missing = "Missing";
+    read_only = "Read-only";
+    hung = "Hung";
+    leaving = "Leaving";
+    drive_holds = "Stored";
+    flush_takes = "A flush takes";
+    damaged_fragments = "Damaged";
+    add_drive = "Add a drive";
+    add_drive_why = "An empty folder, such as /mnt/e. It takes the place of a missing drive, or gets \
+        its share of what is stored. Nothing is less safe meanwhile.";
+    drain = "Drain";
+    drain_drive(path) = "Drain {path}";
+    drain_why(size) = "Its {size} move to the other drives while requests go on. Then it leaves.";
+    parity_then(before, after) = "Drives that may be lost: {before} with it, {after} without.";
+    gets_about = "Gets about";
+    keep = "Keep";
+    keep_drive(path) = "Keep {path}";
+    scrub = "Scrub";
+    scrub_now = "Scrub now";
+    scrubbing = "Reading everything.";
+    scrubbed(when) = "Everything was read {when}.";
+    not_scrubbed = "No scrub has read everything yet.";
+    scrub_found(count) = "Damaged extents: {count}.";
+
     // Backups.
     backups = "Backups";
     backups_why = "Each has the whole store at one moment. Only what is new is copied.";

@@ -12,6 +12,7 @@ export const ROUTES = [
   ["sessions", "/sessions", "Sessions"],
   ["metrics", "/traffic", "Metrics"],
   ["audit", "/audit", "Audit"],
+  ["drives", "/drives", "Drives"],
   ["backups", "/backups", "Backups"],
   ["settings", "/settings", "Settings"],
   ["welcome", "/welcome", "Welcome"],

@@ -5,6 +5,7 @@ pub(crate) mod backups;
 pub(crate) mod bucket;
 pub(crate) mod buckets;
 pub(crate) mod connect;
+pub(crate) mod drives;
 pub(crate) mod first;
 pub(crate) mod gallery;
 pub(crate) mod keyboard;

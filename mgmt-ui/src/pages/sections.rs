@@ -1,11 +1,11 @@
 //! The pages that the side bar, the palette and the keyboard lead to.
 
 use coffer_mgmt_api::{
-    Endpoint, GetBackupState, GetMe, GetOverview, ListAccessKeys, ListAuditEntries, ListMetrics,
-    ListPolicies, ListSessions, ListSettings, ListUsers, Needs,
+    Endpoint, GetBackupState, GetMe, GetOverview, ListAccessKeys, ListAuditEntries, ListDrives,
+    ListMetrics, ListPolicies, ListSessions, ListSettings, ListUsers, Needs,
 };
 
-use super::{audit, backups, buckets, connect, keys, metrics, people, policies, settings};
+use super::{audit, backups, buckets, connect, drives, keys, metrics, people, policies, settings};
 use crate::session::Session;
 use crate::{icon, text};
 
@@ -43,6 +43,7 @@ pub(crate) const ACCESS: &[Section] = &[
 pub(crate) const SERVER: &[Section] = &[
     of::<ListMetrics>(metrics::PATH, icon::CHART, text::metrics, "m"),
     of::<ListAuditEntries>(audit::PATH, icon::CLOCK, text::audit, "a"),
+    of::<ListDrives>(drives::PATH, icon::DRIVE, text::drives, "d"),
     of::<GetBackupState>(backups::PATH, icon::COPY, text::backups, "r"),
     of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),
 ];

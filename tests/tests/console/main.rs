@@ -27,6 +27,7 @@ const PEOPLE_TESTS: usize = 3;
 const KEY_TESTS: usize = 2;
 const POLICY_TESTS: usize = 3;
 const NARROW_TESTS: usize = 1;
+const DRIVE_TESTS: usize = 2;
 const BACKUP_TESTS: usize = 1;
 const HAPPENED_TESTS: usize = 4;
 const KEYBOARD_TESTS: usize = 2;
@@ -132,6 +133,16 @@ fn somebody_who_may_use_one_folder() {
 #[test]
 fn what_happened() {
     plays("happened", HAPPENED_TESTS);
+}
+
+#[test]
+fn drives() {
+    let Some(browser) = browser() else { return };
+    let mut stage = Stage::seeded();
+    let folder = stage.server().drive.parent().expect("its own").to_owned();
+    let script = browser.script("drives", "drives", stage.server()).env("FOLDER", &folder);
+    stage.announce(&["a drive is out of service", "will be retried", "prepared in advance"]);
+    stage.play(script, DRIVE_TESTS);
 }
 
 #[test]

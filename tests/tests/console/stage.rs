@@ -112,6 +112,13 @@ impl Stage {
         &self.server
     }
 
+    /// Warnings and errors with these texts are expected.
+    pub(crate) fn announce(&mut self, texts: &[&str]) {
+        for text in texts {
+            self.server.announce(text);
+        }
+    }
+
     /// Starts the server again, which stops at the end of a script.
     pub(crate) fn start_again(&mut self) {
         self.server = self.launch.start();

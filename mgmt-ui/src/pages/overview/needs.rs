@@ -3,7 +3,7 @@
 use coffer_mgmt_api::Need;
 use leptos::prelude::*;
 
-use crate::pages::{backups, keys};
+use crate::pages::{backups, drives, keys};
 use crate::parts::{self, Dialog, Mood};
 use crate::{format, text};
 
@@ -33,7 +33,7 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::WritesRefused { why } => {
             (text::writes_refused(), parts::words(why), text::what_to_do())
         }
-        Need::Drives { why } => (text::not_protected(), parts::words(why), text::what_to_do()),
+        Need::Drives { why } => (text::not_protected(), parts::words(why), text::show_drives()),
         Need::Damaged { count, .. } => {
             (text::damaged(format::count(*count)), shown(text::damaged_why()), text::what_to_do())
         }
@@ -51,6 +51,7 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
     };
     let page = match need {
         Need::KeysUnused { .. } => Some(keys::PATH),
+        Need::Drives { .. } => Some(drives::PATH),
         Need::OneCopy | Need::Backup { .. } => Some(backups::PATH),
         _ => None,
     };
@@ -70,11 +71,12 @@ pub(super) fn explain(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
             (text::what_to_do(), (paragraph(parts::words(&why)), check()).into_any())
         }
         Need::Damaged { found, .. } => (text::what_to_do(), (list(found), check()).into_any()),
-        Need::Drives { why } => (text::what_to_do(), paragraph(parts::words(&why)).into_any()),
         Need::DriveFull { .. } => (text::free_space(), free_space()),
         Need::NotEncrypted => (text::set_up_tls(), tls()),
         // Its way out is a page.
-        Need::KeysUnused { .. } | Need::OneCopy | Need::Backup { .. } => return ().into_any(),
+        Need::KeysUnused { .. } | Need::Drives { .. } | Need::OneCopy | Need::Backup { .. } => {
+            return ().into_any();
+        }
     };
     parts::dialog(Dialog { title, inside, does: None }, move |_| help.set(None))
 }

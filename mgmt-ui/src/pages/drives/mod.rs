@@ -1,0 +1,209 @@
+//! The drives: how well they protect what is stored, each of them, and what is being moved or read.
+
+mod forms;
+
+use coffer_mgmt_api::{
+    AddDrive, BeginScrub, CancelDrain, CancelScrub, DrainDrive, DriveInfo, DriveState, Drives,
+    GetScrub, ListDrives, Moving, Redundancy, Scrub, ScrubPass, Tally,
+};
+use leptos::prelude::*;
+
+use self::forms::Form;
+use crate::api::{self, Question};
+use crate::live::{self, Pulse};
+use crate::parts::{self, Mood, Sending};
+use crate::session::Session;
+use crate::{browser, format, text};
+
+/// Its address.
+pub(crate) const PATH: &str = "/drives";
+
+/// What the buttons of the page act on.
+#[derive(Clone, Copy)]
+struct Page {
+    form: RwSignal<Option<Form>>,
+    sending: Sending,
+    pulse: Pulse,
+    session: Session,
+}
+
+impl Page {
+    /// What has come of it shows in the list of drives.
+    fn send(self, question: Question) {
+        self.sending.send(api::text_of(question), Vec::new(), move |_| {
+            self.form.set(None);
+            self.pulse.now();
+        });
+    }
+
+    fn sender(self, label: String, spoken: String, question: Question) -> AnyView {
+        parts::act(label, spoken, false, move || self.send(question.clone()))
+    }
+}
+
+/// The page.
+pub(crate) fn page() -> AnyView {
+    let (form, sending) = (RwSignal::new(None), Sending::new());
+    let page = Page { form, sending, pulse: expect_context(), session: Session::get() };
+    let (drives, scrubbed) = (live::watch::<ListDrives>(), live::watch::<GetScrub>());
+    vec![
+        parts::head(text::drives(), text::drives_why(), parts::age(drives)),
+        parts::alert(sending.failed),
+        parts::loaded(drives, move |drives| all(drives, page)),
+        parts::loaded(scrubbed, move |scrubbed| scrub(scrubbed, page)),
+        parts::anew(move || form.get().map(|form| forms::sheet(form, page))),
+    ]
+    .into_any()
+}
+
+fn all(all: Drives, page: Page) -> AnyView {
+    let mut cards = vec![protection(&all, page)];
+    cards.extend(all.drives.into_iter().map(|it| drive(it, all.redundancy.is_some(), page)));
+    view! { <div class="grid">{cards}</div> }.into_any()
+}
+
+fn protection(all: &Drives, page: Page) -> AnyView {
+    let (mood, what) = match all.redundancy {
+        None => (Mood::Warning, text::one_copy()),
+        Some(_) if !all.safe => (Mood::Warning, text::not_protected()),
+        Some(_) if all.parity == 0 => (Mood::Warning, text::one_copy()),
+        Some(_) => (Mood::Good, text::may_be_lost(all.parity)),
+    };
+    let room =
+        if all.lacks_room { text::lacks_room() } else { text::room_for(format::bytes(all.usable)) };
+    let add = page.session.may::<AddDrive>().then(|| {
+        parts::act(text::add_drive(), text::add_drive(), false, move || {
+            page.form.set(Some(Form::Add))
+        })
+    });
+    let mut inside = vec![parts::note(mood, what, room.into_any(), ().into_any())];
+    inside.extend(all.moving.map(moving));
+    if all.redundancy.is_some_and(|count| !count.counted) {
+        inside.push(parts::note(
+            Mood::Plain,
+            text::counting(),
+            text::counting_why().into_any(),
+            ().into_any(),
+        ));
+    }
+    inside.extend(all.redundancy.map(levels));
+    parts::card("c12", text::protection(), add.into_any(), inside.into_any())
+}
+
+fn moving(Moving { done, expected, bytes_per_second, seconds_left }: Moving) -> AnyView {
+    let left = seconds_left.map(|left| format::lasting(left.saturating_mul(1_000)));
+    let pace = left.map(|left| text::pace(format::bytes(bytes_per_second), left));
+    progress(text::moving(), (done, expected), pace.unwrap_or_default(), ().into_any())
+}
+
+fn progress(what: String, (done, expected): (u64, u64), more: String, beside: AnyView) -> AnyView {
+    let told = text::so_far(format::bytes(done), format::bytes(expected));
+    let meter = parts::meter(told.clone(), format::share(done, expected, 1_000), 0);
+    parts::note(
+        Mood::Plain,
+        what,
+        vec![told.into_any(), " ".into_any(), more.into_any(), meter].into_any(),
+        beside,
+    )
+}
+
+fn levels(count: Redundancy) -> AnyView {
+    let row = |(name, mood, Tally { objects, extents, bytes }): (String, Mood, Tally)| {
+        parts::row(vec![
+            parts::cell("", parts::badge(if extents > 0 { mood } else { Mood::Plain }, name)),
+            parts::datum("r", format::count(objects)),
+            parts::datum("r", format::bytes(bytes)),
+        ])
+    };
+    let levels = vec![
+        (text::full_parity(), Mood::Good, count.full),
+        (text::less_parity(), Mood::Warning, count.reduced),
+        (text::last_copy(), Mood::Bad, count.last_copy),
+        (text::lost(), Mood::Bad, count.unreadable),
+    ];
+    let columns = vec![("", text::at_last_count()), ("r", text::objects()), ("r", text::size())];
+    parts::table(columns, levels.into_iter().map(row).collect())
+}
+
+fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
+    let (mood, state) = match drive.state {
+        DriveState::InService if drive.slow => (Mood::Warning, text::slow()),
+        DriveState::InService => (Mood::Good, text::in_service()),
+        DriveState::CatchingUp => (Mood::Warning, text::catching_up()),
+        DriveState::Missing => (Mood::Bad, text::drive_missing()),
+        DriveState::ReadOnly => (Mood::Bad, text::read_only()),
+        DriveState::Hung => (Mood::Bad, text::hung()),
+        DriveState::Failed => (Mood::Bad, text::failed()),
+    };
+    let (mut beside, path) = (vec![parts::badge(mood, state)], drive.path.clone());
+    if drive.leaving {
+        beside.push(parts::badge(Mood::Plain, text::leaving()));
+        if page.session.may::<CancelDrain>() && drive.state.serves() {
+            beside.push(page.sender(
+                text::keep(),
+                text::keep_drive(&path),
+                Question::of(&(), &CancelDrain { path }),
+            ));
+        }
+    } else if has_others && page.session.may::<DrainDrive>() {
+        let spoken = text::drain_drive(&path);
+        beside.push(parts::act(text::drain(), spoken, true, move || {
+            forms::preview(path.clone(), page)
+        }));
+    }
+    let (title, mut facts) = (text::drive(drive.slot), vec![(text::path(), drive.path.clone())]);
+    let below = match &drive.why {
+        Some(why) if !has_others || drive.leaving => parts::words(why),
+        Some(why) => vec![parts::words(why), text::drive_away_why().into_any()].into_any(),
+        None => figures(&drive, &mut facts),
+    };
+    let inside = vec![parts::facts(facts), below];
+    parts::card(
+        "c4",
+        title,
+        beside.into_any(),
+        view! { <div class="in drive">{inside}</div> }.into_any(),
+    )
+}
+
+/// Adds those of a drive that is in service to its facts, and returns how full it is.
+fn figures(drive: &DriveInfo, facts: &mut Vec<(String, String)>) -> AnyView {
+    let &DriveInfo { total, available, stored, damaged, latency_micros, .. } = drive;
+    let (used, (latency, unit)) = (total.saturating_sub(available), format::brief(latency_micros));
+    let free = format!("{} {}", format::bytes(available), text::free_of(format::bytes(total)));
+    facts.extend([
+        (text::drive_holds(), format::bytes(stored)),
+        (text::capacity(), free),
+        (text::flush_takes(), format!("{latency} {unit}")),
+        (text::damaged_fragments(), format::count(damaged)),
+    ]);
+    let share = |part| format::share(part, total, 1_000);
+    parts::meter(
+        text::percent_used(share(used) / 10),
+        share(stored),
+        share(used.saturating_sub(stored)),
+    )
+}
+
+fn scrub(Scrub { last, running }: Scrub, page: Page) -> AnyView {
+    let found = |pass: ScrubPass| text::scrub_found(format::count(pass.damaged));
+    let (mood, what) = match last {
+        None => (Mood::Plain, text::not_scrubbed()),
+        Some(pass) => (
+            if pass.damaged > 0 { Mood::Warning } else { Mood::Good },
+            text::scrubbed(format::ago(browser::now(), pass.began)),
+        ),
+    };
+    let mut inside = vec![parts::note(mood, what, last.map(found).into_any(), ().into_any())];
+    inside.extend(running.map(|pass| {
+        let stop = page
+            .session
+            .may::<CancelScrub>()
+            .then(|| page.sender(text::stop(), text::stop(), Question::of(&(), &CancelScrub {})));
+        progress(text::scrubbing(), (pass.done, pass.expected), found(pass), stop.into_any())
+    }));
+    let begin = page.session.may::<BeginScrub>().then(|| {
+        page.sender(text::scrub_now(), text::scrub_now(), Question::of(&(), &BeginScrub {}))
+    });
+    parts::card("", text::scrub(), begin.into_any(), inside.into_any())
+}
