@@ -99,6 +99,12 @@ fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
     let indexes = loaded.report.rebuilt_indexes.iter();
     report.problems.extend(indexes.map(|why| format!("the index {why}")));
     check_dumps(&loaded, &mut report);
+    for Member { pool, .. } in loaded.members.iter().filter(|it| it.pool.is_one_of_many()) {
+        report.problems.extend(pool.headless().into_iter().map(|id| {
+            let path = pool.paths().segment(id);
+            format!("{} has no header: start the server, which replaces it", path.display())
+        }));
+    }
     let checked = check_tables(&loaded.states, &mut report)
         .and_then(|()| check_bytes(&loaded, &mut report, &|_, _, _| true))
         .and_then(|()| start::check_uploads(&loaded, &mut report))

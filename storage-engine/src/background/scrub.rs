@@ -168,6 +168,7 @@ fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError
     drop(view);
     if group == GroupId::SYSTEM {
         verify_log(store)?;
+        verify_headers(store);
     }
     for drive in store.drives().serving() {
         if extents.is_empty() {
@@ -221,10 +222,26 @@ fn verify_log(store: &Store) -> Result<(), JobError> {
     Ok(())
 }
 
+/// One of several drives is taken out for a moment if a segment is not as it was when the drive was
+/// opened: opening it again finds out what is left, and has that healed.
+fn verify_headers(store: &Store) {
+    for drive in store.drives().serving().iter().filter(|_| store.drives().is_many()) {
+        let (pool, all) = (drive.pool(), drive.pool().segments());
+        let lost =
+            all.iter().take_while(|_| !store.is_closing()).find(|it| pool.has_lost_header(it));
+        if let Some(lost) = lost.filter(|_| store.drives().members().can_spare(&[drive.slot()])) {
+            pool.health().fail(format!("segment {:08x} is damaged, and will be replaced", lost.id));
+        }
+    }
+}
+
 /// A dump has only what the index has, so one that is damaged or gone is replaced.
 fn verify_dumps(store: &Store, pool: &SegmentPool, group: GroupId) -> Result<(), JobError> {
     let (fs, folder) = (&pool.world().file_system, pool.paths().dumps());
     let KeptDumps { older, newest, .. } = store.dump_book().on(pool.slot(), group);
+    if !fs.exists(&folder)? {
+        fs.create_dir(&folder).and_then(|()| fs.sync_dir(pool.paths().root()))?;
+    }
     let found = dump::kept(fs, &folder, &group_name(group))?;
     if found.intact.len() + found.damaged.len() < usize::from(older > 0) + usize::from(newest > 0) {
         tracing::warn!(group = group.0, "a dump is gone and is written again");

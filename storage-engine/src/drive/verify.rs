@@ -66,8 +66,13 @@ impl LocalDrive {
         for _ in 0..LOOKUPS {
             let Some(location) = self.shards().get(key)? else { return Ok(false) };
             let read = self.read_device(&location, &location);
+            // So that the mover writes it again, and its segment can go.
+            let is_doomed = self.pool().is_one_of_many()
+                && self.pool().segment(location.segment).is_some_and(|it| it.header.is_err());
             match read.map_err(|error| read_error(key.extent, &error)) {
-                Ok(bytes) if block_checksums(&bytes) == location.checksums => return Ok(false),
+                Ok(bytes) if block_checksums(&bytes) == location.checksums && !is_doomed => {
+                    return Ok(false);
+                }
                 Err(error @ ReadError::NotNow { .. }) => return Err(error),
                 _ => {}
             }

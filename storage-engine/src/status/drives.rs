@@ -49,7 +49,7 @@ pub struct DriveReport {
     pub reusable: u64,
     /// Bytes of its shards.
     pub live: u64,
-    /// Fragments that are known to be damaged, up to a thousand.
+    /// Fragments that are known to be damaged, up to a thousand, and segments without a header.
     pub damaged: u64,
     /// How long its flushes have taken lately, or how long it has not answered, if that is longer.
     pub latency: Duration,
@@ -102,12 +102,14 @@ pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
         let space =
             if roster.is_many() { Some(drive.pool().space()) } else { drive.status().space };
         (report.total, report.available) = space.map_or((0, 0), |it| (it.total, it.available));
+        let headless = if roster.is_many() { drive.pool().headless().len() as u64 } else { 0 };
         let free = drive.pool().segments().into_iter().filter(|info| info.free);
         DriveReport {
             path: store.world().file_system.absolute(drive.paths().root()).display().to_string(),
             reusable: free.map(|info| info.header.map_or(0, |header| header.len)).sum(),
             live: drive.shards().live_bytes(),
-            damaged: drive.shards().damaged(DAMAGED_MAX).map_or(1, |list| list.len() as u64),
+            damaged: drive.shards().damaged(DAMAGED_MAX).map_or(1, |list| list.len() as u64)
+                + headless,
             latency: drive.pool().latency().max(drive.pool().health().silence(now)),
             ..report
         }

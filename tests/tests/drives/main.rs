@@ -372,6 +372,28 @@ fn damage_to_a_copy_of_the_log_is_mended_before_the_other_drive_goes() {
 }
 
 #[test]
+fn a_drive_that_was_healed_of_destroyed_files_starts_alone() {
+    let zeros = "for it in b/seg/*; do dd if=/dev/zero of=$it conv=notrunc bs=64K count=1; done";
+    for harm in [zeros, "rm -r b/dump b/idx"] {
+        let mut site = Site::on("a b");
+        for text in ["damaged", "dump", "index"] {
+            site.server.announce(text);
+        }
+        let content = pattern(1, 5_000_000);
+        assert_eq!(site.ask("PUT", "key", &content).status, 200);
+        site.until_healthy(2);
+        site.shell(harm);
+        site.output("scrub");
+        site.until_away(&["/b"]);
+        site.until_healthy(2);
+        site.server.kill();
+        site.destroy("a");
+        site.serve("b --accept-degraded");
+        assert!(site.ask("GET", "key", b"").body == content, "other bytes");
+    }
+}
+
+#[test]
 fn cut_segments_and_a_deleted_key_are_written_again_and_a_failed_drive_is_closed() {
     let mut site = Site::on("a b");
     let content = pattern(1, 3_000_000);

@@ -20,7 +20,7 @@ use coffer_types::{ExtentId, GroupId};
 
 use self::plan::{Balance, Plan, Shards, Situation, Urgency};
 use self::tally::{Level, Tallies};
-use super::{JobError, damaged};
+use super::{JobError, damaged, keepers};
 use crate::drive::members::Stamp;
 use crate::error::chain;
 use crate::extents::{Census, Extent, Layout, Moving};
@@ -28,7 +28,7 @@ use crate::format::roster::Slot;
 use crate::metadata::command::MovedExtent;
 use crate::metadata::{Command, MetadataError, query};
 use crate::planted::PlantedBug;
-use crate::ports::{DriveError, ReadError, ShardKey};
+use crate::ports::{Drive, DriveError, ReadError, ShardKey};
 use crate::store::Store;
 
 /// One command swaps the extents of so many fragments.
@@ -95,11 +95,28 @@ impl Mover {
             passed?;
         }
         if store.drives().members().may_write().is_ok() {
+            self.discard_headless().await?;
             let update = store.drives().set().change(|members, new| {
                 roster::update(store, members, new);
                 Ok::<_, DriveError>(())
             });
             update.await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the segments without a header whose shards are healed. They may have been log, too.
+    async fn discard_headless(&self) -> Result<(), JobError> {
+        for drive in self.store.drives().serving() {
+            for id in drive.pool().headless() {
+                let row = drive.shards().segment(id);
+                if row.is_some_and(|row| row.live_records > 0) || !keepers::have_all(&self.store) {
+                    continue;
+                }
+                row.map(|row| drive.shards().forget_segment(id, row.generation)).transpose()?;
+                drive.wait(drive.checkpoint()).await?;
+                drive.pool().run("discard", move |pool| pool.discard(id)).await.transpose()?;
+            }
         }
         Ok(())
     }

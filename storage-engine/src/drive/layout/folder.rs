@@ -17,7 +17,7 @@
 //! meantime.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use coffer_types::DriveId;
@@ -70,16 +70,16 @@ impl Folder {
         Self { indexes: Some(Arc::new(Waiting { world, health, lock })), ..self.clone() }
     }
 
-    /// Checks that the path leads to this folder, that this drive is still in it, and that the file
+    /// Checks that the path leads to this folder, that this drive is still in it, and that what is
     /// `in_use` still exists.
-    pub(in crate::drive) fn look(&self, in_use: Option<&Path>) -> Result<(), LookError> {
+    pub(in crate::drive) fn look(&self, in_use: &[PathBuf]) -> Result<(), LookError> {
         self.find()?;
         let root = self.paths.root().display();
         let named = named_drive(&*self.below, &self.paths).map_err(LookError::Unclear)?;
-        let has_files = match in_use {
-            Some(path) => self.below.exists(path).map_err(LookError::Unclear)?,
-            None => true,
-        };
+        let mut has_files = true;
+        for path in in_use {
+            has_files &= self.below.exists(path).map_err(LookError::Unclear)?;
+        }
         match named {
             Some(drive) if drive != self.drive => Err(LookError::Gone(format!(
                 "{root} now holds another drive than when the server started: put the original \

@@ -358,7 +358,7 @@ fn a_given_key_is_never_written() {
 fn the_identity_is_missed_when_it_goes() {
     let world = TestWorld::new();
     let opened = open(&world).expect("an empty folder");
-    let why = || match opened.folder.look(None) {
+    let why = || match opened.folder.look(&[]) {
         Ok(()) => String::new(),
         Err(LookError::Gone(why)) => why,
         Err(LookError::Unclear(error)) => format!("unclear: {error}"),

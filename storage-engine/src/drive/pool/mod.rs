@@ -27,6 +27,7 @@
 
 mod ahead;
 mod files;
+mod headers;
 mod member;
 mod space;
 mod supply;
@@ -338,7 +339,12 @@ impl SegmentPool {
     /// until a check succeeds. Blocks.
     pub(crate) fn look(&self) -> Result<(), AcquireError> {
         let in_use = self.deleted_under_writer().or_else(|| self.newest());
-        let looked = self.folder.look(in_use.map(|id| self.paths.segment(id)).as_deref());
+        let mut in_use: Vec<_> = in_use.into_iter().map(|id| self.paths.segment(id)).collect();
+        if self.is_one_of_many() {
+            // Opening the drive again makes them anew. The only drive would have to be restarted.
+            in_use.extend([self.paths.indexes(), self.paths.dumps()]);
+        }
+        let looked = self.folder.look(&in_use);
         match looked.and_then(|()| self.check_lengths()) {
             Ok(()) => {
                 if self.listen() {
