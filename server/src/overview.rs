@@ -162,6 +162,7 @@ fn needs(health: &Health) -> Vec<Need> {
         let found = health.damage.iter().take(DAMAGES_MAX).cloned().collect();
         needs.push(Need::Damaged { found, count: health.damage.len() as u64 });
     }
+    let exposure = |all| exposure(all, health.write_refusal.is_some());
     needs.extend(health.protection.as_ref().and_then(exposure).map(|why| Need::Drives { why }));
     if let Some(percent) = health.store.as_ref().and_then(nearly_full) {
         needs.push(Need::DriveFull { percent });
@@ -177,7 +178,7 @@ fn needs(health: &Health) -> Vec<Need> {
 }
 
 /// Why several drives do not protect everything, and what to do.
-fn exposure(all: &Drives) -> Option<String> {
+fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
     let count = all.redundancy.filter(|_| !all.safe || all.lacks_room)?;
     let away = all.drives.iter().filter(|drive| !drive.state.serves() && !drive.leaving);
     let away = away.map(|drive| drive.path.as_str()).collect::<Vec<_>>().join(", ");
@@ -189,6 +190,8 @@ fn exposure(all: &Drives) -> Option<String> {
         "no drive has room for what has to move: `coffer drive add PATH`".to_owned()
     } else if count.unreadable.extents > 0 {
         "some objects have lost too many shards: bring their drives back, or delete them".to_owned()
+    } else if refuses_writes {
+        "what lacks copies gets them once the store can write again".to_owned()
     } else {
         "shards are being counted and written: wait, `coffer status` shows the progress".to_owned()
     };

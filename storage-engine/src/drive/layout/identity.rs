@@ -15,7 +15,7 @@
 //! in a store of one drive nothing else refers to them.
 
 use std::collections::BTreeSet;
-use std::io;
+use std::io::{self, IoSlice};
 use std::path::{Path, PathBuf};
 
 use coffer_types::{DriveId, NodeId, StoreId};
@@ -156,13 +156,30 @@ pub(super) fn only_drive(
 /// Writes `drive.id` and its copy again if they do not hold this identity.
 pub fn keep(fs: &dyn FileSystem, paths: &DrivePaths, identity: &Identity) -> io::Result<()> {
     let bytes = identity.encode();
-    for (name, path) in [(ID, paths.id()), (ID_COPY, paths.id_copy())] {
-        if read_small(fs, &path).is_ok_and(|found| found == bytes) {
+    let (id, copy) = (&paths.id(), &paths.id_copy());
+    for (name, path, other) in [(ID, id, copy), (ID_COPY, copy, id)] {
+        if read_small(fs, path).is_ok_and(|found| found == bytes) {
             continue;
         }
-        replace_file(fs, paths.root(), name, &bytes)?;
+        let is_intact = || read_small(fs, other).is_ok_and(|it| Identity::parse(&it).is_ok());
+        match replace_file(fs, paths.root(), name, &bytes) {
+            // Without its roster a drive counts for no quorum, and then nothing could be deleted. If
+            // the power is cut meanwhile, a start uses the other file.
+            Err(error) if error.kind() == io::ErrorKind::StorageFull && is_intact() => {
+                fs.open(other, OpenMode::ReadWrite)?.sync_data()?;
+                overwrite(fs, path, &bytes).map_err(|_| error)?;
+            }
+            replaced => replaced?,
+        }
     }
     Ok(())
+}
+
+fn overwrite(fs: &dyn FileSystem, path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let file = fs.open(path, OpenMode::ReadWrite)?;
+    file.write_all_at(&mut [IoSlice::new(bytes)], 0)?;
+    file.set_len(bytes.len() as u64)?;
+    file.sync_data()
 }
 
 /// The drive that `drive.id` names, or its copy if `drive.id` is missing or damaged; `None` if

@@ -38,6 +38,18 @@ fn used(world: &TestWorld) -> Identity {
     opened.identity
 }
 
+#[test]
+fn the_identity_changes_on_a_drive_without_a_free_byte() {
+    let world = TestWorld::new();
+    let OpenedDrive { paths, mut identity, .. } = open(&world).expect("formatted");
+    let fs = &*world.ports.file_system;
+    keep(fs, &paths, &identity).expect("there is room for the copy");
+    world.disk.set_capacity(world.disk.used());
+    identity.roster.epoch.counter += 1;
+    keep(fs, &paths, &identity).expect("it needs no room");
+    assert_eq!(open(&world).expect("opens").identity, identity);
+}
+
 fn pool(world: &TestWorld, opened: &OpenedDrive) -> SegmentPool {
     SegmentPool::open(&world.ports, opened, &small_limits(), DriveHealth::default()).expect("opens")
 }
