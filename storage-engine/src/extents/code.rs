@@ -9,17 +9,20 @@ use crate::format::geometry::Geometry;
 
 const VALID: &str = "a stripe has few units, of one even length";
 
-/// All units of a stripe, whose length is a multiple of 64 bytes for each data shard.
-pub(super) fn encode(geometry: Geometry, stripe: &Bytes) -> Vec<Bytes> {
-    let (data, parity) = (geometry.data.into(), geometry.parity.into());
-    let len = stripe.len() / data;
-    let mut units: Vec<_> = (0..data).map(|at| stripe.slice(at * len..(at + 1) * len)).collect();
-    if parity > 0 {
-        let mut encoder = ReedSolomonEncoder::new(data, parity, len).expect(VALID);
+/// Keeps its memory from one stripe to the next.
+#[derive(Default)]
+pub(super) struct Encoder(Option<ReedSolomonEncoder>);
+
+impl Encoder {
+    /// The parity units of a stripe, from its data units: their length is a multiple of 64 bytes.
+    pub(super) fn encode(&mut self, geometry: Geometry, units: &[Bytes]) -> Vec<Bytes> {
+        let (data, parity, len) = (geometry.data.into(), geometry.parity.into(), units[0].len());
+        let new = || ReedSolomonEncoder::new(data, parity, len).expect(VALID);
+        let encoder = self.0.get_or_insert_with(new);
+        encoder.reset(data, parity, len).expect(VALID);
         units.iter().try_for_each(|unit| encoder.add_original_shard(unit)).expect(VALID);
-        units.extend(encoder.encode().expect(VALID).recovery_iter().map(Bytes::copy_from_slice));
+        encoder.encode().expect(VALID).recovery_iter().map(Bytes::copy_from_slice).collect()
     }
-    units
 }
 
 /// Keeps its memory from one stripe to the next.
@@ -56,7 +59,10 @@ mod tests {
 
     fn units(geometry: Geometry) -> Vec<Bytes> {
         let stripe = (0..=250).cycle().take(128 * usize::from(geometry.data));
-        encode(geometry, &stripe.collect())
+        let data: Vec<_> =
+            stripe.collect::<Vec<u8>>().chunks(128).map(Bytes::copy_from_slice).collect();
+        let parity = Encoder::default().encode(geometry, &data);
+        [data, parity].concat()
     }
 
     /// Another version of the library must compute the same, or get another code id.

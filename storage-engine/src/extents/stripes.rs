@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
 use crc_fast::{CrcAlgorithm, Digest};
 use futures::future::join_all;
 
-use super::{Extent, Extents, Pieces, code};
+use super::code::Encoder;
+use super::{Extent, Extents, Pieces};
 use crate::drive::LocalDrive;
 use crate::format::geometry::Geometry;
 use crate::format::roster::Slot;
@@ -22,6 +23,7 @@ pub(crate) struct Stripes {
     /// The bytes that make one fragment of each shard.
     step: usize,
     waiting: Pieces,
+    encoder: Encoder,
     fragments: u32,
     shard_offset: u32,
     shards: Vec<Shard>,
@@ -55,6 +57,7 @@ impl Stripes {
             geometry,
             step,
             waiting,
+            encoder: Encoder::default(),
             fragments: 0,
             shard_offset: 0,
             shards,
@@ -89,6 +92,7 @@ impl Stripes {
     /// gets a short fragment; a stripe has to wait for its rest, in memory of its own.
     pub(super) async fn let_go(&mut self) {
         let waiting = std::mem::take(&mut self.waiting);
+        self.encoder = Encoder::default();
         if self.geometry.is_coded() {
             self.waiting.push(waiting.list.concat().into());
         } else if waiting.len > 0 {
@@ -98,7 +102,8 @@ impl Stripes {
 
     async fn append(&mut self, bytes: Pieces, last: bool) {
         let (geometry, group, shard_offset) = (self.geometry, self.group, self.shard_offset);
-        let cut = Cut::of(geometry, bytes);
+        let needs_parity = self.shards.iter().any(|shard| shard.index >= geometry.data.into());
+        let cut = Cut::of(geometry, bytes, needs_parity.then_some(&mut self.encoder));
         for mut shard in std::mem::take(&mut self.shards) {
             let (payload, checksums) = cut.fragment(shard.index);
             let key = ShardKey {
@@ -121,6 +126,7 @@ impl Stripes {
 
     /// Makes the shards durable, on all drives at once. Returns those that are.
     pub(crate) async fn flush(&mut self) -> Vec<(Slot, u16)> {
+        self.encoder = Encoder::default();
         let flushes = self
             .shards
             .iter_mut()
@@ -146,24 +152,27 @@ fn step(geometry: Geometry, fragment_max: usize) -> usize {
 struct Cut {
     /// The length of each fragment.
     len: u32,
-    /// One for each shard; none for copies.
+    /// By the indexes of the shards; none for copies.
     units: Vec<Bytes>,
     copy: (Vec<Bytes>, Vec<u64>),
 }
 
 impl Cut {
-    fn of(geometry: Geometry, bytes: Pieces) -> Self {
+    /// Without an encoder it has no parity units.
+    fn of(geometry: Geometry, mut bytes: Pieces, encoder: Option<&mut Encoder>) -> Self {
         let len =
             u32::try_from(geometry.shard_len(bytes.len as u64)).expect("a fragment is bounded");
         if !geometry.is_coded() {
             let checksums = block_checksums(&bytes.list);
             return Self { len, units: Vec::new(), copy: (bytes.list, checksums) };
         }
-        let padded = len as usize * usize::from(geometry.data);
-        let mut stripe = BytesMut::with_capacity(padded);
-        bytes.list.iter().for_each(|piece| stripe.extend_from_slice(piece));
-        stripe.resize(padded, 0);
-        Self { len, units: code::encode(geometry, &stripe.freeze()), copy: Default::default() }
+        bytes.push(vec![0; len as usize * usize::from(geometry.data) - bytes.len].into());
+        let mut units: Vec<_> =
+            (0..geometry.data).map(|_| bytes.take(len as usize).join()).collect();
+        if let Some(encoder) = encoder.filter(|_| geometry.parity > 0) {
+            units.extend(encoder.encode(geometry, &units));
+        }
+        Self { len, units, copy: Default::default() }
     }
 
     /// The payload and the checksums of a shard's fragment.
@@ -180,9 +189,10 @@ impl Extent {
     pub(crate) fn fragments(&self, bytes: Bytes, fragment_max: usize) -> Vec<(Slot, Fragment)> {
         let (geometry, mut left, mut all) = (self.layout.geometry, Pieces::default(), Vec::new());
         left.push(bytes);
-        let (mut fragment, mut shard_offset) = (0, 0);
+        let (mut fragment, mut shard_offset, mut encoder) = (0, 0, Encoder::default());
         while left.len > 0 {
-            let cut = Cut::of(geometry, left.take(step(geometry, fragment_max)));
+            let cut =
+                Cut::of(geometry, left.take(step(geometry, fragment_max)), Some(&mut encoder));
             let (group, last) = (self.group, left.len == 0);
             for (index, (slot, shard)) in self.layout.shards().enumerate() {
                 let (key, (payload, checksums)) =
