@@ -18,6 +18,7 @@ mod folder;
 mod objects;
 mod packs;
 mod passphrase;
+mod plan;
 mod progress;
 mod prune;
 mod repository;

@@ -5,6 +5,7 @@ use bytes::Bytes;
 use coffer_types::GroupId;
 use futures::future::join_all;
 
+use super::plan::Plan;
 use super::repository::{PACKS, PLACES, if_whole, path};
 use super::{Backup, BackupError, Progress, Stage, chunks};
 use crate::drive::bulk::Bulk;
@@ -20,7 +21,7 @@ use crate::index::{IndexWriter, Position, TableId, dump};
 use crate::metadata::rows::{ExtentRow, Row};
 use crate::metadata::tables::{EXTENTS, TABLES};
 use crate::model::all_groups;
-use crate::ports::{Fragment, ShardKey, World};
+use crate::ports::{DriveError, Fragment, ShardKey, World};
 use crate::start::{self, EngineConfig, Loaded, Member};
 use crate::tasks::Tasks;
 
@@ -42,13 +43,12 @@ impl Backup {
         let restoring = restoring.map_err(BackupError::store)?;
         let ((tasks, world), accept_loss) = (Tasks::of(world), config.accept_loss);
         let mut loaded = start::format_for_restore(&config, &world)?;
-        // Drawn up once, so that rows and shards get the same layouts.
-        let targets = &targets(&loaded);
-        self.restore_rows(&mut loaded, targets, progress).await?;
+        let plan = &mut Plan::new(targets(&loaded));
+        self.restore_rows(&mut loaded, plan, progress).await?;
         let (limits, term) = (&loaded.limits, self.manifest.groups[0].term);
         let start = |it: &Member| Bulk::start(it.pool.world(), limits, &it.pool, &it.shards, term);
         let bulks: &Vec<_> = &loaded.members.iter().map(start).collect();
-        let filling = Filling { backup: self, loaded: &loaded, targets, bulks, accept_loss };
+        let filling = Filling { backup: self, loaded: &loaded, plan, bulks, accept_loss };
         let filled = filling.fill(progress).await;
         for bulk in bulks {
             bulk.close().await;
@@ -93,7 +93,7 @@ impl Backup {
     async fn restore_rows(
         &self,
         loaded: &mut Loaded,
-        targets: &Targets,
+        plan: &mut Plan,
         progress: &Progress,
     ) -> Result<(), BackupError> {
         progress.begin(Stage::Rows, self.manifest.chunks().map(|chunk| chunk.rows.len).sum());
@@ -101,7 +101,9 @@ impl Backup {
         // an id that clients got from it must not come to mean something else.
         let skipped = (1 << 36) + (loaded.world.rand.next_u64() >> 28);
         let groups: Vec<_> = loaded.states.groups_mut().collect();
-        for (group, rows) in groups.into_iter().zip(&self.manifest.groups) {
+        for ((group, rows), number) in
+            groups.into_iter().zip(&self.manifest.groups).zip(all_groups())
+        {
             let position =
                 Position { term: rows.term, index: rows.index + skipped, ..Position::default() };
             group.writer.begin().commit(position);
@@ -112,7 +114,7 @@ impl Backup {
                 let mut transaction = group.writer.begin();
                 for (key, value) in table.rows() {
                     let placed =
-                        (id == EXTENTS).then(|| place_row(targets, key, value)).transpose()?;
+                        (id == EXTENTS).then(|| place_row(plan, number, key, value)).transpose()?;
                     transaction.put(id, key, placed.as_deref().unwrap_or(value));
                 }
                 transaction.commit(position);
@@ -123,7 +125,7 @@ impl Backup {
             }
             checkpoint(&mut group.writer)?;
             // No log has these rows.
-            for Member { pool, .. } in &loaded.members[..=targets.parity.into()] {
+            for Member { pool, .. } in &loaded.members[..=plan.parity().into()] {
                 for _ in 0..dump::KEPT {
                     let (fs, folder) = (&pool.world().file_system, pool.paths().dumps());
                     dump::write(fs, &folder, &group.index.view()).map_err(BackupError::store)?;
@@ -140,13 +142,14 @@ fn targets(Loaded { members, identity, limits, .. }: &Loaded) -> Targets {
     Targets::new(identity.roster.parity, identity.roster.slots().collect(), rooms, limits)
 }
 
-fn place(targets: &Targets, extent: Extent) -> extents::Layout {
-    targets.place(extent.id, extent.len).expect("every drive is a target")
-}
-
 /// The row of an extent, wherever that was in the original store.
-fn place_row(targets: &Targets, key: &[u8], row: &[u8]) -> Result<Vec<u8>, BackupError> {
-    let extents::Layout { geometry, drives } = place(targets, chunks::extent(key, row)?);
+fn place_row(
+    plan: &mut Plan,
+    group: GroupId,
+    key: &[u8],
+    row: &[u8],
+) -> Result<Vec<u8>, BackupError> {
+    let extents::Layout { geometry, drives } = plan.add(group, chunks::extent(key, row)?);
     let (row, (geometry, code)) =
         (ExtentRow::decode(row).map_err(BackupError::store)?, geometry.to_row());
     Ok(ExtentRow { geometry, code, drives, ..row }.encode())
@@ -161,7 +164,7 @@ fn checkpoint(writer: &mut IndexWriter) -> Result<(), BackupError> {
 struct Filling<'a> {
     backup: &'a Backup,
     loaded: &'a Loaded,
-    targets: &'a Targets,
+    plan: &'a Plan,
     /// By slot.
     bulks: &'a [Bulk],
     accept_loss: bool,
@@ -224,7 +227,7 @@ impl Filling<'_> {
             self.bulks.iter().map(|_| (Vec::new(), 0)).collect();
         for (extent @ Extent { id, len, crc64 }, bytes) in extents {
             let placed =
-                extents::Extent { group, id, len, crc64, layout: place(self.targets, extent) };
+                extents::Extent { group, id, len, crc64, layout: self.plan.layout(group, extent) };
             for (slot, fragment) in placed.fragments(bytes, limits.fragment_max) {
                 let (batches, cost) = &mut drives[usize::from(slot)];
                 let own = BatchBuilder::cost(fragment.len());
@@ -246,7 +249,15 @@ impl Filling<'_> {
             bulk.flush(receipts).await
         };
         let written = join_all(drives.into_iter().zip(self.bulks).map(write)).await;
-        written.into_iter().try_for_each(|it| it.map_err(BackupError::store))?;
+        for (written, Member { pool, .. }) in written.into_iter().zip(&self.loaded.members) {
+            written.map_err(|error| match error {
+                DriveError::Full => BackupError::Store(format!(
+                    "the drive {} is full: restore to larger drives, or to more of them",
+                    pool.paths().root().display()
+                )),
+                error => BackupError::store(error),
+            })?;
+        }
         let checkpoint = |it: &Member| it.shards.checkpoint_now().map_err(BackupError::store);
         self.loaded.members.iter().try_for_each(checkpoint)
     }
