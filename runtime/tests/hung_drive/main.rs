@@ -163,6 +163,18 @@ fn a_start_goes_on_without_it() {
 }
 
 #[test]
+fn a_stop_leaves_the_other_drives_to_the_next_start() {
+    on_three_drives(async |site, engine| {
+        site.disk.hang(Some(&site.drives[0]));
+        join_all((100..200).map(|number| put(&engine, number))).await;
+        until(&engine, |it| has_hung(it, 0)).await;
+        engine.close().await.expect("closed");
+        let engine = site.open().await;
+        join_all((0..200).map(|number| get(&engine, number))).await;
+    });
+}
+
+#[test]
 fn an_idle_store_notices_that_a_drive_takes_no_writes() {
     on_three_drives(async |site, engine| {
         site.disk.hang(Some(&site.drives[2].join("probe")));

@@ -75,6 +75,16 @@ impl Drives {
         Arc::clone(first.expect("the last drive stays open"))
     }
 
+    /// Whether a drive is given up because it does not answer.
+    pub(crate) fn has_hung(&self) -> bool {
+        let hangs = |drive: &Arc<LocalDrive>| {
+            drive.pool().health().review();
+            drive.pool().health().fault() == Some(Fault::Hung)
+        };
+        self.all().iter().any(hangs)
+            || self.absences().values().any(|absence| absence.fault == Fault::Hung)
+    }
+
     /// A drive can be found here before anything is placed on it.
     pub(crate) async fn insert(&self, drive: &Arc<LocalDrive>) -> Result<(), DriveError> {
         let open = || self.edit(|open| drop(open.insert(drive.slot(), Arc::clone(drive))));

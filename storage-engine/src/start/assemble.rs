@@ -231,6 +231,13 @@ impl<'a> Folders<'a> {
             check_history(roster, root, identity).or_else(|why| refuse(&why))?;
         }
         let (mut members, mut absences) = (Vec::new(), BTreeMap::new());
+        // A server that has ended keeps the lock of a drive that hangs. No server can write with one
+        // drive, except for one of a pair.
+        let mut spares_locked = true;
+        let mut may_be_locked = |slot| {
+            let is_needed = roster.counts(slot) && roster.counted().count() <= 2;
+            std::mem::take(&mut spares_locked) && !is_needed && !how.only_checks
+        };
         for slot in roster.slots() {
             let opened = found(slot).map(|(root, seen)| {
                 let drive = self.folder(root).open(newest, &key, false)?;
@@ -246,7 +253,9 @@ impl<'a> Folders<'a> {
                 Some(Ok(drive)) => {
                     how.scanned(drive, slot, report).map_err(|it| (Fault::Io, it.to_string()))
                 }
-                Some(Err(error @ DriveRefused::Locked { .. })) => return Err(refused(&error)),
+                Some(Err(error @ DriveRefused::Locked { .. })) if !may_be_locked(slot) => {
+                    return Err(refused(&error));
+                }
                 Some(Err(error)) => Err(why_unusable(&error)),
                 None => Err(self.why_missing(&roster.names([slot]))),
             };

@@ -24,6 +24,7 @@ mod only;
 mod replay;
 mod restored;
 mod room;
+mod stop;
 #[cfg(test)]
 mod tests;
 mod versions;
@@ -40,7 +41,7 @@ use self::assemble::{Assembled, Folders};
 use self::member::LoadMember;
 use crate::background;
 use crate::bucket::BucketError;
-use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines, Released};
+use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines};
 use crate::damage::FailedReads;
 use crate::documents;
 use crate::drive::drives::{Absence, Drives};
@@ -54,7 +55,6 @@ use crate::extents::Extents;
 use crate::format::identity::{Identity, KNOWN_INCOMPATIBLE};
 use crate::format::roster::Slot;
 use crate::format::store_key::StoreKey;
-use crate::index::CheckpointError;
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
 use crate::metadata::command::Command;
@@ -71,6 +71,7 @@ pub use versions::CheckReport;
 
 pub(crate) use member::Member;
 pub(crate) use restored::format_for_restore;
+pub(crate) use stop::close;
 pub(crate) use versions::{check_bytes, check_uploads};
 
 /// What a start has read, before it writes to the log.
@@ -533,71 +534,4 @@ async fn finish_buckets(store: &Store, accepted_loss: bool) -> Result<usize, Ope
         unnamed += usize::from(name.is_none() && is_there(group, bucket)?);
     }
     Ok(unnamed)
-}
-
-/// Stops a store: refuses new writes, flushes the waiting ones, ends all tasks, checkpoints the
-/// indexes and releases the lock. Further callers wait for the same result.
-pub(crate) async fn close(store: &Store) -> Result<(), MetadataError> {
-    store.closed().get_or_init(|| stop(store)).await.clone()
-}
-
-async fn stop(store: &Store) -> Result<(), MetadataError> {
-    let tasks = store.tasks();
-    tasks.close();
-    if let Some(hold) = &mut *store.hold() {
-        hold.release(Released::Closing);
-    }
-    // The writers are closed before the tasks end, because they may still need new segments, which
-    // tasks prepare.
-    store.log().close().await;
-    for drive in store.drives().all() {
-        drive.close().await;
-    }
-    tasks.end().await;
-    let own = store.clone();
-    let last = move || {
-        let Some(sequence) = checkpoint_last(&own)? else { return Ok(()) };
-        for drive in own.drives().serving() {
-            let fs = &*drive.pool().world().file_system;
-            if let Err(error) = layout::note_end(fs, drive.paths(), sequence) {
-                // The next start can do without this additional evidence. The cause of the failure
-                // was reported before.
-                tracing::info!(%error, "the end of the log could not be recorded");
-            }
-        }
-        Ok(())
-    };
-    let last = blocking(tasks.below(), last).await;
-    // Even after an error: no task of this store touches a file any more.
-    store.unlock();
-    last.map_err(|_| MetadataError::Unavailable)?
-}
-
-/// Makes everything durable, so that the next start replays nothing, and closes all indexes, even
-/// if one of them fails. A full drive is not an error: the log has what the indexes lack. Returns
-/// the last sequence of the log before its final mark, if anything was written. Blocks.
-fn checkpoint_last(store: &Store) -> Result<Option<u64>, MetadataError> {
-    let close =
-        |drive: &Arc<LocalDrive>| drive.shards().checkpoint_now().and(drive.shards().close());
-    // One of several drives fails alone.
-    let shards = store.drives().serving().iter().map(close).reduce(Result::or).unwrap_or(Ok(()));
-    if store.drives().set().is_read_only() {
-        // The last batch that the indexes have may be on too few drives.
-        return Ok(None);
-    }
-    let mut machines = commit::lock(&store.local().log.machines);
-    machines.reach_end();
-    let groups = commit::checkpoint_all(machines.states.groups_mut());
-    let is_full = |error: &CheckpointError| {
-        let failed = machines.checkpoints.state.failure.get().is_some();
-        error.is_full() || (matches!(error, CheckpointError::FailedBefore) && !failed)
-    };
-    match (shards, groups) {
-        (Err(error), _) if !error.is_full() => Err(chain(&error)),
-        (_, Err(error)) if !is_full(&error) => Err(chain(&error)),
-        _ => Ok(()),
-    }
-    .map_err(MetadataError::DriveFailed)?;
-    // The last record is a mark: losing it alone loses nothing.
-    Ok(machines.checkpoints.end.map(|end| end.sequence.saturating_sub(2)))
 }

@@ -1,0 +1,109 @@
+//! Stopping a store.
+
+use std::pin::pin;
+use std::sync::Arc;
+
+use futures::future::{Either, join_all, select};
+
+use crate::commit::{self, Released};
+use crate::drive::health::SILENT_MAX;
+use crate::drive::{LocalDrive, layout};
+use crate::error::chain;
+use crate::index::CheckpointError;
+use crate::metadata::MetadataError;
+use crate::store::Store;
+use crate::tasks::blocking;
+
+/// Stops a store: refuses new writes, flushes the waiting ones, ends all tasks, checkpoints the
+/// indexes and releases the lock. Further callers wait for the same result.
+pub(crate) async fn close(store: &Store) -> Result<(), MetadataError> {
+    store.closed().get_or_init(|| stop(store)).await.clone()
+}
+
+async fn stop(store: &Store) -> Result<(), MetadataError> {
+    let tasks = store.tasks();
+    tasks.close();
+    if let Some(hold) = &mut *store.hold() {
+        hold.release(Released::Closing);
+    }
+    let end = async {
+        // The writers are closed before the tasks end, because they may still need new segments,
+        // which tasks prepare.
+        store.log().close().await;
+        join_all(store.drives().all().iter().map(|drive| drive.close())).await;
+        tasks.end().await;
+    };
+    if let Either::Right(_) = select(pin!(end), pin!(until_one_hangs(store))).await {
+        abandon(store);
+        return Ok(());
+    }
+    let own = store.clone();
+    let last = move || {
+        let Some(sequence) = checkpoint_last(&own)? else { return Ok(()) };
+        for drive in own.drives().serving() {
+            let fs = &*drive.pool().world().file_system;
+            if let Err(error) = layout::note_end(fs, drive.paths(), sequence) {
+                // The next start can do without this additional evidence. The cause of the failure
+                // was reported before.
+                tracing::info!(%error, "the end of the log could not be recorded");
+            }
+        }
+        Ok(())
+    };
+    let last = blocking(tasks.below(), last).await;
+    // Even after an error: no task of this store touches a file any more.
+    store.unlock();
+    last.map_err(|_| MetadataError::Unavailable)?
+}
+
+/// Returns once a stop has waited for a while, and one of several drives hangs.
+async fn until_one_hangs(store: &Store) {
+    if !store.drives().is_many() {
+        return std::future::pending().await;
+    }
+    loop {
+        store.tasks().below().runtime.sleep(SILENT_MAX / 2).await;
+        if store.drives().has_hung() {
+            return;
+        }
+    }
+}
+
+/// Stops as a crash does, but unlocks the drives that answer. A thread that waits in the kernel
+/// keeps all files of its process open, so the end of the process would not.
+fn abandon(store: &Store) {
+    tracing::warn!("a drive hangs and is not waited for; the next start replays the log");
+    for drive in store.drives().serving() {
+        drive.pool().health().fail("the store was stopped");
+        drive.pool().unlock();
+    }
+}
+
+/// Makes everything durable, so that the next start replays nothing, and closes all indexes, even
+/// if one of them fails. A full drive is not an error: the log has what the indexes lack. Returns
+/// the last sequence of the log before its final mark, if anything was written. Blocks.
+fn checkpoint_last(store: &Store) -> Result<Option<u64>, MetadataError> {
+    let close =
+        |drive: &Arc<LocalDrive>| drive.shards().checkpoint_now().and(drive.shards().close());
+    // One of several drives fails alone.
+    let shards = store.drives().serving().iter().map(close).reduce(Result::or).unwrap_or(Ok(()));
+    if store.drives().set().is_read_only() {
+        // The last batch that the indexes have may be on too few drives.
+        return Ok(None);
+    }
+    let mut machines = commit::lock(&store.local().log.machines);
+    machines.reach_end();
+    let groups = commit::checkpoint_all(machines.states.groups_mut());
+    let is_full = |error: &CheckpointError| {
+        let failed = machines.checkpoints.state.failure.get().is_some();
+        error.is_full() || (matches!(error, CheckpointError::FailedBefore) && !failed)
+    };
+    match (shards, groups) {
+        (Err(error), _) if !error.is_full() => Err(chain(&error)),
+        (_, Err(error)) if !is_full(&error) => Err(chain(&error)),
+        _ => Ok(()),
+    }
+    .map_err(MetadataError::DriveFailed)?;
+    // The last record is a mark: losing it alone loses nothing.
+    Ok(machines.checkpoints.end.map(|end| end.sequence.saturating_sub(2)))
+}
