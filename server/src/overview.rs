@@ -182,7 +182,12 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
     let count = all.redundancy.filter(|_| !all.safe || all.lacks_room)?;
     let away = all.drives.iter().filter(|drive| !drive.state.serves() && !drive.leaving);
     let away = away.map(|drive| drive.path.as_str()).collect::<Vec<_>>().join(", ");
-    let todo = if !away.is_empty() {
+    let todo = if !away.is_empty() && refuses_writes {
+        format!(
+            "out of service: {away}. Bring each back. If they are lost, restart with \
+             --accept-degraded, and replace them with `coffer drive add PATH`"
+        )
+    } else if !away.is_empty() {
         format!(
             "out of service: {away}. Bring each back, or replace it with `coffer drive add PATH`"
         )

@@ -127,8 +127,9 @@ impl Members {
         }
         let (all, away) = (self.roster.slots().count(), self.away().count());
         Err(DriveError::TooFew(format!(
-            "{away} of {all} drives are out of service, too many to write safely: bring them back; \
-             `coffer status` names them"
+            "{away} of {all} drives are out of service, too many to write safely: bring them back, \
+             or, if they are lost, restart with --accept-degraded and add others; `coffer status` \
+             names them"
         )))
     }
 

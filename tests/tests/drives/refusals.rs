@@ -67,6 +67,8 @@ fn two_of_four_only_read() {
         site.server.announce("drives");
         let refused = site.ask("PUT", "key", b"new");
         assert!(refused.status == 503 && refused.text().contains("Too few drives"), "{refused:?}");
+        let status = site.output("status").text;
+        assert!(status.contains("restart with --accept-degraded"), "{status}");
         assert_eq!(site.ask("GET", "key", b"").body.len(), 300_000);
         site.server.stop();
         site.serve("c d");
