@@ -356,6 +356,11 @@ impl File for OsFile {
         })
     }
 
+    fn is_replaced(&self) -> bool {
+        let both = rustix::fs::fstat(&self.fd).ok().zip(rustix::fs::stat(&self.path).ok());
+        both.is_some_and(|(open, named)| open.st_ino != named.st_ino)
+    }
+
     fn len(&self) -> io::Result<u64> {
         let stat = rustix::fs::fstat(&self.fd).map_err(|errno| self.failed("measure", errno))?;
         u64::try_from(stat.st_size).map_err(|_| self.failed("measure", io::ErrorKind::InvalidData))

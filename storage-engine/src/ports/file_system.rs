@@ -139,6 +139,11 @@ pub trait File: Send + Sync + Debug {
     /// does not help.
     fn sync_data(&self) -> io::Result<()>;
 
+    /// Whether its path now leads to another file. Writes to this one go on succeeding.
+    fn is_replaced(&self) -> bool {
+        false
+    }
+
     /// Current length in bytes.
     fn len(&self) -> io::Result<u64>;
 

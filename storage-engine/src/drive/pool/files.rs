@@ -60,7 +60,7 @@ impl OpenFiles {
         Ok(file)
     }
 
-    /// Closes the file of a segment that will be deleted.
+    /// Closes the file of a segment that will be deleted, or has to be opened again.
     pub(super) fn forget(&self, id: u32) {
         let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
         cached.files.remove(&id);

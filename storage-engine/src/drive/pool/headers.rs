@@ -17,20 +17,25 @@ impl SegmentPool {
         state.segments.iter().filter(|(_, it)| it.header.is_err()).map(|(id, _)| *id).collect()
     }
 
-    /// Whether the device has lost the header of a segment since, or the end of its file. Blocks.
+    /// Whether the device has lost the header of a segment since, or the end of its file, or has an
+    /// older header again. Blocks.
     pub(crate) fn has_lost_header(&self, info: &SegmentInfo) -> bool {
         let path = self.paths.segment(info.id);
         let file = self.world.file_system.open(&path, OpenMode::Read);
-        let (Ok(_), Ok(file)) = (info.header, file) else { return false };
+        let (Ok(known), Ok(file)) = (info.header, file) else { return false };
         if file.len().is_ok_and(|len| len < info.len) {
             return true;
         }
-        if file.read_uncached(0, 2 * PAGE_LEN).is_ok_and(|it| SegmentHeader::parse(&it).is_ok()) {
+        let is_current =
+            |header: SegmentHeader| header.generation.counter >= known.generation.counter;
+        let slots = file.read_uncached(0, 2 * PAGE_LEN);
+        if slots.is_ok_and(|it| SegmentHeader::parse(&it).is_ok_and(is_current)) {
             return false;
         }
         // The first batch may still tell.
         file.drop_cache().is_ok()
-            && read_segment(&*file, self.drive, info.id).is_ok_and(|found| found.header.is_err())
+            && read_segment(&*file, self.drive, info.id)
+                .is_ok_and(|found| !found.header.is_ok_and(is_current))
     }
 
     /// Deletes a segment without a header. Nothing may need it. Blocks.

@@ -345,7 +345,7 @@ impl SegmentPool {
             in_use.extend([self.paths.indexes(), self.paths.dumps()]);
         }
         let looked = self.folder.look(&in_use);
-        match looked.and_then(|()| self.check_lengths()) {
+        match looked.and_then(|()| self.check_written()) {
             Ok(()) => {
                 if self.listen() {
                     self.health.recover();
@@ -395,14 +395,18 @@ impl SegmentPool {
         self.written().into_keys().find(|id| !exists(*id) && self.written().contains_key(id))
     }
 
-    /// Nor that it was truncated.
-    fn check_lengths(&self) -> Result<(), LookError> {
-        let own = |id| self.files.get(id).and_then(|file| file.len()).unwrap_or(u64::MAX);
-        let Some((id, _)) = self.written().into_iter().find(|(id, len)| own(*id) < *len) else {
+    /// Nor that it was truncated, or that a copy has taken its name.
+    fn check_written(&self) -> Result<(), LookError> {
+        let harm = |(id, len)| {
+            let file = self.files.get(id).ok()?;
+            let is_short = file.len().is_ok_and(|own| own < len);
+            is_short.then_some((id, "truncated")).or(file.is_replaced().then_some((id, "replaced")))
+        };
+        let Some((id, harm)) = self.written().into_iter().find_map(harm) else {
             return Ok(());
         };
         Err(LookError::Gone(format!(
-            "{} was truncated while it was in use: restore the store from a copy, then start again",
+            "{} was {harm} while it was in use: restore the store from a copy, then start again",
             self.paths.segment(id).display()
         )))
     }
@@ -438,6 +442,9 @@ impl SegmentPool {
             first_sequence,
             unwritten,
         };
+        if self.files.get(id)?.is_replaced() {
+            self.files.forget(id);
+        }
         let file = self.write_header(&header)?;
         self.state().segments.insert(id, Segment { len, header: Ok(header), missing: 0 });
         let open = OpenSegment::new(header, file);
