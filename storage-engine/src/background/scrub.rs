@@ -170,6 +170,9 @@ fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError
         verify_log(store)?;
         verify_headers(store);
     }
+    if extents.is_empty() {
+        store.index(group).mirror().scrub(|| !store.is_closing())?;
+    }
     for drive in store.drives().serving() {
         if extents.is_empty() {
             verify_dumps(store, drive.pool(), group)?;

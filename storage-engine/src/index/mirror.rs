@@ -2,7 +2,8 @@
 //!
 //! Every copy gets the same writes and flushes in the same order, so each is a valid index by
 //! itself after any crash. They may differ then; a start opens one and makes the others anew. A copy
-//! that fails is left behind, as if its drive had lost power. The last one is never left.
+//! that fails, or gives a damaged page, is left behind, as if its drive had lost power. The last one
+//! is never left.
 
 use std::io::{self, IoSlice};
 use std::path::Path;
@@ -11,6 +12,7 @@ use std::sync::{Arc, Mutex};
 use arc_swap::ArcSwap;
 
 use super::open::{replace, sync_parent, with_suffix};
+use super::pages::Pages;
 use crate::format::roster::Slot;
 use crate::planted::{Planted, PlantedBug};
 use crate::ports::{File, FileSystem};
@@ -35,12 +37,14 @@ pub(crate) struct Mirror {
     /// Keeps writes apart from the copying of a chunk.
     writing: Mutex<()>,
     errors: Mutex<Vec<(Slot, io::Error)>>,
+    pages: Pages,
 }
 
 impl Mirror {
     pub(super) fn of(file: Arc<dyn File>) -> Arc<Self> {
         let copies = ArcSwap::from_pointee(vec![Copy { file, slot: Some(0), is_whole: true }]);
-        Arc::new(Self { copies, writing: Mutex::default(), errors: Mutex::default() })
+        let (writing, errors, pages) = Default::default();
+        Arc::new(Self { copies, writing, errors, pages })
     }
 
     /// Says on which drive the file is that was opened.
@@ -135,7 +139,9 @@ impl Mirror {
                 return to.set_len(len).map(|()| true);
             }
             let chunk = &mut buffer[..usize::try_from(len - at).unwrap_or(CHUNK).min(CHUNK)];
-            if self.read_exact_at(chunk, at).is_err() {
+            // A page that is damaged in every copy may be unused. If not, its reads go on failing.
+            let read = self.read_exact_at(chunk, at);
+            if read.or_else(|_| self.any(|file| file.read_exact_at(chunk, at))).is_err() {
                 break;
             }
             if planted.is(PlantedBug::IndexCopyWithGap) {
@@ -148,6 +154,33 @@ impl Mirror {
             at += chunk.len() as u64;
         }
         Ok(false)
+    }
+
+    /// Reads all copies from their devices, and leaves those behind that are damaged where another
+    /// one is not. Blocks.
+    pub(crate) fn scrub(&self, goes_on: impl Fn() -> bool) -> io::Result<()> {
+        let (mut at, mut buffer) = (0, vec![0; CHUNK]);
+        if self.slots().len() > 1 {
+            self.drop_cache()?;
+        }
+        while goes_on() && self.slots().len() > 1 {
+            let (_writes_wait, copies) = (lock(&self.writing), self.copies.load_full());
+            let Some(left @ 1..) = self.len()?.checked_sub(at) else { break };
+            let chunk = &mut buffer[..usize::try_from(left).unwrap_or(CHUNK).min(CHUNK)];
+            if self.read_exact_at(chunk, at).is_ok() {
+                for copy in copies.iter().filter(|copy| copy.is_whole).skip(1) {
+                    if let Err(error) = self.read(&*copy.file, chunk, at) {
+                        self.lose(copy, error);
+                    }
+                }
+            }
+            at += CHUNK as u64;
+        }
+        Ok(())
+    }
+
+    fn read(&self, file: &dyn File, buffer: &mut [u8], offset: u64) -> io::Result<()> {
+        file.read_exact_at(buffer, offset).and_then(|()| self.pages.verify(offset, buffer))
     }
 
     fn lose(&self, lost: &Copy, error: io::Error) {
@@ -193,16 +226,21 @@ impl Mirror {
 impl File for Mirror {
     fn write_all_at(&self, slices: &mut [IoSlice<'_>], offset: u64) -> io::Result<()> {
         let _copying_waits = lock(&self.writing);
-        self.all(|file| file.write_all_at(&mut slices.to_vec(), offset))
+        let len = slices.iter().map(|slice| slice.len() as u64).sum();
+        let written = self.all(|file| file.write_all_at(&mut slices.to_vec(), offset));
+        self.pages.forget(offset, len);
+        written.and_then(|()| slices.first().map_or(Ok(()), |it| self.pages.verify(offset, it)))
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
         let _copying_waits = lock(&self.writing);
+        self.pages.forget(len, u64::MAX);
         self.all(|file| file.set_len(len))
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.all(|file| file.sync_data())
+        // Nobody knows what a failed flush has written.
+        self.all(|file| file.sync_data()).inspect_err(|_| self.pages.forget(0, u64::MAX))
     }
 
     fn drop_cache(&self) -> io::Result<()> {
@@ -210,7 +248,7 @@ impl File for Mirror {
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        self.any(|file| file.read_exact_at(buffer, offset))
+        self.any(|file| self.read(file, buffer, offset))
     }
 
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {

@@ -32,6 +32,7 @@ mod error;
 mod mirror;
 mod open;
 mod overlay;
+mod pages;
 mod range;
 mod recover;
 mod shared;

@@ -62,9 +62,7 @@ impl Index {
         let file = existing(file_system, path)?;
         open_file(Mirror::of(file), &Arc::new(options.clone())).map(Shared::start)
     }
-}
 
-impl Index {
     /// Like [`Self::open`], but runs [`check`] first if the file is no longer than `check_max`.
     pub fn open_checked(
         file_system: &Arc<dyn FileSystem>,
@@ -72,10 +70,12 @@ impl Index {
         options: &IndexOptions,
         check_max: u64,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
-        if existing(file_system, path)?.len().map_err(OpenIndexError::Io)? <= check_max {
-            check(file_system, path, options)?;
+        let file = Mirror::of(existing(file_system, path)?);
+        if file.len().map_err(OpenIndexError::Io)? <= check_max {
+            // Through the mirror, which thereby knows all pages.
+            check_file(Arc::clone(&file) as _, options)?;
         }
-        Self::open(file_system, path, options)
+        open_file(file, &Arc::new(options.clone())).map(Shared::start)
     }
 }
 
@@ -170,7 +170,10 @@ pub fn check(
     path: &Path,
     options: &IndexOptions,
 ) -> Result<Position, OpenIndexError> {
-    let file = existing(file_system, path)?;
+    check_file(existing(file_system, path)?, options)
+}
+
+fn check_file(file: Arc<dyn File>, options: &IndexOptions) -> Result<Position, OpenIndexError> {
     settle(&file)?;
     let state = Arc::new(BackendState::default());
     let backend =

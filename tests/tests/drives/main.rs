@@ -374,7 +374,8 @@ fn damage_to_a_copy_of_the_log_is_mended_before_the_other_drive_goes() {
 #[test]
 fn a_drive_that_was_healed_of_destroyed_files_starts_alone() {
     let zeros = "for it in b/seg/*; do dd if=/dev/zero of=$it conv=notrunc bs=64K count=1; done";
-    for harm in [zeros, "rm -r b/dump b/idx"] {
+    let replaced = "for it in b/seg/*; do cp $it copy; mv copy $it; done";
+    for harm in [zeros, replaced, "rm -r b/dump b/idx"] {
         let mut site = Site::on("a b");
         for text in ["damaged", "dump", "index"] {
             site.server.announce(text);
@@ -390,6 +391,39 @@ fn a_drive_that_was_healed_of_destroyed_files_starts_alone() {
         site.destroy("a");
         site.serve("b --accept-degraded");
         assert!(site.ask("GET", "key", b"").body == content, "other bytes");
+    }
+}
+
+/// The server has not read these rows since its start, so they come from the file.
+#[test]
+fn a_damaged_row_of_an_index_is_never_served() {
+    for (drives, rotten) in [("a b", "a"), ("a b", "b"), ("a", "a")] {
+        let mut site = Site::on(drives);
+        for number in 0..40 {
+            let key = format!("{number}-photo-{}", "x".repeat(500));
+            assert_eq!(site.ask("PUT", &key, b"bytes").status, 200);
+        }
+        site.server.stop();
+        site.serve(drives);
+        for text in ["damaged", "index", "failed"] {
+            site.server.announce(text);
+        }
+        if drives != "a" {
+            site.until_healthy(2);
+        }
+        site.shell(&format!(
+            "for it in {rotten}/idx/group*; do sed s/-photo-/-phoso-/g $it > new; \
+             dd if=new of=$it conv=notrunc; done"
+        ));
+        let listed = site.ask("GET", "?list-type=2", b"");
+        let is_whole = listed.text().matches("-photo-").count() == 40;
+        assert!(is_whole || (drives == "a" && listed.status >= 500), "{}", listed.status);
+        if drives != "a" {
+            site.output("scrub");
+            site.until(|_| site.server.log().contains("of the index is damaged"));
+            site.until_healthy(2);
+        }
+        site.server.kill();
     }
 }
 

@@ -1,0 +1,78 @@
+//! The checksums of an index file's pages, in memory: 1 MB for each GB.
+//!
+//! redb verifies nothing when it reads, so a flipped bit would become a wrong row, and reach dumps
+//! and backups. A page is known from when it is first written or read. What has rotted before that
+//! is found only by [`super::check`].
+
+use std::io;
+use std::num::NonZeroU32;
+use std::sync::Mutex;
+
+use crate::format::crc64;
+use crate::limits::PAGE_LEN;
+use crate::sync::lock;
+
+#[derive(Debug, Default)]
+pub(super) struct Pages(Mutex<Vec<Option<NonZeroU32>>>);
+
+impl Pages {
+    /// Fails if a page is not as it is known. Notes those that are not known.
+    pub(super) fn verify(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        for (page, checksum) in checksums(offset, bytes) {
+            let mut known = lock(&self.0);
+            if known.len() <= page {
+                known.resize(page + 1, None);
+            }
+            if *known[page].get_or_insert(checksum) != checksum {
+                let why = format!(
+                    "page {page} of the index is damaged; if there is no other copy, stop the \
+                     server and run `coffer rebuild-index`"
+                );
+                return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+            }
+        }
+        Ok(())
+    }
+
+    /// Forgets every page that has a byte of this range.
+    pub(super) fn forget(&self, offset: u64, len: u64) {
+        let (mut known, end) = (lock(&self.0), offset.saturating_add(len));
+        let end = page(end.saturating_add(PAGE_LEN as u64 - 1)).min(known.len());
+        known[page(offset).min(end)..end].fill(None);
+    }
+}
+
+fn page(offset: u64) -> usize {
+    usize::try_from(offset / PAGE_LEN as u64).unwrap_or(usize::MAX)
+}
+
+/// The whole pages among these bytes, except for the first of the file: that is rewritten in place,
+/// and redb verifies it.
+fn checksums(offset: u64, bytes: &[u8]) -> impl Iterator<Item = (usize, NonZeroU32)> {
+    let start = offset.max(1).next_multiple_of(PAGE_LEN as u64);
+    let whole = usize::try_from(start - offset).ok().and_then(|skipped| bytes.get(skipped..));
+    let checksum = |bytes: &[u8; PAGE_LEN]| {
+        let [a, b, c, d, ..] = crc64(bytes).to_le_bytes();
+        NonZeroU32::new(u32::from_le_bytes([a, b, c, d])).unwrap_or(NonZeroU32::MIN)
+    };
+    (page(start)..).zip(whole.unwrap_or_default().as_chunks().0.iter().map(checksum))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_page_has_to_stay_as_it_is_until_any_of_its_bytes_is_written() {
+        let (pages, mut file) = (Pages::default(), vec![7; 4 * PAGE_LEN]);
+        pages.verify(0, &file).expect("nothing is known");
+        file[2 * PAGE_LEN + 9] ^= 1;
+        assert!(pages.verify(100, &file[100..]).is_err());
+        pages.verify(0, &file[..3 * PAGE_LEN - 1]).expect("a part of a page says nothing");
+        pages.forget(PAGE_LEN as u64, PAGE_LEN as u64);
+        pages.forget(3 * PAGE_LEN as u64, u64::MAX);
+        assert!(pages.verify(0, &file).is_err());
+        pages.forget(3 * PAGE_LEN as u64 - 1, 1);
+        pages.verify(0, &file).expect("it was written");
+    }
+}
