@@ -1,6 +1,7 @@
 //! The open drives of a running store, by slot, and why the others are away.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -29,6 +30,8 @@ pub(crate) struct Drives {
     absences: Mutex<BTreeMap<Slot, Absence>>,
     /// Locked while a drive is added or opened again.
     pub(crate) opening: tokio::sync::Mutex<()>,
+    /// The one drive that the store went on with has failed, and is back. Only a start opens it.
+    pub(crate) needs_restart: AtomicBool,
 }
 
 impl Drives {
@@ -38,7 +41,8 @@ impl Drives {
         absences: BTreeMap<Slot, Absence>,
     ) -> Arc<Self> {
         let open = ArcSwap::from_pointee(open.map(|it| (it.slot(), Arc::new(it))).collect());
-        Arc::new(Self { set, open, absences: absences.into(), opening: ().into() })
+        let (opening, needs_restart) = Default::default();
+        Arc::new(Self { set, open, absences: absences.into(), opening, needs_restart })
     }
 
     pub(crate) fn set(&self) -> &Arc<DriveSet> {

@@ -317,6 +317,10 @@ pub(super) fn why_unusable(error: &DriveRefused) -> (Fault, String) {
             );
             (Fault::Io, why)
         }
+        DriveRefused::WrongKey | DriveRefused::KeyOnDrive { .. } => {
+            let why = "its store key is not that of the other drives: empty it and add it again";
+            (Fault::Io, why.to_owned())
+        }
         _ => (Fault::Io, chain(error)),
     }
 }

@@ -86,6 +86,16 @@ async fn take(store: &Store, root: &Path, may_join: bool) -> Result<(), DriveCha
     let drive = match known_slot(store, folder)? {
         Some(slot) => {
             close(store, slot);
+            // The last drive stays open and locked until another one is back, and none can be.
+            if store.drives().get(slot).is_some()
+                && store.drives().members().roster.counted().eq([slot])
+            {
+                store.drives().needs_restart.store(true, Ordering::Relaxed);
+                return refuse(
+                    root,
+                    "was the last drive in service, and is back: restart the server",
+                );
+            }
             let drive = open(store, folder, slot, false).await?;
             store.extents().catch_up(&drive).await;
             // It may be at another path now. If too few are back yet, the next start writes that down.

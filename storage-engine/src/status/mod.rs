@@ -133,6 +133,10 @@ fn large_refusal(store: &Store) -> Option<String> {
 /// not a failure: it still accepts deletions, and after them writes.
 pub(crate) fn failure(store: &Store) -> Option<EngineFailure> {
     let (local, first) = (store.local(), store.drives().first());
+    if local.drives.needs_restart.load(Ordering::Relaxed) {
+        let why = "the last drive in service has failed, and is back".to_owned();
+        return Some(EngineFailure { why, restart_mends: true });
+    }
     let health = first.pool().health();
     // Several drives come and go without a restart.
     let failed = health.failure().filter(|_| !local.drives.is_many()).map(str::to_owned);

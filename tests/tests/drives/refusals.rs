@@ -58,6 +58,24 @@ fn two_that_went_on_alone_are_not_merged() {
 }
 
 #[test]
+fn a_mirror_whose_last_drive_went_and_is_back_asks_for_a_restart() {
+    let mut site = Site::on("a b");
+    site.shell("mv a away-a");
+    site.until_away(&["/a"]);
+    assert_eq!(site.ask("PUT", "key", b"alone").status, 200);
+    site.shell("mv b away-b");
+    site.until_away(&["/a", "/b"]);
+    site.shell("mv away-a a; mv away-b b");
+    site.until(|status| status.to_string().contains("is back: restart the server"));
+    site.run("status", 3, "the last drive in service has failed");
+    site.server.announce("drive");
+    site.server.kill();
+    site.serve("a b");
+    site.until_healthy(2);
+    assert_eq!(site.ask("GET", "key", b"").body, b"alone");
+}
+
+#[test]
 fn two_of_four_only_read() {
     let mut site = Site::on("a b c d");
     assert_eq!(site.ask("PUT", "key", &vec![7; 300_000]).status, 200);
