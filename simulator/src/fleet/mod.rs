@@ -101,6 +101,8 @@ impl Fleet {
             client.session.lock().may_fail |= self.lock().allowance() != before;
             let order = self.lock().next(&status, is_safe);
             client.session.lock().may_fill |= self.lock().may_be_full(&status);
+            client.session.lock().may_fail |= self.lock().may_end_uploads();
+            client.session.lock().full_drives = self.lock().filled.len();
             client.watch.tell("fleet", 0, || format!("{:?}", self.lock().fates.lock()));
             // Each may be refused. One that is taken shows in the status.
             match order {
@@ -213,6 +215,11 @@ impl State {
         let has_room = |root: &&Path| !self.filled.contains(*root) && !self.hurt.contains(*root);
         let roomy = serving.map(|it| Path::new(&it.path)).filter(has_room).count();
         !self.filled.is_empty() && roomy <= usize::from(status.safety.parity) + 1
+    }
+
+    /// An upload that has begun loses a shard to a drive that fills up, as to one that fails.
+    fn may_end_uploads(&self) -> bool {
+        !self.filled.is_empty() && self.filled.union(&self.hurt).count() > self.parity
     }
 
     fn make_room(&mut self) {

@@ -79,6 +79,7 @@ impl Backups {
         let mut session = client.session.lock();
         match made {
             Err(BackupError::HeldTooMuch) if hold_max < u64::MAX => {}
+            Err(BackupError::NoRoom) if session.full_drives > 0 => {}
             Err(BackupError::Target(_) | BackupError::Index(_)) if session.may_fail => {}
             Err(error) if !client.watch.is_over() => session.violated(format!("backup: {error}")),
             _ => {}

@@ -66,6 +66,8 @@ pub(crate) struct Session {
     pub(crate) may_fail: bool,
     /// Too many drives may be full.
     pub(crate) may_fill: bool,
+    /// How many may be.
+    pub(crate) full_drives: usize,
     /// Why the run ends: the first answer that is impossible or cannot be judged.
     pub(crate) violation: Option<Violation>,
 }
@@ -99,6 +101,7 @@ impl SessionHandle {
             stopping: false,
             may_fail: false,
             may_fill: false,
+            full_drives: 0,
             violation: None,
         })))
     }

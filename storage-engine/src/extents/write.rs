@@ -104,7 +104,8 @@ impl Extents {
         mut stripes: Stripes,
     ) -> Result<(), DriveError> {
         let mut whole = Vec::new();
-        for others in (0..self.drives.members().pools().count()).rev() {
+        // A drive that has failed may be closed by now, so there is one more round than drives.
+        for others in (0..=self.drives.members().pools().count()).rev() {
             whole.extend(stripes.flush().await);
             if extent.layout.shards().all(|shard| whole.contains(&shard)) {
                 return Ok(());
@@ -112,10 +113,22 @@ impl Extents {
             if others > 0 {
                 self.doubt_unfinished();
                 extent.layout = self.targets()?.mend(extent, &whole).ok_or(DriveError::Full)?;
-                stripes = self.rewrite(extent, &whole).await.map_err(|_| stripes.error())?;
+                let rewritten = self.rewrite(extent, &whole).await;
+                stripes = rewritten.map_err(|_| self.lost_shards(extent.id, stripes.error()))?;
             }
         }
         Err(stripes.error())
+    }
+
+    /// The answer to an upload that has lost too many shards. If other drives have room, the store
+    /// is not full, and the client should send it again.
+    fn lost_shards(&self, id: ExtentId, error: DriveError) -> DriveError {
+        match error {
+            DriveError::Full if self.drives.is_many() && self.place(id).is_ok() => {
+                DriveError::NotNow("a drive has filled up".to_owned())
+            }
+            error => error,
+        }
     }
 }
 
@@ -151,7 +164,7 @@ impl ExtentWriter {
         let last = is_end || extent.len + extents.limits.fragment_max as u64 > EXTENT_MAX;
         stripes.push(payload, last).await;
         stripes.let_go().await;
-        stripes.suffice()?;
+        stripes.suffice().map_err(|error| extents.lost_shards(extent.id, error))?;
         if last {
             self.closed.push((Extent { crc64: crc.finalize(), ..extent }, Some(stripes)));
         } else {
