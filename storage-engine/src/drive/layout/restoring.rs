@@ -42,7 +42,12 @@ impl Restoring {
         fs: &dyn FileSystem,
         roots: &[PathBuf],
     ) -> Result<Vec<Self>, DriveRefused> {
-        roots.iter().try_for_each(|root| names_in(fs, root).map(drop))?;
+        for root in roots {
+            if matches!(fs.try_lock(root), Ok(None)) {
+                return Err(DriveRefused::Locked { folder: root.clone() });
+            }
+            names_in(fs, root)?;
+        }
         roots.iter().map(|root| Self::begin(fs, root)).collect()
     }
 
