@@ -7,6 +7,7 @@
 
 use std::io::{self, IoSlice};
 use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use arc_swap::ArcSwap;
@@ -38,13 +39,15 @@ pub(crate) struct Mirror {
     writing: Mutex<()>,
     errors: Mutex<Vec<(Slot, io::Error)>>,
     pages: Pages,
+    /// The length of the file when a page that redb needs was damaged in every copy; else 0.
+    damaged_len: AtomicU64,
 }
 
 impl Mirror {
     pub(super) fn of(file: Arc<dyn File>) -> Arc<Self> {
         let copies = ArcSwap::from_pointee(vec![Copy { file, slot: Some(0), is_whole: true }]);
-        let (writing, errors, pages) = Default::default();
-        Arc::new(Self { copies, writing, errors, pages })
+        let (writing, errors, pages, damaged_len) = Default::default();
+        Arc::new(Self { copies, writing, errors, pages, damaged_len })
     }
 
     /// Says on which drive the file is that was opened.
@@ -55,6 +58,11 @@ impl Mirror {
     /// The drives that have a whole copy.
     pub(crate) fn slots(&self) -> Vec<Slot> {
         self.copies.load().iter().filter(|it| it.is_whole).filter_map(|it| it.slot).collect()
+    }
+
+    /// The length of the file, if a read has found it damaged in every copy.
+    pub(crate) fn damaged_len(&self) -> Option<u64> {
+        Some(self.damaged_len.load(Ordering::Relaxed)).filter(|len| *len > 0)
     }
 
     pub(crate) fn has_errors(&self) -> bool {
@@ -140,7 +148,7 @@ impl Mirror {
             }
             let chunk = &mut buffer[..usize::try_from(len - at).unwrap_or(CHUNK).min(CHUNK)];
             // A page that is damaged in every copy may be unused. If not, its reads go on failing.
-            let read = self.read_exact_at(chunk, at);
+            let read = self.any(|file| self.read(file, chunk, at));
             if read.or_else(|_| self.any(|file| file.read_exact_at(chunk, at))).is_err() {
                 break;
             }
@@ -167,7 +175,7 @@ impl Mirror {
             let (_writes_wait, copies) = (lock(&self.writing), self.copies.load_full());
             let Some(left @ 1..) = self.len()?.checked_sub(at) else { break };
             let chunk = &mut buffer[..usize::try_from(left).unwrap_or(CHUNK).min(CHUNK)];
-            if self.read_exact_at(chunk, at).is_ok() {
+            if self.any(|file| self.read(file, chunk, at)).is_ok() {
                 for copy in copies.iter().filter(|copy| copy.is_whole).skip(1) {
                     if let Err(error) = self.read(&*copy.file, chunk, at) {
                         self.lose(copy, error);
@@ -248,7 +256,11 @@ impl File for Mirror {
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        self.any(|file| self.read(file, buffer, offset))
+        self.any(|file| self.read(file, buffer, offset)).inspect_err(|error| {
+            if error.kind() == io::ErrorKind::InvalidData {
+                self.damaged_len.store(self.len().unwrap_or(u64::MAX), Ordering::Relaxed);
+            }
+        })
     }
 
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {

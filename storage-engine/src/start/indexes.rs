@@ -81,8 +81,10 @@ impl<'a> Indexes<'a> {
             Some(why) if is_there => why.to_owned(),
             Some(_) => OpenIndexError::Absent.to_string(),
             None => {
-                match Index::open_checked(file_system, &path, &options, self.limits.index_check_max)
-                {
+                // With several drives, this copy will replace the others.
+                let most =
+                    if self.members.len() > 1 { u64::MAX } else { self.limits.index_check_max };
+                match Index::open_checked(file_system, &path, &options, most) {
                     Ok(found) => return Ok(opened(found)),
                     Err(
                         error @ (OpenIndexError::Absent

@@ -12,7 +12,7 @@ use crate::format::segment::Stream;
 use crate::metadata::MetadataError;
 use crate::metadata::query;
 use crate::metadata::rows::{Row, StatsRow};
-use crate::model::BucketStats;
+use crate::model::{BucketStats, all_groups};
 use crate::object::find;
 use crate::store::Store;
 
@@ -136,6 +136,13 @@ pub(crate) fn failure(store: &Store) -> Option<EngineFailure> {
     if local.drives.needs_restart.load(Ordering::Relaxed) {
         let why = "the last drive in service has failed, and is back".to_owned();
         return Some(EngineFailure { why, restart_mends: true });
+    }
+    if let Some(len) = all_groups().filter_map(|it| store.index(it).mirror().damaged_len()).max() {
+        // A start that does not verify the index would take the damage for data.
+        let is_mirrored = local.drives.members().in_service().nth(1).is_some();
+        let restart_mends = is_mirrored || len <= store.limits().index_check_max;
+        let why = "an index is damaged: stop the server, and run `coffer rebuild-index`".to_owned();
+        return Some(EngineFailure { why, restart_mends });
     }
     let health = first.pool().health();
     // Several drives come and go without a restart.

@@ -415,10 +415,12 @@ fn a_damaged_row_of_an_index_is_never_served() {
             "for it in {rotten}/idx/group*; do sed s/-photo-/-phoso-/g $it > new; \
              dd if=new of=$it conv=notrunc; done"
         ));
-        let listed = site.ask("GET", "?list-type=2", b"");
+        let listed = site.server.call(&Request::new("GET", "/bucket").query("list-type=2"), b"");
         let is_whole = listed.text().matches("-photo-").count() == 40;
         assert!(is_whole || (drives == "a" && listed.status >= 500), "{}", listed.status);
-        if drives != "a" {
+        if !is_whole {
+            site.run("status", 3, "an index is damaged");
+        } else if drives != "a" {
             site.output("scrub");
             site.until(|_| site.server.log().contains("of the index is damaged"));
             site.until_healthy(2);
