@@ -73,7 +73,7 @@ fn protection(all: &Drives, page: Page) -> AnyView {
         if all.lacks_room { text::lacks_room() } else { text::room_for(format::bytes(all.usable)) };
     let add = page.session.may::<AddDrive>().then(|| {
         parts::act(text::add_drive(), text::add_drive(), false, move || {
-            page.form.set(Some(Form::Add))
+            page.form.set(Some(Form::Add));
         })
     });
     let mut inside = vec![parts::note(mood, what, room.into_any(), ().into_any())];
@@ -148,7 +148,7 @@ fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
     } else if has_others && page.session.may::<DrainDrive>() {
         let spoken = text::drain_drive(&path);
         beside.push(parts::act(text::drain(), spoken, true, move || {
-            forms::preview(path.clone(), page)
+            forms::preview(path.clone(), page);
         }));
     }
     let (title, mut facts) = (text::drive(drive.slot), vec![(text::path(), drive.path.clone())]);
