@@ -257,7 +257,7 @@ async fn write(members: &Members, roster: &Roster, quorums: &[&Roster]) -> Resul
     if quorums.iter().all(|roster| has_it(roster) > roster.parity.into()) {
         return Ok(());
     }
-    // By their slots, because clients of S3 may read this.
+    // By their slots, because any client may read this.
     let others = roster.slots().filter(|slot| !written.contains(slot)).map(|slot| slot.to_string());
     Err(DriveError::TooFew(format!(
         "too few drives could be written to; these are missing, or have no byte free: {}",
