@@ -1,5 +1,6 @@
 //! The drives of the store, and what they protect. Paths are absolute, on the server's machine.
 
+use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// Asks for them.
@@ -32,6 +33,14 @@ pub struct DrainDrive {
 pub struct CancelDrain {
     /// Its folder.
     pub path: String,
+}
+
+/// Sets how fast shards are healed, drained and balanced. Last copies are always healed at full speed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SetPace {
+    /// The share of the time that this takes while clients are served; 0 pauses it altogether.
+    pub percent: u8,
 }
 
 /// What draining a drive means.
@@ -74,8 +83,25 @@ pub struct Drives {
     pub redundancy: Option<Redundancy>,
     /// Whether shards have to move, and no drive has room for them.
     pub lacks_room: bool,
+    /// Whether too few are in service to write.
+    pub lacks_drives: bool,
     /// What is being healed, drained or balanced.
     pub moving: Option<Moving>,
+    /// See [`SetPace`].
+    pub pace: u8,
+    /// The last ten times that something was moved since the server's start, the newest first.
+    pub history: Vec<Moved>,
+}
+
+/// Shards that were healed, drained or balanced in one go.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Moved {
+    /// When that ended.
+    pub ended: Timestamp,
+    /// How long it took.
+    pub millis: u64,
+    /// Their bytes.
+    pub bytes: u64,
 }
 
 /// One drive. Its figures are zero while it is out of service beside others.

@@ -24,7 +24,7 @@ use crate::bucket::{
     Bucket, Buckets, CreateBucket, DeleteBucket, Emptied, EmptyBucket, GetBucket, ListBuckets,
     ListSweeps, SetVersioning, Sweeps,
 };
-use crate::drives::{AddDrive, CancelDrain, Drain, DrainDrive, Drives, ListDrives};
+use crate::drives::{AddDrive, CancelDrain, Drain, DrainDrive, Drives, ListDrives, SetPace};
 use crate::metrics::{ListMetrics, Metrics};
 use crate::object::{
     DeleteObjects, Deleted, ListObjects, ListParts, ListUploads, ListVersions, Objects, Parts,
@@ -237,6 +237,8 @@ endpoints! {
         Needs::Action("coffer:DrainDrive"), "Begins to move everything off a drive";
     CancelDrain: Post "/api/v1/drives/cancel-drain", () => 204 (),
         Needs::Action("coffer:CancelDrain"), "Keeps a drive that is being drained";
+    SetPace: Post "/api/v1/drives/pace", () => 204 (),
+        Needs::Action("coffer:SetPace"), "Slows down, speeds up or pauses the moving of shards";
     GetScrub: Get "/api/v1/scrub", () => 200 Scrub,
         Needs::Action("coffer:GetOverview"), "The last pass of the scrub, and the running one";
     BeginScrub: Post "/api/v1/scrub", () => 202 Scrub,

@@ -46,7 +46,7 @@ pub use bucket::{
 };
 pub use drives::{
     AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, Gain, ListDrives,
-    Moving, Redundancy, Tally,
+    Moved, Moving, Redundancy, SetPace, Tally,
 };
 pub use endpoint::{At, ENDPOINTS, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
 pub use hidden::Hidden;

@@ -45,8 +45,8 @@ use coffer_mgmt_api::{
     Hidden, Line, ListAccessKeys, ListActions, ListAuditEntries, ListBackups, ListBuckets,
     ListDrives, ListGroups, ListMetrics, ListObjects, ListParts, ListPolicies, ListReaders,
     ListSessions, ListSettings, ListSweeps, ListUploads, ListUsers, ListVersions, Method,
-    RestoreBucket, RestoreVersion, RevokeSession, SetBackupRemote, SetPassword, SetVersioning,
-    SignIn, SignInByLink, SignOut, TryAccess, VerifyBackups,
+    RestoreBucket, RestoreVersion, RevokeSession, SetBackupRemote, SetPace, SetPassword,
+    SetVersioning, SignIn, SignInByLink, SignOut, TryAccess, VerifyBackups,
 };
 use coffer_types::{RequestId, SessionId};
 use hyper::{Request, StatusCode, Uri, header};
@@ -121,6 +121,7 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
     let router = mount::<AddDrive>(&mut lines, router);
     let router = mount::<DrainDrive>(&mut lines, router);
     let router = mount::<CancelDrain>(&mut lines, router);
+    let router = mount::<SetPace>(&mut lines, router);
     let router = mount::<GetScrub>(&mut lines, router);
     let router = mount::<BeginScrub>(&mut lines, router);
     let router = mount::<CancelScrub>(&mut lines, router);

@@ -453,6 +453,15 @@ texts! {
     less_parity = "Less parity";
     last_copy = "Last copy";
     lost = "Unreadable";
+    mover = "Healing, draining and balancing";
+    mover_pace(percent) = "They take {percent} % of the time while clients are served.";
+    mover_paused = "They are paused.";
+    pace_why = "Last copies are always healed at full speed.";
+    set_pace = "Set the pace";
+    share_of_time = "Share of the time";
+    paused = "Paused";
+    moved_since_start = "Moved since the start";
+    took = "Took";
     moving = "Moving shards.";
     so_far(done, all) = "{done} of {all}.";
     pace(rate, left) = "{rate} a second, {left} left.";

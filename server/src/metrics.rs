@@ -276,6 +276,7 @@ impl Put<'_, '_> {
             all.parity.into(),
         )?;
         self.gauge("safe", "1 while it can", all.safe.into())?;
+        self.gauge("pace_percent", "How fast shards are moved; 0 while paused", all.pace.into())?;
         self.gauge("usable_bytes", "What still fits with that parity", all.usable)?;
         let figures: [(_, _, Figure); _] = [
             ("member_in_service", "1 while a drive is read and written", |it| {

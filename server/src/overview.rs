@@ -182,7 +182,7 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
     let count = all.redundancy.filter(|_| !all.safe || all.lacks_room)?;
     let away = all.drives.iter().filter(|drive| !drive.state.serves() && !drive.leaving);
     let away = away.map(|drive| drive.path.as_str()).collect::<Vec<_>>().join(", ");
-    let todo = if !away.is_empty() && refuses_writes {
+    let todo = if !away.is_empty() && all.lacks_drives {
         format!(
             "out of service: {away}. Bring each back. If they are lost, restart with \
              --accept-degraded, and replace them with `coffer drive add PATH`"
@@ -195,6 +195,8 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
         "no drive has room for what has to move: `coffer drive add PATH`".to_owned()
     } else if count.unreadable.extents > 0 {
         "some objects have lost too many shards: bring their drives back, or delete them".to_owned()
+    } else if all.pace == 0 {
+        "healing is paused: `coffer drive pace 33` goes on".to_owned()
     } else if refuses_writes {
         "what lacks copies gets them once the store can write again".to_owned()
     } else {

@@ -271,6 +271,10 @@ impl Run {
             // Without early flushes, their errors could not be ignored.
             limits.write_back = limits.write_back.min(16 << 10);
         }
+        if !options.rot && seed % 3 == 2 {
+            // As with long index files: they are checked while clients are served.
+            limits.index_check_max = 0;
+        }
         let fleet = options.drives.as_ref().map(|drives| {
             limits.look_every = fleet::LOOK_EVERY;
             Fleet::new(seed, rng.between(*drives.start(), *drives.end()), world.disk())

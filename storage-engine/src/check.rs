@@ -69,9 +69,9 @@ fn rebuild(config: EngineConfig, world: World) -> Result<Vec<String>, OpenError>
     Ok(told(report))
 }
 
-/// Everything that was rebuilt, and everything that is damaged.
+/// Everything that was rebuilt, and everything that is missing or damaged.
 fn told(report: StartReport) -> Vec<String> {
-    [report.mended, report.rebuilt_indexes, report.damage, report.gone].concat()
+    [report.left_out, report.mended, report.rebuilt_indexes, report.damage, report.gone].concat()
 }
 
 fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {

@@ -35,7 +35,7 @@ use crate::{audit, bucket, documents, feed, multipart, object};
 
 pub use crate::drive::health::Fault;
 pub use crate::error::OpenError;
-pub use crate::extents::{Moving, Redundancy, Tally};
+pub use crate::extents::{Moved, Moving, Redundancy, Tally};
 pub use crate::format::scrub::{Pass, Scrub};
 pub use crate::model::Asker;
 pub use crate::object::get::{ByteStream, ObjectRead};
@@ -138,6 +138,12 @@ impl Engine {
     /// Keeps a drive that is being drained.
     pub async fn cancel_drain(&self, path: &Path) -> Result<(), DriveChangeError> {
         life::cancel(&self.store, path).await
+    }
+
+    /// Sets the share of its time that the mover works while clients are served, in percent. With 0
+    /// it heals only last copies, for which it never rests.
+    pub async fn set_pace(&self, percent: u8) -> Result<(), DriveChangeError> {
+        life::set_pace(&self.store, percent).await
     }
 
     /// The folders of the drives that are in service.

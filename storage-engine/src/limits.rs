@@ -57,7 +57,7 @@ pub struct Limits {
     /// Cache of one index.
     pub index_cache: usize,
     /// Length of an index file up to which a start verifies every page of it: redb verifies nothing
-    /// when it reads. A longer one is verified by the offline check alone, because a start that
+    /// when it reads. A longer one is verified while the store serves, because a start that
     /// reads it whole takes too long.
     pub index_check_max: u64,
     /// How much log may be held for dumps. A group is dumped when the log that waits for its next

@@ -1,7 +1,7 @@
 //! The state that every use case works on: indexes, log and extents, and the counters for new ids.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use coffer_types::{BucketId, GroupId, Rand, WriterEpoch};
@@ -21,6 +21,7 @@ use crate::metadata::{Command, MetadataError, MetadataLog, Outcome};
 use crate::model::{Asker, AuditEntry, all_groups};
 use crate::ports::{SmallShard, World};
 use crate::read_gate::ReadGate;
+use crate::switch::Switch;
 use crate::tasks::Tasks;
 
 /// The running state. Cheap to clone.
@@ -70,6 +71,10 @@ pub(crate) struct Local {
     pub(crate) heal_after: Duration,
     /// Whether the store key is kept on the drives.
     pub(crate) keeps_key: bool,
+    /// On once the indexes that the start has left unchecked were checked, too.
+    pub(crate) checked: Switch,
+    /// What a check has found in the index of a group.
+    pub(crate) damaged_index: OnceLock<String>,
 }
 
 impl Store {

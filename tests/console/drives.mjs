@@ -48,6 +48,17 @@ walk("drives are added, lost, replaced and drained", async (open) => {
   await drive(3).getByText("In service").waitFor();
   await isSafe();
 
+  const setPace = async (label) => {
+    await page.getByRole("button", { name: "Set the pace" }).click();
+    await dialog.getByLabel("Share of the time").selectOption({ label });
+    await dialog.getByRole("button", { name: "Set the pace" }).click();
+  };
+  await page.getByRole("columnheader", { name: "Moved since the start" }).waitFor();
+  await setPace("Paused");
+  await page.getByText("They are paused.").waitFor();
+  await setPace("100 %");
+  await page.getByText("They take 100 % of the time").waitFor();
+
   await page.getByRole("button", { name: `Drain ${folder}/c` }).click();
   await dialog.getByText("1 with it, 1 without").waitFor();
   await dialog.getByRole("row", { name: `${folder}/d` }).getByText("MiB").waitFor();
@@ -75,7 +86,7 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
       drive(2, { state: "catchingUp" }),
       drive(3, { leaving: true }),
     ],
-    parity: 2, safe: false, usable: 2 ** 40, lacksRoom: false,
+    parity: 2, safe: false, usable: 2 ** 40, lacksRoom: false, lacksDrives: false, pace: 33, history: [],
     redundancy: { counted: true, full: tally(7), reduced: tally(3), lastCopy: tally(0), unreadable: tally(0) },
     moving: { done: 2 ** 30, expected: 2 ** 32, bytesPerSecond: 2 ** 20, secondsLeft: 3_072 },
   };

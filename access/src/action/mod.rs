@@ -89,6 +89,7 @@ actions! {
     AddDrive(Service): "coffer:AddDrive";
     DrainDrive(Service): "coffer:DrainDrive";
     CancelDrain(Service): "coffer:CancelDrain";
+    SetPace(Service): "coffer:SetPace";
     BeginScrub(Service): "coffer:BeginScrub";
     CancelScrub(Service): "coffer:CancelScrub";
     ListBackups(Service): "coffer:ListBackups";

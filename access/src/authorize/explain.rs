@@ -112,6 +112,7 @@ impl Access {
             action::AddDrive.name(),
             action::DrainDrive.name(),
             action::CancelDrain.name(),
+            action::SetPace.name(),
             action::BeginScrub.name(),
             action::CancelScrub.name(),
             action::ListBackups.name(),

@@ -43,6 +43,17 @@ impl Store {
         Ok(begun)
     }
 
+    /// Sets how fast shards are moved.
+    pub async fn set_pace(
+        &self,
+        set: Authorized<action::SetPace, Server>,
+        percent: u8,
+    ) -> Result<(), DriveChangeError> {
+        self.engine.set_pace(percent).await?;
+        self.audit_job(&set, format!("{percent} %")).await;
+        Ok(())
+    }
+
     /// Keeps a drive that is being drained.
     pub async fn cancel_drain(
         &self,

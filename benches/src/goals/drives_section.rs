@@ -57,13 +57,16 @@ pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> 
         report.add(beside_one(bench, &six, "drives-get", Site::large_gets)?);
         six.server.stop()?;
     }
-    if bench.wants_any(&["drives-heal", "drives-degraded"]) {
-        let scale = bench.scale()?.get_scale();
-        let six = Site::on(bench, 6)?;
-        let gets = six.large_gets(bench)?;
+    if bench.wants("drives-heal") {
+        let (scale, six) = (bench.scale()?.get_scale(), Site::on(bench, 6)?);
+        six.large_gets(bench)?;
         report.add(healing(&six, scale)?);
-        report.add(two_gone(&six, &gets, scale)?);
         six.server.stop()?;
+    }
+    if bench.wants("drives-degraded") {
+        let (scale, seven) = (bench.scale()?.get_scale(), Site::with(bench, 7, Some(3))?);
+        report.add(two_gone(&seven, &seven.large_gets(bench)?, scale)?);
+        seven.server.stop()?;
     }
     Ok(())
 }
@@ -151,24 +154,18 @@ fn requests_while_healing(bench: &Bench, site: &Site) -> anyhow::Result<Reading>
     Ok(Reading { name: "drives-heal-p99", value, scale: 1.0, detail })
 }
 
-/// Last copies are healed at once, so there is time for one round only. The mover's CPU time in it
-/// is taken off, at the cost per byte that the rest of its work shows.
+/// With 4+3, not 4+2: last copies would be healed at once, and that would be measured, too. A read
+/// needs four shards either way. Parity is a larger share here, so fewer of the lost ones are data.
 fn two_gone(site: &Site, gets: &Plan, scale: f64) -> anyhow::Result<Reading> {
-    site.until_quiet()?;
-    clean_run(&site.server, gets)?;
-    let at_loss = site.moved()?;
     site.lose(&[3, 5])?;
-    let at_start = site.moved()?;
-    let measured = clean_run(&site.server, gets)?;
-    let (at_end, cpu) = (site.moved()?, site.cpu()?);
-    until("last copies to be healed", || Ok(mover_rests(&site.drives()?)))?;
-    let (rest, cpu) = (site.moved()? - at_end, site.cpu()? - cpu);
-    ensure!(at_end - at_loss <= rest, "most objects were healed before the reads had ended");
-    let (both, mover) = (cpu_s(&measured), cpu * (at_end - at_start) as f64 / rest.max(1) as f64);
-    let detail = format!("{both:.2} CPU-s, less about {mover:.2} for healing meanwhile");
-    ensure!(mover < both, "the reads cannot be told from healing: {detail}");
-    let value = measured.bytes as f64 / 1e9 / (both - mover);
-    Ok(Reading { name: "drives-degraded", value, scale, detail })
+    site.until_quiet()?;
+    let moved = site.moved()?;
+    let round = |_| clean_run(&site.server, gets).map(|it| it.bytes as f64 / 1e9 / cpu_s(&it));
+    // The first round fills the caches, and is not counted.
+    let rates = (0..4).map(round).collect::<anyhow::Result<Vec<_>>>()?.split_off(1);
+    ensure!(site.moved()? == moved, "objects were healed meanwhile");
+    let detail = format!("3 rounds with 4+3: {} GB", spread(&rates, 2));
+    Ok(Reading { name: "drives-degraded", value: median(&rates), scale, detail })
 }
 
 fn mover_rests(all: &Drives) -> bool {
@@ -198,10 +195,14 @@ struct Site {
 
 impl Site {
     fn on(bench: &Bench, drives: usize) -> anyhow::Result<Self> {
+        Self::with(bench, drives, None)
+    }
+
+    fn with(bench: &Bench, drives: usize, parity: Option<u8>) -> anyhow::Result<Self> {
         let first = Drive::new(&bench.dir)?;
         let others: Vec<_> = (2..=drives).map(|number| folder(&first, number)).collect();
         others.iter().try_for_each(fs::create_dir)?;
-        let server = first.start_with(&bench.binary, &others, LIMIT)?;
+        let server = first.start_with(&bench.binary, (&others, parity), LIMIT)?;
         let api = Client::of_service(server.management(), PayloadSigning::Signed, "coffer");
         let site = Self { server, first, api };
         if drives > 1 {

@@ -108,14 +108,14 @@ impl Drive {
 
     /// The same, with another time limit.
     pub(super) fn start_within(&self, binary: &Path, limit: Duration) -> anyhow::Result<Server> {
-        self.start_with(binary, &[], limit)
+        self.start_with(binary, (&[], None), limit)
     }
 
-    /// The same, with further drives.
+    /// The same, with further drives, and perhaps more parity than they would have.
     pub(super) fn start_with(
         &self,
         binary: &Path,
-        others: &[PathBuf],
+        (others, parity): (&[PathBuf], Option<u8>),
         limit: Duration,
     ) -> anyhow::Result<Server> {
         let (s3, management) = free_ports()?;
@@ -124,6 +124,7 @@ impl Drive {
             .arg("serve")
             .arg(self.store())
             .args(others)
+            .envs(parity.map(|parity| ("COFFER_PARITY", parity.to_string())))
             .args(["--listen", &s3.to_string(), "--management-listen", &management.to_string()])
             .env("COFFER_ROOT_ACCESS_KEY", &self.credentials.access_key)
             .env("COFFER_ROOT_SECRET_KEY", &self.credentials.secret_key);

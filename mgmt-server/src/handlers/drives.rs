@@ -5,7 +5,7 @@ use std::path::Path;
 use coffer_access::{Server, action};
 use coffer_mgmt_api::{
     AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, Gain, ListDrives,
-    Moving, Redundancy, Tally,
+    Moved, Moving, Redundancy, SetPace, Tally,
 };
 use coffer_storage_engine::engine::{self, DriveReport, EngineStatus, Fault};
 
@@ -47,6 +47,13 @@ impl Handled for CancelDrain {
     }
 }
 
+impl Handled for SetPace {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        api.store.set_pace(asked.may(action::SetPace, Server)?, asked.what.percent).await?;
+        Ok(Reply::new(()))
+    }
+}
+
 fn absolute(path: &str) -> Result<&Path, Failure> {
     Some(Path::new(path)).filter(|path| path.is_absolute()).ok_or_else(Failure::relative_path)
 }
@@ -67,6 +74,9 @@ pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drive
             unreadable: tally(all.unreadable),
         }),
         lacks_room: safety.lacks_room,
+        lacks_drives: safety.lacks_drives,
+        pace: safety.pace,
+        history: safety.history.iter().map(moved).collect(),
         moving: safety.moving.map(|engine::Moving { done, expected, elapsed }| {
             let rate = u128::from(done) * 1_000 / elapsed.as_millis().max(1);
             let bytes_per_second = rate.try_into().unwrap_or(u64::MAX);
@@ -74,6 +84,11 @@ pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drive
             Moving { done, expected: expected.max(done), bytes_per_second, seconds_left }
         }),
     }
+}
+
+fn moved(&engine::Moved { ended, progress }: &engine::Moved) -> Moved {
+    let millis = progress.elapsed.as_millis().try_into().unwrap_or(u64::MAX);
+    Moved { ended, millis, bytes: progress.done }
 }
 
 fn drive(drive: &DriveReport) -> DriveInfo {

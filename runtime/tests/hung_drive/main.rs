@@ -175,6 +175,21 @@ fn a_stop_leaves_the_other_drives_to_the_next_start() {
 }
 
 #[test]
+fn a_new_drive_that_hangs_is_refused_and_keeps_no_other_one_out() {
+    on_three_drives(async |site, engine| {
+        let [hung, spare] = ["hung", "spare"].map(|name| site.drives[0].with_file_name(name));
+        [&hung, &spare].into_iter().try_for_each(std::fs::create_dir).expect("ours");
+        site.disk.hang(Some(&hung));
+        let (refused, added) = futures::join!(engine.add_drive(&hung), engine.add_drive(&spare));
+        added.expect("it answers");
+        assert!(refused.is_err_and(|error| error.to_string().contains("has not answered")));
+        site.disk.hang(None);
+        until(&engine, |it| it.safety.is_safe).await;
+        assert_eq!(engine.status().expect("known").drives.len(), 4);
+    });
+}
+
+#[test]
 fn an_idle_store_notices_that_a_drive_takes_no_writes() {
     on_three_drives(async |site, engine| {
         site.disk.hang(Some(&site.drives[2].join("probe")));

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::thread;
 
 use clap::{Args, Subcommand};
-use coffer_mgmt_api::{AddDrive, CancelDrain, Drain, DrainDrive, ListDrives};
+use coffer_mgmt_api::{AddDrive, CancelDrain, Drain, DrainDrive, ListDrives, SetPace};
 
-use super::drive_facts::{facts, progress};
+use super::drive_facts::{PAUSED, facts, progress};
 use super::job::{LOOK_EVERY, Line};
 use super::status::{StatusArgs, table};
 use crate::failure::Failure;
@@ -26,6 +26,14 @@ pub(crate) enum DriveCommand {
     },
     /// Move everything off a drive, and wait until it has left the store
     Drain(DrainArgs),
+    /// Slow down, speed up or pause healing, draining and balancing; last copies never wait
+    Pace {
+        /// Their share of the time while clients are served, 33 at first; 0 pauses them
+        #[arg(value_parser = clap::value_parser!(u8).range(..=100))]
+        percent: u8,
+        #[command(flatten)]
+        args: StatusArgs,
+    },
 }
 
 #[derive(Args)]
@@ -57,6 +65,9 @@ impl DriveCommand {
                 args.server.call(&CancelDrain { path: absolute(path)? }).map(|()| args)?
             }
             Self::Drain(drain) => return drain.run(),
+            Self::Pace { percent, args } => {
+                args.server.call(&SetPace { percent: *percent }).map(|()| args)?
+            }
         };
         let drives = args.server.call(&ListDrives {})?;
         print(&if args.json { json(&drives) } else { table(&facts(&drives)) })
@@ -71,7 +82,8 @@ impl DrainArgs {
         let gains =
             gains.iter().map(|it| format!("  {} gets about {}\n", it.path, bytes(it.bytes)));
         let told = format!(
-            "{path} has {}. Drives that may be lost: {parity_before} with it, {parity_after} without.\n{}",
+            "{path} has about {}. Drives that may be lost: {parity_before} with it, {parity_after} \
+             without.\n{}",
             bytes(*stored),
             gains.collect::<String>()
         );
@@ -94,10 +106,9 @@ impl DrainArgs {
                     "not everything can be moved yet, so keep the drive: see `coffer status`",
                 ));
             }
-            line.show(
-                &all.moving
-                    .map_or_else(|| "waiting for counts, dumps and backups".to_owned(), progress),
-            );
+            let waits =
+                if all.pace == 0 { PAUSED } else { "waiting for counts, dumps and backups" };
+            line.show(&all.moving.map_or_else(|| waits.to_owned(), progress));
             thread::sleep(LOOK_EVERY);
         }
         drop(line);

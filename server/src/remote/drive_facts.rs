@@ -5,6 +5,8 @@ use coffer_mgmt_api::{DriveInfo, DriveState, Drives, Moving, Redundancy};
 use crate::backup::words::span;
 use crate::page::bytes;
 
+pub(super) const PAUSED: &str = "paused, except for last copies: `coffer drive pace 33` goes on";
+
 /// The lines of `coffer status` about drives.
 pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
     let mut facts: Vec<_> = all.drives.iter().map(|it| ("Drive", drive(it))).collect();
@@ -15,6 +17,7 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
             format!("any {parity} of them may be lost{when}; room for {}", bytes(all.usable)),
         ));
         facts.push(("At risk", at_risk(count)));
+        facts.push(("Pace", if all.pace == 0 { PAUSED.into() } else { format!("{} %", all.pace) }));
     }
     facts.extend(all.moving.map(|moving| ("Moving", progress(moving))));
     facts

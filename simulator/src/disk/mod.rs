@@ -341,7 +341,7 @@ impl State {
         // Data of other files, as garbage for new pages: file systems reuse blocks without wiping
         // them.
         let donors: Vec<_> = files.values().filter_map(|f| f.content.any_page(rng)).collect();
-        let garbage_of_eight = if faults.garbage_pages { *rng.pick(&[0, 0, 1, 2]) } else { 0 };
+        let garbage_of_eight = if faults.garbage_pages { *rng.pick(&[0, 1, 2, 6]) } else { 0 };
         for inode in files.values_mut() {
             let survival = Survival::draw(rng);
             let mut garbage = |rng: &mut Rng, fresh: bool| {

@@ -50,6 +50,7 @@ enum Order {
     Add(PathBuf),
     Drain(PathBuf),
     Cancel(PathBuf),
+    Pace(u8),
 }
 
 impl Fleet {
@@ -109,6 +110,7 @@ impl Fleet {
                 Some(Order::Add(root)) => drop(client.engine.add_drive(&root).await),
                 Some(Order::Drain(root)) => drop(client.engine.drain_drive(&root).await),
                 Some(Order::Cancel(root)) => drop(client.engine.cancel_drain(&root).await),
+                Some(Order::Pace(percent)) => drop(client.engine.set_pace(percent).await),
                 None => {}
             }
         }
@@ -121,8 +123,11 @@ impl Fleet {
         let mut last = None;
         for _ in 0..200 {
             let Ok(status) = client.engine.status() else { return };
-            if self.lock().believe(&status) || client.watch.is_over() {
+            if (self.lock().believe(&status) && status.safety.pace > 0) || client.watch.is_over() {
                 return;
+            }
+            if status.safety.pace == 0 {
+                let _ = client.engine.set_pace(50).await;
             }
             let new = self.lock().replacement(&status);
             if let Some(root) = new {
@@ -267,6 +272,7 @@ impl State {
                 let leaving = status.drives.iter().find(|it| it.is_leaving && it.why.is_none())?;
                 return Some(Order::Cancel(leaving.path.clone().into()));
             }
+            11 if self.rng.chance(1, 4) => return Some(Order::Pace(*self.rng.pick(&[0, 10, 100]))),
             _ => {}
         }
         None

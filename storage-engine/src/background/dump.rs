@@ -87,7 +87,7 @@ pub(crate) async fn run(store: Store) {
 
 pub(super) async fn turn(store: &Store) -> Result<(), String> {
     while !store.is_closing() {
-        keepers::copy_indexes(store, u64::MAX).await;
+        keepers::copy_indexes(store).await;
         if !keepers::are_enough(store) {
             return Ok(());
         }

@@ -27,12 +27,14 @@ pub(crate) fn have_all(store: &Store) -> bool {
     store.local().log.segments.weak().is_empty() && all_groups().all(is_kept) && are_enough(store)
 }
 
-/// Copies each index of at most `len` bytes to the keepers that lack it.
-pub(crate) async fn copy_indexes(store: &Store, len: u64) {
+/// Copies each index to the keepers that lack it, unless it is still being checked.
+pub(crate) async fn copy_indexes(store: &Store) {
     let keepers = store.drives().members().keepers();
     for pool in keepers.iter().filter(|_| store.drives().is_many()) {
         for group in all_groups() {
-            if pool.has_failed() || store.index(group).mirror().slots().contains(&pool.slot()) {
+            let index = store.index(group);
+            let waits = index.was_unchecked() && !store.local().checked.is_on();
+            if waits || pool.has_failed() || index.mirror().slots().contains(&pool.slot()) {
                 continue;
             }
             let store = store.clone();
@@ -40,9 +42,7 @@ pub(crate) async fn copy_indexes(store: &Store, len: u64) {
                 let (index, path) = (store.index(group), pool.paths().index(&group_name(group)));
                 let to = (&pool.world().file_system, path.as_path());
                 let goes_on = || !store.is_closing() && !pool.has_failed();
-                if index.file_len().is_ok_and(|own| own <= len)
-                    && let Err(error) =
-                        index.mirror().copy_to(to, pool.slot(), pool.planted(), goes_on)
+                if let Err(error) = index.mirror().copy_to(to, pool.slot(), pool.planted(), goes_on)
                 {
                     pool.judge("an index", &error);
                 }

@@ -8,6 +8,7 @@
 mod damaged;
 pub(crate) mod dump;
 pub(crate) mod gc;
+pub(crate) mod index_check;
 pub(crate) mod keepers;
 mod mover;
 pub(crate) mod orphans;
@@ -34,10 +35,10 @@ pub(crate) fn start(store: &Store, collects: bool) {
     if !store.drives().set().is_read_only() {
         store.local().log.makes_room.store(true, Ordering::Relaxed);
         if collects {
-            runtime.spawn("gc", until_closing(store, gc::run(store.clone())));
+            runtime.spawn("gc", once_checked(store, gc::run(store.clone())));
         }
         runtime.spawn("sweep", until_closing(store, sweep::run(store.clone())));
-        runtime.spawn("dump", until_closing(store, dump::run(store.clone())));
+        runtime.spawn("dump", once_checked(store, dump::run(store.clone())));
     }
     runtime.spawn("damaged", until_closing(store, damaged::run(store.clone())));
     let job = store.clone();
@@ -74,7 +75,8 @@ pub(crate) fn start_drive(store: &Store, drive: &Arc<LocalDrive>) {
         return;
     }
     pool.grow_in_background();
-    runtime.spawn("orphans", own(Box::pin(orphans::run(store.clone(), Arc::clone(drive)))));
+    let orphans = orphans::run(store.clone(), Arc::clone(drive));
+    runtime.spawn("orphans", own(once_checked(store, orphans)));
     let (compactor, closing) = (drive.compactor(), store.clone());
     runtime.spawn_writer("compaction", own(Box::pin(compactor.run(move || closing.is_closing()))));
     let checkpoints = Arc::clone(drive.shards()).keep_checkpointed(Arc::clone(runtime));
@@ -92,6 +94,16 @@ pub(crate) async fn spread(store: &Store) -> Result<(), JobError> {
     dump::turn(store).await?;
     mover.turn().await?;
     mover.turn().await
+}
+
+/// For a job that must not act on a rotten row.
+fn once_checked(store: &Store, job: impl Future<Output = ()> + Send + 'static) -> Task {
+    let own = store.clone();
+    until_closing(store, async move {
+        if index_check::passed(&own).await {
+            job.await;
+        }
+    })
 }
 
 pub(crate) fn until_closing(store: &Store, job: impl Future<Output = ()> + Send + 'static) -> Task {

@@ -9,13 +9,12 @@ use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use crate::drive::LocalDrive;
 use crate::drive::drives::Absence;
-use crate::drive::layout;
 use crate::drive::pool::SegmentPool;
 use crate::model::all_groups;
 use crate::ports::Runtime;
 use crate::store::Store;
 
-/// Every so many checks, one of several drives has to flush a byte. Otherwise one that hangs or is
+/// Every so many checks, one of several drives has to flush a write. Otherwise one that hangs or is
 /// read-only would pass for healthy as long as it gets no data.
 const PROBE_EVERY: u32 = 5;
 
@@ -35,9 +34,11 @@ pub(crate) async fn watch(pool: Arc<SegmentPool>, runtime: Arc<dyn Runtime>, eve
         let look = move || {
             let asked = pool.ask();
             // The result is recorded in the drive's health.
-            if pool.look().is_ok() && turn == PROBE_EVERY && pool.is_one_of_many() {
-                let probed = pool.timed(|| layout::probe(&*pool.world().file_system, pool.paths()));
-                probed.unwrap_or_else(|error| pool.judge("a test write", &error));
+            if pool.look().is_ok() && pool.is_one_of_many() {
+                pool.check_probe();
+                if turn == 1 && !pool.has_failed() {
+                    pool.probe();
+                }
             }
             drop((asked, done));
         };

@@ -1,4 +1,4 @@
-//! The scrub: reads every stored extent, every dump and the log from the device, so that rot is found
+//! The scrub: reads every extent, index and dump and the log from the device, so that rot is found
 //! while another drive or a backup still has the bytes.
 //!
 //! A pass follows each group's table of extents, not the drive's own index: so it also finds what
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use coffer_types::{GroupId, Timestamp};
 
-use super::{JobError, damaged};
+use super::{JobError, damaged, index_check};
 use crate::commit::{KeptDumps, group_name};
 use crate::drive::LocalDrive;
 use crate::drive::layout::member::MemberFolder;
@@ -81,6 +81,8 @@ fn failure(store: &Store) -> Option<String> {
 }
 
 async fn run(store: Store, every: Option<Duration>) {
+    // An index has one image at a time.
+    store.local().checked.until(true).await;
     let (store, now) = (&store, store.world().clock.monotonic());
     let mut job = Job { store, every, started: now, saved: now };
     // What cannot be read on a drive that has failed may well be intact.
@@ -166,26 +168,39 @@ fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError
     let most = (limits.sweep_rows, STEP_FRAGMENTS * limits.fragment_max as u64);
     let extents = Extent::page(&view, group, (running.after, running.before), most)?;
     drop(view);
-    if group == GroupId::SYSTEM {
-        verify_log(store)?;
-        verify_headers(store);
+    for drive in store.drives().serving() {
+        verify_shards(store, &drive, &extents, &mut running.pass)?;
     }
     if extents.is_empty() {
-        store.index(group).mirror().scrub(|| !store.is_closing())?;
-    }
-    for drive in store.drives().serving() {
-        if extents.is_empty() {
-            verify_dumps(store, drive.pool(), group)?;
+        verify_index(store, group)?;
+        if group == GroupId::SYSTEM {
+            verify_drives(store)?;
         }
-        if group == GroupId::SYSTEM && store.drives().is_many() && store.local().keeps_key {
-            let (world, root) = (drive.pool().world(), drive.paths().root());
-            MemberFolder { world, root, limits }.keep_key(store.key())?;
-        }
-        verify_shards(store, &drive, &extents, &mut running.pass)?;
     }
     running.group = GroupId(group.0 + u16::from(extents.is_empty()));
     running.after = extents.last().map(|extent| extent.id);
     Ok(Some(running))
+}
+
+/// Reads the index of a group, and its dumps.
+fn verify_index(store: &Store, group: GroupId) -> Result<(), JobError> {
+    store.index(group).mirror().scrub(|| !store.is_closing())?;
+    index_check::of_group(store, group);
+    store.drives().serving().iter().try_for_each(|it| verify_dumps(store, it.pool(), group))
+}
+
+/// Reads what belongs to no group.
+fn verify_drives(store: &Store) -> Result<(), JobError> {
+    verify_log(store)?;
+    verify_headers(store);
+    for drive in store.drives().serving() {
+        if store.drives().is_many() && store.local().keeps_key {
+            let (world, root) = (drive.pool().world(), drive.paths().root());
+            MemberFolder { world, root, limits: store.limits() }.keep_key(store.key())?;
+        }
+        index_check::of_drive(store, &drive);
+    }
+    Ok(())
 }
 
 /// Reads what a drive should have of some extents.

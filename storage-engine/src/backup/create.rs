@@ -10,6 +10,7 @@ use super::packs::Packer;
 use super::repository::ROWS;
 use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
+use crate::background::index_check;
 use crate::format::backup::{Chunk, Manifest, Rows, Summary};
 use crate::index::{Position, TableId};
 use crate::metadata::rows::{Row, StatsRow};
@@ -54,6 +55,10 @@ impl Snapshot {
         progress: &Progress,
     ) -> Result<Made, BackupError> {
         let store = self.store.clone();
+        if !index_check::passed(&store).await {
+            let why = store.local().damaged_index.get().cloned();
+            return Err(why.map_or(BackupError::Stopped, BackupError::Index));
+        }
         let mut writer = Writer::open(repository, &store, !options.continues).await?;
         let made = self.commit(&mut writer, options, progress).await;
         writer.unlock().await;

@@ -15,6 +15,9 @@ use crate::ports::{DriveError, WriteClass};
 
 type Pool = Arc<SegmentPool>;
 
+/// The pace of the mover unless another one is chosen.
+const PACE: u8 = 33;
+
 /// A roster and the drives of it that are open. Any of them may fail at any time.
 #[derive(Clone, Debug)]
 pub(crate) struct Members {
@@ -85,6 +88,11 @@ impl Members {
     /// How many copies log, indexes, dumps and small objects get now.
     pub(crate) fn copies(&self) -> usize {
         usize::from(self.parity()) + 1
+    }
+
+    /// The share of its time that the mover works while clients are served, in percent.
+    pub(crate) fn pace(&self) -> u8 {
+        self.roster.pace.unwrap_or(PACE).min(100)
     }
 
     /// Whether one of a pair is left, and has not written that down yet.

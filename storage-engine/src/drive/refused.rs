@@ -19,6 +19,12 @@ pub enum DriveRefused {
         /// The folder.
         folder: PathBuf,
     },
+    /// It is named as two drives.
+    #[error("{} is named twice: give each drive a folder of its own", folder.display())]
+    NamedTwice {
+        /// The folder.
+        folder: PathBuf,
+    },
     /// Nothing was ever stored in the folder, or there is none.
     #[error(
         "there is no store in {}: name the folder of a store; nothing was created",

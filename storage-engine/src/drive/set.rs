@@ -14,6 +14,7 @@ use tokio::sync::Mutex;
 use super::members::Members;
 use super::pool::SegmentPool;
 use crate::format::roster::{Roster, RosterEpoch, Slot, StartNumber};
+use crate::format::starts::Start;
 use crate::planted::PlantedBug;
 use crate::ports::DriveError;
 use crate::switch::Switch;
@@ -36,6 +37,8 @@ pub(crate) struct DriveSet {
 
 #[derive(Debug, Default)]
 struct Turn {
+    /// That of this process.
+    start: Start,
     /// The newest epoch that may be on a drive.
     epoch: RosterEpoch,
     /// Whether that is a change which has failed.
@@ -149,26 +152,23 @@ impl DriveSet {
 
     /// Writes the numbers of a start to the drives, and only then its roster: otherwise a start
     /// that got no further than one drive could outrank a later one that has not seen it.
-    pub(crate) async fn begin(
-        &self,
-        term: u64,
-        leap: u64,
-        mut roster: Roster,
-    ) -> Result<(), DriveError> {
+    pub(crate) async fn begin(&self, start: Start, mut roster: Roster) -> Result<(), DriveError> {
         let (mut turn, members) = (self.turn.lock().await, self.members.load_full());
-        turn.epoch = RosterEpoch { term, counter: 0 };
+        let Start { term, mark, .. } = start;
+        (turn.start, turn.epoch) = (start, RosterEpoch { term, counter: 0 });
         if !roster.is_many() {
             return Ok(());
         }
         let after = self.newest_generation(&members).max(roster.start.generation + GENERATIONS);
-        roster.start = StartNumber { term, generation: after + leap % GENERATIONS };
-        let numbered = Roster { start: roster.start, ..members.roster.clone() };
+        roster.start = StartNumber { term, generation: after + mark % GENERATIONS };
+        let mut numbered = Roster { start: roster.start, ..members.roster.clone() };
         let is_planted =
             members.pools().any(|it| it.planted().is(PlantedBug::StartNumberNotWritten));
         if is_planted && numbered == roster {
             self.pass_generation(&members, roster.start.generation);
             return Ok(());
         }
+        numbered.starts.add(start);
         write(&members, &numbered, &[&roster]).await?;
         self.pass_generation(&members, roster.start.generation);
         self.commit(&mut turn, roster, None).await
@@ -220,9 +220,9 @@ impl DriveSet {
         old: Option<&Roster>,
     ) -> Result<(), DriveError> {
         let members = self.members.load_full();
-        // A higher floor is true whether or not a start finds it.
-        let is_change =
-            old.is_none_or(|old| roster != Roster { log_floor: roster.log_floor, ..old.clone() });
+        // A higher floor is true whether or not a start finds it, and nothing relies on the pace.
+        let Roster { log_floor, pace, .. } = roster;
+        let is_change = old.is_none_or(|old| roster != Roster { log_floor, pace, ..old.clone() });
         turn.epoch.counter += 1;
         turn.is_unsettled = is_change;
         self.update(is_change, |_| ());
@@ -231,6 +231,7 @@ impl DriveSet {
             let generation = self.newest_generation(&members);
             self.pass_generation(&members, generation);
             roster.start = StartNumber { term: turn.epoch.term, generation };
+            roster.starts.add(turn.start);
         }
         write(&members, &roster, &[&roster, old.unwrap_or(&roster)]).await?;
         turn.is_unsettled = false;

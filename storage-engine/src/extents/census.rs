@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use coffer_types::Timestamp;
+
 use crate::drive::members::Stamp;
 use crate::format::roster::Slot;
 
@@ -48,6 +50,15 @@ pub struct Moving {
     pub elapsed: Duration,
 }
 
+/// A pass of the mover that has written something.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Moved {
+    /// When it ended.
+    pub ended: Timestamp,
+    /// How far it came. What is missing was deleted meanwhile, or is left to a later pass.
+    pub progress: Moving,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Census {
     /// The members that it holds for; `None` while it is being taken again.
@@ -62,4 +73,6 @@ pub(crate) struct Census {
     pub(crate) moving: Option<Moving>,
     /// Bytes that the mover has written since the start.
     pub(crate) moved: u64,
+    /// Its last passes since the start, the newest first.
+    pub(crate) history: Vec<Moved>,
 }

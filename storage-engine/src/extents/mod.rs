@@ -27,7 +27,7 @@ use crate::ports::{Drive, DriveError, WriteClass};
 use crate::sync::lock;
 
 pub(crate) use census::Census;
-pub use census::{Moving, Redundancy, Tally};
+pub use census::{Moved, Moving, Redundancy, Tally};
 pub(crate) use layout::{Extent, Layout, Targets};
 pub(crate) use pieces::Pieces;
 pub(crate) use read::Opened;

@@ -3,7 +3,7 @@
 //! | offset | bytes | field |
 //! |---|---|---|
 //! | 0 | 4 | magic `CDRV` |
-//! | 4 | 1 | version: 1, or 2 in a store of several drives |
+//! | 4 | 1 | version: 1; in a store of several drives 3, and formerly 2 |
 //! | 5 | 1 | state: 1 forming, 2 formed |
 //! | 6 | 1 | mount point: 1 if the folder was the root of a mounted file system |
 //! | 7 | 1 | parity of the roster |
@@ -20,7 +20,7 @@
 //! | 106 | 2 | number of removed drives, r |
 //! | 108 | 16 d | drive ids |
 //! | .. | 16 r | removed drive ids |
-//! | .. | .. | version 2: see [`super::roster`] |
+//! | .. | .. | versions 2 and 3: see [`super::roster`] |
 //! | .. | 8 | CRC-64/NVME of all before |
 //!
 //! Every version ends with that checksum, so a reader checks it first and can tell a newer version
@@ -37,6 +37,7 @@ use crate::limits::{PAGE_LEN, SEGMENT_LENS};
 const MAGIC: [u8; 4] = *b"CDRV";
 const VERSION: u8 = 1;
 const VERSION_MANY: u8 = 2;
+const VERSION_STARTS: u8 = 3;
 /// The most drives of a roster: a bound for parsers, far above what one node has.
 const ROSTER_MAX: usize = 4096;
 
@@ -88,7 +89,11 @@ impl Identity {
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(256);
         out.extend_from_slice(&MAGIC);
-        out.push(if self.roster.is_many() { VERSION_MANY } else { VERSION });
+        out.push(match self.roster.is_many() {
+            false => VERSION,
+            true if self.roster.starts.is_empty() => VERSION_MANY,
+            true => VERSION_STARTS,
+        });
         out.push(match self.state {
             FormState::Forming => 1,
             FormState::Formed => 2,
@@ -127,7 +132,7 @@ impl Identity {
         let mut fields = Fields::new(unseal(bytes)?);
         fields.take(4)?;
         let version = fields.u8()?;
-        if ![VERSION, VERSION_MANY].contains(&version) {
+        if !(VERSION..=VERSION_STARTS).contains(&version) {
             return Err(FormatError::Version(version));
         }
         let state = match fields.u8()? {
@@ -160,8 +165,11 @@ impl Identity {
         };
         let (drives, removed) = (list(drives)?, list(removed)?);
         let mut roster = Roster { parity, epoch, drives, removed, ..Roster::default() };
-        if version == VERSION_MANY {
+        if version >= VERSION_MANY {
             roster.parse_seats(&mut fields)?;
+        }
+        if version >= VERSION_STARTS {
+            roster.parse_starts(&mut fields)?;
         }
         fields.end()?;
         Ok(Self {
@@ -185,6 +193,7 @@ mod tests {
 
     use super::*;
     use crate::format::roster::{Seat, StartNumber};
+    use crate::format::starts::Start;
     use crate::format::testing::{hex, mutations};
 
     pub(super) fn sample() -> Identity {
@@ -224,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn golden_v2() {
+    fn golden_v2_and_v3() {
         let mut identity = sample();
         let seat = Seat {
             path: "/a".into(),
@@ -239,6 +248,12 @@ mod tests {
         let bytes = identity.encode();
         let golden = "01000000000000000200000000000000030000000000000005040000000000000002002f61";
         assert_eq!((bytes[4], hex(&bytes[140..bytes.len() - 8]).as_str()), (2, golden));
+        assert_eq!(Identity::parse(&bytes), Ok(identity.clone()));
+        identity.roster.pace = Some(50);
+        identity.roster.starts.add(Start { term: 5, mark: 6, sequence: 7 });
+        let bytes = identity.encode();
+        let golden = format!("{golden}3201050000000000000006000000000000000700000000000000");
+        assert_eq!((bytes[4], hex(&bytes[140..bytes.len() - 8])), (3, golden));
         assert_eq!(Identity::parse(&bytes), Ok(identity));
     }
 

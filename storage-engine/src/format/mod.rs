@@ -27,6 +27,7 @@ pub mod roster;
 pub mod scrub;
 pub mod segment;
 pub mod shard_row;
+pub mod starts;
 pub mod store_key;
 
 use coffer_types::DriveId;

@@ -9,9 +9,13 @@
 //! | 8 | generation that the newest start has reached |
 //! | 8 | floor of the log |
 //! | .. | for each drive: flags (1 byte: 1 behind, 2 draining, 4 mount point), where it was left (8 bytes; all bits set if it was not), length of its path (2 bytes), the path as UTF-8 |
+//!
+//! Version 3 appends the pace of the mover (1 byte; all bits set if none was chosen), and the
+//! [last starts](super::starts).
 
 use coffer_types::DriveId;
 
+use super::starts::Starts;
 use super::{Fields, FormatError};
 
 /// The place of a drive in the roster. Rows name drives by it, so the list only grows.
@@ -69,6 +73,10 @@ pub struct Roster {
     pub start: StartNumber,
     /// Log segments before this generation are retired, whatever a drive that was away says.
     pub log_floor: u64,
+    /// The share of its time that the mover works while clients are served, in percent.
+    pub pace: Option<u8>,
+    /// Tells the drives of this store from those of a copy that was served.
+    pub starts: Starts,
 }
 
 impl Roster {
@@ -146,6 +154,11 @@ impl Roster {
         other.counted().any(|slot| self.seat(slot).is_some_and(|seat| seat.left_at.is_some()))
     }
 
+    /// Whether the other one was made by a start that the store of this one has not had.
+    pub fn is_foreign(&self, other: &Self) -> bool {
+        other.starts.of(other.epoch.term).is_some_and(|start| self.starts.lack(start))
+    }
+
     pub(super) fn encode_seats(&self, out: &mut Vec<u8>) {
         for number in [self.start.term, self.start.generation, self.log_floor] {
             out.extend_from_slice(&number.to_le_bytes());
@@ -157,6 +170,16 @@ impl Roster {
             out.extend_from_slice(&len.to_le_bytes());
             out.extend_from_slice(path.as_bytes());
         }
+        if !self.starts.is_empty() {
+            out.push(self.pace.unwrap_or(u8::MAX));
+            self.starts.encode(out);
+        }
+    }
+
+    pub(super) fn parse_starts(&mut self, fields: &mut Fields<'_>) -> Result<(), FormatError> {
+        self.pace = Some(fields.u8()?).filter(|percent| *percent < u8::MAX);
+        self.starts = Starts::parse(fields)?;
+        Ok(())
     }
 
     pub(super) fn parse_seats(&mut self, fields: &mut Fields<'_>) -> Result<(), FormatError> {

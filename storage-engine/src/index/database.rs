@@ -18,7 +18,7 @@ use redb::{
 };
 
 use super::backend::BackendState;
-use super::error::OpenIndexError;
+use super::error::{IndexError, OpenIndexError};
 use super::open::IndexOptions;
 use super::overlay::Overlay;
 use super::{Position, TableId};
@@ -35,13 +35,19 @@ pub(super) type Stored = ReadOnlyTable<&'static [u8], &'static [u8]>;
 /// All tables as one checkpoint left them.
 pub(super) struct Base {
     pub(super) options: Arc<IndexOptions>,
+    /// Empty if the file is damaged.
     tables: Vec<Stored>,
     pub(super) position: Position,
 }
 
 impl Base {
-    pub(super) fn table(&self, table: TableId) -> &Stored {
-        &self.tables[table.at()]
+    pub(super) fn table(&self, table: TableId) -> Result<&Stored, IndexError> {
+        self.tables.get(table.at()).ok_or(IndexError::Damaged)
+    }
+
+    /// In place of one whose rows must not be read any more.
+    pub(super) fn damaged(base: &Self) -> Self {
+        Self { options: Arc::clone(&base.options), tables: Vec::new(), position: base.position }
     }
 
     /// Reads the header and opens every table in one read transaction.

@@ -11,6 +11,9 @@ pub enum IndexError {
     /// read until the index is opened again.
     #[error("the index database could not be read")]
     Read(#[source] redb::Error),
+    /// A check has found damage in it.
+    #[error("the index is damaged: restart the server, which rebuilds it")]
+    Damaged,
     /// The index was closed while a view of it was still in use.
     #[error("the index is closed")]
     Closed,

@@ -8,10 +8,11 @@
 use std::io::{self, IoSlice};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 
 use arc_swap::ArcSwap;
 
+use super::image::SavedPages;
 use super::open::{replace, sync_parent, with_suffix};
 use super::pages::Pages;
 use crate::format::roster::Slot;
@@ -35,8 +36,8 @@ struct Copy {
 #[derive(Debug)]
 pub(crate) struct Mirror {
     copies: ArcSwap<Vec<Copy>>,
-    /// Keeps writes apart from the copying of a chunk.
-    writing: Mutex<()>,
+    /// Keeps writes apart from the copying of a chunk. It has the image that is being checked.
+    writing: Mutex<Weak<SavedPages>>,
     errors: Mutex<Vec<(Slot, io::Error)>>,
     pages: Pages,
     /// The length of the file when a page that redb needs was damaged in every copy; else 0.
@@ -187,6 +188,20 @@ impl Mirror {
         Ok(())
     }
 
+    /// From now on pages are saved there before they change, for as long as it exists.
+    pub(super) fn save_in(&self, saved: &Arc<SavedPages>) {
+        *lock(&self.writing) = Arc::downgrade(saved);
+    }
+
+    /// Begins to change a range. Copying waits until the result is dropped.
+    fn change(&self, offset: u64, len: u64) -> MutexGuard<'_, Weak<SavedPages>> {
+        let writing = lock(&self.writing);
+        if let Some(saved) = writing.upgrade() {
+            saved.save((offset, len), |page, at| self.any(|file| file.read_exact_at(page, at)));
+        }
+        writing
+    }
+
     fn read(&self, file: &dyn File, buffer: &mut [u8], offset: u64) -> io::Result<()> {
         file.read_exact_at(buffer, offset).and_then(|()| self.pages.verify(offset, buffer))
     }
@@ -233,15 +248,15 @@ impl Mirror {
 
 impl File for Mirror {
     fn write_all_at(&self, slices: &mut [IoSlice<'_>], offset: u64) -> io::Result<()> {
-        let _copying_waits = lock(&self.writing);
         let len = slices.iter().map(|slice| slice.len() as u64).sum();
+        let _changing = self.change(offset, len);
         let written = self.all(|file| file.write_all_at(&mut slices.to_vec(), offset));
         self.pages.forget(offset, len);
         written.and_then(|()| slices.first().map_or(Ok(()), |it| self.pages.verify(offset, it)))
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        let _copying_waits = lock(&self.writing);
+        let _changing = self.change(len, u64::MAX);
         self.pages.forget(len, u64::MAX);
         self.all(|file| file.set_len(len))
     }

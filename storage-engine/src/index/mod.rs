@@ -29,6 +29,7 @@ mod checkpoint;
 mod database;
 pub mod dump;
 mod error;
+mod image;
 mod mirror;
 mod open;
 mod overlay;

@@ -71,11 +71,13 @@ impl Index {
         check_max: u64,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
         let file = Mirror::of(existing(file_system, path)?);
-        if file.len().map_err(OpenIndexError::Io)? <= check_max {
+        let is_unchecked = file.len().map_err(OpenIndexError::Io)? > check_max;
+        if !is_unchecked {
             // Through the mirror, which thereby knows all pages.
             check_file(Arc::clone(&file) as _, options)?;
         }
-        open_file(file, &Arc::new(options.clone())).map(Shared::start)
+        let opened = open_file(file, &Arc::new(options.clone()))?;
+        Ok(Shared::start(Opened { is_unchecked, ..opened }))
     }
 }
 
@@ -108,7 +110,7 @@ pub(super) fn open_file(
     let state = Arc::new(BackendState::default());
     let backend = FileBackend { file: Arc::clone(&file) as _, state: Arc::clone(&state) };
     let (loaded, repaired) = open_database(backend, &state, options)?;
-    Ok(Opened { file, state, loaded, repaired })
+    Ok(Opened { file, state, loaded, repaired, is_unchecked: false })
 }
 
 /// Opens the database of a backend and says whether redb had to walk the whole file.
@@ -173,7 +175,10 @@ pub fn check(
     check_file(existing(file_system, path)?, options)
 }
 
-fn check_file(file: Arc<dyn File>, options: &IndexOptions) -> Result<Position, OpenIndexError> {
+pub(super) fn check_file(
+    file: Arc<dyn File>,
+    options: &IndexOptions,
+) -> Result<Position, OpenIndexError> {
     settle(&file)?;
     let state = Arc::new(BackendState::default());
     let backend =
@@ -220,7 +225,7 @@ pub(super) fn build(
         OpenIndexError::Io(error)
     })?;
     let loaded = Loaded { database, base };
-    Ok(Shared::start(Opened { file: created, state, loaded, repaired: false }))
+    Ok(Shared::start(Opened { file: created, state, loaded, repaired: false, is_unchecked: false }))
 }
 
 /// Gives a damaged index file another name, `<name>.damaged`, so that a new one can be built and

@@ -2,7 +2,7 @@
 //!
 //! redb verifies nothing when it reads, so a flipped bit would become a wrong row, and reach dumps
 //! and backups. A page is known from when it is first written or read. What has rotted before that
-//! is found only by [`super::check`].
+//! is found only by a check of the whole file.
 
 use std::io;
 use std::num::NonZeroU32;

@@ -74,7 +74,7 @@ impl<'a> Sources<'a> {
         if let Some(row) = layered {
             return Ok(row.value().map(|bytes| Value(Bytes::Overlay(bytes))));
         }
-        let stored = self.base.table(table).get(key).map_err(IndexError::read)?;
+        let stored = self.base.table(table)?.get(key).map_err(IndexError::read)?;
         Ok(stored.map(|guard| Value(Bytes::Stored(guard))))
     }
 
@@ -176,9 +176,10 @@ impl<'a> Range<'a> {
 
     fn start_stored(&mut self, from: Bound<&[u8]>) {
         let to = self.to.as_ref().map(Vec::as_slice);
-        match self.sources.base.table(self.table).range::<&[u8]>((from, to)) {
+        let table = self.sources.base.table(self.table);
+        match table.and_then(|it| it.range::<&[u8]>((from, to)).map_err(IndexError::read)) {
             Ok(range) => (self.stored, self.ahead) = (Some(range), None),
-            Err(error) => self.fail(IndexError::read(error)),
+            Err(error) => self.fail(error),
         }
     }
 

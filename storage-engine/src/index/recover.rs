@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::database::{Base, Loaded};
+use super::database::Loaded;
 use super::error::{ResumeError, is_full};
 use super::open::{open_file, open_shadow};
 use super::shared::{Index, Opened, Phase, Shared, Snapshot, Store};
@@ -21,19 +21,8 @@ impl Shared {
         {
             store.database = Some(database);
             let order = self.phase();
-            self.publish(&order, |now| over(base, now));
+            self.publish(&order, |now| Snapshot::over(base, now));
         }
-    }
-}
-
-/// The same snapshot with another base.
-fn over(base: Base, now: &Snapshot) -> Snapshot {
-    Snapshot {
-        active: now.active.clone(),
-        frozen: now.frozen.clone(),
-        base: Arc::new(base),
-        position: now.position,
-        durable: now.durable,
     }
 }
 
@@ -61,7 +50,7 @@ impl Index {
                 (store.database, store.state) = (Some(database), state);
                 let mut phase = shared.phase();
                 let durable = base.position;
-                shared.publish(&phase, |now| Snapshot { durable, ..over(base, now) });
+                shared.publish(&phase, |now| Snapshot { durable, ..Snapshot::over(base, now) });
                 *phase = Phase::Idle;
                 Ok(())
             }

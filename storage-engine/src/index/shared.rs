@@ -82,6 +82,15 @@ pub(super) struct Snapshot {
     pub(super) durable: Position,
 }
 
+impl Snapshot {
+    /// The same snapshot with another base.
+    pub(super) fn over(base: Base, now: &Self) -> Self {
+        let Self { position, durable, .. } = *now;
+        let (active, frozen) = (now.active.clone(), now.frozen.clone());
+        Self { active, frozen, base: Arc::new(base), position, durable }
+    }
+}
+
 /// Whether a checkpoint may be taken.
 ///
 /// ```text
@@ -104,6 +113,7 @@ pub(super) struct Opened {
     pub(super) state: Arc<BackendState>,
     pub(super) loaded: Loaded,
     pub(super) repaired: bool,
+    pub(super) is_unchecked: bool,
 }
 
 /// The database, and the fence around its file.
@@ -125,11 +135,12 @@ pub(super) struct Shared {
     store: Mutex<Store>,
     pub(super) file: Arc<Mirror>,
     repaired: bool,
+    is_unchecked: bool,
 }
 
 impl Shared {
     pub(super) fn start(opened: Opened) -> (Index, IndexWriter) {
-        let Opened { file, state, loaded, repaired } = opened;
+        let Opened { file, state, loaded, repaired, is_unchecked } = opened;
         let Loaded { database, base } = loaded;
         let (options, position) = (Arc::clone(&base.options), base.position);
         let active = Overlay::new(options.tables.len());
@@ -143,6 +154,7 @@ impl Shared {
             store: Mutex::new(Store { database, state }),
             file,
             repaired,
+            is_unchecked,
         });
         (Index { shared: Arc::clone(&shared) }, IndexWriter::new(shared))
     }
@@ -202,6 +214,11 @@ impl Index {
     /// The copies of its file.
     pub(crate) fn mirror(&self) -> &Arc<Mirror> {
         &self.shared.file
+    }
+
+    /// Whether its file was too long to be checked when it was opened.
+    pub(crate) fn was_unchecked(&self) -> bool {
+        self.shared.is_unchecked
     }
 
     /// Its state.

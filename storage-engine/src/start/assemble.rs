@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use super::history::{check_log, check_roster, check_starts};
 use super::loss::Loss;
 use super::member::{LoadMember, Member};
 use super::{EngineConfig, StartReport, refused};
@@ -10,8 +11,6 @@ use crate::drive::DriveRefused;
 use crate::drive::drives::Absence;
 use crate::drive::health::Fault;
 use crate::drive::layout::member::{Content, MemberFolder};
-use crate::drive::log::recovery;
-use crate::drive::pool::SegmentPool;
 use crate::error::{OpenError, chain};
 use crate::format::identity::Identity;
 use crate::format::roster::{Roster, Slot};
@@ -141,10 +140,11 @@ impl<'a> Folders<'a> {
     pub(super) fn newest(&self) -> Option<Identity> {
         let all = || self.drives.iter().map(|(_, identity)| identity);
         let mut newest = all().max_by_key(|identity| identity.roster.epoch)?.clone();
-        let start = &mut newest.roster.start;
+        let Roster { start, starts, epoch, .. } = &mut newest.roster;
         for Identity { roster, .. } in all().filter(|identity| identity.roster.is_many()) {
             start.term = start.term.max(roster.start.term);
             start.generation = start.generation.max(roster.start.generation);
+            roster.starts.after(epoch.term).for_each(|it| starts.add(it));
         }
         Some(newest)
     }
@@ -227,8 +227,9 @@ impl<'a> Folders<'a> {
     ) -> Result<Assembled, OpenError> {
         let (roster, key) = (&newest.roster, self.key(newest, config)?);
         let found = |slot| self.drives.iter().find(|(_, it)| roster.slot(it.drive) == Some(slot));
+        check_starts(roster, &self.drives).or_else(|why| refuse(&why))?;
         for (root, identity) in roster.slots().filter_map(found) {
-            check_history(roster, root, identity).or_else(|why| refuse(&why))?;
+            check_roster(roster, root, identity).or_else(|why| refuse(&why))?;
         }
         let (mut members, mut absences) = (Vec::new(), BTreeMap::new());
         // A server that has ended keeps the lock of a drive that hangs. No server can write with one
@@ -329,48 +330,6 @@ pub(super) fn has_left(root: &Path) -> String {
     format!(
         "{} has left the store, which has its data on other drives: empty the folder to use it again",
         root.display()
-    )
-}
-
-/// Refuses a member that has been written to without the drives of this roster.
-pub(super) fn check_history(roster: &Roster, root: &Path, own: &Identity) -> Result<(), String> {
-    let counts = roster.slot(own.drive).is_some_and(|slot| roster.counts(slot));
-    let is_from_before =
-        !own.roster.is_many() && own.roster.slot(own.drive).is_some() && roster.parity > 0;
-    let went_on = own.roster.slot(own.drive).is_some_and(|slot| own.roster.counts(slot));
-    let has_parted = if counts {
-        own.roster.has_left_one_of(roster)
-    } else {
-        went_on && roster.has_parted_from(&own.roster)
-    };
-    if is_from_before || has_parted {
-        return Err(parted(roster, root, roster.slot(own.drive)));
-    }
-    Ok(())
-}
-
-/// Refuses a member that has changes which the store went on without: taking it back would delete
-/// them.
-pub(super) fn check_log(roster: &Roster, pool: &SegmentPool) -> Result<(), String> {
-    let Some(left_at) = roster.seat(pool.slot()).and_then(|seat| seat.left_at) else {
-        return Ok(());
-    };
-    let root = pool.paths().root();
-    let stated =
-        recovery::stated_by(pool).map_err(|it| format!("cannot read {}: {it}", root.display()))?;
-    if left_at == 0 || stated > left_at {
-        Err(parted(roster, root, Some(pool.slot())))
-    } else {
-        Ok(())
-    }
-}
-
-fn parted(roster: &Roster, root: &Path, own: Option<Slot>) -> String {
-    format!(
-        "{} and {} have each been used without the other, and cannot be merged: move the drives away \
-         that are not to count, and name empty folders in their place",
-        root.display(),
-        roster.names(roster.counted().filter(|slot| own != Some(*slot)))
     )
 }
 

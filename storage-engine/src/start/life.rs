@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::StartReport;
-use super::assemble::{check_history, check_log, has_left, why_unusable};
+use super::assemble::{has_left, why_unusable};
+use super::history::{check_log, check_roster};
 use super::member::{LoadMember, Member};
 use crate::background::{self, presence};
 use crate::drive::layout::member::{Content, MemberFolder};
@@ -79,9 +80,8 @@ async fn take(store: &Store, root: &Path, may_join: bool) -> Result<(), DriveCha
         store.drives().members().may_write()?;
     }
     // Before the lock is taken, because the drive may hang.
-    if known_slot(store, folder)?.is_some() {
-        folder.probe().map_err(DriveRefused::io("write to", root))?;
-    }
+    let own = store.clone();
+    folder.in_time(move |folder| try_out(&own, folder, may_join))??;
     let _turn = store.drives().opening.lock().await;
     let drive = match known_slot(store, folder)? {
         Some(slot) => {
@@ -117,6 +117,20 @@ async fn take(store: &Store, root: &Path, may_join: bool) -> Result<(), DriveCha
     Ok(())
 }
 
+/// Whether a folder could be taken into service, and takes a write.
+fn try_out(
+    store: &Store,
+    folder: MemberFolder<'_>,
+    may_join: bool,
+) -> Result<(), DriveChangeError> {
+    match known_slot(store, folder)? {
+        Some(_) => {}
+        None if may_join => seat_for(store, folder).and_then(|_| Ok(folder.check_room()?))?,
+        None => return refuse(folder.root, "is empty"),
+    }
+    Ok(folder.probe().map_err(DriveRefused::io("write to", folder.root))?)
+}
+
 /// The slot of the member that has returned to a folder; `None` if the folder can join.
 fn known_slot(store: &Store, folder: MemberFolder<'_>) -> Result<Option<Slot>, DriveChangeError> {
     let (root, ours) = (folder.root, store.identity());
@@ -132,13 +146,12 @@ fn known_slot(store: &Store, folder: MemberFolder<'_>) -> Result<Option<Slot>, D
         return refuse(root, "belongs to another store: name an empty folder");
     }
     match members.roster.slot(found.drive) {
-        None => Ok(None),
         Some(slot) if !members.roster.has(slot) => Err(DriveChangeError(has_left(root))),
         Some(slot) if members.serves(slot) || !members.roster.is_many() => {
             refuse(root, "is a drive of this store already, or a copy of one: name an empty folder")
         }
         slot => {
-            check_history(&members.roster, root, &found).map(|()| slot).map_err(DriveChangeError)
+            check_roster(&members.roster, root, &found).map(|()| slot).map_err(DriveChangeError)
         }
     }
 }
@@ -152,12 +165,16 @@ async fn open(
 ) -> Result<Arc<LocalDrive>, DriveChangeError> {
     let ours =
         Identity { roster: store.drives().members().roster.clone(), ..store.identity().clone() };
-    let mut opened = folder.open(&ours, store.key(), is_new);
+    let open = || {
+        let (ours, key) = (ours.clone(), store.key().clone());
+        folder.in_time(move |folder| folder.open(&ours, &key, is_new))?
+    };
+    let mut opened = open();
     // Its lock is released when the last task has let go of it.
     for _ in 0..2 * RETURN_AFTER {
         if matches!(opened, Err(DriveRefused::Locked { .. })) && !store.is_closing() {
             store.sleep(store.limits().look_every / 4).await;
-            opened = folder.open(&ours, store.key(), is_new);
+            opened = open();
         }
     }
     let (opened, MemberFolder { world, limits, .. }) = (opened?, folder);
@@ -169,7 +186,7 @@ async fn open(
     check_log(&ours.roster, &pool).map_err(DriveChangeError)?;
     pool.write_roster(&ours.roster).map_err(DriveRefused::io("write to", folder.root))?;
     let log = &store.local().log.segments;
-    log.adopt(&pool);
+    log.adopt_returned(&pool);
     let drive = Arc::new(LocalDrive::start(limits, &pool, &shards, log, store.epoch().0.into()));
     store.dump_book().forget(slot);
     if let Err(error) = store.drives().insert(&drive).await {
@@ -218,7 +235,6 @@ async fn join(
     folder: MemberFolder<'_>,
 ) -> Result<Arc<LocalDrive>, DriveChangeError> {
     let (slot, replaced) = seat_for(store, folder)?;
-    folder.check_room()?;
     let drive = open(store, folder, slot, true).await?;
     let joined = store.drives().set().change(|members, roster| {
         roster.drives.push(drive.pool().drive());
@@ -365,6 +381,22 @@ pub(crate) async fn cancel(store: &Store, root: &Path) -> Result<(), DriveChange
     cancelled.await
 }
 
+/// Sets the share of its time that the mover works while clients are served.
+pub(crate) async fn set_pace(store: &Store, percent: u8) -> Result<(), DriveChangeError> {
+    let refuse = |why: &str| Err(DriveChangeError(why.to_owned()));
+    let set = store.drives().set().change(|_, roster| {
+        if !roster.is_many() {
+            return refuse("a store of one drive moves nothing: add another drive first");
+        }
+        if percent > 100 {
+            return refuse("the pace is a percentage: give a number from 0 to 100");
+        }
+        roster.pace = Some(percent);
+        Ok(())
+    });
+    set.await
+}
+
 fn mark_draining(
     store: &Store,
     members: &Members,
@@ -407,10 +439,12 @@ fn mark_draining(
             ),
         );
     }
-    let bytes = store.drives().get(slot).map_or(0, |drive| drive.shards().live_bytes());
     let gain = |(it, share): (&Arc<LocalDrive>, u64)| {
         (roster.names([it.slot()]), share.saturating_sub(it.shards().live_bytes()))
     };
-    let gains = left.into_iter().zip(shares).map(gain).collect();
+    let gains: Vec<_> = left.into_iter().zip(shares).map(gain).collect();
+    // What a missing drive had is known only from what the others lack.
+    let lacked = || gains.iter().map(|(_, bytes)| bytes).sum();
+    let bytes = store.drives().get(slot).map_or_else(lacked, |it| it.shards().live_bytes());
     Ok(Drain { bytes, parity_before, parity_after, gains })
 }

@@ -15,6 +15,7 @@ mod accepted;
 mod assemble;
 mod clock;
 mod config;
+mod history;
 mod indexes;
 pub(crate) mod life;
 mod lineage;
@@ -54,6 +55,7 @@ use crate::error::{OpenError, chain};
 use crate::extents::Extents;
 use crate::format::identity::{Identity, KNOWN_INCOMPATIBLE};
 use crate::format::roster::Slot;
+use crate::format::starts::{Start, Starts};
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
 use crate::md5::Md5Pool;
@@ -165,6 +167,7 @@ pub(crate) async fn open(
     if let Some(doubt) = &report.clock {
         tracing::warn!("{doubt}");
     }
+    background::index_check::start(&store);
     store.drives().all().iter().for_each(|drive| background::start_drive(&store, drive));
     complete_drives(&store, &joining, &mut report).await;
     background::start(&store, !report.accepted_loss);
@@ -172,8 +175,8 @@ pub(crate) async fn open(
     Ok((store, report))
 }
 
-/// Lets folders join, and gives the drives at once what takes little time. The rest is left to the
-/// background jobs.
+/// Lets folders join, and copies the indexes: with one copy, the failure of its drive would end all
+/// writes until the next start. The rest is left to the background jobs.
 async fn complete_drives(store: &Store, joining: &[PathBuf], report: &mut StartReport) {
     for root in joining {
         if let Err(error) = life::add(store, root).await {
@@ -181,7 +184,7 @@ async fn complete_drives(store: &Store, joining: &[PathBuf], report: &mut StartR
         }
     }
     if store.drives().is_many() && !store.drives().set().is_read_only() {
-        background::keepers::copy_indexes(store, store.limits().index_check_max).await;
+        background::keepers::copy_indexes(store).await;
         if report.formatted {
             // The jobs try again, and report what fails.
             let _ = background::spread(store).await;
@@ -415,6 +418,7 @@ async fn serve(
         }
     };
     let (heal_after, keeps_key) = (config.protection.heal_after, config.given_key().is_none());
+    let (checked, damaged_index) = Default::default();
     let store = Store::new(Shared {
         extents,
         next_bucket: AtomicU64::new(first_counter(&world)),
@@ -428,7 +432,7 @@ async fn serve(
         indexes,
         log: log.clone(),
         checkpoints: Arc::clone(&log.checkpoints),
-        local: Local { drives, log, heal_after, keeps_key },
+        local: Local { drives, log, heal_after, keeps_key, checked, damaged_index },
         dump_book,
         read_gate: ReadGate::new(),
         failed_reads: FailedReads::default(),
@@ -452,6 +456,8 @@ async fn begin_term(loaded: &Loaded, term: u64, accept_degraded: bool) {
     if loaded.report.accepted_loss {
         // The drives that are missing may have what was given up.
         roster.go_on_with(0, |slot| members.serves(slot));
+        // The log of those that are there may state more than is left.
+        roster.starts = Starts::default();
     } else if roster.is_many() && (members.is_left_alone() || members.may_write().is_err()) {
         if !accept_degraded {
             return set.only_read(
@@ -461,7 +467,8 @@ async fn begin_term(loaded: &Loaded, term: u64, accept_degraded: bool) {
         }
         roster.go_on_with(loaded.end.sequence, |slot| members.serves(slot));
     }
-    if let Err(error) = set.begin(term, world.rand.next_u64(), roster).await {
+    let start = Start { term, mark: world.rand.next_u64(), sequence: loaded.end.sequence };
+    if let Err(error) = set.begin(start, roster).await {
         set.only_read(&error);
     }
 }

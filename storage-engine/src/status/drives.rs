@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::background::keepers;
 use crate::drive::health::Fault;
 use crate::drive::placement;
-use crate::extents::{Moving, Redundancy};
+use crate::extents::{Moved, Moving, Redundancy};
 use crate::format::roster::Slot;
 use crate::ports::Drive;
 use crate::store::Store;
@@ -71,7 +71,13 @@ pub struct Safety {
     pub redundancy: Option<Redundancy>,
     /// Whether shards have to move, and no drive has room for them.
     pub lacks_room: bool,
-    /// What the mover is doing.
+    /// Whether too few drives are in service to write.
+    pub lacks_drives: bool,
+    /// The share of its time that the mover works while clients are served, in percent.
+    pub pace: u8,
+    /// Its last passes since the start, the newest first.
+    pub history: Vec<Moved>,
+    /// What it is doing.
     pub moving: Option<Moving>,
     /// Bytes that it has written since the start.
     pub moved: u64,
@@ -144,6 +150,9 @@ pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
         is_counted,
         redundancy: is_many.then_some(census.redundancy),
         lacks_room: census.lacks_room,
+        lacks_drives: is_many && !members.can_spare(&[]),
+        pace: members.pace(),
+        history: census.history,
         moving: census.moving,
         moved: census.moved,
         usable: placement::usable(members.targets().map(|pool| pool.room()).collect(), parity),

@@ -137,6 +137,9 @@ pub(crate) fn failure(store: &Store) -> Option<EngineFailure> {
         let why = "the last drive in service has failed, and is back".to_owned();
         return Some(EngineFailure { why, restart_mends: true });
     }
+    if let Some(why) = local.damaged_index.get().cloned() {
+        return Some(EngineFailure { why, restart_mends: true });
+    }
     if let Some(len) = all_groups().filter_map(|it| store.index(it).mirror().damaged_len()).max() {
         // A start that does not verify the index would take the damage for data.
         let is_mirrored = local.drives.members().in_service().nth(1).is_some();

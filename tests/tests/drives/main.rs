@@ -230,6 +230,7 @@ fn one_drive_grows_to_four_and_goes() {
     site.compare();
     site.server.stop();
     site.run("restore saved r1 n1 --store-key-file n3/store.key", 1, "not empty");
+    site.run("restore saved r1 ./r1 --store-key-file n3/store.key", 1, "named twice");
     assert!(!site.at("r1").exists(), "a restore that is refused changes nothing");
     // It has its parity at once.
     site.run(
@@ -323,6 +324,44 @@ fn a_drive_is_added_and_another_drained_under_load() {
     site.destroy("d1 d2 d3");
     site.serve("d4 d5");
     site.compare();
+}
+
+#[test]
+fn a_pause_outlasts_a_restart_and_holds_up_all_but_last_copies() {
+    let mut site = Site::on("a b c d e");
+    assert_eq!(site.ask("PUT", "key", &pattern(1, 3_000_000)).status, 200);
+    site.run("drive pace 0", 0, "paused");
+    site.server.kill();
+    site.shell("rm -r a && mkdir a");
+    site.serve("a b c d e");
+    let reduced = |it: &Value| it["redundancy"]["reduced"]["objects"] == 1;
+    site.until(|it| it["redundancy"]["counted"] == true && reduced(it));
+    site.run("status", 3, "healing is paused");
+    thread::sleep(Duration::from_secs(1));
+    assert_eq!(site.server.figure("coffer_moved_bytes_total"), 0);
+    site.destroy("b");
+    site.until(|it| it["history"][0]["bytes"].is_u64() && it["pace"] == 0);
+    site.shell("mkdir f");
+    site.run("drive add f", 0, "");
+    site.run("drive pace 100", 0, "100 %");
+    site.until_healthy(5);
+}
+
+#[test]
+fn a_drive_that_is_overwritten_with_its_older_files_is_healed() {
+    let mut site = Site::on("a b");
+    site.until_healthy(2);
+    let pid = site.server.pid();
+    site.shell("until [ -s b/probe ]; do sleep 0.1; done");
+    site.shell(&format!("kill -STOP {pid}; cp -a b old; kill -CONT {pid}"));
+    assert_eq!(site.ask("PUT", "key", b"newer").status, 200);
+    site.shell("while cmp -s b/probe old/probe; do sleep 0.1; done; cp -a old/. b");
+    site.until_away(&["/b"]);
+    site.until_healthy(2);
+    site.server.kill();
+    site.destroy("a");
+    site.serve("b --accept-degraded");
+    assert_eq!(site.ask("GET", "key", b"").body, b"newer");
 }
 
 #[test]
@@ -449,9 +488,16 @@ fn cut_segments_and_a_deleted_key_are_written_again_and_a_failed_drive_is_closed
     assert_eq!(site.server.figure("coffer_moved_bytes_total"), 0);
     site.shell("rm b/store.key");
     site.run("scrub", 0, "damaged extents: 0");
+    // An upload that has begun on both drives ends on one.
+    let (mut upload, (early, late)) = (site.server.connect(), content.split_at(2_000_000));
+    let put = Request::new("PUT", "/bucket/slow").length(content.len());
+    upload.send(&[&site.server.signer().head(&put)[..], early].concat()).expect("sent");
     site.shell("cmp a/store.key b/store.key && mv a away");
     site.until_away(&["/a"]);
     let (pid, wait) = (site.server.pid(), "do [ $((n += 1)) -lt 60 ] || exit 1; sleep 1; done");
+    thread::sleep(Duration::from_secs(3));
+    upload.send(late).expect("sent");
+    assert_eq!(upload.receive_for("PUT").expect("answered").status, 200);
     site.shell(&format!("while ls -l /proc/{pid}/fd | grep -q /away; {wait}"));
     assert!(site.ask("GET", "key", b"").body == content, "other bytes");
 }

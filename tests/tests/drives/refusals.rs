@@ -15,6 +15,7 @@ fn refuses(site: &Site, drives: &str, words: &str) {
 fn wrong_folders() {
     let mut site = Site::on("other");
     site.run("drive drain other", 1, "add another one first");
+    site.run("drive pace 10", 1, "add another drive first");
     site.server.stop();
     site.serve("a b c");
     site.shell("mkdir mine a/inner && touch mine/letter");
@@ -55,6 +56,52 @@ fn two_that_went_on_alone_are_not_merged() {
         site.shell(&format!("mv away {other}"));
     }
     refuses(&site, "a b", "each been used without the other");
+}
+
+/// The copy has the longer history, which must not win.
+#[test]
+fn a_drive_from_a_copy_that_was_served_is_refused() {
+    for (all, copies, is_running) in
+        [("a b", "o/a o/b", false), ("a b", "o/a o/b", true), ("a b c", "o/a o/b o/c", false)]
+    {
+        let mut site = Site::on(all);
+        site.until_healthy(all.split(' ').count());
+        let pid = site.server.pid();
+        if is_running {
+            site.shell(&format!("kill -STOP {pid}; mkdir o; cp -a {all} o; kill -CONT {pid}"));
+        } else {
+            site.server.stop();
+            site.shell(&format!("mkdir o && cp -a {all} o"));
+            site.serve(all);
+        }
+        assert_eq!(site.ask("PUT", "precious", b"kept").status, 200);
+        site.server.stop();
+        for _ in 0..2 {
+            site.serve(copies);
+            (0..9).for_each(|it| assert_eq!(site.ask("PUT", &it.to_string(), b"").status, 200));
+            site.server.stop();
+        }
+        site.shell("mv b own && mv o/b b");
+        refuses(&site, all, "have each been used without the other");
+        site.shell("mv b o/b && mv own b");
+        site.serve(all);
+        site.destroy("b");
+        site.until_away(&["/b"]);
+        site.run("drive add o/b", 1, "cannot be merged");
+        assert_eq!(site.ask("GET", "precious", b"").body, b"kept");
+    }
+}
+
+#[test]
+fn a_drive_that_has_missed_a_new_store_key_has_to_be_emptied() {
+    let mut site = Site::on("a b c");
+    site.server.stop();
+    site.shell("mv a away && rm b/store.key c/store.key");
+    site.run("reset-store-key b c --yes --accept-degraded", 0, "has a new key");
+    site.run("rebuild-index b c", 0, "/a is missing");
+    site.shell("mv away a");
+    site.serve("b c a");
+    site.run("status", 3, "empty it and add it again");
 }
 
 #[test]

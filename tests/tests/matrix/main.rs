@@ -67,6 +67,7 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
             (String::new(), String::new())
         }
         _ if line.path == SCRUB || line.name == "ListDrives" => (String::new(), String::new()),
+        "SetPace" => body(json!({ "percent": 50 })),
         _ if line.path.starts_with(DRIVES) => {
             (String::new(), r#"{"path":"/no/such/drive"}"#.to_owned())
         }
@@ -209,7 +210,7 @@ fn expected(line: &Line, caller: Caller) -> u16 {
             None if line.name == "ChangePassword" => 400,
             None => line.status,
         },
-        // They get as far as the engine, which knows no such drive.
+        // They get as far as the engine, which knows no such drive, and has only one.
         _ if line.path.starts_with(DRIVES) && line.method == "POST" => 409,
         Caller::Administrator => line.status,
         // Access keys have no passwords.

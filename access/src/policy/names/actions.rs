@@ -97,7 +97,8 @@ actions! {
     "coffer" on Bucket: EmptyBucket ListBucketSweeps;
     "coffer" on Other: AddDrive BeginScrub CancelBackupJob CancelDrain CancelScrub CreateBackup
         CreateSignInLink DrainDrive GetOverview ListAuditEntries ListBackups ListMetrics
-        ListSessions ListSettings RestoreBucket RevokeSession SetBackupRemote VerifyBackups;
+        ListSessions ListSettings RestoreBucket RevokeSession SetBackupRemote SetPace
+        VerifyBackups;
     // What the administration of users, groups, policies and keys needs.
     "iam" on Other:
         AddUserToGroup AttachGroupPolicy AttachUserPolicy ChangePassword CreateAccessKey CreateGroup

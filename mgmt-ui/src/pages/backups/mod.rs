@@ -11,41 +11,18 @@ use leptos::task::spawn_local;
 
 use self::forms::Form;
 use crate::api::{self, Question};
-use crate::live::{self, Live, Pulse};
-use crate::parts::{self, Mood, Sending};
-use crate::session::Session;
+use crate::live::{self, Live};
+use crate::parts::{self, Mood};
 use crate::{browser, format, text};
 
 /// Its address.
 pub(crate) const PATH: &str = "/backups";
 
-/// What the buttons of the page act on.
-#[derive(Clone, Copy)]
-struct Page {
-    form: RwSignal<Option<Form>>,
-    sending: Sending,
-    pulse: Pulse,
-    session: Session,
-}
-
-impl Page {
-    /// A job shows how it goes in the state, so its first answer is not needed.
-    fn send(self, question: Question) {
-        self.sending.send(api::text_of(question), Vec::new(), move |_| {
-            self.form.set(None);
-            self.pulse.now();
-        });
-    }
-
-    fn opener(self, label: String, spoken: String, form: Form) -> AnyView {
-        parts::act(label, spoken, false, move || self.form.set(Some(form.clone())))
-    }
-}
+type Page = parts::Page<Form>;
 
 /// The page.
 pub(crate) fn page() -> AnyView {
-    let (form, sending) = (RwSignal::new(None), Sending::new());
-    let page = Page { form, sending, pulse: expect_context(), session: Session::get() };
+    let page @ Page { form, sending, .. } = Page::new();
     let (state, listed) = (live::watch::<GetBackupState>(), Live::fixed(None, None));
     // A target may be far away, and charge for each request: it is read again only after a job.
     Effect::new(move |before: Option<Option<_>>| {

@@ -1,6 +1,6 @@
-//! Adding a drive, and draining one. Both say beforehand what will happen.
+//! Adding a drive, draining one, and the pace of that. Each says beforehand what will happen.
 
-use coffer_mgmt_api::{AddDrive, Drain, DrainDrive};
+use coffer_mgmt_api::{AddDrive, Drain, DrainDrive, SetPace};
 use leptos::prelude::*;
 
 use super::Page;
@@ -13,7 +13,12 @@ pub(super) enum Form {
     Add,
     /// The drive at this path, and what that would mean.
     Drain(String, Drain),
+    /// The pace as it is now.
+    Pace(u8),
 }
+
+/// The paces to choose from.
+const PACES: [u8; 5] = [0, 10, 33, 66, 100];
 
 /// Asks what a drain would mean, and shows it.
 pub(super) fn preview(path: String, page: Page) {
@@ -26,7 +31,16 @@ pub(super) fn preview(path: String, page: Page) {
 pub(super) fn sheet(form: Form, page: Page) -> AnyView {
     let (page, field) = (Page { sending: Sending::new(), ..page }, Field::new());
     let mut inside = vec![parts::alert(page.sending.failed)];
+    let chosen = RwSignal::new(0);
     let (title, does) = match &form {
+        Form::Pace(now) => {
+            chosen.set(PACES.iter().position(|it| it >= now).unwrap_or_default());
+            let name = |it: &u8| if *it == 0 { text::paused() } else { format!("{it} %") };
+            let options = PACES.iter().map(name).collect();
+            inside.push(parts::choose("pace", text::share_of_time(), options, chosen));
+            inside.push(parts::words(&text::pace_why()));
+            (text::set_pace(), text::set_pace())
+        }
         Form::Add => {
             let input = Input {
                 help: text::add_drive_why(),
@@ -62,6 +76,10 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
     let submit = move || {
         page.send(match &form {
             Form::Add => Question::of(&(), &AddDrive { path: field.trimmed() }),
+            Form::Pace(_) => {
+                let percent = PACES.get(chosen.get_untracked()).copied().unwrap_or_default();
+                Question::of(&(), &SetPace { percent })
+            }
             Form::Drain(path, _) => {
                 Question::of(&(), &DrainDrive { path: path.clone(), preview: false })
             }

@@ -4,47 +4,23 @@ mod forms;
 
 use coffer_mgmt_api::{
     AddDrive, BeginScrub, CancelDrain, CancelScrub, DrainDrive, DriveInfo, DriveState, Drives,
-    GetScrub, ListDrives, Moving, Redundancy, Scrub, ScrubPass, Tally,
+    GetScrub, ListDrives, Moving, Redundancy, Scrub, ScrubPass, SetPace, Tally,
 };
 use leptos::prelude::*;
 
 use self::forms::Form;
-use crate::api::{self, Question};
-use crate::live::{self, Pulse};
-use crate::parts::{self, Mood, Sending};
-use crate::session::Session;
-use crate::{browser, format, text};
+use crate::api::Question;
+use crate::parts::{self, Mood};
+use crate::{browser, format, live, text};
 
 /// Its address.
 pub(crate) const PATH: &str = "/drives";
 
-/// What the buttons of the page act on.
-#[derive(Clone, Copy)]
-struct Page {
-    form: RwSignal<Option<Form>>,
-    sending: Sending,
-    pulse: Pulse,
-    session: Session,
-}
-
-impl Page {
-    /// What has come of it shows in the list of drives.
-    fn send(self, question: Question) {
-        self.sending.send(api::text_of(question), Vec::new(), move |_| {
-            self.form.set(None);
-            self.pulse.now();
-        });
-    }
-
-    fn sender(self, label: String, spoken: String, question: Question) -> AnyView {
-        parts::act(label, spoken, false, move || self.send(question.clone()))
-    }
-}
+type Page = parts::Page<Form>;
 
 /// The page.
 pub(crate) fn page() -> AnyView {
-    let (form, sending) = (RwSignal::new(None), Sending::new());
-    let page = Page { form, sending, pulse: expect_context(), session: Session::get() };
+    let page @ Page { form, sending, .. } = Page::new();
     let (drives, scrubbed) = (live::watch::<ListDrives>(), live::watch::<GetScrub>());
     vec![
         parts::head(text::drives(), text::drives_why(), parts::age(drives)),
@@ -57,8 +33,9 @@ pub(crate) fn page() -> AnyView {
 }
 
 fn all(all: Drives, page: Page) -> AnyView {
-    let mut cards = vec![protection(&all, page)];
-    cards.extend(all.drives.into_iter().map(|it| drive(it, all.redundancy.is_some(), page)));
+    let (mut cards, has_others) = (vec![protection(&all, page)], all.redundancy.is_some());
+    cards.extend(has_others.then(|| mover(&all, page)));
+    cards.extend(all.drives.into_iter().map(|it| drive(it, has_others, page)));
     view! { <div class="grid">{cards}</div> }.into_any()
 }
 
@@ -71,13 +48,9 @@ fn protection(all: &Drives, page: Page) -> AnyView {
     };
     let room =
         if all.lacks_room { text::lacks_room() } else { text::room_for(format::bytes(all.usable)) };
-    let add = page.session.may::<AddDrive>().then(|| {
-        parts::act(text::add_drive(), text::add_drive(), false, move || {
-            page.form.set(Some(Form::Add));
-        })
-    });
+    let add = page.session.may::<AddDrive>();
+    let add = add.then(|| page.opener(text::add_drive(), text::add_drive(), Form::Add));
     let mut inside = vec![parts::note(mood, what, room.into_any(), ().into_any())];
-    inside.extend(all.moving.map(moving));
     if all.redundancy.is_some_and(|count| !count.counted) {
         inside.push(parts::note(
             Mood::Plain,
@@ -88,6 +61,28 @@ fn protection(all: &Drives, page: Page) -> AnyView {
     }
     inside.extend(all.redundancy.map(levels));
     parts::card("c12", text::protection(), add.into_any(), inside.into_any())
+}
+
+fn mover(all: &Drives, page: Page) -> AnyView {
+    let (mood, what) = match all.pace {
+        0 => (Mood::Warning, text::mover_paused()),
+        percent => (Mood::Plain, text::mover_pace(percent)),
+    };
+    let mut inside = vec![parts::note(mood, what, text::pace_why().into_any(), ().into_any())];
+    inside.extend(all.moving.map(moving));
+    let rows = all.history.iter().map(|moved| {
+        parts::row(vec![
+            parts::datum("", format::ago(browser::now(), moved.ended)),
+            parts::datum("r", format::bytes(moved.bytes)),
+            parts::datum("r", format::lasting(moved.millis)),
+        ])
+    });
+    let columns = vec![("", text::moved_since_start()), ("r", text::size()), ("r", text::took())];
+    inside.extend((!all.history.is_empty()).then(|| parts::table(columns, rows.collect())));
+    let change = page.session.may::<SetPace>();
+    let change =
+        change.then(|| page.opener(text::set_pace(), text::set_pace(), Form::Pace(all.pace)));
+    parts::card("c12", text::mover(), change.into_any(), inside.into_any())
 }
 
 fn moving(Moving { done, expected, bytes_per_second, seconds_left }: Moving) -> AnyView {

@@ -23,7 +23,7 @@ use self::tally::{Level, Tallies};
 use super::{JobError, damaged, keepers};
 use crate::drive::members::Stamp;
 use crate::error::chain;
-use crate::extents::{Census, Extent, Layout, Moving};
+use crate::extents::{Census, Extent, Layout, Moved, Moving};
 use crate::format::roster::Slot;
 use crate::metadata::command::MovedExtent;
 use crate::metadata::{Command, MetadataError, query};
@@ -33,9 +33,8 @@ use crate::store::Store;
 
 /// One command swaps the extents of so many fragments.
 const STEP_FRAGMENTS: u64 = 16;
-/// While clients are served, the mover rests so many times as long as it works. Not for last copies.
-const REST: u32 = 2;
-const REST_MAX: Duration = Duration::from_secs(2);
+/// So many passes are remembered.
+const HISTORY: usize = 10;
 /// What could not be mended is looked at again after so many times the duration of a count.
 const RETRY: u32 = 10;
 
@@ -65,6 +64,7 @@ pub(super) struct Mover {
     /// Shards that drives list as damaged, and that it has seen.
     listed: BTreeSet<(Slot, ShardKey)>,
     retry_at: Option<Duration>,
+    was_paused: bool,
 }
 
 /// The result of looking at all extents.
@@ -79,7 +79,8 @@ struct Count {
 
 impl Mover {
     pub(super) fn new(store: Store) -> Self {
-        Self { store, stamp: Stamp::default(), listed: BTreeSet::new(), retry_at: None }
+        let (stamp, listed, retry_at, was_paused) = Default::default();
+        Self { store, stamp, listed, retry_at, was_paused }
     }
 
     pub(super) async fn turn(&mut self) -> Result<(), JobError> {
@@ -89,9 +90,12 @@ impl Mover {
             store.extents().doubt_unfinished();
         }
         self.look_at_damage()?;
-        if !store.extents().is_counted() || self.retry_at.is_some_and(|at| at <= self.now()) {
+        let is_paused = store.drives().members().pace() == 0;
+        let is_resumed = std::mem::replace(&mut self.was_paused, is_paused) && !is_paused;
+        let is_due = self.retry_at.is_some_and(|at| is_resumed || at <= self.now());
+        if is_due || !store.extents().is_counted() {
             let passed = self.pass().await;
-            store.extents().census().moving = None;
+            self.end_pass();
             passed?;
         }
         if store.drives().members().may_write().is_ok() {
@@ -103,6 +107,35 @@ impl Mover {
             update.await?;
         }
         Ok(())
+    }
+
+    fn end_pass(&self) {
+        let mut census = self.store.extents().census();
+        if let Some(progress) = census.moving.take().filter(|moving| moving.done > 0) {
+            let Moving { done, expected, elapsed } = progress;
+            tracing::info!(bytes = done, expected, ?elapsed, "shards were moved");
+            census.history.insert(0, Moved { ended: self.store.world().clock.wall(), progress });
+            census.history.truncate(HISTORY);
+        }
+    }
+
+    /// Whether extents that are this urgent have to wait.
+    fn is_paused(&self, urgency: Urgency) -> bool {
+        urgency != Urgency::LastCopy && self.store.drives().members().pace() == 0
+    }
+
+    /// Gives way to clients, after it has worked for so long. A change of the drives ends the rest.
+    async fn rest(&self, worked: Duration) {
+        let (store, began) = (&self.store, self.now());
+        while let members = store.drives().members().clone()
+            && members.stamp() == self.stamp
+            && let pace @ 1.. = u32::from(members.pace())
+            && let left = (began + worked * (100 - pace) / pace).saturating_sub(self.now())
+            && !left.is_zero()
+        {
+            drop(members);
+            store.sleep(left.min(store.limits().look_every)).await;
+        }
     }
 
     /// Deletes the segments without a header whose shards are healed. They may have been log, too.
@@ -157,8 +190,8 @@ impl Mover {
         }
         let (began, mut count) = (self.now(), self.count().await?);
         let took = self.now().saturating_sub(began);
-        if !count.work.is_empty() {
-            let expected = count.work.values().sum();
+        let due = count.work.iter().filter(|(urgency, _)| !self.is_paused(**urgency));
+        if let Some(expected) = due.map(|(_, bytes)| *bytes).reduce(|sum, bytes| sum + bytes) {
             store.extents().census().moving = Some(Moving { expected, ..Moving::default() });
             for urgency in count.work.keys() {
                 self.move_all(*urgency).await?;
@@ -205,7 +238,9 @@ impl Mover {
         damaged::name_only(store, &count.unreadable)?;
         count.census.redundancy = count.tallies.sum();
         let mut census = store.extents().census();
-        *census = Census { stamp: Some(self.stamp), moved: census.moved, ..count.census.clone() };
+        let Census { moving, moved, history, .. } = std::mem::take(&mut *census);
+        *census =
+            Census { stamp: Some(self.stamp), moving, moved, history, ..count.census.clone() };
         drop(census);
         Ok(count)
     }
@@ -269,7 +304,9 @@ impl Mover {
     /// Moves the extents that are this urgent.
     async fn move_all(&self, urgency: Urgency) -> Result<(), JobError> {
         let (store, mut walk) = (&self.store, Walk::new(&self.store));
-        while let page @ [_, ..] = &self.page(&mut walk).await?[..] {
+        while !self.is_paused(urgency)
+            && let page @ [_, ..] = &self.page(&mut walk).await?[..]
+        {
             let (began, situation, mut moves) = (self.now(), Situation::of(store), Vec::new());
             for extent in page {
                 let shards = situation.shards(extent);
@@ -284,7 +321,7 @@ impl Mover {
             }
             let written = self.move_some(moves, &situation).await?;
             if store.extents().is_in_demand() && urgency != Urgency::LastCopy {
-                store.sleep((self.now().saturating_sub(began) * REST).min(REST_MAX)).await;
+                self.rest(self.now().saturating_sub(began)).await;
             }
             let mut census = store.extents().census();
             census.moved += written;

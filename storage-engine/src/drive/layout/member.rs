@@ -12,8 +12,9 @@ use crate::limits::Limits;
 use crate::ports::World;
 use crate::tasks::abandonable;
 
-/// A start waits for a drive as long as so many checks of a folder take. Disks have to spin up.
-const PATIENCE: u32 = 30;
+/// A drive that is not open yet is waited for as long as so many checks of a folder take. Disks have
+/// to spin up.
+const PATIENCE: u32 = 25;
 /// The reserve, the segments that writers hold, and some for data.
 const SEGMENTS_MIN: u64 = 12;
 
@@ -60,21 +61,28 @@ impl MemberFolder<'_> {
 
     /// The same, but a drive that hangs, if only in writes, is an error.
     pub(crate) fn content_in_time(&self) -> Result<Content, DriveRefused> {
-        let (world, root, limits) = (self.world.clone(), self.root.to_owned(), self.limits.clone());
-        let look = move || {
-            let folder = MemberFolder { world: &world, root: &root, limits: &limits };
+        self.in_time(|folder| {
             let content = folder.content();
             if let Ok(Content::Drive(_)) = content {
                 // Any answer will do: a check reads drives that are read-only.
                 let _ = folder.probe();
             }
             content
-        };
+        })?
+    }
+
+    /// Does short work in it. If that hangs, it is left to itself, and its result is dropped.
+    pub(crate) fn in_time<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(MemberFolder<'_>) -> T + Send + 'static,
+    ) -> Result<T, DriveRefused> {
+        let (world, root, limits) = (self.world.clone(), self.root.to_owned(), self.limits.clone());
+        let work = move || work(MemberFolder { world: &world, root: &root, limits: &limits });
         let (clock, patience) = (&self.world.clock, self.limits.look_every * PATIENCE);
         let until = clock.monotonic() + patience;
-        abandonable(&*self.world.runtime, look, || clock.monotonic() < until).unwrap_or_else(|| {
+        abandonable(&*self.world.runtime, work, || clock.monotonic() < until).ok_or_else(|| {
             let why = format!("it has not answered for {} s", patience.as_secs());
-            Err(DriveRefused::io("access", self.root)(io::Error::new(io::ErrorKind::TimedOut, why)))
+            DriveRefused::io("access", self.root)(io::Error::new(io::ErrorKind::TimedOut, why))
         })
     }
 
@@ -108,7 +116,7 @@ impl MemberFolder<'_> {
 
     /// Tries whether it can be written to and flushed.
     pub(crate) fn probe(&self) -> io::Result<()> {
-        super::probe(&*self.world.file_system, &DrivePaths::new(self.root))
+        super::probe(&*self.world.file_system, &DrivePaths::new(self.root), None)
     }
 
     /// Opens it as a drive of the store that `other` belongs to.

@@ -6,7 +6,7 @@
 //! log.end         how far the log was durable at the last clean stop
 //! store.key       the key that seals secrets, unless it is given from outside
 //! lock            locked in addition to the folder itself
-//! probe           one of several drives shows with it that it takes writes
+//! probe           one of several drives shows with it that it takes writes, and keeps them
 //! credentials*    reserved for the server
 //! endpoints       written by the server while it runs
 //! restore.unfinished   exists while a backup is restored to the folder
@@ -279,8 +279,13 @@ pub fn replace_file(
     fs.sync_dir(folder)
 }
 
-/// Tries whether a drive can be written to and flushed. Several processes may do so at once.
-pub(crate) fn probe(fs: &dyn FileSystem, paths: &DrivePaths) -> io::Result<()> {
+/// Tries whether a drive can be written to and flushed. Several processes may do so at once: only
+/// the one that has its lock adds a number.
+pub(crate) fn probe(
+    fs: &dyn FileSystem,
+    paths: &DrivePaths,
+    number: Option<u64>,
+) -> io::Result<()> {
     let path = paths.root().join(PROBE);
     let file = match fs.open(&path, OpenMode::CreateNew) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
@@ -288,8 +293,18 @@ pub(crate) fn probe(fs: &dyn FileSystem, paths: &DrivePaths) -> io::Result<()> {
         }
         created => created,
     }?;
-    file.write_all_at(&mut [IoSlice::new(b"\n")], 0)?;
+    file.write_all_at(&mut [IoSlice::new(&probe_text(number))], 0)?;
     file.sync_data()
+}
+
+/// Whether the file of [`probe`] can be read, and lacks this number.
+pub(crate) fn has_other_probe(fs: &dyn FileSystem, paths: &DrivePaths, number: u64) -> bool {
+    let found = read_small(fs, &paths.root().join(PROBE));
+    found.is_ok_and(|found| !found.starts_with(&probe_text(Some(number))))
+}
+
+fn probe_text(number: Option<u64>) -> Vec<u8> {
+    number.map_or_else(|| "\n".to_owned(), |number| format!("\n{number:016x}\n")).into_bytes()
 }
 
 /// Refuses a folder without a formed drive if it holds foreign files: anything but what an

@@ -19,7 +19,7 @@ const FIRST_START_BYTES: u64 = 96 << 20;
 const OPEN_FROM_START: usize = 3;
 
 /// The length of the segments that a first start makes.
-pub(super) fn first_len(limits: &Limits) -> u64 {
+pub(in crate::drive) fn first_len(limits: &Limits) -> u64 {
     let count = u64::try_from(limits.pool_target + OPEN_FROM_START).expect("a small number");
     let pages = (FIRST_START_BYTES / count / PAGE_LEN as u64) * PAGE_LEN as u64;
     limits.segment_len.min(pages.max(DATA_START + PAGE_LEN as u64))

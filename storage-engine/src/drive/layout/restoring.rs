@@ -42,7 +42,10 @@ impl Restoring {
         fs: &dyn FileSystem,
         roots: &[PathBuf],
     ) -> Result<Vec<Self>, DriveRefused> {
-        for root in roots {
+        for (at, root) in roots.iter().enumerate() {
+            if roots[..at].iter().any(|other| fs.absolute(other) == fs.absolute(root)) {
+                return Err(DriveRefused::NamedTwice { folder: root.clone() });
+            }
             if matches!(fs.try_lock(root), Ok(None)) {
                 return Err(DriveRefused::Locked { folder: root.clone() });
             }

@@ -215,13 +215,14 @@ fn open_segments(
     Ok(readers)
 }
 
-/// The last sequence of the log that the segments of a drive state to have been durable. Blocks.
-pub(crate) fn stated_by(pool: &SegmentPool) -> std::io::Result<u64> {
+/// The last sequence of the log that the segments of a drive state to have been durable, after the
+/// term in which they say so. Blocks.
+pub(crate) fn stated_by(pool: &SegmentPool) -> std::io::Result<(u64, u64)> {
     let found = Found::all(open_segments(pool, From::Oldest, &mut Recovered::default())?);
-    let Some(newest) = found.last() else { return Ok(0) };
+    let Some(newest) = found.last() else { return Ok((0, 0)) };
     let next = |(at, head): &(u64, BatchHead)| newest.next(at + head.len as u64);
     let batches = std::iter::successors(newest.next(DATA_START), next);
-    Ok(batches.map(|(_, head)| head.durable_sequence).max().unwrap_or(0))
+    Ok(batches.map(|(_, head)| (head.term, head.durable_sequence)).max().unwrap_or_default())
 }
 
 /// Reader and offset to begin with.

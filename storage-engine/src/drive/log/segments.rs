@@ -131,6 +131,14 @@ impl LogSegments {
         }
     }
 
+    /// The same for a drive that returns. Anything may have happened to its copies, so they are let go.
+    pub(crate) fn adopt_returned(&self, pool: &SegmentPool) {
+        self.adopt(pool);
+        let is_on_it = |entry: &Entry| entry.files.contains_key(&pool.slot());
+        let newest = self.lock().iter().rfind(|(_, entry)| is_on_it(entry)).map(|(it, _)| *it);
+        self.distrust(newest.unwrap_or(0));
+    }
+
     /// Reads every copy of the log from its device, as long as `goes_on` says so. A segment with a
     /// damaged copy is let go like one that has lost a copy. Returns the damaged files. Blocks.
     pub(crate) fn verify(&self, goes_on: impl Fn() -> bool) -> io::Result<Vec<PathBuf>> {

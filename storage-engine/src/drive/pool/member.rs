@@ -27,6 +27,8 @@ pub(super) struct Membership {
     space: Mutex<Space>,
     /// A moving average.
     latency_micros: AtomicU64,
+    /// What was last written to the file `probe`; 0 if that is not known.
+    probed: AtomicU64,
 }
 
 impl Membership {
@@ -39,6 +41,7 @@ impl Membership {
             lock: Mutex::default(),
             space: Mutex::new(Space { total: 0, available: 0 }),
             latency_micros: AtomicU64::new(0),
+            probed: AtomicU64::new(0),
         }
     }
 }
@@ -76,7 +79,6 @@ impl SegmentPool {
         *lock(&self.membership.lock) = None;
     }
 
-    #[cfg(test)]
     pub(crate) fn identity(&self) -> Identity {
         lock(&self.membership.identity).clone()
     }
@@ -93,6 +95,25 @@ impl SegmentPool {
         keep().or_else(
             |error| if is_full(&error) && self.give_up_one() { keep() } else { Err(error) },
         )
+    }
+
+    /// Tries whether the drive takes a write, and leaves a number there. Blocks.
+    pub(crate) fn probe(&self) {
+        let (fs, number) = (&*self.world.file_system, self.world.rand.next_u64());
+        self.membership.probed.store(0, Ordering::Relaxed);
+        match self.timed(|| layout::probe(fs, &self.paths, Some(number))) {
+            Ok(()) => self.membership.probed.store(number, Ordering::Relaxed),
+            Err(error) => self.judge("a test write", &error),
+        }
+    }
+
+    /// Fails the drive if the number of the last probe is gone: older files were copied over its
+    /// own, which no open file shows. Blocks.
+    pub(crate) fn check_probe(&self) {
+        let number = self.membership.probed.load(Ordering::Relaxed);
+        if number != 0 && layout::has_other_probe(&*self.world.file_system, &self.paths, number) {
+            self.health.fail("its files were overwritten with older ones while it was in use");
+        }
     }
 
     /// The newest generation counter of the drive.

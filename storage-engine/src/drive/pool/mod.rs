@@ -159,6 +159,8 @@ pub struct SegmentPool {
     folder: Folder,
     drive: DriveId,
     segment_len: u64,
+    /// That of the segments of a first start.
+    shortest_len: u64,
     target: usize,
     planted: Planted,
     health: DriveHealth,
@@ -211,6 +213,7 @@ impl SegmentPool {
             folder: opened.folder.clone(),
             drive,
             segment_len,
+            shortest_len: layout::new_segment::first_len(limits).min(segment_len),
             target: limits.pool_target,
             planted: limits.planted,
             health,

@@ -54,9 +54,20 @@ impl SegmentPool {
     /// Makes sure that no write to a free segment fails for lack of space. In a store that was copied,
     /// segment files have holes where nothing was written.
     fn prepare(&self, id: u32, stream: Stream) -> Result<(), AcquireError> {
-        let reserved = self.files.get(id).and_then(|file| file.fill_holes());
+        let reserved = self.regrow(id).and_then(|()| self.files.get(id)?.fill_holes());
         reserved.map_err(|error| self.refused(error))?;
         if stream == Stream::Log { self.fill(id) } else { Ok(()) }
+    }
+
+    /// Extends a free segment that was truncated so far that no batch might fit into it.
+    fn regrow(&self, id: u32) -> io::Result<()> {
+        let len = self.shortest_len;
+        let Some(cut) = self.segment(id).filter(|info| info.len < len) else { return Ok(()) };
+        let file = self.files.get(id)?;
+        file.allocate(cut.len..len).and_then(|()| file.sync_data())?;
+        let header = cut.header.map(|header| SegmentHeader { len, ..header });
+        self.state().segments.insert(id, Segment { len, header, missing: 0 });
+        Ok(())
     }
 
     /// Takes a free segment out of the pool; `None` if there is none but one may be created.

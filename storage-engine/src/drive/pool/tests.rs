@@ -263,6 +263,20 @@ fn the_log_gets_zeros_even_in_a_segment_that_a_crash_left_unused() {
 
 /// A segment that is being filled with zeros is not free, so writes would be refused until then.
 #[test]
+fn a_segment_that_was_truncated_is_extended_when_it_is_reused() {
+    let world = TestWorld::new();
+    let before = pool(&world);
+    let header = before.acquire(Stream::Bulk, WriteClass::Normal, 1).expect("a segment").header;
+    let world = world.after_kill();
+    world.disk.change(&before.paths().segment(header.segment), |it| it.truncate(4 * PAGE_LEN));
+    let pool = pool(&world);
+    pool.release(&[header.segment]);
+    let mut all = (0..9).map(|_| pool.acquire(Stream::Bulk, WriteClass::Normal, 1).expect("room"));
+    let again = all.find(|it| it.header.segment == header.segment).expect("it is reused");
+    assert_eq!((again.header.len, again.file.len().expect("known")), (header.len, header.len));
+}
+
+#[test]
 fn segments_are_filled_in_advance_only_while_there_is_plenty_of_space() {
     for (capacity, jobs) in [(1 << 40, 1), (0, 0)] {
         let world = TestWorld::new();

@@ -130,6 +130,11 @@ impl ShardIndex {
         Ok(OpenedShards { index: Self::start(index, state, limits), rebuild: Some(why) })
     }
 
+    /// Its rows.
+    pub(crate) fn index(&self) -> &Index {
+        &self.index
+    }
+
     fn start(index: Index, state: State, limits: &Limits) -> Arc<Self> {
         Arc::new(Self {
             index,

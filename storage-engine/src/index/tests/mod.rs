@@ -2,6 +2,7 @@
 
 mod dumps;
 mod failures;
+mod images;
 mod layers;
 pub(super) mod memory;
 mod model;

@@ -110,6 +110,47 @@ fn a_damaged_or_deleted_dump_is_replaced() {
 }
 
 #[test]
+fn rot_in_a_long_index_is_found_after_the_start_and_mended_by_the_next_one() {
+    for is_before_start in [true, false] {
+        let world = TestWorld::new();
+        world.runtime.run(close(&filled(&world))).expect("it closes");
+        let rot = || {
+            let is_index = |path: &PathBuf| path.to_string_lossy().contains("idx/group-");
+            for path in world.disk.names().into_iter().filter(is_index) {
+                world.disk.change(&path, |bytes| {
+                    let keys = (0..bytes.len()).filter(|at| bytes[*at..].starts_with(b"key-7"));
+                    keys.collect::<Vec<_>>().into_iter().for_each(|at| bytes[at + 4] = b'6');
+                });
+            }
+        };
+        let start = || {
+            let limits = Limits { fragment_max: 8 << 10, index_check_max: 0, ..small_limits() };
+            let opened = world.runtime.run(open(engine_config(limits), world.ports.clone()));
+            world.runtime.run_for(Duration::from_secs(5));
+            opened.expect("it opens")
+        };
+        is_before_start.then(rot);
+        let (store, _) = start();
+        if is_before_start {
+            assert!(world.runtime.run(get::get(&store, whole(6))).is_err());
+        } else {
+            assert_eq!(crate::status::failure(&store), None);
+            rot();
+            scrub::start(&store, None);
+            scrub::begin(&store, true).expect("begun");
+            world.runtime.run_for(Duration::from_secs(30));
+        }
+        let failure = crate::status::failure(&store).expect("it was found");
+        assert!(failure.restart_mends && failure.why.contains("is damaged"), "{failure:?}");
+        let _ = world.runtime.run(close(&store));
+        drop(store);
+        let (store, report) = start();
+        assert_eq!(report.rebuilt_indexes.len(), 1);
+        (6..8).for_each(|number| assert_eq!(read(&world, &store, number), content(number)));
+    }
+}
+
+#[test]
 fn dumps_that_were_deleted_before_a_start_are_missed_and_written_again() {
     let world = TestWorld::new();
     // Each start leaves a log segment, and after a few of them the old ones retire.

@@ -1,0 +1,50 @@
+//! What the buttons act on, on a page whose state the server keeps.
+
+use leptos::prelude::*;
+
+use super::{Sending, act};
+use crate::api::{self, Question};
+use crate::live::Pulse;
+use crate::session::Session;
+
+/// A page with the forms `F`.
+pub(crate) struct Page<F: 'static> {
+    /// The one that is open.
+    pub(crate) form: RwSignal<Option<F>>,
+    pub(crate) sending: Sending,
+    pub(crate) pulse: Pulse,
+    pub(crate) session: Session,
+}
+
+impl<F> Clone for Page<F> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<F> Copy for Page<F> {}
+
+impl<F: Clone + Send + Sync> Page<F> {
+    pub(crate) fn new() -> Self {
+        let (form, sending) = (RwSignal::new(None), Sending::new());
+        Self { form, sending, pulse: expect_context(), session: Session::get() }
+    }
+
+    /// The answer is not needed: what has come of it shows in the state.
+    pub(crate) fn send(self, question: Question) {
+        self.sending.send(api::text_of(question), Vec::new(), move |_| {
+            self.form.set(None);
+            self.pulse.now();
+        });
+    }
+
+    /// A button that sends.
+    pub(crate) fn sender(self, label: String, spoken: String, question: Question) -> AnyView {
+        act(label, spoken, false, move || self.send(question.clone()))
+    }
+
+    /// A button that opens a form.
+    pub(crate) fn opener(self, label: String, spoken: String, form: F) -> AnyView {
+        act(label, spoken, false, move || self.form.set(Some(form.clone())))
+    }
+}

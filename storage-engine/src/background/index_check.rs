@@ -1,0 +1,93 @@
+//! Checks index files while they are in use: the long ones that a start has left unchecked, and all
+//! for the scrub. One that is damaged is set aside, so that the next start rebuilds it.
+//!
+//! Until the first check has ended, requests are served from rows that may have rotted. Whatever
+//! would make that last has to wait: dumps, backups, and jobs that delete.
+
+use std::io;
+use std::sync::Arc;
+
+use coffer_types::GroupId;
+
+use crate::commit::group_name;
+use crate::drive::LocalDrive;
+use crate::error::chain;
+use crate::index::{Index, OpenIndexError, set_aside};
+use crate::model::all_groups;
+use crate::store::Store;
+
+/// Begins to check what the start has not.
+pub(crate) fn start(store: &Store) {
+    let groups: Vec<_> = all_groups().filter(|it| store.index(*it).was_unchecked()).collect();
+    let mut drives = store.drives().serving();
+    drives.retain(|drive| drive.shards().index().was_unchecked());
+    if groups.is_empty() && drives.is_empty() {
+        return store.local().checked.turn(true);
+    }
+    let own = store.clone();
+    let check = async move {
+        for group in groups {
+            of_group(&own, group);
+        }
+        for drive in drives {
+            of_drive(&own, &drive);
+        }
+        own.local().checked.turn(!own.is_closing());
+    };
+    store.world().runtime.spawn_writer("index-check", Box::pin(check));
+}
+
+/// Waits for that. Returns whether the indexes of the groups can be trusted.
+pub(crate) async fn passed(store: &Store) -> bool {
+    let checked = store.clone();
+    let wait = async move { checked.local().checked.until(true).await };
+    store.tasks().until_closing(Box::pin(wait)).await;
+    store.local().checked.is_on() && store.local().damaged_index.get().is_none()
+}
+
+/// Checks the index of a group, unless it has copies to be compared with. Blocks.
+pub(super) fn of_group(store: &Store, group: GroupId) {
+    let index = store.index(group);
+    if let ([slot], None) = (&index.mirror().slots()[..], store.local().damaged_index.get())
+        && let Some(drive) = store.drives().get(*slot)
+        && let Some(why) = check(store, &drive, index, &group_name(group))
+    {
+        let _ = store.local().damaged_index.set(why);
+    }
+}
+
+/// Checks a drive index. The drive fails if that is damaged: opening it again rebuilds it. Blocks.
+pub(super) fn of_drive(store: &Store, drive: &LocalDrive) {
+    if let Some(why) = check(store, drive, drive.shards().index(), "shards") {
+        drive.pool().health().fail(why);
+    }
+}
+
+/// Returns what to tell if the index is damaged.
+fn check(store: &Store, drive: &LocalDrive, index: &Index, name: &str) -> Option<String> {
+    let (fs, path) = (&drive.pool().world().file_system, drive.paths().index(name));
+    let (own, pool) = (store.clone(), Arc::clone(drive.pool()));
+    // The pages that it saves must not take the room of checkpoints.
+    let goes_on = move || !own.is_closing() && !pool.has_failed() && pool.can_checkpoint();
+    let error = index.check((fs, &path), goes_on).err()?;
+    let (index_file, why) = (path.display(), chain(&error));
+    match error {
+        OpenIndexError::Damaged(_) => index.condemn(),
+        // The page is known, and its reads fail.
+        OpenIndexError::Io(error) if error.kind() == io::ErrorKind::InvalidData => {}
+        OpenIndexError::Io(error) if error.kind() == io::ErrorKind::Interrupted => return None,
+        _ => {
+            tracing::warn!(%index_file, why, "an index could not be checked; the scrub tries again");
+            return None;
+        }
+    }
+    tracing::error!(%index_file, why, "an index is damaged: check the drive");
+    Some(match set_aside(fs, &path) {
+        Ok(_) => {
+            format!("the index {name} is damaged, and is rebuilt when the drive is next opened")
+        }
+        Err(_) => {
+            format!("the index {name} is damaged: stop the server, and run `coffer rebuild-index`")
+        }
+    })
+}
