@@ -70,6 +70,7 @@ pub struct Gain {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[allow(clippy::struct_field_names)] // the name of the list in JSON
+#[allow(clippy::struct_excessive_bools)] // independent facts
 pub struct Drives {
     /// Each of them.
     pub drives: Vec<DriveInfo>,
@@ -83,6 +84,8 @@ pub struct Drives {
     pub redundancy: Option<Redundancy>,
     /// Whether shards have to move, and no drive has room for them.
     pub lacks_room: bool,
+    /// Whether long index files are still being checked after the start.
+    pub unchecked: bool,
     /// Whether too few are in service to write.
     pub lacks_drives: bool,
     /// What is being healed, drained or balanced.

@@ -62,6 +62,9 @@ enum Command {
         /// Accept that acknowledged writes were lost, and continue with what is left
         #[arg(long)]
         accept_loss: bool,
+        /// Although drives are missing that could have gone on without these
+        #[arg(long)]
+        accept_degraded: bool,
     },
     /// Go on without a store key that is lost for good: buckets, objects, groups and policies stay,
     /// all users and access keys are deleted
@@ -244,9 +247,10 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
             let (loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
             offline::check(&loaded.settings, json)
         }
-        Command::RebuildIndex { drive, accept_loss } => {
+        Command::RebuildIndex { drive, accept_loss, accept_degraded } => {
             let (mut loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
             loaded.settings.accept_loss |= accept_loss;
+            loaded.settings.protection.accept_degraded |= accept_degraded;
             offline::rebuild_index(&loaded.settings)
         }
         Command::ResetStoreKey { drive, yes, accept_degraded } => {

@@ -32,6 +32,15 @@ fn nothing_acknowledged_is_lost_and_nothing_torn() {
     assert!(summary.operations > 120 * 150, "clients were hardly ever answered: {summary}");
 }
 
+/// They have the same drives, sizes and limits as then; the order of events changes with the engine.
+#[test]
+fn seeds_with_several_drives_that_once_failed() {
+    let options = RunOptions { cuts: 8, drives: Some(1..=8), ..RunOptions::default() };
+    for seed in [11, 101, 297, 600, 1_395, 1_470] {
+        assert_eq!(run(seed, &options).failure, None, "seed {seed}");
+    }
+}
+
 #[test]
 fn every_place_is_struck() {
     for place in Place::ALL {

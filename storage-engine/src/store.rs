@@ -21,7 +21,6 @@ use crate::metadata::{Command, MetadataError, MetadataLog, Outcome};
 use crate::model::{Asker, AuditEntry, all_groups};
 use crate::ports::{SmallShard, World};
 use crate::read_gate::ReadGate;
-use crate::switch::Switch;
 use crate::tasks::Tasks;
 
 /// The running state. Cheap to clone.
@@ -71,8 +70,6 @@ pub(crate) struct Local {
     pub(crate) heal_after: Duration,
     /// Whether the store key is kept on the drives.
     pub(crate) keeps_key: bool,
-    /// On once the indexes that the start has left unchecked were checked, too.
-    pub(crate) checked: Switch,
     /// What a check has found in the index of a group.
     pub(crate) damaged_index: OnceLock<String>,
 }
@@ -101,6 +98,11 @@ impl Store {
         !self.local().log.segments.has_unanswered.load(Ordering::Acquire)
             && self.checkpoints().failure.get().is_none()
             && !self.drives().set().is_read_only()
+    }
+
+    /// Whether the index of a group is in use, although it has not been checked yet.
+    pub(crate) fn is_unchecked(&self) -> bool {
+        self.shared.indexes.iter().any(|index| self.checkpoints().is_unchecked(index))
     }
 
     pub(crate) fn limits(&self) -> &Limits {

@@ -86,7 +86,7 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
       drive(2, { state: "catchingUp" }),
       drive(3, { leaving: true }),
     ],
-    parity: 2, safe: false, usable: 2 ** 40, lacksRoom: false, lacksDrives: false, pace: 33, history: [],
+    parity: 2, safe: false, usable: 2 ** 40, lacksRoom: false, lacksDrives: false, unchecked: false, pace: 33, history: [],
     redundancy: { counted: true, full: tally(7), reduced: tally(3), lastCopy: tally(0), unreadable: tally(0) },
     moving: { done: 2 ** 30, expected: 2 ** 32, bytesPerSecond: 2 ** 20, secondsLeft: 3_072 },
   };

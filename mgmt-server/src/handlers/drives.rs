@@ -74,6 +74,7 @@ pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drive
             unreadable: tally(all.unreadable),
         }),
         lacks_room: safety.lacks_room,
+        unchecked: safety.is_unchecked,
         lacks_drives: safety.lacks_drives,
         pace: safety.pace,
         history: safety.history.iter().map(moved).collect(),

@@ -19,6 +19,7 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
         facts.push(("At risk", at_risk(count)));
         facts.push(("Pace", if all.pace == 0 { PAUSED.into() } else { format!("{} %", all.pace) }));
     }
+    facts.extend(all.unchecked.then(|| ("Index", "still being checked after the start".into())));
     facts.extend(all.moving.map(|moving| ("Moving", progress(moving))));
     facts
 }

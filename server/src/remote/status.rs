@@ -40,7 +40,7 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
     let Overview { state, stored, backup, needs, .. } = args.server.call(&GetOverview {})?;
     let drives = args.server.call(&ListDrives {}).ok();
     let healthy = state == State::Serving
-        && drives.as_ref().is_some_and(|it| it.safe || it.redundancy.is_none());
+        && drives.as_ref().is_some_and(|it| !it.unchecked && (it.safe || it.redundancy.is_none()));
     let scrub = args.server.call(&GetScrub {}).ok();
     let status = Status { healthy, state, drives, stored, backup, scrub, needs };
     print(&if args.json { json(&status) } else { text(status) })?;

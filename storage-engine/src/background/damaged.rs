@@ -180,7 +180,8 @@ fn name(store: &Store, extents: &BTreeMap<ExtentId, GroupId>) -> Result<(), Meta
             let (_, version) = query::named_version(&names, &key, &row)?;
             let position = row.parts.map_or(version.seq.0, |parts| parts.holder);
             if positions.contains(&position) {
-                let why = "some of the bytes that it refers to are damaged";
+                let why = store.drives().members().out_of_reach();
+                let why = why.unwrap_or("some of the bytes that it refers to are damaged");
                 if store.failed_reads().note(&version, &why) {
                     // As a text, so that it is quoted: a key may contain anything.
                     tracing::error!(version = version.to_string(), "an object is damaged");

@@ -2,7 +2,8 @@
 //! for the scrub. One that is damaged is set aside, so that the next start rebuilds it.
 //!
 //! Until the first check has ended, requests are served from rows that may have rotted. Whatever
-//! would make that last has to wait: dumps, backups, and jobs that delete.
+//! would make that last has to wait: dumps, backups, jobs that delete and, while memory lasts,
+//! checkpoints.
 
 use std::io;
 use std::sync::Arc;
@@ -16,13 +17,16 @@ use crate::index::{Index, OpenIndexError, set_aside};
 use crate::model::all_groups;
 use crate::store::Store;
 
+/// The name of a drive index.
+const SHARDS: &str = "shards";
+
 /// Begins to check what the start has not.
 pub(crate) fn start(store: &Store) {
     let groups: Vec<_> = all_groups().filter(|it| store.index(*it).was_unchecked()).collect();
     let mut drives = store.drives().serving();
     drives.retain(|drive| drive.shards().index().was_unchecked());
     if groups.is_empty() && drives.is_empty() {
-        return store.local().checked.turn(true);
+        return store.checkpoints().checked.turn(true);
     }
     let own = store.clone();
     let check = async move {
@@ -32,7 +36,10 @@ pub(crate) fn start(store: &Store) {
         for drive in drives {
             of_drive(&own, &drive);
         }
-        own.local().checked.turn(!own.is_closing());
+        if !own.is_closing() {
+            own.checkpoints().checked.turn(true);
+            tracing::info!("the long index files have been checked");
+        }
     };
     store.world().runtime.spawn_writer("index-check", Box::pin(check));
 }
@@ -40,9 +47,9 @@ pub(crate) fn start(store: &Store) {
 /// Waits for that. Returns whether the indexes of the groups can be trusted.
 pub(crate) async fn passed(store: &Store) -> bool {
     let checked = store.clone();
-    let wait = async move { checked.local().checked.until(true).await };
+    let wait = async move { checked.checkpoints().checked.until(true).await };
     store.tasks().until_closing(Box::pin(wait)).await;
-    store.local().checked.is_on() && store.local().damaged_index.get().is_none()
+    store.checkpoints().checked.is_on() && store.local().damaged_index.get().is_none()
 }
 
 /// Checks the index of a group, unless it has copies to be compared with. Blocks.
@@ -58,7 +65,7 @@ pub(super) fn of_group(store: &Store, group: GroupId) {
 
 /// Checks a drive index. The drive fails if that is damaged: opening it again rebuilds it. Blocks.
 pub(super) fn of_drive(store: &Store, drive: &LocalDrive) {
-    if let Some(why) = check(store, drive, drive.shards().index(), "shards") {
+    if let Some(why) = check(store, drive, drive.shards().index(), SHARDS) {
         drive.pool().health().fail(why);
     }
 }
@@ -83,9 +90,10 @@ fn check(store: &Store, drive: &LocalDrive, index: &Index, name: &str) -> Option
     }
     tracing::error!(%index_file, why, "an index is damaged: check the drive");
     Some(match set_aside(fs, &path) {
-        Ok(_) => {
-            format!("the index {name} is damaged, and is rebuilt when the drive is next opened")
+        Ok(_) if drive.pool().is_one_of_many() && name == SHARDS => {
+            "its drive index is damaged, and will be rebuilt".to_owned()
         }
+        Ok(_) => format!("the index {name} is damaged: restart the server, which rebuilds it"),
         Err(_) => {
             format!("the index {name} is damaged: stop the server, and run `coffer rebuild-index`")
         }

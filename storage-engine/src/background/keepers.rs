@@ -33,7 +33,7 @@ pub(crate) async fn copy_indexes(store: &Store) {
     for pool in keepers.iter().filter(|_| store.drives().is_many()) {
         for group in all_groups() {
             let index = store.index(group);
-            let waits = index.was_unchecked() && !store.local().checked.is_on();
+            let waits = store.checkpoints().is_unchecked(index);
             if waits || pool.has_failed() || index.mirror().slots().contains(&pool.slot()) {
                 continue;
             }

@@ -36,8 +36,8 @@ pub(crate) async fn watch(pool: Arc<SegmentPool>, runtime: Arc<dyn Runtime>, eve
             // The result is recorded in the drive's health.
             if pool.look().is_ok() && pool.is_one_of_many() {
                 pool.check_probe();
-                if turn == 1 && !pool.has_failed() {
-                    pool.probe();
+                if !pool.has_failed() {
+                    pool.probe(turn == 1);
                 }
             }
             drop((asked, done));

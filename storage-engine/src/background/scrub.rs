@@ -77,12 +77,13 @@ fn change(store: &Store, edit: impl FnOnce(&mut Scrub)) -> Result<Scrub, Metadat
 }
 
 fn failure(store: &Store) -> Option<String> {
-    store.drives().first().pool().health().failure().map(str::to_owned)
+    let of_drive = || store.drives().first().pool().health().failure().map(str::to_owned);
+    store.local().damaged_index.get().cloned().or_else(of_drive)
 }
 
 async fn run(store: Store, every: Option<Duration>) {
     // An index has one image at a time.
-    store.local().checked.until(true).await;
+    store.checkpoints().checked.until(true).await;
     let (store, now) = (&store, store.world().clock.monotonic());
     let mut job = Job { store, every, started: now, saved: now };
     // What cannot be read on a drive that has failed may well be intact.

@@ -30,6 +30,8 @@ pub(crate) struct CheckpointState {
     pub(crate) failure: OnceLock<String>,
     /// Whether proposals wait because an overlay is too large.
     pub(crate) crowded: Switch,
+    /// On once the indexes that the start has left unchecked were checked, too.
+    pub(crate) checked: Switch,
 }
 
 impl CheckpointState {
@@ -40,7 +42,14 @@ impl CheckpointState {
             count: AtomicU64::new(0),
             failure: OnceLock::new(),
             crowded: Switch::default(),
+            checked: Switch::default(),
         })
+    }
+
+    /// Whether an index may still have rot from before the start. A checkpoint would give that a
+    /// valid checksum.
+    pub(crate) fn is_unchecked(&self, index: &Index) -> bool {
+        index.was_unchecked() && !self.checked.is_on()
     }
 }
 
@@ -93,7 +102,9 @@ impl Checkpoints {
             let is_due = status.pending_commands() >= self.limits.checkpoint_commands
                 || status.active.bytes >= self.limits.checkpoint_bytes
                 || waiting >= self.limits.checkpoint_log_bytes;
-            if is_due && due.is_none_or(|(_, most)| waiting > most) {
+            let is_put_off = self.state.is_unchecked(&group.index)
+                && status.active.bytes < self.limits.overlay_max / 2;
+            if is_due && !is_put_off && due.is_none_or(|(_, most)| waiting > most) {
                 due = Some((group.id, waiting));
             }
         }

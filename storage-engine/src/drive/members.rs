@@ -95,6 +95,12 @@ impl Members {
         self.roster.pace.unwrap_or(PACE).min(100)
     }
 
+    /// Why bytes cannot be read although none is damaged, if more drives are away than may be.
+    pub(crate) fn out_of_reach(&self) -> Option<&'static str> {
+        (self.roster.is_many() && self.away().count() > self.parity_for(&self.roster).into())
+            .then_some("it cannot be read without the drives that are away")
+    }
+
     /// Whether one of a pair is left, and has not written that down yet.
     pub(crate) fn is_left_alone(&self) -> bool {
         self.roster.is_pair() && self.away().filter(|slot| self.roster.counts(*slot)).count() == 1
@@ -156,9 +162,10 @@ impl Members {
     }
 
     /// The drives of the next log segment.
-    pub(super) fn for_log(&self, class: WriteClass, seed: u64) -> Vec<Pool> {
+    pub(super) fn for_log(&self, class: WriteClass, seed: u64, full: &[Slot]) -> Vec<Pool> {
         let mut order = placement::by_room(self.targets().map(|pool| (pool, pool.room())), seed);
-        order.sort_by_cached_key(|pool| !pool.has_room(Stream::Log, class));
+        order
+            .sort_by_cached_key(|it| full.contains(&it.slot()) || !it.has_room(Stream::Log, class));
         self.pick(order)
     }
 

@@ -1,11 +1,15 @@
 //! Reed-Solomon on the units of one stripe.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Mutex;
 
 use bytes::Bytes;
-use reed_solomon_simd::{ReedSolomonDecoder, ReedSolomonEncoder};
+use reed_solomon_simd::ReedSolomonEncoder;
+use reed_solomon_simd::engine::{DefaultEngine, Engine, GF_ORDER, GfElement, ShardsRefMut};
+use reed_solomon_simd::rate::{DefaultRateDecoder, RateDecoder};
 
 use crate::format::geometry::Geometry;
+use crate::sync::lock;
 
 const VALID: &str = "a stripe has few units, of one even length";
 
@@ -27,7 +31,7 @@ impl Encoder {
 
 /// Keeps its memory from one stripe to the next.
 #[derive(Default)]
-pub(super) struct Decoder(Option<ReedSolomonDecoder>);
+pub(super) struct Decoder(Option<DefaultRateDecoder<Remembering>>);
 
 impl Decoder {
     /// The data units of a stripe, from as many verified units of any kind, by their indexes.
@@ -39,7 +43,8 @@ impl Decoder {
         let (data, parity) = (geometry.data.into(), geometry.parity.into());
         let recovery = units.split_off(&data);
         if let Some(len) = recovery.values().next().map(Bytes::len) {
-            let new = || ReedSolomonDecoder::new(data, parity, len).expect(VALID);
+            let engine = || Remembering(DefaultEngine::new());
+            let new = || DefaultRateDecoder::new(data, parity, len, engine(), None).expect(VALID);
             let decoder = self.0.get_or_insert_with(new);
             decoder.reset(data, parity, len).expect(VALID);
             units.iter().try_for_each(|(at, it)| decoder.add_original_shard(*at, it)).expect(VALID);
@@ -50,6 +55,43 @@ impl Decoder {
             units.extend(decoded.restored_original_iter().map(|(at, it)| (at, it.to_vec().into())));
         }
         units.into_values().collect()
+    }
+}
+
+/// The library's engine, which remembers error locator polynomials. One depends only on which units
+/// are missing, and takes almost as long to evaluate as a stripe takes to decode.
+struct Remembering(DefaultEngine);
+
+/// The arguments of an evaluation, and its result: 256 KiB.
+type Evaluation = (Vec<GfElement>, usize, Vec<GfElement>);
+
+/// Two of six units can be missing in 15 ways.
+const EVALUATIONS_MAX: usize = 16;
+static EVALUATIONS: Mutex<VecDeque<Evaluation>> = Mutex::new(VecDeque::new());
+
+impl Engine for Remembering {
+    fn fft(&self, data: &mut ShardsRefMut<'_>, at: usize, size: usize, used: usize, skew: usize) {
+        self.0.fft(data, at, size, used, skew);
+    }
+
+    fn ifft(&self, data: &mut ShardsRefMut<'_>, at: usize, size: usize, used: usize, skew: usize) {
+        self.0.ifft(data, at, size, used, skew);
+    }
+
+    fn mul(&self, x: &mut [[u8; 64]], log_m: GfElement) {
+        self.0.mul(x, log_m);
+    }
+
+    fn eval_poly(erasures: &mut [GfElement; GF_ORDER], used: usize) {
+        let is_it = |it: &&Evaluation| it.1 == used && it.0 == erasures[..];
+        if let Some((.., result)) = lock(&EVALUATIONS).iter().find(is_it) {
+            return erasures.copy_from_slice(result);
+        }
+        let argument = erasures.to_vec();
+        DefaultEngine::eval_poly(erasures, used);
+        let mut all = lock(&EVALUATIONS);
+        all.truncate(EVALUATIONS_MAX - 1);
+        all.push_front((argument, used, erasures.to_vec()));
     }
 }
 
@@ -89,7 +131,8 @@ mod tests {
     fn any_four_of_six_units_do() {
         let (geometry, mut decoder) = (Geometry::new(4, 2, 128), Decoder::default());
         let all = units(geometry);
-        for lost in (0..64_u8).filter(|lost| lost.count_ones() == 2) {
+        // The second time from what is remembered.
+        for lost in (0..64_u8).chain(0..64).filter(|lost| lost.count_ones() == 2) {
             let left = all.iter().cloned().enumerate().filter(|(at, _)| lost >> at & 1 == 0);
             assert_eq!(decoder.decode(geometry, left.collect()), all[..4]);
         }

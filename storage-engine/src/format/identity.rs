@@ -239,8 +239,8 @@ mod tests {
             path: "/a".into(),
             is_mount: true,
             is_behind: true,
-            is_draining: false,
             left_at: Some(4),
+            ..Seat::default()
         };
         identity.roster.seats.push(seat);
         identity.roster.start = StartNumber { term: 1, generation: 2 };
@@ -255,6 +255,20 @@ mod tests {
         let golden = format!("{golden}3201050000000000000006000000000000000700000000000000");
         assert_eq!((bytes[4], hex(&bytes[140..bytes.len() - 8])), (3, golden));
         assert_eq!(Identity::parse(&bytes), Ok(identity));
+    }
+
+    #[test]
+    fn an_earlier_version_has_not_served_a_store_after_this_one() {
+        let roster = |term, is_noted: bool| {
+            let (epoch, seats) = (RosterEpoch { term, counter: 1 }, vec![Seat::default()]);
+            let mut roster = Roster { epoch, seats, ..Roster::default() };
+            is_noted.then(|| roster.starts.add(Start { term, mark: 7, sequence: 0 }));
+            roster
+        };
+        assert!(!roster(5, true).is_foreign(&roster(4, false)));
+        assert!(!roster(5, false).is_foreign(&roster(4, false)));
+        assert!(roster(5, true).is_foreign(&roster(5, false)));
+        assert!(roster(5, false).is_foreign(&roster(5, true)));
     }
 
     #[test]

@@ -8,14 +8,14 @@
 //! | 8 | term of the newest start |
 //! | 8 | generation that the newest start has reached |
 //! | 8 | floor of the log |
-//! | .. | for each drive: flags (1 byte: 1 behind, 2 draining, 4 mount point), where it was left (8 bytes; all bits set if it was not), length of its path (2 bytes), the path as UTF-8 |
+//! | .. | for each drive: flags (1 byte: 1 behind, 2 draining, 4 mount point, 8 unsought), where it was left (8 bytes; all bits set if it was not), length of its path (2 bytes), the path as UTF-8 |
 //!
 //! Version 3 appends the pace of the mover (1 byte; all bits set if none was chosen), and the
 //! [last starts](super::starts).
 
 use coffer_types::DriveId;
 
-use super::starts::Starts;
+use super::starts::{Start, Starts};
 use super::{Fields, FormatError};
 
 /// The place of a drive in the roster. Rows name drives by it, so the list only grows.
@@ -42,11 +42,15 @@ pub struct StartNumber {
 
 /// What the roster says about one drive.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools)] // independent flags
 pub struct Seat {
     /// Where it was last seen.
     pub path: String,
     /// Whether its folder was the root of a mounted file system.
     pub is_mount: bool,
+    /// The others have moved without it, so what is at its path may belong to another copy of the
+    /// store. It has to be named.
+    pub is_unsought: bool,
     /// It is new, or the store went on without it: it counts for no quorum until it has caught up.
     pub is_behind: bool,
     /// Its data moves to other drives, and then it leaves.
@@ -154,17 +158,26 @@ impl Roster {
         other.counted().any(|slot| self.seat(slot).is_some_and(|seat| seat.left_at.is_some()))
     }
 
-    /// Whether the other one was made by a start that the store of this one has not had.
+    /// Whether the other one was made by a start that the store of this newer one has not had.
     pub fn is_foreign(&self, other: &Self) -> bool {
-        other.starts.of(other.epoch.term).is_some_and(|start| self.starts.lack(start))
+        match [self, other].map(|it| it.starts.of(it.epoch.term)) {
+            [Some(_), Some(theirs)] => self.starts.lack(theirs),
+            // An earlier version has noted no starts, and cannot have followed one that has.
+            [None, theirs] => theirs.is_some() && self.is_many() && !self.starts.is_full(),
+            [Some(_), None] => {
+                let unnoted = Start { term: other.epoch.term, ..Start::default() };
+                other.is_many() && other.starts.is_empty() && self.starts.lack(unnoted)
+            }
+        }
     }
 
     pub(super) fn encode_seats(&self, out: &mut Vec<u8>) {
         for number in [self.start.term, self.start.generation, self.log_floor] {
             out.extend_from_slice(&number.to_le_bytes());
         }
-        for Seat { path, is_mount, is_behind, is_draining, left_at } in &self.seats {
-            out.push(u8::from(*is_behind) | u8::from(*is_draining) << 1 | u8::from(*is_mount) << 2);
+        for Seat { path, is_mount, is_unsought, is_behind, is_draining, left_at } in &self.seats {
+            let flags = [is_unsought, is_mount, is_draining, is_behind];
+            out.push(flags.into_iter().fold(0, |all, flag| all << 1 | u8::from(*flag)));
             out.extend_from_slice(&left_at.unwrap_or(u64::MAX).to_le_bytes());
             let len = u16::try_from(path.len()).expect("a path that could be opened is short");
             out.extend_from_slice(&len.to_le_bytes());
@@ -188,10 +201,11 @@ impl Roster {
         for _ in &self.drives {
             let (flags, left_at, len) = (fields.u8()?, fields.u64()?, fields.u16()?);
             let left_at = Some(left_at).filter(|sequence| *sequence < u64::MAX);
-            let path = str::from_utf8(fields.take(len.into())?).ok().filter(|_| flags < 8);
+            let path = str::from_utf8(fields.take(len.into())?).ok().filter(|_| flags < 16);
             let path = path.ok_or(FormatError::Field("seat"))?.to_owned();
-            let [is_behind, is_draining, is_mount] = [1, 2, 4].map(|bit| flags & bit != 0);
-            self.seats.push(Seat { path, is_mount, is_behind, is_draining, left_at });
+            let [is_behind, is_draining, is_mount, is_unsought] =
+                [1, 2, 4, 8].map(|bit| flags & bit != 0);
+            self.seats.push(Seat { path, is_mount, is_unsought, is_behind, is_draining, left_at });
         }
         if self.is_many() { Ok(()) } else { Err(FormatError::Field("roster")) }
     }

@@ -42,6 +42,11 @@ impl Starts {
         self.0.is_empty()
     }
 
+    /// Whether older ones may have been forgotten.
+    pub fn is_full(&self) -> bool {
+        self.0.len() >= STARTS_MAX
+    }
+
     /// Adds one, unless it is there.
     pub fn add(&mut self, start: Start) {
         if let Err(at) = self.0.binary_search(&start) {
@@ -62,8 +67,7 @@ impl Starts {
 
     /// Whether it is known not to be one of them. About older ones nothing is known.
     pub fn lack(&self, start: Start) -> bool {
-        self.0.first().is_some_and(|first| *first <= start || first.term == start.term)
-            && !self.0.contains(&start)
+        self.0.first().is_some_and(|first| first.term <= start.term) && !self.0.contains(&start)
     }
 
     pub(super) fn encode(&self, out: &mut Vec<u8>) {

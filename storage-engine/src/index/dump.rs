@@ -17,7 +17,8 @@ use redb::WriteTransaction;
 
 use super::database;
 use super::error::{OpenIndexError, RestoreError, TakeDumpError};
-use super::open::{build, replace, with_suffix};
+use super::files::{replace, with_suffix};
+use super::open::build;
 use super::shared::Index;
 use super::view::IndexView;
 use super::writer::IndexWriter;

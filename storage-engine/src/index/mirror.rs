@@ -12,9 +12,9 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 
 use arc_swap::ArcSwap;
 
-use super::image::SavedPages;
-use super::open::{replace, sync_parent, with_suffix};
+use super::files::{replace, sync_parent, with_suffix};
 use super::pages::Pages;
+use super::saved::SavedPages;
 use crate::format::roster::Slot;
 use crate::planted::{Planted, PlantedBug};
 use crate::ports::{File, FileSystem};

@@ -29,6 +29,7 @@ mod checkpoint;
 mod database;
 pub mod dump;
 mod error;
+mod files;
 mod image;
 mod mirror;
 mod open;
@@ -36,6 +37,7 @@ mod overlay;
 mod pages;
 mod range;
 mod recover;
+mod saved;
 mod shared;
 mod view;
 mod writer;
@@ -48,6 +50,7 @@ pub use checkpoint::Checkpoint;
 pub use error::{
     CheckpointError, IndexError, OpenIndexError, RestoreError, ResumeError, TakeDumpError,
 };
+pub use files::make_room;
 pub use open::{IndexOptions, check, position, put_back, set_aside};
 pub use range::{Key, Range, Value};
 pub use shared::{Index, IndexStatus, OverlaySize};

@@ -4,7 +4,6 @@
 //! and its folder made durable. So an index file that exists was complete once; if it does not
 //! open, it is damaged.
 
-use std::ffi::OsString;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -17,6 +16,7 @@ use super::Position;
 use super::backend::{BackendState, FileBackend};
 use super::database::{self, Base, Loaded};
 use super::error::OpenIndexError;
+use super::files::{replace, sync_parent, with_suffix};
 use super::mirror::Mirror;
 use super::shared::{Index, Opened, Shared};
 use super::writer::IndexWriter;
@@ -253,22 +253,4 @@ pub fn position(
 pub fn put_back(file_system: &Arc<dyn FileSystem>, path: &Path) -> io::Result<()> {
     file_system.rename(&with_suffix(path, ".damaged"), path)?;
     sync_parent(file_system, path)
-}
-
-/// Creates a new file. Replaces an unfinished one that was left under that name.
-pub(super) fn replace(file_system: &Arc<dyn FileSystem>, path: &Path) -> io::Result<Arc<dyn File>> {
-    if file_system.exists(path)? {
-        file_system.remove_file(path)?;
-    }
-    file_system.open(path, OpenMode::CreateNew)
-}
-
-pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
-    let mut name = OsString::from(path);
-    name.push(suffix);
-    PathBuf::from(name)
-}
-
-pub(super) fn sync_parent(file_system: &Arc<dyn FileSystem>, path: &Path) -> io::Result<()> {
-    file_system.sync_dir(path.parent().unwrap_or(Path::new("")))
 }

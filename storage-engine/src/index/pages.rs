@@ -24,10 +24,7 @@ impl Pages {
                 known.resize(page + 1, None);
             }
             if *known[page].get_or_insert(checksum) != checksum {
-                let why = format!(
-                    "page {page} of the index is damaged; if there is no other copy, stop the \
-                     server and run `coffer rebuild-index`"
-                );
+                let why = format!("page {page} of the index is damaged: see `coffer status`");
                 return Err(io::Error::new(io::ErrorKind::InvalidData, why));
             }
         }

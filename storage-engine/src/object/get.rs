@@ -157,7 +157,8 @@ fn failed(store: &Store, version: &DamagedVersion, error: ReadError) -> ObjectEr
     }
     tracing::error!(version = name, %error, "bytes of an object could not be read");
     let error = ObjectError::from(error);
-    if store.failed_reads().note(version, &error) {
+    let why = store.drives().members().out_of_reach().map_or_else(|| error.to_string(), Into::into);
+    if store.failed_reads().note(version, &why) {
         store.extents().count_again();
     }
     error

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use super::history::{check_log, check_roster, check_starts};
+use super::history;
 use super::loss::Loss;
 use super::member::{LoadMember, Member};
 use super::{EngineConfig, StartReport, refused};
@@ -17,6 +17,9 @@ use crate::format::roster::{Roster, Slot};
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
 use crate::ports::World;
+
+const NOT_FOUND: &str = "it was not found at the start; if it does not return by itself, name it with \
+                         `coffer drive add PATH`";
 
 /// What the folders hold.
 pub(super) struct Folders<'a> {
@@ -115,8 +118,8 @@ impl<'a> Folders<'a> {
         let ids = roster.slots().map(|slot| roster.drives[usize::from(slot)]);
         let unnamed =
             ids.filter(|id| self.drives.iter().all(|it| it.1.drive != *id && !has_moved(it)));
-        let unnamed: Vec<_> =
-            unnamed.filter_map(|id| Some((id, PathBuf::from(&seat(id)?.path)))).collect();
+        let path = |id| seat(id).filter(|seat| !seat.is_unsought).map(|it| PathBuf::from(&it.path));
+        let unnamed: Vec<_> = unnamed.filter_map(|id| Some((id, path(id)?))).collect();
         for (id, root) in unnamed {
             if self.error_in(&root).is_some() {
                 continue;
@@ -227,10 +230,9 @@ impl<'a> Folders<'a> {
     ) -> Result<Assembled, OpenError> {
         let (roster, key) = (&newest.roster, self.key(newest, config)?);
         let found = |slot| self.drives.iter().find(|(_, it)| roster.slot(it.drive) == Some(slot));
-        check_starts(roster, &self.drives).or_else(|why| refuse(&why))?;
-        for (root, identity) in roster.slots().filter_map(found) {
-            check_roster(roster, root, identity).or_else(|why| refuse(&why))?;
-        }
+        let parted =
+            self.drives.iter().map(|(root, it)| (&**root, history::has_parted(roster, it)));
+        history::check(parted).or_else(|why| refuse(&why))?;
         let (mut members, mut absences) = (Vec::new(), BTreeMap::new());
         // A server that has ended keeps the lock of a drive that hangs. No server can write with one
         // drive, except for one of a pair.
@@ -271,15 +273,15 @@ impl<'a> Folders<'a> {
                 }
             }
         }
-        members
-            .iter()
-            .try_for_each(|it| check_log(roster, &it.pool))
-            .or_else(|why| refuse(&why))?;
+        let pools = members.iter().map(|it| &it.pool);
+        let parted = pools.map(|it| Ok((it.paths().root(), history::goes_beyond(roster, it)?)));
+        let parted = parted.collect::<Result<Vec<_>, String>>();
+        parted.and_then(history::check).or_else(|why| refuse(&why))?;
         Ok(Assembled { key, members, absences })
     }
 
     fn why_missing(&self, path: &str) -> (Fault, String) {
-        let not_found = || (Fault::Gone, "it was not found at the start".to_owned());
+        let not_found = || (Fault::Gone, NOT_FOUND.to_owned());
         self.error_in(Path::new(path)).map_or_else(not_found, why_unusable)
     }
 

@@ -98,6 +98,10 @@ impl<'a> Indexes<'a> {
         if is_there {
             set_aside(file_system, &path).map_err(|error| refused(&error))?;
         }
+        // One that is only to be rebuilt may be intact, and the last that knows of a loss.
+        if rebuild.is_none() {
+            index::make_room(file_system, &path).map_err(|error| refused(&error))?;
+        }
         let built = opened(self.build(group, report)?);
         if !report.formatted {
             let (name, from) = (&options.name, built.index.view().position().index);

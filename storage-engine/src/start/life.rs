@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::StartReport;
 use super::assemble::{has_left, why_unusable};
-use super::history::{check_log, check_roster};
+use super::history;
 use super::member::{LoadMember, Member};
 use crate::background::{self, presence};
 use crate::drive::layout::member::{Content, MemberFolder};
@@ -150,10 +150,14 @@ fn known_slot(store: &Store, folder: MemberFolder<'_>) -> Result<Option<Slot>, D
         Some(slot) if members.serves(slot) || !members.roster.is_many() => {
             refuse(root, "is a drive of this store already, or a copy of one: name an empty folder")
         }
-        slot => {
-            check_roster(&members.roster, root, &found).map(|()| slot).map_err(DriveChangeError)
-        }
+        _ if history::has_parted(&members.roster, &found) => Err(parted(&members, root)),
+        slot => Ok(slot),
     }
+}
+
+fn parted(members: &Members, root: &Path) -> DriveChangeError {
+    let others = members.roster.names(members.in_service().map(|pool| pool.slot()));
+    DriveChangeError(history::refusal(&root.display().to_string(), &others))
 }
 
 /// Loads a drive, and starts its writers.
@@ -183,7 +187,9 @@ async fn open(
     }
     let how = LoadMember { world, limits, rebuild: false, only_checks: false };
     let Member { pool, shards } = how.scanned(opened, slot, &mut StartReport::default())?;
-    check_log(&ours.roster, &pool).map_err(DriveChangeError)?;
+    if history::goes_beyond(&ours.roster, &pool).map_err(DriveChangeError)? {
+        return Err(parted(&store.drives().members(), folder.root));
+    }
     pool.write_roster(&ours.roster).map_err(DriveRefused::io("write to", folder.root))?;
     let log = &store.local().log.segments;
     log.adopt_returned(&pool);
@@ -289,8 +295,22 @@ fn seat_for(
 pub(super) fn sit(world: &crate::ports::World, roster: &mut Roster, pool: &SegmentPool) {
     if let Some(seat) = roster.seats.get_mut(usize::from(pool.slot())) {
         seat.path = world.file_system.absolute(pool.paths().root()).to_string_lossy().into_owned();
-        seat.is_mount = pool.is_mount();
+        (seat.is_mount, seat.is_unsought) = (pool.is_mount(), false);
     }
+}
+
+/// Notes in a roster where the drives of a start are. If all have moved, this may be a copy of the
+/// store, and a missing drive that is not `named` would be found among those of the original.
+pub(super) fn sit_all(world: &crate::ports::World, members: &Members, named: &[PathBuf]) -> Roster {
+    let (old, mut roster) = (&members.roster, members.roster.clone());
+    members.pools().for_each(|pool| sit(world, &mut roster, pool));
+    let have_moved = members.pools().all(|it| roster.names([it.slot()]) != old.names([it.slot()]));
+    for slot in members.away().filter(|_| old.is_many()) {
+        let seat = &mut roster.seats[usize::from(slot)];
+        let is_it = |root: &PathBuf| world.file_system.absolute(root) == Path::new(&seat.path);
+        seat.is_unsought = (seat.is_unsought || have_moved) && !named.iter().any(is_it);
+    }
+    roster
 }
 
 /// Takes drives back that have returned to their folders, and lets go of those that have left.
@@ -303,7 +323,9 @@ pub(super) async fn watch(store: Store) {
             (store.drives().members().roster.clone(), store.world().clock.monotonic());
         close_unneeded(&store);
         let absences = store.drives().absences().clone();
-        for (slot, absence) in absences.into_iter().filter(|(slot, _)| roster.has(*slot)) {
+        let is_sought =
+            |slot| roster.has(slot) && roster.seat(slot).is_some_and(|it| !it.is_unsought);
+        for (slot, absence) in absences.into_iter().filter(|(slot, _)| is_sought(*slot)) {
             // Each drive is tried by a task of its own, because it may hang; the task has a clone.
             let returns = Arc::clone(returns.entry(slot).or_default());
             let wait = every * (1 << returns.load(Ordering::Relaxed).min(10));

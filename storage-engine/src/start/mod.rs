@@ -33,7 +33,7 @@ mod versions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use tokio::sync::OnceCell;
@@ -389,7 +389,7 @@ async fn serve(
 ) -> Result<(Store, StartReport), OpenError> {
     let (term, set) = (loaded.end.term + 1, Arc::clone(loaded.segments.set()));
     let epoch = WriterEpoch(u32::try_from(term).map_err(|error| refused(&error))?);
-    begin_term(&loaded, term, config.protection.accept_degraded).await;
+    begin_term(&loaded, term, &config).await;
     let dump_book = load_dumps(&loaded.segments)?;
     if let ([Member { pool, shards }], false) = (&loaded.members[..], set.is_many()) {
         let room = room::Room { pool, shards, log: &loaded.segments, dumps: &dump_book };
@@ -418,7 +418,6 @@ async fn serve(
         }
     };
     let (heal_after, keeps_key) = (config.protection.heal_after, config.given_key().is_none());
-    let (checked, damaged_index) = Default::default();
     let store = Store::new(Shared {
         extents,
         next_bucket: AtomicU64::new(first_counter(&world)),
@@ -432,7 +431,7 @@ async fn serve(
         indexes,
         log: log.clone(),
         checkpoints: Arc::clone(&log.checkpoints),
-        local: Local { drives, log, heal_after, keeps_key, checked, damaged_index },
+        local: Local { drives, log, heal_after, keeps_key, damaged_index: OnceLock::new() },
         dump_book,
         read_gate: ReadGate::new(),
         failed_reads: FailedReads::default(),
@@ -445,11 +444,10 @@ async fn serve(
 }
 
 /// Tells the drives of this start. If they are too few, the store only reads.
-async fn begin_term(loaded: &Loaded, term: u64, accept_degraded: bool) {
+async fn begin_term(loaded: &Loaded, term: u64, config: &EngineConfig) {
     let (set, world) = (loaded.segments.set(), &loaded.world);
     let members = Arc::clone(&set.members());
-    let mut roster = members.roster.clone();
-    members.pools().for_each(|pool| life::sit(world, &mut roster, pool));
+    let mut roster = life::sit_all(world, &members, &config.drives);
     for pool in members.pools().filter(|_| set.is_many()) {
         roster.seats[usize::from(pool.slot())].left_at = None;
     }
@@ -459,7 +457,7 @@ async fn begin_term(loaded: &Loaded, term: u64, accept_degraded: bool) {
         // The log of those that are there may state more than is left.
         roster.starts = Starts::default();
     } else if roster.is_many() && (members.is_left_alone() || members.may_write().is_err()) {
-        if !accept_degraded {
+        if !config.protection.accept_degraded {
             return set.only_read(
                 &"too few drives are there to write safely; bring the others back or, if they are \
                   lost for good, start once with --accept-degraded",

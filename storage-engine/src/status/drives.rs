@@ -71,6 +71,8 @@ pub struct Safety {
     pub redundancy: Option<Redundancy>,
     /// Whether shards have to move, and no drive has room for them.
     pub lacks_room: bool,
+    /// Whether long index files are still being checked after the start.
+    pub is_unchecked: bool,
     /// Whether too few drives are in service to write.
     pub lacks_drives: bool,
     /// The share of its time that the mover works while clients are served, in percent.
@@ -150,6 +152,7 @@ pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
         is_counted,
         redundancy: is_many.then_some(census.redundancy),
         lacks_room: census.lacks_room,
+        is_unchecked: store.is_unchecked(),
         lacks_drives: is_many && !members.can_spare(&[]),
         pace: members.pace(),
         history: census.history,

@@ -14,6 +14,7 @@ use crate::metadata::query;
 use crate::metadata::rows::{Row, StatsRow};
 use crate::model::{BucketStats, all_groups};
 use crate::object::find;
+use crate::ports::WriteClass;
 use crate::store::Store;
 
 pub use drives::{DriveReport, DriveState, Safety};
@@ -74,7 +75,10 @@ pub struct EngineFailure {
 pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
     let mut status = EngineStatus::default();
     let failure = store.checkpoints().failure.get().cloned();
-    let refusal = store.refuse_if_full().err().map(|error| error.to_string());
+    let refusal = store.refuse_if_full().err().map(|error| match error {
+        MetadataError::DriveFull if store.drives().is_many() => without_room(store),
+        error => error.to_string(),
+    });
     let hindrance = || {
         let why = store.drives().serving().iter().find_map(|it| it.pool().health().hindrance())?;
         Some(format!("some writes are delayed or refused for now: {why}"))
@@ -118,6 +122,16 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         }
     }
     Ok(status)
+}
+
+/// By their slots, because anybody may read this.
+fn without_room(store: &Store) -> String {
+    let members = store.drives().members();
+    let full = members.targets().filter(|pool| !pool.admits(WriteClass::Normal));
+    format!(
+        "too few drives have room; these are full: {}. Delete something or add a drive",
+        full.map(|pool| pool.slot().to_string()).collect::<Vec<_>>().join(", ")
+    )
 }
 
 /// Says that only small objects are accepted, if that is so.

@@ -82,7 +82,7 @@ fn a_drive_from_a_copy_that_was_served_is_refused() {
             site.server.stop();
         }
         site.shell("mv b own && mv o/b b");
-        refuses(&site, all, "have each been used without the other");
+        refuses(&site, all, "and the drives (b) have each been used without the other");
         site.shell("mv b o/b && mv own b");
         site.serve(all);
         site.destroy("b");
@@ -90,6 +90,24 @@ fn a_drive_from_a_copy_that_was_served_is_refused() {
         site.run("drive add o/b", 1, "cannot be merged");
         assert_eq!(site.ask("GET", "precious", b"").body, b"kept");
     }
+}
+
+#[test]
+fn a_copy_never_takes_a_drive_of_the_original() {
+    let mut site = Site::on("a b");
+    assert_eq!(site.ask("PUT", "key", b"kept").status, 200);
+    site.server.stop();
+    site.shell("cp -a a copy && cp -a b before");
+    for wait in [8, 0] {
+        site.serve("copy --accept-degraded");
+        assert_eq!(site.ask("DELETE", "key", b"").status, 204);
+        // Longer than it takes a drive to be taken back.
+        std::thread::sleep(std::time::Duration::from_secs(wait));
+        site.server.stop();
+    }
+    site.shell("diff -r b before");
+    site.serve("a b");
+    assert_eq!(site.ask("GET", "key", b"").body, b"kept");
 }
 
 #[test]

@@ -116,7 +116,7 @@ impl MemberFolder<'_> {
 
     /// Tries whether it can be written to and flushed.
     pub(crate) fn probe(&self) -> io::Result<()> {
-        super::probe(&*self.world.file_system, &DrivePaths::new(self.root), None)
+        super::probe(&*self.world.file_system, &DrivePaths::new(self.root), None)?.sync_data()
     }
 
     /// Opens it as a drive of the store that `other` belongs to.

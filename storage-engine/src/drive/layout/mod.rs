@@ -279,13 +279,13 @@ pub fn replace_file(
     fs.sync_dir(folder)
 }
 
-/// Tries whether a drive can be written to and flushed. Several processes may do so at once: only
+/// Tries whether a drive can be written to, and returns the file to flush. Several processes may do so at once: only
 /// the one that has its lock adds a number.
 pub(crate) fn probe(
     fs: &dyn FileSystem,
     paths: &DrivePaths,
     number: Option<u64>,
-) -> io::Result<()> {
+) -> io::Result<Arc<dyn File>> {
     let path = paths.root().join(PROBE);
     let file = match fs.open(&path, OpenMode::CreateNew) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
@@ -294,7 +294,7 @@ pub(crate) fn probe(
         created => created,
     }?;
     file.write_all_at(&mut [IoSlice::new(&probe_text(number))], 0)?;
-    file.sync_data()
+    Ok(file)
 }
 
 /// Whether the file of [`probe`] can be read, and lacks this number.

@@ -226,7 +226,7 @@ fn damaged_newer_and_strange_identities_are_refused_with_words() {
     damaged[30] ^= 1;
     assert!(words(&refuse(damaged)).contains("damaged"));
     let mut newer = identity.encode();
-    newer[4] = 3;
+    newer[4] = 9;
     newer.truncate(newer.len() - 8);
     assert!(words(&refuse(crate::format::seal(newer))).contains("newer program"));
     let features = Identity { incompatible: 4, ..identity.clone() };

@@ -17,6 +17,7 @@ use crate::drive::set::DriveSet;
 use crate::error::chain;
 use crate::format::batch::{BatchBuilder, BatchFields, SealedBatch};
 use crate::format::record::RecordHead;
+use crate::format::roster::Slot;
 use crate::format::segment::{DATA_START, SegmentHeader, Stream};
 use crate::limits::PAGE_LEN;
 use crate::planted::PlantedBug;
@@ -26,22 +27,28 @@ use crate::ports::{DriveError, WriteClass};
 pub(super) struct Coming(Vec<(Arc<SegmentPool>, Ahead)>);
 
 impl Coming {
-    pub(super) fn ask(set: &DriveSet, members: &Members, class: WriteClass, sequence: u64) -> Self {
+    /// The drives that are `full` are asked last.
+    pub(super) fn ask(
+        (set, members): (&DriveSet, &Members),
+        class: WriteClass,
+        sequence: u64,
+        full: &[Slot],
+    ) -> Self {
         let generation = set.next_generation(members);
         let ask = |pool| {
             let mut ahead = Ahead::new(&pool, Stream::Log, class);
             ahead.ask_as(sequence, generation);
             (pool, ahead)
         };
-        Self(members.for_log(class, generation.unwrap_or(0)).into_iter().map(ask).collect())
+        Self(members.for_log(class, generation.unwrap_or(0), full).into_iter().map(ask).collect())
     }
 
     pub(super) fn pools(&self) -> impl Iterator<Item = &Arc<SegmentPool>> + Clone {
         self.0.iter().map(|(pool, _)| pool)
     }
 
-    /// Waits for all copies. `None` if a drive has failed.
-    pub(super) async fn wait(self) -> Result<Option<Copies>, DriveError> {
+    /// Waits for all copies. `None` if a drive has failed. Adds those to `full` that had no room.
+    pub(super) async fn wait(self, full: &mut Vec<Slot>) -> Result<Option<Copies>, DriveError> {
         let (mut copies, mut refusal, wanted) = (Vec::new(), None, self.0.len());
         let wait = |(pool, mut ahead): (Arc<SegmentPool>, Ahead)| async move {
             let _asked = pool.is_one_of_many().then(|| pool.ask());
@@ -50,7 +57,10 @@ impl Coming {
         for (acquired, pool) in join_all(self.0.into_iter().map(wait)).await {
             match acquired.map(|it| it.unwrap_or(Err(AcquireError::Closing))) {
                 Some(Ok(segment)) => copies.push(Copy::new(pool, segment)),
-                Some(Err(AcquireError::Full)) => refusal = Some(DriveError::Full),
+                Some(Err(AcquireError::Full)) => {
+                    refusal = Some(DriveError::Full);
+                    full.push(pool.slot());
+                }
                 Some(Err(AcquireError::NotNow(why))) => refusal = Some(DriveError::NotNow(why)),
                 Some(Err(AcquireError::Closing)) => refusal = Some(DriveError::Closing),
                 Some(Err(error)) => pool.health().fail(chain(&error)),

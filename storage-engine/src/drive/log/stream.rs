@@ -191,7 +191,7 @@ impl LogStream {
         let is_stale =
             |it: &mut Coming| !members.as_ref().is_ok_and(|all| all.suit_log(it.pools()));
         if let Some(coming) = self.coming.take_if(is_stale)
-            && let Ok(Some(unused)) = coming.wait().await
+            && let Ok(Some(unused)) = coming.wait(&mut Vec::new()).await
         {
             unused.release();
         }
@@ -201,12 +201,13 @@ impl LogStream {
 
     async fn next_segment(&mut self) -> Result<Copies, DriveError> {
         let set = Arc::clone(self.segments.set());
-        // A drive that turns out to be full is not picked again.
+        // A drive may turn out to be full although it has free segments: they can have holes.
+        let mut full = Vec::new();
         let mut attempts = set.members().pools().count() + usize::from(self.coming.is_some());
         loop {
             let members = set.ready().await?;
-            let ask = || Coming::ask(&set, &members, self.class, self.next_sequence);
-            match self.coming.take().unwrap_or_else(ask).wait().await {
+            let ask = || Coming::ask((&set, &members), self.class, self.next_sequence, &full);
+            match self.coming.take().unwrap_or_else(ask).wait(&mut full).await {
                 Ok(Some(next)) => match set.ready().await {
                     Ok(members) if members.suit_log(next.pools()) => return Ok(next),
                     _ => next.release(),
@@ -223,7 +224,7 @@ impl LogStream {
     fn look_ahead(&mut self) {
         let (set, members) = (self.segments.set(), self.segments.set().members());
         if self.coming.is_none() && members.are_enough(|pool| pool.is_roomy()) {
-            self.coming = Some(Coming::ask(set, &members, self.class, self.next_sequence));
+            self.coming = Some(Coming::ask((set, &members), self.class, self.next_sequence, &[]));
         }
     }
 

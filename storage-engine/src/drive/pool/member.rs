@@ -11,7 +11,7 @@ use super::SegmentPool;
 use crate::drive::layout;
 use crate::format::identity::Identity;
 use crate::format::roster::{Roster, Slot};
-use crate::ports::{FileLock, Space, World};
+use crate::ports::{File, FileLock, Space, World};
 use crate::sync::lock;
 
 #[derive(Debug)]
@@ -97,11 +97,13 @@ impl SegmentPool {
         )
     }
 
-    /// Tries whether the drive takes a write, and leaves a number there. Blocks.
-    pub(crate) fn probe(&self) {
+    /// Tries whether the drive takes a write, and perhaps a flush, and leaves a number there. Blocks.
+    pub(crate) fn probe(&self, flushes: bool) {
         let (fs, number) = (&*self.world.file_system, self.world.rand.next_u64());
         self.membership.probed.store(0, Ordering::Relaxed);
-        match self.timed(|| layout::probe(fs, &self.paths, Some(number))) {
+        let flush =
+            |file: Arc<dyn File>| if flushes { self.timed(|| file.sync_data()) } else { Ok(()) };
+        match layout::probe(fs, &self.paths, Some(number)).and_then(flush) {
             Ok(()) => self.membership.probed.store(number, Ordering::Relaxed),
             Err(error) => self.judge("a test write", &error),
         }
