@@ -303,7 +303,7 @@ fn admit(
     }
     signature::check_date(headers)?;
     mend::check_encoding(uri)?;
-    mend::check_operation(uri)?;
+    mend::check_values(uri)?;
     if *about.method == Method::OPTIONS {
         return Err(no_cors(headers));
     }

@@ -60,13 +60,22 @@ pub(crate) fn check_encoding(uri: &Uri) -> Result<(), Failure> {
     Err(Failure::of(Code::InvalidUri))
 }
 
-/// Refuses an `x-id` with control characters. The library repeats the name in its answer, which XML
-/// cannot hold then, so the client would be told of an internal error.
-pub(crate) fn check_operation(uri: &Uri) -> Result<(), Failure> {
-    let query = uri.query().filter(|query| query.contains('%')).unwrap_or_default();
-    let mut fields = form_urlencoded::parse(query.as_bytes());
-    if fields.any(|(name, value)| name == "x-id" && value.contains(char::is_control)) {
-        return Err(Failure::new(Code::InvalidRequest, "x-id is not the name of an operation"));
+/// Refuses control characters where the library expects an operation, a number, a date or a flag. It
+/// repeats the value in its answer, which XML cannot hold then, so the client would be told of an
+/// internal error.
+pub(crate) fn check_values(uri: &Uri) -> Result<(), Failure> {
+    const TYPED: [&str; 4] = ["fetch-owner", "partNumber", "part-number-marker", "response-expires"];
+    let is_unwritable = |c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}');
+    let query = uri.query().filter(|query| query.contains('%') || !query.is_ascii());
+    let fields = form_urlencoded::parse(query.unwrap_or_default().as_bytes());
+    for (name, _) in fields.filter(|(_, value)| value.contains(is_unwritable)) {
+        if name == "x-id" {
+            return Err(Failure::new(Code::InvalidRequest, "x-id is not the name of an operation"));
+        }
+        if name.starts_with("max-") || TYPED.contains(&&*name) {
+            let message = format!("The value of {name} has a control character.");
+            return Err(Failure::new(Code::InvalidArgument, message));
+        }
     }
     Ok(())
 }

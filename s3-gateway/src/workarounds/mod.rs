@@ -14,8 +14,8 @@
 //!   `the_length_of_a_body_is_told_before_it`.
 //! - It accepts a percent sign that encodes nothing as a character. [`mend`] refuses it:
 //!   `a_percent_sign_encodes_something`.
-//! - It fails to answer if an unknown `x-id` has a control character. [`mend`] refuses it:
-//!   `an_operation_is_named_by_text`.
+//! - It fails to answer if an unknown `x-id`, or what should be a number, has a control character.
+//!   [`mend`] refuses it: `an_operation_is_named_by_text`, `a_number_has_no_control_character`.
 //!
 //! Signatures:
 //!
