@@ -7,6 +7,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use coffer_types::GroupId;
 
@@ -19,10 +20,21 @@ use crate::store::Store;
 
 /// The name of a drive index.
 const SHARDS: &str = "shards";
+/// The wait before a check that could not be finished begins again. It doubles each time.
+const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_mins(10)];
+
+/// The result of a check.
+enum Verdict {
+    Intact,
+    /// With what to tell.
+    Damaged(String),
+    /// It could not be finished.
+    Unknown,
+}
 
 /// Begins to check what the start has not.
 pub(crate) fn start(store: &Store) {
-    let groups: Vec<_> = all_groups().filter(|it| store.index(*it).was_unchecked()).collect();
+    let mut groups: Vec<_> = all_groups().filter(|it| store.index(*it).was_unchecked()).collect();
     let mut drives = store.drives().serving();
     drives.retain(|drive| drive.shards().index().was_unchecked());
     if groups.is_empty() && drives.is_empty() {
@@ -30,15 +42,16 @@ pub(crate) fn start(store: &Store) {
     }
     let own = store.clone();
     let check = async move {
-        for group in groups {
-            of_group(&own, group);
-        }
-        for drive in drives {
-            of_drive(&own, &drive);
-        }
-        if !own.is_closing() {
-            own.checkpoints().checked.turn(true);
-            tracing::info!("the long index files have been checked");
+        let mut pause = PAUSES[0];
+        while !own.is_closing() {
+            groups.retain(|group| !of_group(&own, *group));
+            drives.retain(|drive| !of_drive(&own, drive) && !drive.pool().has_failed());
+            if groups.is_empty() && drives.is_empty() {
+                own.checkpoints().checked.turn(true);
+                return tracing::info!("the long index files have been checked");
+            }
+            own.tasks().until_closing(own.world().runtime.sleep(pause)).await;
+            pause = PAUSES[1].min(2 * pause);
         }
     };
     store.world().runtime.spawn_writer("index-check", Box::pin(check));
@@ -52,44 +65,55 @@ pub(crate) async fn passed(store: &Store) -> bool {
     store.checkpoints().checked.is_on() && store.local().damaged_index.get().is_none()
 }
 
-/// Checks the index of a group, unless it has copies to be compared with. Blocks.
-pub(super) fn of_group(store: &Store, group: GroupId) {
+/// Checks the index of a group, unless it has copies to be compared with. Returns whether that is
+/// done. Blocks.
+pub(super) fn of_group(store: &Store, group: GroupId) -> bool {
     let index = store.index(group);
     if let ([slot], None) = (&index.mirror().slots()[..], store.local().damaged_index.get())
         && let Some(drive) = store.drives().get(*slot)
-        && let Some(why) = check(store, &drive, index, &group_name(group))
     {
-        let _ = store.local().damaged_index.set(why);
+        match check(store, &drive, index, &group_name(group)) {
+            Verdict::Intact => {}
+            Verdict::Damaged(why) => drop(store.local().damaged_index.set(why)),
+            Verdict::Unknown => return false,
+        }
     }
+    true
 }
 
-/// Checks a drive index. The drive fails if that is damaged: opening it again rebuilds it. Blocks.
-pub(super) fn of_drive(store: &Store, drive: &LocalDrive) {
-    if let Some(why) = check(store, drive, drive.shards().index(), SHARDS) {
-        drive.pool().health().fail(why);
+/// The same for a drive index. The drive fails if that is damaged: opening it again rebuilds it.
+pub(super) fn of_drive(store: &Store, drive: &LocalDrive) -> bool {
+    match check(store, drive, drive.shards().index(), SHARDS) {
+        Verdict::Intact => {}
+        Verdict::Damaged(why) => drive.pool().health().fail(why),
+        Verdict::Unknown => return false,
     }
+    true
 }
 
-/// Returns what to tell if the index is damaged.
-fn check(store: &Store, drive: &LocalDrive, index: &Index, name: &str) -> Option<String> {
+fn check(store: &Store, drive: &LocalDrive, index: &Index, name: &str) -> Verdict {
     let (fs, path) = (&drive.pool().world().file_system, drive.paths().index(name));
-    let (own, pool) = (store.clone(), Arc::clone(drive.pool()));
+    let (own, pool, space) = (store.clone(), Arc::clone(drive.pool()), Arc::clone(drive.pool()));
+    let goes_on = move || !own.is_closing() && !pool.has_failed();
     // The pages that it saves must not take the room of checkpoints.
-    let goes_on = move || !own.is_closing() && !pool.has_failed() && pool.can_checkpoint();
-    let error = index.check((fs, &path), goes_on).err()?;
+    let Err(error) = index.check((fs, &path), goes_on, move || space.can_checkpoint()) else {
+        return Verdict::Intact;
+    };
     let (index_file, why) = (path.display(), chain(&error));
     match error {
         OpenIndexError::Damaged(_) => index.condemn(),
         // The page is known, and its reads fail.
         OpenIndexError::Io(error) if error.kind() == io::ErrorKind::InvalidData => {}
-        OpenIndexError::Io(error) if error.kind() == io::ErrorKind::Interrupted => return None,
+        OpenIndexError::Io(error) if error.kind() == io::ErrorKind::Interrupted => {
+            return Verdict::Unknown;
+        }
         _ => {
-            tracing::warn!(%index_file, why, "an index could not be checked; the scrub tries again");
-            return None;
+            tracing::warn!(%index_file, why, "an index could not be checked; this will be retried");
+            return Verdict::Unknown;
         }
     }
     tracing::error!(%index_file, why, "an index is damaged: check the drive");
-    Some(match set_aside(fs, &path) {
+    Verdict::Damaged(match set_aside(fs, &path) {
         Ok(_) if drive.pool().is_one_of_many() && name == SHARDS => {
             "its drive index is damaged, and will be rebuilt".to_owned()
         }

@@ -12,7 +12,7 @@ use super::error::OpenIndexError;
 use super::files::{replace, with_suffix};
 use super::mirror::Mirror;
 use super::open::{IndexOptions, check_file};
-use super::saved::SavedPages;
+use super::saved::{GoesOn, SavedPages};
 use super::shared::{Index, Phase, Snapshot};
 use crate::ports::{File, FileSystem};
 
@@ -21,26 +21,33 @@ const CACHE_BYTES: usize = 1 << 20;
 
 impl Index {
     /// Reads its whole file at `path` from the device, and verifies every page. Ends with an error
-    /// of the kind `Interrupted` when `goes_on` says no. Blocks.
+    /// of the kind `Interrupted` when `goes_on` says no, and with another one if a page has to be
+    /// saved while `has_room` says no. Blocks.
     pub(crate) fn check(
         &self,
         (fs, path): (&Arc<dyn FileSystem>, &Path),
         goes_on: impl Fn() -> bool + Send + Sync + 'static,
+        has_room: impl Fn() -> bool + Send + Sync + 'static,
     ) -> Result<(), OpenIndexError> {
-        let image = self.image(fs, &with_suffix(path, ".old.tmp"), Box::new(goes_on));
+        let path = with_suffix(path, ".old.tmp");
+        let file = replace(fs, &path).and_then(|file| fs.remove_file(&path).map(|()| file));
+        let image = self.image(file.ok(), Box::new(goes_on), Box::new(has_room));
         let options = IndexOptions { cache_bytes: CACHE_BYTES, ..self.options().clone() };
         check_file(Arc::new(image.map_err(OpenIndexError::Io)?), &options).map(drop)
     }
 
-    fn image(&self, fs: &Arc<dyn FileSystem>, path: &Path, goes_on: GoesOn) -> io::Result<Image> {
-        let file = replace(fs, path)?;
-        fs.remove_file(path)?;
+    fn image(
+        &self,
+        file: Option<Arc<dyn File>>,
+        goes_on: GoesOn,
+        has_room: GoesOn,
+    ) -> io::Result<Image> {
         let (mirror, _no_checkpoint) = (Arc::clone(self.mirror()), self.shared().store());
         if matches!(*self.shared().phase(), Phase::Failed | Phase::Closed) {
             return Err(io::Error::other("its last checkpoint has failed"));
         }
         mirror.drop_cache()?;
-        let saved = Arc::new(SavedPages::new(file, mirror.len()?));
+        let saved = Arc::new(SavedPages::new(file, has_room, mirror.len()?));
         mirror.save_in(&saved);
         Ok(Image { mirror, saved, goes_on })
     }
@@ -56,8 +63,6 @@ impl Index {
         shared.publish(&phase, |now| Snapshot::over(Base::damaged(&now.base), now));
     }
 }
-
-type GoesOn = Box<dyn Fn() -> bool + Send + Sync>;
 
 struct Image {
     mirror: Arc<Mirror>,

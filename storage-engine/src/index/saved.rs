@@ -11,19 +11,29 @@ use crate::sync::lock;
 
 const PAGE: u64 = PAGE_LEN as u64;
 
+/// Says whether something may go on.
+pub(super) type GoesOn = Box<dyn Fn() -> bool + Send + Sync>;
+
 /// Each lies at its own offset in a file that has holes elsewhere.
-#[derive(Debug)]
 pub(super) struct SavedPages {
-    file: Arc<dyn File>,
+    /// `None` if it could not be created. As long as no page changes, none is needed.
+    file: Option<Arc<dyn File>>,
+    has_room: GoesOn,
     /// The length of the image.
     pub(super) len: u64,
     /// `None` once one could not be saved: the image is lost, and the index goes on.
     pages: Mutex<Option<RoaringTreemap>>,
 }
 
+impl std::fmt::Debug for SavedPages {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.file.fmt(f)
+    }
+}
+
 impl SavedPages {
-    pub(super) fn new(file: Arc<dyn File>, len: u64) -> Self {
-        Self { file, len, pages: Mutex::new(Some(RoaringTreemap::new())) }
+    pub(super) fn new(file: Option<Arc<dyn File>>, has_room: GoesOn, len: u64) -> Self {
+        Self { file, has_room, len, pages: Mutex::new(Some(RoaringTreemap::new())) }
     }
 
     /// Saves the pages of a range that is about to change.
@@ -36,8 +46,9 @@ impl SavedPages {
         let Some(pages) = &mut *guard else { return };
         let all = offset / PAGE..offset.saturating_add(len).min(self.len).div_ceil(PAGE);
         let saved = all.filter(|page| pages.insert(*page)).try_for_each(|page| {
+            let file = self.file.as_ref().filter(|_| (self.has_room)());
             read(&mut bytes, page * PAGE)?;
-            self.file.write_all_at(&mut [IoSlice::new(&bytes)], page * PAGE)
+            file.ok_or(io::ErrorKind::StorageFull)?.write_all_at(&mut [IoSlice::new(&bytes)], page * PAGE)
         });
         if saved.is_err() {
             *guard = None;
@@ -57,8 +68,8 @@ impl SavedPages {
         while !buffer.is_empty() {
             let left = usize::try_from(PAGE - offset % PAGE).unwrap_or(PAGE_LEN);
             let (piece, rest) = buffer.split_at_mut(left.min(buffer.len()));
-            let file = if pages.contains(offset / PAGE) { &*self.file } else { index };
-            file.read_exact_at(piece, offset)?;
+            let saved = self.file.as_deref().filter(|_| pages.contains(offset / PAGE));
+            saved.unwrap_or(index).read_exact_at(piece, offset)?;
             (buffer, offset) = (rest, offset + piece.len() as u64);
         }
         Ok(())

@@ -29,7 +29,7 @@ fn checkpoints_meanwhile_do_not_disturb_a_check() {
         }
         true
     };
-    index.check((&fs, path()), before_each_read).expect("it is intact");
+    index.check((&fs, path()), before_each_read, || true).expect("it is intact");
     assert_eq!(index.status().checkpointed, at(11));
     assert_eq!(fs.list_dir(Path::new("idx")).expect("listed"), ["group-1"]);
 }
@@ -45,9 +45,10 @@ fn rot_from_before_it_was_opened_is_found() {
         bytes[at] ^= 1;
     });
     let (index, _) = open(&fs);
-    let stopped = index.check((&fs, path()), || false);
+    let stopped = index.check((&fs, path()), || false, || true);
     assert!(matches!(stopped, Err(OpenIndexError::Io(_))), "{stopped:?}");
-    assert!(matches!(index.check((&fs, path()), || true), Err(OpenIndexError::Damaged(_))));
+    let without_room = index.check((&fs, path()), || true, || false);
+    assert!(matches!(without_room, Err(OpenIndexError::Damaged(_))), "{without_room:?}");
     index.condemn();
     assert!(matches!(index.view().get(OBJECTS, &[0, 0]), Err(IndexError::Damaged)));
 }

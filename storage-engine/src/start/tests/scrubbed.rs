@@ -114,15 +114,7 @@ fn rot_in_a_long_index_is_found_after_the_start_and_mended_by_the_next_one() {
     for is_before_start in [true, false] {
         let world = TestWorld::new();
         world.runtime.run(close(&filled(&world))).expect("it closes");
-        let rot = || {
-            let is_index = |path: &PathBuf| path.to_string_lossy().contains("idx/group-");
-            for path in world.disk.names().into_iter().filter(is_index) {
-                world.disk.change(&path, |bytes| {
-                    let keys = (0..bytes.len()).filter(|at| bytes[*at..].starts_with(b"key-7"));
-                    keys.collect::<Vec<_>>().into_iter().for_each(|at| bytes[at + 4] = b'6');
-                });
-            }
-        };
+        let rot = || rot_key_7(&world);
         let start = || {
             let limits = Limits { fragment_max: 8 << 10, index_check_max: 0, ..small_limits() };
             let opened = world.runtime.run(open(engine_config(limits), world.ports.clone()));
@@ -147,6 +139,31 @@ fn rot_in_a_long_index_is_found_after_the_start_and_mended_by_the_next_one() {
         let (store, report) = start();
         assert_eq!(report.rebuilt_indexes.len(), 1);
         (6..8).for_each(|number| assert_eq!(read(&world, &store, number), content(number)));
+    }
+}
+
+#[test]
+fn a_full_drive_does_not_pass_for_a_check_of_a_long_index() {
+    let world = TestWorld::new();
+    world.runtime.run(close(&filled(&world))).expect("it closes");
+    rot_key_7(&world);
+    let limits = Limits { fragment_max: 8 << 10, index_check_max: 0, ..small_limits() };
+    world.disk.set_capacity(world.disk.used());
+    let opened = world.runtime.run(open(engine_config(limits), world.ports.clone()));
+    let (store, _) = opened.expect("it opens");
+    world.runtime.run_for(Duration::from_secs(30));
+    let failure = crate::status::failure(&store).expect("the rot was found");
+    assert!(failure.why.contains("is damaged"), "{failure:?}");
+}
+
+/// Turns `key-7` into `key-6` in the indexes of the groups.
+fn rot_key_7(world: &TestWorld) {
+    let is_index = |path: &PathBuf| path.to_string_lossy().contains("idx/group-");
+    for path in world.disk.names().into_iter().filter(is_index) {
+        world.disk.change(&path, |bytes| {
+            let keys = (0..bytes.len()).filter(|at| bytes[*at..].starts_with(b"key-7"));
+            keys.collect::<Vec<_>>().into_iter().for_each(|at| bytes[at + 4] = b'6');
+        });
     }
 }
 
