@@ -117,6 +117,8 @@ pub enum Place {
     WriteBatch,
     /// The audit is trimmed.
     TrimAudit,
+    /// A client changes several objects in one commit, from its first staged byte to its answer.
+    Commit,
     /// A backup writes to its target.
     Backup,
     /// A backup is restored: into an empty folder, or a bucket into a running store.
@@ -129,7 +131,7 @@ pub enum Place {
 
 impl Place {
     /// Every place, the widest last.
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 18] = [
         Self::FirstStart,
         Self::Segment,
         Self::Recycling,
@@ -143,6 +145,7 @@ impl Place {
         Self::DropPrefix,
         Self::WriteBatch,
         Self::TrimAudit,
+        Self::Commit,
         Self::Backup,
         Self::Restore,
         Self::Recovery,
@@ -166,6 +169,7 @@ impl Place {
             Self::DropPrefix => "drop-prefix",
             Self::WriteBatch => "write-batch",
             Self::TrimAudit => "trim-audit",
+            Self::Commit => "commit",
             Self::Backup => "backup",
             Self::Restore => "restore",
             Self::Recovery => "recovery",
@@ -205,6 +209,7 @@ impl Place {
             Self::DropPrefix => serving && moment.is_during(Activity::DropPrefix),
             Self::WriteBatch => serving && moment.is_during(Activity::WriteBatch),
             Self::TrimAudit => serving && moment.is_during(Activity::TrimAudit),
+            Self::Commit => serving && moment.is_during(Activity::Commit),
             Self::Segment => {
                 let made = !matches!(op.kind, OpKind::Write | OpKind::Sync);
                 let begins =

@@ -13,7 +13,7 @@ pub const SEEDS_MAX: u64 = 200;
 const TRIALS: u64 = 5;
 
 /// The bugs that show with one drive.
-pub const BUGS: [PlantedBug; 13] = [
+pub const BUGS: [PlantedBug; 14] = [
     PlantedBug::SkippedFlush,
     PlantedBug::UnsyncedSegmentHeader,
     PlantedBug::TailPageRewritten,
@@ -26,6 +26,7 @@ pub const BUGS: [PlantedBug; 13] = [
     PlantedBug::SweepBeyondDrop,
     PlantedBug::DropBeyondMoment,
     PlantedBug::EntryWithoutChange,
+    PlantedBug::HalfCommitted,
     PlantedBug::RecycleUnderBackup,
 ];
 

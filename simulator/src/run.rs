@@ -255,15 +255,7 @@ impl Run {
             failure: None,
         };
         let mut limits = Self::limits(&mut rng, options);
-        let kind = if options.rot {
-            Kind::Plain
-        } else if options.places.iter().any(|place| place.needs_parts()) {
-            Kind::Parts
-        } else if options.places.iter().any(|place| place.needs_documents()) {
-            Kind::Documents
-        } else {
-            Kind::Any
-        };
+        let kind = Self::kind(seed, options);
         let wanted = options.places.iter().any(|place| place.needs_backups());
         let backs_up = !options.rot && (wanted || (options.places.is_empty() && seed % 8 == 7));
         let fails_flushes = !options.rot && options.places.is_empty() && !backs_up && seed % 5 == 1;
@@ -295,6 +287,21 @@ impl Run {
             stopped_by: Fault::PowerCut,
             report,
             rng,
+        }
+    }
+
+    fn kind(seed: u64, options: &RunOptions) -> Kind {
+        let places = &options.places;
+        if options.rot {
+            Kind::Plain
+        } else if places == &[Place::Commit] || (places.is_empty() && seed % 10 == 4) {
+            Kind::Commits
+        } else if places.iter().any(|place| place.needs_parts()) {
+            Kind::Parts
+        } else if places.iter().any(|place| place.needs_documents()) {
+            Kind::Documents
+        } else {
+            Kind::Any
         }
     }
 
@@ -562,9 +569,11 @@ impl Run {
         if self.fails_flushes {
             return self.aim(Place::Upload, Fault::SyncError);
         }
+        let commits = self.session.lock().profile.commits();
         let serving = |place: &Place| match place {
             Place::FirstStart | Place::Recovery | Place::Restore => false,
             Place::Backup => self.backups.is_some(),
+            Place::Commit => commits || !self.places.is_empty(),
             _ => true,
         };
         let mut places: Vec<_> = self.places.iter().copied().filter(serving).collect();

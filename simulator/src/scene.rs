@@ -33,6 +33,8 @@ pub(crate) enum Activity {
     WriteBatch,
     /// Trimming the audit, up to the answer.
     TrimAudit,
+    /// Staging bodies and changing several objects in one commit, up to the answer.
+    Commit,
 }
 
 /// State that executor, disk and workload share.
@@ -45,7 +47,7 @@ struct State {
     phase: Phase,
     task: &'static str,
     note: &'static str,
-    under_way: [usize; 6],
+    under_way: [usize; 7],
     hash: u64,
     events: u64,
     printing: bool,
@@ -65,7 +67,7 @@ pub(crate) struct Moment {
     pub(crate) phase: Phase,
     pub(crate) task: &'static str,
     pub(crate) note: &'static str,
-    under_way: [usize; 6],
+    under_way: [usize; 7],
 }
 
 impl Moment {

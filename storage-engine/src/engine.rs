@@ -14,6 +14,7 @@ use crate::bucket::{
     BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
     ListBuckets, SweepProgress, Versioning,
 };
+use crate::changes::{self, Change, CommitError, Staged};
 use crate::documents::{Document, DocumentError, PutDocument};
 use crate::feed::{Event, FeedError};
 use crate::metadata::MetadataError;
@@ -66,8 +67,8 @@ impl Engine {
         Self { store: self.store.asked_by(asker) }
     }
 
-    /// The same engine, for one call that changes a bucket or documents. The entry is committed
-    /// with the change: after any crash there are both, or neither.
+    /// The same engine, for one call that changes a bucket, documents or several objects. The entry
+    /// is committed with the change: after any crash there are both, or neither.
     #[must_use]
     pub fn audited(&self, entry: AuditEntry) -> Self {
         Self { store: self.store.audited(entry) }
@@ -279,6 +280,25 @@ impl Engine {
         body: Pin<&mut (dyn Body + '_)>,
     ) -> Result<PutDone, ObjectError> {
         object::put::put(&self.store, put, body).await
+    }
+
+    /// Receives a body for a commit to this bucket, before its key is known.
+    pub async fn stage(
+        &self,
+        bucket: &BucketRef,
+        length: Option<u64>,
+        body: Pin<&mut (dyn Body + '_)>,
+    ) -> Result<Staged, ObjectError> {
+        changes::stage(&self.store, bucket, length, body).await
+    }
+
+    /// Makes all of these changes, in their order, or none. When this returns, they are durable.
+    pub async fn commit_changes(
+        &self,
+        bucket: &BucketRef,
+        changes: Vec<Change>,
+    ) -> Result<(), CommitError> {
+        changes::commit(&self.store, bucket, changes).await
     }
 
     /// Finds a version and opens its bytes.

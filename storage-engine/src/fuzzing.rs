@@ -78,8 +78,14 @@ fn touched_by(command: Command) -> Touched {
         | Command::CloseFeed { .. } => Touched::Nothing,
         Command::PutDocument { kind, name, .. } => Touched::Documents(vec![(kind, name)]),
         Command::WriteBatch(writes) => {
-            let named = |Write::Document(document)| (document.kind, document.name);
-            Touched::Documents(writes.into_iter().map(named).collect())
+            if let Some(bucket) = writes.iter().find_map(Write::adds_to) {
+                return Touched::Bucket(bucket);
+            }
+            let named = |write| match write {
+                Write::Document(document) => Some((document.kind, document.name)),
+                _ => None,
+            };
+            Touched::Documents(writes.into_iter().filter_map(named).collect())
         }
     }
 }

@@ -13,6 +13,7 @@ pub mod audit;
 mod background;
 pub mod backup;
 pub mod bucket;
+pub mod changes;
 mod check;
 mod commit;
 mod damage;

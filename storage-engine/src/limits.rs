@@ -193,6 +193,12 @@ impl Limits {
         self.fragment_max.max(part.min(BLOCK_LEN))
     }
 
+    /// The most bytes that one command may take in the log, with its small objects.
+    pub(crate) fn command_max(&self) -> usize {
+        let room = usize::try_from(self.segment_len).unwrap_or(usize::MAX);
+        room.saturating_sub(self.log_batch_max + SEGMENT_HEADS).min(1 << 20)
+    }
+
     /// File system space that is reserved for the work that frees space: a checkpoint and a dump of
     /// each index.
     pub(crate) fn reserve_bytes(&self) -> u64 {

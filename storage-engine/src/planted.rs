@@ -30,6 +30,8 @@ pub enum PlantedBug {
     DropBeyondMoment,
     /// The entry of the audit is stored although its command was refused.
     EntryWithoutChange,
+    /// The changes of a commit that come before a refused one are kept.
+    HalfCommitted,
     /// Extents are collected although a running backup has not copied them yet.
     RecycleUnderBackup,
     /// The log answers as soon as one of its copies is flushed.

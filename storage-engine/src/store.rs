@@ -228,12 +228,17 @@ impl Store {
     pub(crate) async fn commit(
         &self,
         group: GroupId,
-        mut command: Command,
+        command: Command,
     ) -> Result<Outcome, MetadataError> {
-        if let Some(entry) = self.entry.as_deref() {
-            command = Command::Audited(entry.clone(), Box::new(command));
+        self.propose(group, self.with_entry(command)).await
+    }
+
+    /// The command with the entry of the audit that it has to carry, if there is one.
+    pub(crate) fn with_entry(&self, command: Command) -> Command {
+        match self.entry.as_deref() {
+            Some(entry) => Command::Audited(entry.clone(), Box::new(command)),
+            None => command,
         }
-        self.propose(group, command).await
     }
 
     /// Logs a command and waits until it is durable and applied.
@@ -242,21 +247,22 @@ impl Store {
         group: GroupId,
         command: Command,
     ) -> Result<Outcome, MetadataError> {
-        self.propose_with(group, command, None).await
+        self.propose_with(group, command, Vec::new()).await
     }
 
-    /// The same, with the bytes of a small object, which are written in the same flush.
+    /// The same, with the bytes of small objects, which are written in the same flush.
     pub(crate) async fn propose_with(
         &self,
         group: GroupId,
         command: Command,
-        small: Option<SmallShard>,
+        small: Vec<SmallShard>,
     ) -> Result<Outcome, MetadataError> {
         if self.is_closing() {
             return Err(MetadataError::Unavailable);
         }
-        if self.is_urgent && small.is_none() {
-            return Ok(self.local().log.propose_urgent(group, command, self.asker).await?.outcome);
+        if self.is_urgent {
+            let proposed = self.local().log.propose_urgent(group, command, small, self.asker);
+            return Ok(proposed.await?.outcome);
         }
         Ok(self.shared.log.propose(group, command, small, self.asker).await?.outcome)
     }
@@ -264,7 +270,7 @@ impl Store {
     /// Fails if the drive is full or has failed. This refuses an upload before its body is
     /// received.
     pub(crate) fn refuse_if_full(&self) -> Result<(), MetadataError> {
-        Ok(self.shared.extents.admit()?)
+        if self.is_urgent { Ok(()) } else { Ok(self.shared.extents.admit()?) }
     }
 
     pub(crate) async fn sleep(&self, duration: Duration) {

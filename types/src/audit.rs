@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub enum AuditTopic {
     /// Users, groups, policies and access keys.
     Identity,
-    /// Buckets, and who may use them.
+    /// Buckets and repositories, and who may use them.
     Buckets,
     /// The settings of the server.
     Settings,
@@ -17,16 +17,24 @@ pub enum AuditTopic {
     Sessions,
     /// Requests that were refused.
     Refusals,
+    /// What was published, yanked, deleted and brought back.
+    Packages,
 }
 
 impl AuditTopic {
     /// All of them.
-    pub const ALL: [Self; 5] =
-        [Self::Identity, Self::Buckets, Self::Settings, Self::Sessions, Self::Refusals];
+    pub const ALL: [Self; 6] = [
+        Self::Identity,
+        Self::Buckets,
+        Self::Settings,
+        Self::Sessions,
+        Self::Refusals,
+        Self::Packages,
+    ];
 
     /// Its name in queries and on the command line.
     pub const fn as_str(self) -> &'static str {
-        ["identity", "buckets", "settings", "sessions", "refusals"][self as usize]
+        ["identity", "buckets", "settings", "sessions", "refusals", "packages"][self as usize]
     }
 
     /// The topic of this name.

@@ -12,6 +12,7 @@ mod id;
 mod name;
 mod nearest;
 mod network;
+mod package;
 mod rand;
 pub mod telemetry;
 mod user;
@@ -28,5 +29,6 @@ pub use id::{
 pub use name::{BucketName, InvalidBucketName, InvalidObjectKey, ObjectKey};
 pub use nearest::nearest;
 pub use network::Network;
+pub use package::PackageFormat;
 pub use rand::Rand;
-pub use user::{GroupName, InvalidText, PolicyName, SessionId, UserId, UserName};
+pub use user::{GroupName, InvalidText, PolicyName, RepositoryName, SessionId, UserId, UserName};

@@ -1,4 +1,4 @@
-//! Users, groups, policies and sessions: texts that are checked when they are parsed.
+//! Users, groups, policies, sessions and repositories: texts that are checked when they are parsed.
 
 use std::fmt;
 
@@ -65,6 +65,16 @@ fn is_name(text: &str, longest: usize) -> bool {
     (1..=longest).contains(&text.len()) && text.chars().all(allowed)
 }
 
+checked_text!(
+    /// The name of a repository of packages. It can stand in a path and in the name of an image.
+    RepositoryName,
+    |text| {
+        let allowed = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-';
+        let begins = text.starts_with(|c: char| c.is_ascii_lowercase());
+        text.len() <= 63 && begins && !text.ends_with('-') && text.bytes().all(allowed)
+    },
+    "a repository name has 1 to 63 of a-z 0-9 -, begins with a letter and does not end with -"
+);
 checked_text!(
     /// The name of a user, as IAM allows it.
     UserName,

@@ -33,6 +33,8 @@ pub(crate) enum DocumentReply {
     Written(u64),
     /// The document has this revision; 0 if it does not exist.
     Conflict(u64),
+    /// The document has another revision than expected; which one is not told.
+    Unmet,
     /// The revision and the bytes, if the document exists.
     Found(Option<(u64, Vec<u8>)>),
     /// It differs from its twin, or from its newest entry of the audit. No model answers this.
@@ -148,7 +150,8 @@ impl Machine for DocumentMachine {
                 state.bind(id, *revision)
             }
             (DocumentOutcome::Removed, DocumentReply::Written(0))
-            | (DocumentOutcome::Conflict(None), DocumentReply::Conflict(0)) => Ok(()),
+            | (DocumentOutcome::Conflict(None), DocumentReply::Conflict(0))
+            | (DocumentOutcome::Conflict(_), DocumentReply::Unmet) => Ok(()),
             (DocumentOutcome::Conflict(Some(by)), DocumentReply::Conflict(revision)) => {
                 state.bind(*by, *revision)
             }

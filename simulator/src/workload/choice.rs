@@ -7,6 +7,7 @@ use coffer_storage_engine::object::VersionId;
 use coffer_storage_engine::object::get::ByteRange;
 
 use super::body::Ending;
+use super::bundles::BUNDLES;
 use super::choose_parts::Copying;
 use super::session::Session;
 use crate::model::{
@@ -50,13 +51,14 @@ impl Profile {
             Kind::Any | Kind::Plain => weights[OF_PLAIN..].fill(0),
             // Few runs would complete an upload or drop a prefix often enough to be struck there.
             Kind::Parts => OF_PARTS.into_iter().for_each(|at| weights[at] *= 4),
-            Kind::Documents => weights[OF_DOCUMENTS] *= 20,
+            Kind::Documents | Kind::Commits => weights[OF_DOCUMENTS] *= 20,
         }
         Self {
             clients: 1 + rng.index(4),
             buckets: &BUCKETS[..=rng.index(BUCKETS.len())],
             documents: match kind {
                 Kind::Documents => &DOCUMENTS,
+                Kind::Commits => &BUNDLES,
                 _ => &DOCUMENTS[..rng.index(DOCUMENTS.len() + 1)],
             },
             keys,
@@ -64,6 +66,11 @@ impl Profile {
             weights,
             think_micros: *rng.pick(&[0, 0, 100, 1_000, 10_000, 1_500_000]),
         }
+    }
+
+    /// Whether clients change several objects in one commit.
+    pub(crate) fn commits(&self) -> bool {
+        self.documents == BUNDLES
     }
 }
 
@@ -77,6 +84,8 @@ pub(crate) enum Kind {
     Parts,
     /// All of them, and many changes of documents.
     Documents,
+    /// All of them, and many commits of several objects.
+    Commits,
 }
 
 /// How many weights there are. The first [`OF_PLAIN`] of them are used in runs of [`Kind::Plain`].

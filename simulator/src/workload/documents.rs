@@ -7,6 +7,7 @@ use coffer_storage_engine::audit::{AuditEntry, Retention, Trail};
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use zeroize::Zeroizing;
 
+use super::bundles::BUNDLES;
 use super::choice::{DOCUMENTS, SECRET};
 use super::client::{Client, OWNER, metadata_failure};
 use super::session::Answer;
@@ -25,7 +26,11 @@ impl Client {
     /// Calls the engine, and has the answer judged.
     pub(crate) async fn on_document(&self, name: Name, action: DocumentAction) {
         let id = self.session.lock().call_document(name, action.clone());
-        let answer = self.ask_document(name, &action).await;
+        let answer = if BUNDLES.contains(&name) {
+            self.ask_bundle(name.1, id, &action).await
+        } else {
+            self.ask_document(name, &action).await
+        };
         if self.watch.is_over() {
             return;
         }
@@ -43,7 +48,7 @@ impl Client {
         }
     }
 
-    async fn during<T>(&self, activity: Activity, call: impl Future<Output = T>) -> T {
+    pub(super) async fn during<T>(&self, activity: Activity, call: impl Future<Output = T>) -> T {
         self.watch.begins(activity);
         let answer = call.await;
         if !self.watch.is_over() {

@@ -3,6 +3,7 @@
 
 mod backups;
 pub(crate) mod body;
+mod bundles;
 mod choice;
 mod choose_parts;
 mod client;

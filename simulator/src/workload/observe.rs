@@ -166,6 +166,8 @@ fn totals(client: &Client) {
             dropped += bucket.dropped().objects;
         }
     }
+    let bundles = client.bundle_stats();
+    objects += bundles.map_or(0, |stats| stats.objects);
     let list = ListBuckets { owner: OWNER, prefix: String::new(), after: None, limit: 1_000 };
     match client.engine.list_buckets(&list) {
         Ok(page) => {
@@ -179,7 +181,7 @@ fn totals(client: &Client) {
     match client.engine.status() {
         Ok(status) => {
             let is_right = (objects..=objects + dropped).contains(&status.totals.objects);
-            if status.buckets != wanted.len() as u64 || !is_right {
+            if status.buckets != wanted.len() as u64 + u64::from(bundles.is_some()) || !is_right {
                 let (buckets, totals) = (status.buckets, status.totals);
                 session.violated(format!(
                     "the totals are {buckets} buckets, {totals:?}, not {} and {objects} objects",

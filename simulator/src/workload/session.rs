@@ -91,7 +91,7 @@ impl SessionHandle {
             bucket_ids: BTreeSet::new(),
             moments: BTreeMap::new(),
             last_op: 0,
-            feed: (kind != Kind::Plain && has_feed).then(FeedLog::default),
+            feed: (!matches!(kind, Kind::Plain | Kind::Commits) && has_feed).then(FeedLog::default),
             completing: CompletingRules {
                 part_min: limits.part_min,
                 may_forget: limits.remember_completion < Duration::from_hours(1),

@@ -14,6 +14,7 @@ const WAITS: (u64, Duration) = (400, Duration::from_millis(250));
 /// Waits until everything that was dropped is swept and its space is free. Then the counters must
 /// be exact.
 pub(crate) async fn settle_space(client: &Client) {
+    client.abort_bundle_uploads().await;
     let mut found = String::new();
     for _ in 0..WAITS.0 {
         match still_held(client) {
@@ -40,7 +41,8 @@ fn still_held(client: &Client) -> Option<String> {
             return Some(format!("{sweeps:?}"));
         }
     }
-    let wanted: u64 = wanted.values().sum();
+    // No two objects of the bundles share their bytes.
+    let wanted = wanted.values().sum::<u64>() + client.bundle_stats().map_or(0, |it| it.bytes);
     match client.engine.status() {
         Ok(status) if status.live_bytes == wanted => None,
         Ok(status) => Some(format!("{} live bytes where {wanted} are used", status.live_bytes)),

@@ -224,7 +224,7 @@ impl Restorer<'_> {
             Ok(applied.outcome.took_effect().then_some(VersionSeq(applied.index)))
         };
         if row.delete_marker {
-            return commit(Restored::Marker(bucket, key.clone()), None).await;
+            return commit(Restored::Marker(bucket, key.clone()), Vec::new()).await;
         }
         let VersionRow { size, etag, headers, user_metadata, checksums, class, .. } = row.clone();
         let Some(parts) = &row.parts else {
@@ -247,13 +247,14 @@ impl Restorer<'_> {
         };
         let begin =
             NewUpload { bucket, key: key.clone(), headers, user_metadata, checksum: None, class };
-        let upload = UploadId(self.propose(Command::BeginUpload(begin), None).await?.index);
+        let upload = UploadId(self.propose(Command::BeginUpload(begin), Vec::new()).await?.index);
         let added = match self.parts(key, upload, row, parts).await {
-            Ok(completion) => commit(Restored::Parts(completion), None).await,
+            Ok(completion) => commit(Restored::Parts(completion), Vec::new()).await,
             Err(error) => Err(error),
         };
         if !matches!(added, Ok(Some(_))) {
-            self.propose(Command::AbortUpload { bucket, key: key.clone(), upload }, None).await?;
+            self.propose(Command::AbortUpload { bucket, key: key.clone(), upload }, Vec::new())
+                .await?;
         }
         added
     }
@@ -327,7 +328,7 @@ impl Restorer<'_> {
     async fn propose(
         &self,
         command: Command,
-        small: Option<SmallShard>,
+        small: Vec<SmallShard>,
     ) -> Result<Applied, BackupError> {
         let applied =
             self.store.log().propose(self.into.group, command, small, Asker::default()).await?;

@@ -52,7 +52,7 @@ fn filled(documents: u64) -> (TestWorld, Vec<ExtentId>) {
             sealed: false,
             bytes: Some(vec![7; 100]),
         };
-        let done = world.runtime.run(store.propose_with(GroupId::SYSTEM, document, Some(small)));
+        let done = world.runtime.run(store.propose_with(GroupId::SYSTEM, document, vec![small]));
         done.expect("applied");
         extents.push(extent);
     }

@@ -106,22 +106,28 @@ impl Applier for LogApplier {
     }
 
     fn place(proposal: &mut Proposal<Ticket>, drives: &[Slot]) {
-        let Some(shard) = &proposal.shard else { return };
-        let command = &mut proposal.ticket.command;
-        let own = command.new_extents().iter_mut().find(|new| new.id == shard.extent);
-        if let Some(own) = own.filter(|own| own.drives != drives) {
-            own.drives = drives.to_vec();
+        if proposal.shards.is_empty() {
+            return;
+        }
+        let (command, mut has_changed) = (&mut proposal.ticket.command, false);
+        command.each_new_extent(&mut |new| {
+            if new.drives != drives && proposal.shards.iter().any(|it| it.extent == new.id) {
+                (new.drives, has_changed) = (drives.to_vec(), true);
+            }
+        });
+        if has_changed {
             proposal.body = command.encode().into();
         }
     }
 
     fn apply(&mut self, mut batch: FlushedBatch<Ticket>) {
         let outcomes = lock(&self.machines).apply(&batch, |batch| {
-            let shards: Vec<_> = batch.commands.iter().filter_map(|it| it.shard.clone()).collect();
+            let shards: Vec<_> = batch.commands.iter().flat_map(|it| &it.shards).cloned().collect();
             self.insert_shards(batch.end, (&batch.files, &shards), ShardIndex::insert)
         });
-        let new = batch.commands.iter_mut().flat_map(|it| it.ticket.command.new_extents());
-        new.for_each(|extent| self.extents.committed(extent.id));
+        for flushed in &mut batch.commands {
+            flushed.ticket.command.each_new_extent(&mut |new| self.extents.committed(new.id));
+        }
         answer(batch, outcomes);
     }
 
@@ -233,10 +239,11 @@ impl LocalLog {
         &self,
         group: GroupId,
         command: Command,
+        small: Vec<SmallShard>,
         asker: Asker,
     ) -> BoxFuture<'_, Result<Applied, MetadataError>> {
         let body = command.encode().into();
-        Box::pin(self.log(group, command, (body, WriteClass::Reserve), None, asker))
+        Box::pin(self.log(group, command, (body, WriteClass::Reserve), small, asker))
     }
 
     /// Logs a command, whose encoding is `body`, and waits until it is applied.
@@ -245,7 +252,7 @@ impl LocalLog {
         group: GroupId,
         command: Command,
         (body, class): (Bytes, WriteClass),
-        small: Option<SmallShard>,
+        small: Vec<SmallShard>,
         asker: Asker,
     ) -> Result<Applied, MetadataError> {
         if let Some(failure) = self.checkpoints.failure.get() {
@@ -254,8 +261,9 @@ impl LocalLog {
         self.checkpoints.wait_for_room().await;
         let (reply, answer) = oneshot::channel();
         let header = self.header(asker);
+        let placeholders = command.placeholders();
         let ticket = Ticket { command, reply };
-        let proposal = Proposal { group, header, body, shard: small, class, ticket };
+        let proposal = Proposal { group, header, body, shards: small, placeholders, class, ticket };
         self.handle.propose(proposal).await?;
         answer.await.unwrap_or(Err(MetadataError::Unavailable))
     }
@@ -276,7 +284,7 @@ impl MetadataLog for LocalLog {
         &self,
         group: GroupId,
         command: Command,
-        small: Option<SmallShard>,
+        small: Vec<SmallShard>,
         asker: Asker,
     ) -> BoxFuture<'_, Result<Applied, MetadataError>> {
         Box::pin(async move {
@@ -297,7 +305,7 @@ impl MetadataLog for LocalLog {
                 && let Ok(again) = Command::decode(&body)
             {
                 self.runtime.sleep(TRY_EVERY).await;
-                answer = self.log(group, again, (body.clone(), class), None, asker).await;
+                answer = self.log(group, again, (body.clone(), class), Vec::new(), asker).await;
             }
             answer
         })

@@ -78,7 +78,7 @@ pub(crate) fn open_with(system: &IndexView, sealer: &Sealer) -> Result<bool, Met
 pub(crate) async fn put(store: &Store, puts: &[PutDocument]) -> Result<u64, DocumentError> {
     let writes = puts.iter().map(|put| Write::Document(sealed(store, put))).collect();
     match store.commit(GroupId::SYSTEM, Command::WriteBatch(writes)).await? {
-        Outcome::Document { revision } => Ok(revision),
+        Outcome::Batch { revision } => Ok(revision),
         Outcome::DocumentConflict { write, actual } => {
             let put = &puts[write];
             let (name, expected) = (put.name.clone(), put.expected_revision.unwrap_or_default());

@@ -45,10 +45,12 @@ const ROSTER_MAX: usize = 4096;
 const AUDIT: u64 = 1 << 0;
 /// The log may hold versions that were restored from a backup.
 const RESTORE: u64 = 1 << 1;
+/// The log may hold commands that change several objects, and their placeholders.
+const CHANGES: u64 = 1 << 2;
 
 /// Incompatible feature bits that this program knows. A start sets all of them before it writes to
 /// the log, so whatever an older program could not read needs a bit here.
-pub const KNOWN_INCOMPATIBLE: u64 = AUDIT | RESTORE;
+pub const KNOWN_INCOMPATIBLE: u64 = AUDIT | RESTORE | CHANGES;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

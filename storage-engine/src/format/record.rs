@@ -59,10 +59,12 @@ pub enum RecordKind {
     GroupSet,
     /// The last record of a bulk segment.
     SegmentFooter,
+    /// No data: it takes an index in its group for the command that follows it in its batch.
+    Placeholder,
 }
 
 impl RecordKind {
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::Command,
         Self::Shard,
         Self::Fragment,
@@ -74,6 +76,7 @@ impl RecordKind {
         Self::Truncate,
         Self::GroupSet,
         Self::SegmentFooter,
+        Self::Placeholder,
     ];
 
     const fn code(self) -> u8 {
@@ -89,6 +92,7 @@ impl RecordKind {
             Self::Truncate => 9,
             Self::GroupSet => 10,
             Self::SegmentFooter => 11,
+            Self::Placeholder => 12,
         }
     }
 
@@ -328,7 +332,7 @@ mod tests {
             assert_eq!(RecordKind::from_code(code), Ok(kind));
         }
         assert!(RecordKind::from_code(0).is_err());
-        assert!(RecordKind::from_code(12).is_err());
+        assert!(RecordKind::from_code(13).is_err());
     }
 
     #[test]

@@ -48,7 +48,8 @@ impl SavedPages {
         let saved = all.filter(|page| pages.insert(*page)).try_for_each(|page| {
             let file = self.file.as_ref().filter(|_| (self.has_room)());
             read(&mut bytes, page * PAGE)?;
-            file.ok_or(io::ErrorKind::StorageFull)?.write_all_at(&mut [IoSlice::new(&bytes)], page * PAGE)
+            file.ok_or(io::ErrorKind::StorageFull)?
+                .write_all_at(&mut [IoSlice::new(&bytes)], page * PAGE)
         });
         if saved.is_err() {
             *guard = None;

@@ -71,8 +71,8 @@ impl IndexWriter {
 /// Changes that become visible together. One transaction holds a whole batch of commands, and each
 /// command sees the changes of earlier ones.
 ///
-/// A single command cannot be rolled back. [`Self::put`] and [`Self::remove`] only write to memory
-/// and cannot fail. If a read fails, drop the transaction: then none of its changes take effect.
+/// [`Self::put`] and [`Self::remove`] only write to memory and cannot fail. If a read fails, drop
+/// the transaction: then none of its changes take effect.
 #[derive(Debug)]
 pub struct Transaction<'w> {
     writer: &'w mut IndexWriter,
@@ -82,7 +82,21 @@ pub struct Transaction<'w> {
     working: Overlay,
 }
 
+/// The changes of a transaction up to some point.
+#[derive(Debug)]
+pub struct Savepoint(Overlay);
+
 impl Transaction<'_> {
+    /// A point to go back to. It shares all rows with the transaction.
+    pub fn savepoint(&self) -> Savepoint {
+        Savepoint(self.working.clone())
+    }
+
+    /// Undoes all changes since a savepoint of this transaction.
+    pub fn roll_back(&mut self, to: Savepoint) {
+        self.working = to.0;
+    }
+
     fn sources(&self) -> Sources<'_> {
         Sources { active: &self.working, ..Sources::of(&self.snapshot) }
     }

@@ -335,7 +335,7 @@ pub enum Command {
     /// Data group: everything below a prefix that is not newer than a position is deleted; its rows
     /// are removed in the background.
     DropUpTo(DropUpTo),
-    /// All of these writes, or none if a condition of one does not hold.
+    /// All of these writes, or none if one is refused. They take effect in their order.
     WriteBatch(Vec<Write>),
     /// Any group: the oldest entries of a trail of the audit are removed.
     TrimAudit {
@@ -416,22 +416,38 @@ impl Command {
             Self::BeginUpload(upload) => Some(upload.bucket),
             Self::CopyVersion(copy) => Some(copy.bucket),
             Self::RestoreVersion(restore) => Some(restore.version.place().0),
+            Self::WriteBatch(writes) => writes.iter().find_map(Write::adds_to),
             Self::Audited(_, command) => command.writes_to(),
             _ => None,
         }
     }
 
-    /// The extents to which the command gives their first row.
-    pub(crate) fn new_extents(&mut self) -> &mut [NewExtent] {
+    /// Visits the extents to which the command gives their first row.
+    pub(crate) fn each_new_extent(&mut self, visit: &mut dyn FnMut(&mut NewExtent)) {
         match self {
             Self::PutVersion(PutVersion { extents, .. })
-            | Self::PutPart(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
-            Self::RestoreVersion(restore) => match &mut restore.version {
-                Restored::Whole(put) => &mut put.extents,
-                _ => &mut [],
-            },
-            Self::Audited(_, command) => command.new_extents(),
-            _ => &mut [],
+            | Self::PutPart(NewPart { bytes: PartBytes::New(extents), .. }) => {
+                extents.iter_mut().for_each(visit);
+            }
+            Self::RestoreVersion(restore) => {
+                if let Restored::Whole(put) = &mut restore.version {
+                    put.extents.iter_mut().for_each(visit);
+                }
+            }
+            Self::WriteBatch(writes) => {
+                writes.iter_mut().flat_map(Write::new_extents_mut).for_each(visit);
+            }
+            Self::Audited(_, command) => command.each_new_extent(visit),
+            _ => {}
+        }
+    }
+
+    /// How many indices of the log it needs before its own.
+    pub(crate) fn placeholders(&self) -> usize {
+        match self {
+            Self::WriteBatch(writes) => Write::positions(writes).saturating_sub(1),
+            Self::Audited(_, command) => command.placeholders(),
+            _ => 0,
         }
     }
 
@@ -514,10 +530,17 @@ pub enum Outcome {
     PreconditionFailed(&'static str),
     /// A condition on an existing version found none.
     NothingToMatch,
-    /// Documents were written or removed.
-    Document {
-        /// The revision of those that were written; 0 if all were removed.
+    /// All writes of a batch were made.
+    Batch {
+        /// The revision of the documents that were written; 0 if it has only removed.
         revision: u64,
+    },
+    /// A write of a batch to an object was refused.
+    WriteRefused {
+        /// Its position in the batch.
+        write: usize,
+        /// What it would have been answered as a command of its own.
+        why: Box<Outcome>,
     },
     /// A document has another revision.
     DocumentConflict {
@@ -568,7 +591,7 @@ impl Outcome {
             Self::Done
             | Self::Named { .. }
             | Self::Put { .. }
-            | Self::Document { .. }
+            | Self::Batch { .. }
             | Self::UploadBegun { .. }
             | Self::PartPut { .. }
             | Self::Swept { .. }
@@ -580,6 +603,7 @@ impl Outcome {
             | Self::PreconditionFailed(_)
             | Self::NothingToMatch
             | Self::DocumentConflict { .. }
+            | Self::WriteRefused { .. }
             | Self::NoUpload
             | Self::UploadChanged
             | Self::SourceGone

@@ -11,6 +11,8 @@
 //! The contract, which [`crate::ports::suite::metadata_log`] checks:
 //! - A group's outcomes are those of its commands applied in the order of their indices, and every
 //!   index from the first to the last belongs to one entry.
+//! - A command that changes several objects gets as many consecutive indices. Its own is the last;
+//!   the entries before it are placeholders, which change nothing.
 //! - A command is answered only when it is durable and visible: the group's index shows its
 //!   changes, and a small object that was logged with it can be read.
 //! - A refusal by the state machine is an [`Outcome`] and takes an index. A proposal that fails is
@@ -30,7 +32,7 @@ use crate::ports::SmallShard;
 
 /// A log of commands, with the state machine that applies them.
 pub trait MetadataLog: Send + Sync + Debug + 'static {
-    /// Logs a command of a group, with the bytes of a small object in the same flush if there are
+    /// Logs a command of a group, with the bytes of small objects in the same flush if there are
     /// any, and waits until it is durable and applied. Also waits while the log or an index cannot
     /// keep up. `asker` is logged with the command, but does not affect what it does.
     ///
@@ -42,7 +44,7 @@ pub trait MetadataLog: Send + Sync + Debug + 'static {
         &self,
         group: GroupId,
         command: Command,
-        small: Option<SmallShard>,
+        small: Vec<SmallShard>,
         asker: Asker,
     ) -> BoxFuture<'_, Result<Applied, MetadataError>>;
 

@@ -3,7 +3,7 @@
 use coffer_types::{ChecksumValue, PartNumber};
 
 use super::composite::Composite;
-use super::{CompleteDone, CompleteUpload, ListedPart, UploadChecksum};
+use super::{CompleteDone, CompleteUpload, ListedPart, UploadChecksum, UploadRef};
 use crate::md5::Md5;
 use crate::metadata::command::{Command, Completion, Outcome};
 use crate::metadata::rows::{CompletionRow, PartRow, UploadRow};
@@ -48,6 +48,37 @@ pub(crate) async fn complete(
         }
     }
     Err(ObjectError::Conflict)
+}
+
+/// Builds the command that completes an upload with all the parts that it has now.
+pub(crate) fn plan_all(
+    store: &Store,
+    target: &Target,
+    upload: UploadRef,
+    size: u64,
+) -> Result<Completion, ObjectError> {
+    let row = query::upload(target.key(&upload.key), upload.upload)?;
+    let row = row.ok_or(ObjectError::NoSuchUpload)?;
+    let listed = |(number, row): (PartNumber, PartRow)| ListedPart {
+        number,
+        etag: row.etag.to_etag(),
+        checksums: row.checksums,
+    };
+    let parts = query::parts_after(&target.view, target.bucket, upload.upload.0, 0);
+    let parts: Vec<_> = parts.map(|part| part.map(listed)).collect::<Result<_, _>>()?;
+    check_order(&parts)?;
+    let (checksum, checksum_kind, condition) = Default::default();
+    let size = Some(size);
+    let complete = CompleteUpload {
+        upload,
+        parts,
+        size,
+        checksum,
+        checksum_kind,
+        small_parts: true,
+        condition,
+    };
+    plan(store, target, &complete, &row, list_digest(&complete.parts))
 }
 
 fn check_order(parts: &[ListedPart]) -> Result<(), ObjectError> {

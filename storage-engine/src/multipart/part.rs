@@ -107,7 +107,7 @@ async fn commit(
     open: Open,
     upload: &UploadRef,
     part: NewPart,
-    small: Option<SmallShard>,
+    small: Vec<SmallShard>,
 ) -> Result<Option<PartDone>, ObjectError> {
     let (etag, size, checksums) = (part.etag.to_etag(), part.size, part.checksums.clone());
     match store.propose_with(open.group, Command::PutPart(part), small).await? {
@@ -158,7 +158,7 @@ async fn try_copy(
         };
         let bytes = PartBytes::Copied { source: version, first };
         let part = new_part(open, &copy.upload, copy.number, len, verified, bytes);
-        commit(store, open, &copy.upload, part, None).await?
+        commit(store, open, &copy.upload, part, Vec::new()).await?
     } else {
         let body = pin!(source.open(store, &runs, algorithms).await?);
         let taken = intake::take(store, open.group, Some(len), body).await.map_err(from_source)?;

@@ -28,8 +28,26 @@ pub(crate) struct Taken {
     pub(crate) size: u64,
     pub(crate) verified: Verified,
     pub(crate) extents: Vec<NewExtent>,
-    pub(crate) small: Option<SmallShard>,
+    pub(crate) small: Vec<SmallShard>,
     pub(crate) written: Written,
+}
+
+impl Taken {
+    /// Writes a small body as if it were a large one: there is no room for it in the log.
+    pub(crate) async fn spill(
+        &mut self,
+        store: &Store,
+        group: GroupId,
+    ) -> Result<(), MetadataError> {
+        let Some(SmallShard { mut bytes, .. }) = self.small.pop() else { return Ok(()) };
+        let mut writer = store.extents().writer(group);
+        while !bytes.is_empty() {
+            let fragment = bytes.split_to(bytes.len().min(store.limits().fragment_max));
+            writer.append(vec![fragment], bytes.is_empty()).await?;
+        }
+        (self.extents, self.written) = writer.flush().await?;
+        Ok(())
+    }
 }
 
 /// Receives a body.
@@ -55,12 +73,17 @@ pub(crate) async fn take_with(
     let limit = announced.unwrap_or(u64::MAX);
     loop {
         // The last fragment of an extent has to be marked as the last. Only an announced length
-        // shows whether it is, so without one no fragment is written early.
-        let holds = announced.is_some() && intake.waiting.len > 0;
+        // shows whether it is, so without one a byte is kept back.
+        let kept = usize::from(announced.is_none());
+        let holds = intake.waiting.len > kept;
         let piece = match next(body.as_mut(), holds).await.map_err(ObjectError::Body)? {
             Next::Piece(piece) => piece,
             Next::Short => {
-                let pieces = std::mem::take(&mut intake.waiting);
+                let pieces = intake.waiting.take(intake.waiting.len - kept);
+                // A copy, so that the byte does not keep the memory of its whole piece.
+                let rest = std::mem::take(&mut intake.waiting).join();
+                intake.waiting.push(Bytes::copy_from_slice(&rest));
+                drop(rest);
                 let is_end = announced == Some(intake.digests.len());
                 intake.append(pieces, is_end).await?;
                 continue;
@@ -121,11 +144,11 @@ impl<'s> Intake<'s> {
     ) -> Result<Taken, ObjectError> {
         let rest = std::mem::take(&mut self.waiting);
         let is_small = self.writer.is_empty() && rest.len <= self.store.limits().small_max;
-        let mut small = None;
+        let mut small = Vec::new();
         if is_small && rest.len > 0 {
             let bytes = rest.join();
             self.digests.update_md5(self.store, std::slice::from_ref(&bytes)).await?;
-            small = Some(self.writer.small(bytes));
+            small.push(self.writer.small(bytes));
         } else if rest.len > 0 {
             self.append(rest, true).await?;
         }

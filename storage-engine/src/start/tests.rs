@@ -1,6 +1,7 @@
 //! After a store was closed, none of its tasks runs, and the drive can be opened again at once.
 
 mod asked;
+mod changes;
 mod damaged;
 mod dates;
 mod full;
@@ -248,7 +249,7 @@ fn nothing_is_applied_behind_a_command_that_could_not_be() {
         // there.
         let bytes = content(1).slice(..100);
         let checksums = block_checksums(&bytes);
-        let small = Some(SmallShard { extent: store.extents().next_id(), bytes, checksums });
+        let small = vec![SmallShard { extent: store.extents().next_id(), bytes, checksums }];
         let stuck = store.propose_with(GroupId::SYSTEM, document("stuck"), small);
         let answer = world.runtime.run(stuck);
         assert!(matches!(answer, Err(MetadataError::Row { .. })), "{answer:?}");
@@ -286,7 +287,7 @@ fn shards_that_cannot_be_found_stop_the_machines() {
             log_time: Timestamp::default(),
             asker: Asker::default(),
         },
-        shard: None,
+        shards: Vec::new(),
         ticket: Ticket { command: document("lost"), reply },
     };
     let batch = FlushedBatch {

@@ -27,7 +27,17 @@ const FLOORS: &[&[&str]] = &[
     // What every use case works on.
     &["store"],
     // Use cases, and what runs in the background.
-    &["audit", "background", "bucket", "documents", "feed", "multipart", "object", "status"],
+    &[
+        "audit",
+        "background",
+        "bucket",
+        "changes",
+        "documents",
+        "feed",
+        "multipart",
+        "object",
+        "status",
+    ],
     // Opening a store, and checking one that is closed.
     &["backup", "check", "start"],
     // The public API.

@@ -96,7 +96,12 @@ impl Found {
             DATA_START => self.start().and_then(|it| it.follows).unwrap_or(self.generation() - 1),
             _ => self.generation(),
         };
-        let kinds = [RecordKind::Command, RecordKind::Shard, RecordKind::EpochStart];
+        let kinds = [
+            RecordKind::Command,
+            RecordKind::Shard,
+            RecordKind::EpochStart,
+            RecordKind::Placeholder,
+        ];
         let records = batch.records().into_iter().filter(|it| kinds.contains(&it.head().kind));
         let records = records.map(|record| Repeated {
             head: *record.head(),

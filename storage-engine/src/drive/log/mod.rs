@@ -101,7 +101,9 @@ pub(crate) struct Proposal<T> {
     /// Its log time is filled in by the writer.
     pub(crate) header: CommandHeader,
     pub(crate) body: Bytes,
-    pub(crate) shard: Option<SmallShard>,
+    pub(crate) shards: Vec<SmallShard>,
+    /// How many indices it takes before its own.
+    pub(crate) placeholders: usize,
     pub(crate) class: WriteClass,
     pub(crate) ticket: T,
 }
@@ -112,7 +114,7 @@ pub(crate) struct FlushedCommand<T> {
     pub(crate) group: GroupId,
     pub(crate) index: u64,
     pub(crate) header: CommandHeader,
-    pub(crate) shard: Option<(ShardKey, Location)>,
+    pub(crate) shards: Vec<(ShardKey, Location)>,
     pub(crate) ticket: T,
 }
 
@@ -150,7 +152,7 @@ pub(crate) trait Applier: Send + 'static {
     /// Called once, before anything is applied. The shards are those that it has written again.
     fn begin(&mut self, tails: &GroupTails, end: LogPlace, shards: LoggedShards<'_>);
 
-    /// A proposal is about to be written to these drives: its command has to name them for its shard.
+    /// A proposal is about to be written to these drives: its command has to name them for its shards.
     fn place(proposal: &mut Proposal<Self::Ticket>, drives: &[Slot]);
 
     /// A batch is durable. Called in log order, on the writer's thread.

@@ -62,8 +62,8 @@ impl<T> LogHandle<T> {
     /// error is returned only if the proposal is not queued.
     pub(crate) async fn propose(&self, proposal: Proposal<T>) -> Result<(), DriveError> {
         self.admit(proposal.class)?;
-        let shard = proposal.shard.as_ref().map_or(0, |shard| shard.bytes.len());
-        let cost = (proposal.body.len() + shard + ITEM_COST).min(self.budget_bytes);
+        let shards: usize = proposal.shards.iter().map(|shard| shard.bytes.len()).sum();
+        let cost = (proposal.body.len() + shards + ITEM_COST).min(self.budget_bytes);
         let cost = u32::try_from(cost).unwrap_or(u32::MAX);
         let permit = Arc::clone(&self.budget).acquire_many_owned(cost).await;
         let permit = permit.map_err(|_| DriveError::Closing)?;

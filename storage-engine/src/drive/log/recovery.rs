@@ -452,7 +452,7 @@ impl<E> Walk<'_, '_, E> {
                 self.times(times);
                 entries.push(Entry::Command { group, term, index, times, body: Some(body) });
             }
-            RecordKind::EpochStart => {
+            RecordKind::EpochStart | RecordKind::Placeholder => {
                 self.tail(group, term, index);
                 let times = LogTimes::default();
                 entries.push(Entry::Command { group, term, index, times, body: None });

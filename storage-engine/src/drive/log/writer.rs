@@ -191,25 +191,26 @@ impl<A: Applier> Writer<A> {
     ) -> Result<(), DriveError> {
         self.begin().await?;
         let (term, time) = (self.start.epoch.0.into(), self.start.time.now());
-        let size = (items.len() * 2, cost);
+        let records = items.iter().map(|(it, _)| it.placeholders + it.shards.len() + 1);
+        let size = (records.sum(), cost);
         let fill = |segment: &mut Copies, tails: &mut GroupTails| -> Vec<_> {
             let slots: Vec<_> = segment.pools().map(|pool| pool.slot()).collect();
             let place = |(proposal, _): &mut Queued<A::Ticket>| {
                 proposal.header.log_time = time;
                 A::place(proposal, &slots);
                 let tail = tails.entry(proposal.group).or_default();
-                *tail = (term, tail.1 + 1);
+                *tail = (term, tail.1 + proposal.placeholders as u64 + 1);
                 (tail.1, push(segment, proposal, *tail))
             };
             items.iter_mut().map(place).collect()
         };
         let batch = self.stream.append(size, fill).await?;
         let commands =
-            items.drain(..).zip(&batch.filled).map(|((proposal, _), &(index, record))| {
-                let Proposal { group, header, shard, ticket, .. } = proposal;
-                let shard =
-                    shard.zip(record).map(|(shard, record)| batch.locate(group, shard, record));
-                FlushedCommand { group, index, header, shard, ticket }
+            items.drain(..).zip(&batch.filled).map(|((proposal, _), &(index, first))| {
+                let Proposal { group, header, shards, ticket, .. } = proposal;
+                let locate = |(shard, record)| batch.locate(group, shard, record);
+                let shards = shards.into_iter().zip(first..).map(locate).collect();
+                FlushedCommand { group, index, header, shards, ticket }
             });
         self.applier.apply(batch.flushed(term, commands.collect()));
         self.needs_mark = true;
@@ -255,29 +256,32 @@ impl<F> Appended<'_, F> {
     }
 }
 
-/// Adds a command to the batch, after its shard. Returns the record of the shard.
-fn push<T>(
-    segment: &mut Copies,
-    proposal: &Proposal<T>,
-    (term, index): (u64, u64),
-) -> Option<usize> {
-    let shard = proposal.shard.as_ref().map(|shard| {
+/// Adds a command to the batch, after its placeholders and its shards. Returns the record of the
+/// first shard; those of the others follow it.
+fn push<T>(segment: &mut Copies, proposal: &Proposal<T>, (term, index): (u64, u64)) -> usize {
+    for taken in index - proposal.placeholders as u64..index {
+        let head = RecordHead::new(RecordKind::Placeholder, proposal.group, term, taken);
+        segment.push_parts(&head, &[]);
+    }
+    let mut first = None;
+    for shard in &proposal.shards {
         let mut head = RecordHead::new(RecordKind::Shard, proposal.group, term, index);
         head.id = shard.extent.to_bytes();
         head.last_fragment = true;
-        segment.push_payload(&head, &shard.bytes, &shard.checksums)
-    });
+        first.get_or_insert(segment.push_payload(&head, &shard.bytes, &shard.checksums));
+    }
     let (encoded, len) = proposal.header.encode();
     let mut head = RecordHead::new(RecordKind::Command, proposal.group, term, index);
     head.id = proposal.header.id.to_bytes();
     segment.push_parts(&head, &[&encoded[..len], &proposal.body]);
-    shard
+    first.unwrap_or_default()
 }
 
 fn cost_of<T>(proposal: &Proposal<T>) -> usize {
     // The command grows by the slots of the drives that the shard gets.
     let with_slots =
         |it: &SmallShard| BatchBuilder::cost(it.bytes.len()) + 2 * usize::from(SHARDS_MAX);
-    let shard = proposal.shard.as_ref().map_or(0, with_slots);
-    BatchBuilder::cost(proposal.header.encoded_len() + proposal.body.len()) + shard
+    let shards: usize = proposal.shards.iter().map(with_slots).sum();
+    let placeholders = proposal.placeholders * BatchBuilder::cost(0);
+    BatchBuilder::cost(proposal.header.encoded_len() + proposal.body.len()) + shards + placeholders
 }

@@ -3,33 +3,27 @@
 
 use super::{LogPoint, Tables};
 use crate::metadata::MetadataError;
-use crate::metadata::command::{DocumentWrite, Outcome, Write};
+use crate::metadata::command::DocumentWrite;
 use crate::metadata::rows::DocumentRow;
 use crate::metadata::tables::document_key;
 
-/// All writes of a batch, or none.
-pub(super) fn batch(
-    tables: &mut Tables<'_, '_>,
-    at: LogPoint,
-    writes: &[Write],
-) -> Result<Outcome, MetadataError> {
-    for (write, Write::Document(document)) in writes.iter().enumerate() {
-        let key = document_key(&document.kind, &document.name);
-        let actual = tables.get::<DocumentRow>(&key)?.map_or(0, |row| row.revision);
-        if document.expected_revision.is_some_and(|expected| expected != actual) {
-            return Ok(Outcome::DocumentConflict { write, actual });
+/// The revision of the document, if it is not the one that the write expects.
+pub(super) fn conflict(
+    tables: &Tables<'_, '_>,
+    write: &DocumentWrite,
+) -> Result<Option<u64>, MetadataError> {
+    let key = document_key(&write.kind, &write.name);
+    let actual = tables.get::<DocumentRow>(&key)?.map_or(0, |row| row.revision);
+    Ok(write.expected_revision.is_some_and(|expected| expected != actual).then_some(actual))
+}
+
+/// Writes or removes a document, whatever its revision is.
+pub(super) fn write(tables: &mut Tables<'_, '_>, at: LogPoint, write: &DocumentWrite) {
+    let key = document_key(&write.kind, &write.name);
+    match write.bytes.clone() {
+        None => tables.remove::<DocumentRow>(&key),
+        Some(bytes) => {
+            tables.put(&key, &DocumentRow { revision: at.index, sealed: write.sealed, bytes });
         }
     }
-    for Write::Document(DocumentWrite { kind, name, sealed, bytes, .. }) in writes {
-        let key = document_key(kind, name);
-        match bytes {
-            None => tables.remove::<DocumentRow>(&key),
-            Some(bytes) => {
-                let (revision, sealed, bytes) = (at.index, *sealed, bytes.clone());
-                tables.put(&key, &DocumentRow { revision, sealed, bytes });
-            }
-        }
-    }
-    let only_removed = writes.iter().all(Write::frees_space);
-    Ok(Outcome::Document { revision: if only_removed { 0 } else { at.index } })
 }

@@ -6,6 +6,7 @@
 //! node must stop.
 
 mod audit;
+mod batch;
 mod bucket;
 mod copy;
 mod document;
@@ -100,7 +101,7 @@ fn change(
                 sealed: *sealed,
                 bytes: bytes.clone(),
             };
-            document::batch(tables, at, &[Write::Document(document)])
+            batch::apply(tables, at, &[Write::Document(document)])
         }
         Command::BeginUpload(new) => upload::begin(tables, at, new),
         Command::PutPart(part) => upload::put_part(tables, at, part),
@@ -116,7 +117,7 @@ fn change(
         Command::AdvanceFeed { name, to, limit } => feed::advance(tables, at, name, *to, *limit),
         Command::CloseFeed { name } => feed::close(tables, name),
         Command::DropUpTo(asked) => drop::up_to(tables, at, asked),
-        Command::WriteBatch(writes) => document::batch(tables, at, writes),
+        Command::WriteBatch(writes) => batch::apply(tables, at, writes),
         Command::TrimAudit { trail, before } => audit::trim(tables, *trail, *before),
         Command::RestoreVersion(restore) => restore::version(tables, at, restore),
         Command::Audited(entry, command) => {

@@ -157,14 +157,28 @@ fn change_stats(
     Ok(())
 }
 
-/// An upload becomes a version.
+/// An upload becomes a version of its key, and the result is remembered.
 pub(super) fn complete(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     completion: &Completion,
 ) -> Result<Outcome, MetadataError> {
-    let Completion { bucket, key, upload, .. } = completion;
-    let open = match find(tables, *bucket, key, *upload)? {
+    let outcome = complete_as(tables, at, completion, &completion.key)?;
+    if let Outcome::Put { version, versioned, .. } = outcome {
+        remember(tables, at, completion, version, versioned);
+    }
+    Ok(outcome)
+}
+
+/// An upload becomes a version of any key.
+pub(super) fn complete_as(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    completion: &Completion,
+    key: &ObjectKey,
+) -> Result<Outcome, MetadataError> {
+    let Completion { bucket, upload, .. } = completion;
+    let open = match find(tables, *bucket, &completion.key, *upload)? {
         Ok(open) => open,
         Err(outcome) => return Ok(outcome),
     };
@@ -196,11 +210,7 @@ pub(super) fn complete(
         parts: Some(PartsRef { holder: upload.0, layout: completion.layout.clone() }),
         ..VersionRow::empty(at.times.clock)
     };
-    let outcome = change.commit(tables, row)?;
-    if let Outcome::Put { version, versioned, .. } = outcome {
-        remember(tables, at, completion, version, versioned);
-    }
-    Ok(outcome)
+    change.commit(tables, row)
 }
 
 fn remember(

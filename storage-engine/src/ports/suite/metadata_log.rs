@@ -85,7 +85,7 @@ async fn propose(bench: &dyn LogBench, log: &dyn MetadataLog, group: GroupId, n:
     let is_system = group == GroupId::SYSTEM;
     let name = n.to_string();
     let command = if is_system { document(&name, None, Some(10)) } else { open_bucket(n) };
-    let answer = log.propose(group, command, None, Asker::default()).await;
+    let answer = log.propose(group, command, Vec::new(), Asker::default()).await;
     // At once: nothing has run between the answer and this.
     let seen = if is_system { has_document(bench, &name) } else { has_bucket(bench, group, n) };
     assert_eq!(seen, answer.is_ok(), "{group:?} {n}: {answer:?}");
@@ -112,7 +112,8 @@ async fn indices_have_no_holes(bench: &mut dyn LogBench) {
     }
     // A refusal is an outcome and takes an index; other groups are not affected.
     let seal = Command::SealBucket { bucket: bucket(1_000) };
-    let refused = log.propose(GroupId(1), seal, None, Asker::default()).await.expect("logged");
+    let refused =
+        log.propose(GroupId(1), seal, Vec::new(), Asker::default()).await.expect("logged");
     assert_eq!((refused.outcome, refused.index), (Outcome::NoBucket, start[1] + 21));
     let next = propose(bench, &*log, GroupId(2), 1_001).await.expect("logged");
     assert_eq!(next.index, start[2] + 21);
@@ -124,13 +125,19 @@ async fn outcomes_are_decided_in_log_order(bench: &mut dyn LogBench) {
     let log = bench.make().await;
     // All of them require that the document does not exist: only the one with the lowest index
     // succeeds.
-    let first =
-        || log.propose(GroupId::SYSTEM, document("one", Some(0), Some(10)), None, Asker::default());
+    let first = || {
+        log.propose(
+            GroupId::SYSTEM,
+            document("one", Some(0), Some(10)),
+            Vec::new(),
+            Asker::default(),
+        )
+    };
     let mut answers: Vec<_> = join_all((0..20).map(|_| first())).await;
     answers.sort_by_key(|answer| answer.as_ref().expect("logged").index);
     let mut answers = answers.into_iter().map(|answer| answer.expect("logged"));
     let winner = answers.next().expect("there are some");
-    assert_eq!(winner.outcome, Outcome::Document { revision: winner.index });
+    assert_eq!(winner.outcome, Outcome::Batch { revision: winner.index });
     let lost = Outcome::DocumentConflict { write: 0, actual: winner.index };
     assert!(answers.all(|answer| answer.outcome == lost), "one winner");
     // One after the other, each sees the one before.
@@ -138,9 +145,9 @@ async fn outcomes_are_decided_in_log_order(bench: &mut dyn LogBench) {
     for _ in 0..5 {
         let next = document("one", Some(revision), Some(10));
         let next =
-            log.propose(GroupId::SYSTEM, next, None, Asker::default()).await.expect("logged");
+            log.propose(GroupId::SYSTEM, next, Vec::new(), Asker::default()).await.expect("logged");
         assert!(next.index > revision);
-        assert_eq!(next.outcome, Outcome::Document { revision: next.index });
+        assert_eq!(next.outcome, Outcome::Batch { revision: next.index });
         revision = next.index;
     }
 }
@@ -148,7 +155,7 @@ async fn outcomes_are_decided_in_log_order(bench: &mut dyn LogBench) {
 async fn an_answer_is_visible(bench: &mut dyn LogBench) {
     let log = bench.make().await;
     let group = GroupId(1);
-    log.propose(group, open_bucket(1), None, Asker::default()).await.expect("logged");
+    log.propose(group, open_bucket(1), Vec::new(), Asker::default()).await.expect("logged");
     let puts = (1..=20).map(|n| put_small(&*bench, &*log, group, n));
     join_all(puts).await;
     let counts = query::stats(&bench.view(group), bucket(1)).expect("the tables read").counts;
@@ -176,7 +183,7 @@ async fn put_small(bench: &dyn LogBench, log: &dyn MetadataLog, group: GroupId, 
         class: 0,
     });
     let small = SmallShard { extent, bytes: bytes.clone(), checksums };
-    let applied = log.propose(group, command, Some(small), Asker::default()).await.expect("logged");
+    let applied = log.propose(group, command, vec![small], Asker::default()).await.expect("logged");
     let Outcome::Put { version: VersionName::Null, versioned: false, .. } = applied.outcome else {
         panic!("{applied:?}");
     };
@@ -195,7 +202,7 @@ async fn put_small(bench: &dyn LogBench, log: &dyn MetadataLog, group: GroupId, 
 
 async fn a_group_that_is_not_there_is_refused(bench: &mut dyn LogBench) {
     let log = bench.make().await;
-    let answer = log.propose(GroupId(u16::MAX), open_bucket(1), None, Asker::default()).await;
+    let answer = log.propose(GroupId(u16::MAX), open_bucket(1), Vec::new(), Asker::default()).await;
     assert!(matches!(answer, Err(MetadataError::NoGroup { group: u16::MAX })), "{answer:?}");
     // The refused command was not logged, so the log continues to work.
     let bench = &*bench;
@@ -217,7 +224,7 @@ async fn a_failed_flush_refuses_everything(bench: &mut dyn LogBench) {
     }
     bench.later().await;
     for command in [document("a", None, Some(1)), document("a", None, None)] {
-        let answer = log.propose(GroupId::SYSTEM, command, None, Asker::default()).await;
+        let answer = log.propose(GroupId::SYSTEM, command, Vec::new(), Asker::default()).await;
         assert!(matches!(answer, Err(MetadataError::DriveFailed(_))), "{answer:?}");
     }
     let after = GROUPS.map(|group| bench.view(group).position().index);
@@ -233,7 +240,7 @@ async fn a_full_log_takes_what_gives_space_back(bench: &mut dyn LogBench) {
     let mut there = 0;
     let refused = loop {
         let command = document(&there.to_string(), None, Some(DOCUMENT));
-        match log.propose(GroupId::SYSTEM, command, None, Asker::default()).await {
+        match log.propose(GroupId::SYSTEM, command, Vec::new(), Asker::default()).await {
             Ok(_) => there += 1,
             Err(error) => break error,
         }
@@ -243,8 +250,8 @@ async fn a_full_log_takes_what_gives_space_back(bench: &mut dyn LogBench) {
     assert!(there > 0 && !has_document(bench, &there.to_string()));
     for n in 0..there.min(10) {
         let remove = document(&n.to_string(), None, None);
-        let removed = log.propose(GroupId::SYSTEM, remove, None, Asker::default()).await;
-        assert_eq!(removed.expect("takes it").outcome, Outcome::Document { revision: 0 });
+        let removed = log.propose(GroupId::SYSTEM, remove, Vec::new(), Asker::default()).await;
+        assert_eq!(removed.expect("takes it").outcome, Outcome::Batch { revision: 0 });
         assert!(!has_document(bench, &n.to_string()));
     }
 }
@@ -262,7 +269,7 @@ async fn a_closed_log_refuses(bench: &mut dyn LogBench) {
         assert!(refused(&answer), "{answer:?}");
     }
     let answer =
-        log.propose(GroupId::SYSTEM, document("a", None, None), None, Asker::default()).await;
+        log.propose(GroupId::SYSTEM, document("a", None, None), Vec::new(), Asker::default()).await;
     assert!(refused(&answer), "{answer:?}");
     log.close().await;
 }

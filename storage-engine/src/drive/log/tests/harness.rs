@@ -66,7 +66,7 @@ impl Applier for Recorder {
         events.batches.push((batch.end, batch.len));
         for command in batch.commands {
             events.applied.push(command.ticket);
-            events.shards.extend(command.shard);
+            events.shards.extend(command.shards);
         }
     }
 
@@ -157,7 +157,8 @@ pub(super) fn proposal(number: u64, group: u64) -> Proposal<u64> {
             asker: Asker { request: RequestId(number), ..Asker::default() },
         },
         body: command(number),
-        shard: None,
+        shards: Vec::new(),
+        placeholders: 0,
         class: WriteClass::Normal,
         ticket: number,
     }
@@ -170,7 +171,7 @@ pub(super) fn extent(number: u64) -> ExtentId {
 pub(super) fn small(number: u64, group: u64, bytes: &Bytes) -> Proposal<u64> {
     let checksums = vec![crc64(bytes)];
     let shard = SmallShard { extent: extent(number), bytes: bytes.clone(), checksums };
-    Proposal { shard: Some(shard), ..proposal(number, group) }
+    Proposal { shards: vec![shard], ..proposal(number, group) }
 }
 
 /// A log that runs, and what recovery found before.

@@ -365,7 +365,7 @@ fn a_batch_of_writes_is_made_whole_or_not_at_all() {
         row.expect("reads").map(|row| (row.revision, row.bytes))
     };
     let first = [write("a", Some(0), Some(b"1")), write("b", None, Some(b"2"))];
-    let Outcome::Document { revision } = machine.apply(&Command::WriteBatch(first.to_vec())) else {
+    let Outcome::Batch { revision } = machine.apply(&Command::WriteBatch(first.to_vec())) else {
         panic!("both were free");
     };
     assert_eq!(found(&machine, "a"), Some((revision, b"1".to_vec())));

@@ -1,0 +1,47 @@
+//! The kinds of packages that a repository can hold.
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+/// Which clients a repository serves. The order is on disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum PackageFormat {
+    /// Plain files, by package and version.
+    Files,
+    /// Rust crates.
+    Cargo,
+    /// JavaScript packages.
+    Npm,
+    /// Python distributions.
+    Pypi,
+    /// Container images and other OCI artifacts.
+    Oci,
+}
+
+impl PackageFormat {
+    /// All of them.
+    pub const ALL: [Self; 5] = [Self::Files, Self::Cargo, Self::Npm, Self::Pypi, Self::Oci];
+
+    /// Its name in requests and on the command line.
+    pub const fn as_str(self) -> &'static str {
+        ["files", "cargo", "npm", "pypi", "oci"][self as usize]
+    }
+}
+
+impl fmt::Display for PackageFormat {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.as_str())
+    }
+}
+
+impl FromStr for PackageFormat {
+    type Err = &'static str;
+
+    fn from_str(name: &str) -> Result<Self, Self::Err> {
+        let found = Self::ALL.into_iter().find(|format| format.as_str() == name);
+        found.ok_or("the formats are files, cargo, npm, pypi and oci")
+    }
+}
