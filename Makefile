@@ -7,7 +7,7 @@ SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 .PHONY: help run release console toolchain test test-rust test-clients test-console pictures \
-        test-more-clients test-small-drive test-all soak fuzz bench check fmt clippy tidy doc deny \
+        record-packages test-more-clients test-small-drive test-all soak fuzz bench check fmt clippy tidy doc deny \
         tools clean-tools image test-image test-deploy
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
@@ -156,14 +156,22 @@ pictures: test-console
 
 # Clients that take too long to install to be tested in every run.
 test-more-clients: toolchain tools $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
-                   $(TOOLS)/java/.installed
+                   $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed
 	$(BUILD_ALL)
 	cargo test --locked --workspace --test more_clients --no-fail-fast
 
+# Records anew what package tools send, and what they are answered.
+record-packages: toolchain tools
+	$(BUILD_ALL)
+	cd tests/clients/packages && COFFER=$(TARGET)/debug/coffer TOOLS=$(TOOLS) \
+	  $(VENV)/bin/python -B record.py
+
 # Tests a full drive, on a file system of 2 GiB in memory.
-test-small-drive: toolchain
+test-small-drive: toolchain $(VENV)/.installed
 	$(BUILD_ALL)
 	COFFER_BIN=$(TARGET)/debug/coffer tests/small_drive.sh $(TARGET)/debug/small_drive
+	COFFER=$(TARGET)/debug/coffer tests/small_drive.sh $(VENV)/bin/python -B \
+	  tests/clients/packages/full_drive.py
 
 DEPLOY_TESTS := cd tests/deploy && PATH="$(TOOLS)/deploy/bin:$(TOOLS)/bin:$$PATH:/usr/sbin" \
   COFFER_BIN=$(TARGET)/debug/coffer IMAGE=$(IMAGE) python -B -m unittest --verbose
@@ -188,7 +196,8 @@ test-all: check test test-more-clients test-small-drive test-deploy soak
 
 # The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
 tools: $(VENV)/.installed $(TOOLS)/rust/.installed $(TOOLS)/js/.installed \
-       $(TOOLS)/console/.installed $(TOOLS)/go/rclone $(TOOLS)/go/mc
+       $(TOOLS)/console/.installed $(TOOLS)/go/rclone $(TOOLS)/go/mc \
+       $(TOOLS)/pypi/.installed $(TOOLS)/npm/.installed
 
 # Recreated when the pinned requirements change, so that no leftover can make a test pass.
 $(VENV)/.installed: tests/requirements.txt
@@ -200,7 +209,8 @@ $(VENV)/.installed: tests/requirements.txt
 
 $(TOOLS)/more/.installed: tests/clients/more/requirements.txt
 $(TOOLS)/deploy/.installed: tests/deploy/requirements.txt tests/requirements.txt
-$(TOOLS)/more/.installed $(TOOLS)/deploy/.installed:
+$(TOOLS)/pypi/.installed: tests/clients/packages/requirements.txt
+$(TOOLS)/more/.installed $(TOOLS)/deploy/.installed $(TOOLS)/pypi/.installed:
 	rm -rf $(@D)
 	$(PYTHON) -m venv $(@D)
 	$(@D)/bin/python -m pip install --quiet --disable-pip-version-check $(^:%=--requirement %)
@@ -219,7 +229,9 @@ without = if ! command -v $(1) >/dev/null; then \
 
 $(TOOLS)/js/.installed: tests/clients/js/package.json tests/clients/js/package-lock.json
 $(TOOLS)/console/.installed: tests/console/package.json tests/console/package-lock.json
-$(TOOLS)/js/.installed $(TOOLS)/console/.installed:
+$(TOOLS)/npm/.installed: $(wildcard tests/clients/packages/npm/package*.json)
+$(TOOLS)/yarn/.installed: $(wildcard tests/clients/packages/yarn/package*.json)
+$(patsubst %,$(TOOLS)/%/.installed,js console npm yarn):
 	@$(call without,npm); \
 	rm -rf $(@D); mkdir -p $(@D); cp $^ $(@D); \
 	npm --prefix $(@D) ci --no-audit --no-fund --ignore-scripts --loglevel=error; \
@@ -239,6 +251,14 @@ $(TOOLS)/go/%: tests/clients/go/%/go.mod tests/clients/go/%/go.sum
 	echo 'building $* (a minute or two)'; \
 	cd tests/clients/go/$* && CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=readonly' \
 	  go build -ldflags='-s -w' -o $@ tool
+
+# The conformance suite of the OCI distribution specification, and further clients for images.
+$(TOOLS)/oci/.installed: tests/clients/packages/go-programs.txt
+	@$(call without,go); \
+	echo 'building the OCI conformance suite, crane, oras and regctl (a few minutes)'; \
+	rm -rf $(@D); \
+	CGO_ENABLED=0 GOBIN=$(@D) xargs -n 1 go install -ldflags='-s -w' < $<; \
+	touch $@
 
 # One build for all runs: no bug is planted without `--planted`.
 SOAK := cargo run --locked --release --package coffer-simulator --features planted-bugs -- --jobs $(JOBS)

@@ -6,6 +6,7 @@
 mod decision;
 mod entries;
 mod explain;
+mod repositories;
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use self::decision::{Decision, Facts};
 pub use self::explain::{Decided, Explanation, Place};
 use crate::action::{Action, BucketSetting, ChangePassword};
 use crate::client::Sent;
-use crate::directory::Access;
+use crate::directory::{Access, Directory};
 use crate::policy::Verdict;
 use crate::principal::Principal;
 use crate::resource::{Details, Identity, Resource, Subject};
@@ -40,6 +41,12 @@ pub enum Denied {
     /// The resource is the server as a whole, and the account is not the root account.
     #[error("only users of the root account may see the server's state")]
     NotRoot,
+    /// The key lies below the prefix of a repository.
+    #[error(
+        "these keys belong to a repository of packages: publish and delete with the package tool or \
+         `coffer registry`, or allow coffer:BypassRepository in the policy of the bucket"
+    )]
+    Repository,
 }
 
 /// Proof that a principal may perform `A` on the resource that `T` names. Only
@@ -199,8 +206,29 @@ impl Access {
         resource: Resource<'_>,
         facts: Facts<'_>,
     ) -> Result<(), Denied> {
+        let (directory, Facts { sent, headers, .. }) = (self.glance(), &facts);
+        let from = (*sent, *headers);
+        if let Resource::Package(repository, package) = resource {
+            return repositories::decide(
+                &directory,
+                principal,
+                action,
+                (repository, package),
+                facts,
+            );
+        }
+        Self::decide_by_policies(&directory, principal, action, resource, facts)?;
+        repositories::guard(&directory, principal, from, action, resource)
+    }
+
+    fn decide_by_policies(
+        directory: &Directory,
+        principal: &Principal,
+        action: &str,
+        resource: Resource<'_>,
+        facts: Facts<'_>,
+    ) -> Result<(), Denied> {
         let own = of_owner(principal, resource);
-        let directory = self.glance();
         let rules = directory.rules_of(resource).filter(|rules| rules.policy.is_some());
         match rules {
             // Only a bucket that has a policy can be open to others.
@@ -208,7 +236,7 @@ impl Access {
             Some(rules) if own.is_err() && !rules.reaches_outsiders() => return own,
             _ => {}
         }
-        let decision = Decision::new(&directory, principal, resource, rules);
+        let decision = Decision::new(directory, principal, resource, rules);
         match decision.verdict(action, resource, facts) {
             None | Some(Verdict::Allowed(_)) if decision.ignores_protection(action) => {
                 Err(Denied::ByPolicy)

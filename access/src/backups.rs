@@ -11,6 +11,7 @@ use coffer_storage_engine::bucket::{
     BucketError, BucketInfo, BucketStats, CreateBucket, Versioning,
 };
 use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::object::list::ListObjects;
 use coffer_types::{AuditTopic, BucketName, Timestamp};
 
 use crate::account::KeyOrigin;
@@ -134,8 +135,9 @@ impl BackupBook {
         &self,
         restore: &Authorized<action::RestoreBucket, Server>,
         (backup, saved): (&Backup, &BucketInfo),
-        name: BucketName,
+        (name, prefix): (BucketName, &str),
     ) -> Result<(BucketInfo, Option<bool>), BackupError> {
+        self.spare_repositories(&name, prefix).await?;
         let entry = self.access.entry(AuditTopic::Buckets, restore);
         // The backup of another store has accounts that this one lacks.
         let is_ours = self.access.account(saved.owner).is_some();
@@ -175,6 +177,25 @@ impl BackupBook {
         }
         let now = self.access.rules_of(bucket.id).policy_tag();
         Ok((bucket, rules.and_then(|rules| rules.policy_tag()).map(|then| Some(then) == now)))
+    }
+
+    /// A restore adds what is missing. Among the objects of a repository, that would be what was deleted
+    /// since, and its records would not know of it.
+    async fn spare_repositories(&self, name: &BucketName, prefix: &str) -> Result<(), BackupError> {
+        let Ok(bucket) = self.engine.bucket(name) else { return Ok(()) };
+        for repository in self.access.repositories().iter().filter(|it| it.overlaps(name, prefix)) {
+            let (bucket, prefix) = ((&bucket).into(), repository.prefix.clone());
+            let first =
+                ListObjects { bucket, prefix, delimiter: String::new(), after: None, limit: 1 };
+            if !self.engine.list_objects(first).await.map_err(refused)?.entries.is_empty() {
+                return Err(BackupError::Store(format!(
+                    "{name}/{} belongs to the repository {}: restore under another name (--as), and \
+                     create a repository in that bucket",
+                    repository.prefix, repository.name
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// A policy knows users by their names, and a name may be somebody else's by now.

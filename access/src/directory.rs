@@ -21,8 +21,9 @@ use crate::grant::{self, Grant};
 use crate::people::{Group, NamedPolicy, Session, UnusedLink, User, Who};
 use crate::record::{
     self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, DELETED_DEFAULT, GROUP, LINK, POLICY, PUBLIC_ACCESS,
-    RecordError, SESSION, USER,
+    REPOSITORY, RecordError, SESSION, USER,
 };
+use crate::repository::Repositories;
 use crate::resource::Resource;
 use crate::rules::{AllRules, BucketRules};
 use crate::tally::Tally;
@@ -53,6 +54,7 @@ pub(crate) struct Directory {
     pub(crate) sessions: Arc<BTreeMap<SessionId, Arc<Session>>>,
     pub(crate) links: Arc<BTreeMap<SessionId, UnusedLink>>,
     pub(crate) rules: Arc<AllRules>,
+    pub(crate) repositories: Arc<Repositories>,
     open: Arc<BTreeSet<AccountId>>,
 }
 
@@ -189,6 +191,9 @@ impl Directory {
             Ok(((policy.account, policy.name.clone()), Arc::new(policy)))
         })?;
         let rules = read_rules(store)?;
+        let repositories = each(store, REPOSITORY, |document| {
+            record::decode_repository(&document.bytes).map(Arc::new)
+        })?;
         let open = open_accounts(&keys);
         keys.retain(|_, key| open.contains(&key.account.id));
         let mut directory = Self {
@@ -201,6 +206,7 @@ impl Directory {
             sessions: Arc::new(sessions),
             links: Arc::new(links),
             rules: Arc::new(rules),
+            repositories: Arc::new(repositories),
             open: Arc::new(open),
         };
         directory.grant();

@@ -7,7 +7,7 @@
 //!             action, input of the call ─┴─► authorize ─► Authorized<A, T> ─► Store ─► engine
 //! ```
 //!
-//! Every protocol crate (S3 and management today, registries and the console later) has its
+//! Every protocol crate (S3, package registries, management) has its
 //! requests authorized here, so the rules are the same for all, and reaches the engine only through
 //! [`Store`]. The methods of `Store`, except the lookup of a bucket, require an [`Authorized`] for
 //! their own action, and only [`Access::authorize`] can build one: a protocol crate that skips
@@ -33,6 +33,7 @@ mod people;
 pub mod policy;
 mod principal;
 mod record;
+mod repository;
 mod resource;
 mod rules;
 mod secret;
@@ -54,15 +55,17 @@ pub use lost_key::{Forgotten, forget_secrets};
 pub use pace::one_by_one;
 pub use people::{
     Attached, Group, GroupOf, KeyInfo, KeyOf, Link, ListKeys, ListUsers, Missing, NewKey, NewUser,
-    People, PeopleError, PeopleOf, PolicyInfo, PolicyOf, RefusedPassword, RulesError, SeenPolicy,
-    Server, SessionInfo, SessionOf, SignInError, SignedIn, User, UserInfo, UserOf, Visit,
+    People, PeopleError, PeopleOf, PolicyInfo, PolicyOf, RefusedPassword, RepositoryError,
+    RulesError, SeenPolicy, Server, SessionInfo, SessionOf, SignInError, SignedIn, User, UserInfo,
+    UserOf, Visit,
 };
 pub use principal::Principal;
 pub use record::RecordError;
+pub use repository::{PackageOf, Repository, RepositoryTerms};
 pub use resource::{Details, Identity, ObjectsOf, Resource, Subject};
 pub use rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 pub use secret::Secret;
-pub use store::Store;
+pub use store::{RepositoryReader, RepositoryWriter, Store, WriteError};
 
 /// Why accounts or keys could not be loaded or changed.
 #[derive(Debug, thiserror::Error)]

@@ -15,11 +15,12 @@ use coffer_storage_engine::object::list::{ListObjects, ListVersions};
 use coffer_storage_engine::object::put::PutObject;
 use coffer_types::{AccountId, BucketName, GroupName, ObjectKey, PolicyName, UserName};
 
-use crate::action::{Bucket, Object, Service};
+use crate::action::{Bucket, Object, Package, Service};
 use crate::people::{
     GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf, PolicyOf, Server, SessionOf,
     UserOf,
 };
+use crate::repository::{PackageOf, Repository};
 
 /// The resource that an action applies to.
 #[derive(Clone, Copy, Debug)]
@@ -40,6 +41,8 @@ pub enum Resource<'a> {
     ObjectsOf(&'a BucketRef),
     /// An object of a bucket, or one version of it if a version id is given.
     Object(&'a BucketRef, &'a ObjectKey, Option<VersionId>),
+    /// A package of a repository, or the repository itself.
+    Package(&'a Repository, Option<&'a str>),
 }
 
 impl<'a> Resource<'a> {
@@ -53,6 +56,7 @@ impl<'a> Resource<'a> {
             | Self::Server
             | Self::Identity(_, _)
             | Self::BucketsOf(_)
+            | Self::Package(_, _)
             | Self::NewBucket(_, _) => None,
         }
     }
@@ -64,6 +68,7 @@ impl<'a> Resource<'a> {
             Self::Identity(owner, _) | Self::BucketsOf(owner) | Self::NewBucket(_, owner) => {
                 Some(owner)
             }
+            Self::Package(repository, _) => Some(repository.owner),
             _ => self.bucket().and_then(BucketRef::owner),
         }
     }
@@ -79,6 +84,10 @@ impl<'a> Resource<'a> {
             Self::NewBucket(name, _) => format!("bucket/{name}"),
             Self::Bucket(bucket) | Self::ObjectsOf(bucket) => format!("bucket/{}", bucket.name()),
             Self::Object(bucket, key, _) => format!("bucket/{}/{}", bucket.name(), key.as_str()),
+            Self::Package(repository, None) => format!("repository/{}", repository.name),
+            Self::Package(repository, Some(name)) => {
+                format!("repository/{}/{name}", repository.name)
+            }
         }
     }
 
@@ -136,7 +145,7 @@ pub struct Details<'a> {
 
 /// The input of a call, which names the resource that the call applies to.
 pub trait Subject {
-    /// The kind of that resource: [`Service`], [`Bucket`] or [`Object`].
+    /// The kind of that resource: [`Service`], [`Bucket`], [`Object`] or [`Package`].
     type Of;
 
     /// The resource.
@@ -215,6 +224,7 @@ subjects! {
         listing(&list.prefix, &list.delimiter, list.limit);
     ListUploads(Bucket) |list| Resource::Bucket(&list.bucket),
         listing(&list.prefix, &list.delimiter, list.limit);
+    PackageOf(Package) |of| Resource::Package(&of.repository, of.package.as_deref());
     ObjectsOf(Object) |objects| Resource::ObjectsOf(&objects.0);
     GetObject(Object) |get| Resource::Object(&get.bucket, &get.key, get.version);
     CopySource(Object) |copy| Resource::Object(&copy.bucket, &copy.key, copy.version);

@@ -7,7 +7,10 @@
 //! Invariants: no two lines have the same method and path; a path has at most one placeholder, and
 //! its value has only characters that are not encoded in paths.
 
-use coffer_types::{AccessKeyId, BucketName, GroupName, PolicyName, SessionId, UserName};
+use coffer_types::package::{Checked, Package};
+use coffer_types::{
+    AccessKeyId, BucketName, GroupName, PolicyName, RepositoryName, SessionId, UserName,
+};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -31,6 +34,11 @@ use crate::object::{
     RestoreVersion, Uploads, Version, Versions,
 };
 use crate::overview::{GetOverview, Overview};
+use crate::package::{
+    ChangeRepository, CreateRepository, DeletePackage, DeleteRepository, GetPackage, ListPackages,
+    ListRepositories, Packages, PurgeRepository, ReindexRepository, Repositories, Repository,
+    RestorePackage, VerifyRepository, YankPackage,
+};
 use crate::policy::{
     Actions, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DeletePolicy, GetPolicy,
     ListActions, ListPolicies, ListReaders, Policies, Policy, Readers, TriedAccess, TryAccess,
@@ -163,6 +171,7 @@ placeholders! {
     BucketName: "invalid-bucket-name";
     GroupName: "invalid-group-name";
     PolicyName: "invalid-policy-name";
+    RepositoryName: "invalid-repository-name";
     SessionId: "invalid-session-id";
     UserName: "invalid-user-name";
 }
@@ -341,6 +350,30 @@ endpoints! {
         Needs::Action("s3:ListBucketMultipartUploads"), "The open uploads of one object";
     ListParts: Get "/api/v1/buckets/{bucket}/parts", BucketName => 200 Parts,
         Needs::Action("s3:ListMultipartUploadParts"), "The parts that an open upload has";
+    ListRepositories: Get "/api/v1/repositories", () => 200 Repositories,
+        Needs::Sender, "The repositories in which whoever asks may do anything";
+    CreateRepository: Post "/api/v1/repositories", () => 201 Repository,
+        Needs::Action("coffer:AdministerRepository"), "Creates a repository of packages";
+    ChangeRepository: Put "/api/v1/repositories/{repository}", RepositoryName => 200 Repository,
+        Needs::Action("coffer:AdministerRepository"), "Changes who reads a repository, and its limits";
+    DeleteRepository: Delete "/api/v1/repositories/{repository}", RepositoryName => 204 (),
+        Needs::Action("coffer:AdministerRepository"), "Deletes a repository";
+    VerifyRepository: Post "/api/v1/repositories/{repository}/verify", RepositoryName => 200 Checked,
+        Needs::Action("coffer:AdministerRepository"), "Hashes the next artifacts again";
+    ReindexRepository: Post "/api/v1/repositories/{repository}/reindex", RepositoryName => 200 Checked,
+        Needs::Action("coffer:AdministerRepository"), "Renders the next packages from their records";
+    PurgeRepository: Post "/api/v1/repositories/{repository}/purge", RepositoryName => 200 Checked,
+        Needs::Action("coffer:AdministerRepository"), "Removes the next of what was deleted for good";
+    ListPackages: Get "/api/v1/packages", () => 200 Packages,
+        Needs::Sender, "Searches the packages that whoever asks may read";
+    GetPackage: Get "/api/v1/repositories/{repository}/package", RepositoryName => 200 Package,
+        Needs::Action("coffer:ReadPackage"), "A package with its versions";
+    YankPackage: Post "/api/v1/repositories/{repository}/yank", RepositoryName => 204 (),
+        Needs::Action("coffer:PublishPackage"), "Yanks a version, or undoes that";
+    DeletePackage: Post "/api/v1/repositories/{repository}/delete", RepositoryName => 204 (),
+        Needs::Action("coffer:DeletePackage"), "Deletes a version or a tag";
+    RestorePackage: Post "/api/v1/repositories/{repository}/restore", RepositoryName => 204 (),
+        Needs::Action("coffer:PublishPackage"), "Brings a deleted version, or an earlier tag, back";
 }
 
 #[cfg(test)]

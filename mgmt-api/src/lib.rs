@@ -22,6 +22,7 @@ mod hidden;
 mod metrics;
 mod object;
 mod overview;
+mod package;
 mod policy;
 mod problem;
 mod scrub;
@@ -57,6 +58,11 @@ pub use object::{
 };
 pub use overview::{
     BucketSize, Drive, Forecast, GetOverview, Need, Overview, Start, State, Stored, Traffic,
+};
+pub use package::{
+    ChangeRepository, CreateRepository, DeletePackage, DeleteRepository, GetPackage, LeftObjects,
+    ListPackages, ListRepositories, Packages, PurgeRepository, ReindexRepository, Repositories,
+    Repository, RestorePackage, VerifyRepository, YankPackage,
 };
 pub use policy::{
     Actions, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DecidingStatement,

@@ -130,7 +130,8 @@ pub struct TryAccess {
     /// The action, such as `s3:GetObject`.
     pub action: String,
     /// A bucket, or a bucket and a key: `photos/2026/a.jpg`, also with `arn:aws:s3:::` before it.
-    /// For actions on people `user/anna`, `group/devs` or `policy/home`. Empty for all others.
+    /// For actions on people `user/anna`, `group/devs` or `policy/home`; for those on packages
+    /// `crates/serde`. Empty for all others.
     #[serde(default)]
     pub resource: String,
 }

@@ -10,6 +10,8 @@ use coffer_mgmt_api::{
 use coffer_types::Clock;
 use futures::future::BoxFuture;
 
+use crate::handlers::packages::PackageDesk;
+
 /// What only the process knows. The server implements it.
 pub trait Process: Send + Sync + 'static {
     /// The state in figures; the handler adds `NotEncrypted` and `KeysUnused`.
@@ -42,6 +44,8 @@ pub struct Api {
     pub process: Arc<dyn Process>,
     /// Makes and reads backups.
     pub backups: Arc<dyn BackupDesk>,
+    /// Repositories and their packages.
+    pub packages: Arc<dyn PackageDesk>,
     /// Where this is, for people who connect to it.
     pub place: Place,
     /// The URL of the management port, where the console is.

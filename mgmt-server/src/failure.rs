@@ -7,6 +7,7 @@
 
 mod backup;
 mod object;
+mod package;
 mod people;
 mod store;
 

@@ -26,6 +26,7 @@ mod route;
 
 pub use api::{Api, BackupDesk, BackupRefusal, Process};
 pub use handlers::drives::shown_drives;
+pub use handlers::packages::{PackageCall, PackageDesk, PackageRefusal, Serves};
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -54,6 +55,8 @@ use tower_service::Service;
 
 use crate::failure::Failure;
 use crate::route::{Handled, run};
+
+type Routes = Router<Arc<Api>>;
 
 /// Answers the requests below `/api/`.
 pub struct ManagementApi {
@@ -151,6 +154,7 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
     let router = mount::<DeleteObjects>(&mut lines, router);
     let router = mount::<ListUploads>(&mut lines, router);
     let router = mount::<ListParts>(&mut lines, router);
+    let router = handlers::packages::mount(&mut lines, router);
     let router = router
         .fallback(|Extension(sent): Extension<Sent>| ready(Failure::no_endpoint().answer(sent.id)));
     // Applies to the routes that exist by now. axum adds the header `allow`.

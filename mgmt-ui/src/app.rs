@@ -8,7 +8,7 @@ use crate::address::{self, Address};
 use crate::live::Pulse;
 use crate::pages::{
     audit, backups, bucket, buckets, connect, drives, first, gallery, keys, metrics, not_found,
-    overview, people, policies, sessions, settings, shell, sign_in, welcome,
+    overview, packages, people, policies, sessions, settings, shell, sign_in, welcome,
 };
 use crate::parts::{anew, coming, gone};
 use crate::session::Session;
@@ -16,11 +16,14 @@ use crate::uploads::{Uploads, tray};
 
 type Route = (&'static str, fn() -> AnyView);
 
-/// All pages. A path that ends with `:name` stands for any one segment there.
-const ROUTES: [Route; 17] = [
+/// All pages. A path that ends with `:name` stands for any one segment there, and one that ends
+/// with `:name…` for all the rest.
+const ROUTES: [Route; 19] = [
     ("/", home),
     ("/buckets", buckets::page),
     ("/buckets/:bucket", bucket::page),
+    ("/packages", packages::page),
+    ("/packages/:package…", packages::one::page),
     ("/signin", sign_in::page),
     ("/welcome", welcome::page),
     ("/connect", connect::page),
@@ -103,7 +106,9 @@ fn go(session: Session) {
 /// The position of the page that has this path.
 fn route_of(path: &str) -> Option<usize> {
     ROUTES.iter().position(|(route, _)| match route.split_once(':') {
-        Some((above, _)) => path.strip_prefix(above).is_some_and(|name| !name.contains('/')),
+        Some((above, name)) => {
+            path.strip_prefix(above).is_some_and(|rest| name.ends_with('…') || !rest.contains('/'))
+        }
         None => route.trim_end_matches('/') == path.trim_end_matches('/'),
     })
 }

@@ -10,6 +10,8 @@ const MARK: &str = r#"<path d="M3 8.5 5 3.5h10l2 5v8H3zM3 8.5h14"/>
 pub(crate) const HOME: &str = r#"<path d="M2.5 13.5v-6L8 3l5.5 4.5v6z"/>"#;
 pub(crate) const BUCKET: &str = r#"<path d="M2.5 4h11l-1.3 9.5H3.8z"/>
     <path d="M2.5 4c0-1 2.5-1.7 5.5-1.7S13.5 3 13.5 4"/>"#;
+pub(crate) const PACKAGE: &str =
+    r#"<path d="M8 1.8 13.5 4.8v6.4L8 14.2l-5.5-3V4.8zM2.5 4.8 8 7.8l5.5-3M8 7.8v6.4"/>"#;
 pub(crate) const CONNECT: &str = r#"<rect x="1.8" y="2.8" width="12.4" height="10.4" rx="1.3"/>
     <path d="m4.5 6 2 2-2 2M8.5 10.2h3"/>"#;
 pub(crate) const SESSIONS: &str = r#"<rect x="1.8" y="3" width="12.4" height="8" rx="1.2"/>

@@ -131,7 +131,7 @@ where
     E::Answer: Sync,
 {
     let live = Live::fixed(None, None);
-    let question = Memo::new(move |_| {
+    let question = Box::new(move || {
         let (at, request) = question();
         Question::of(&at, &request)
     });
@@ -149,11 +149,12 @@ type Take = Rc<dyn Fn(Option<&str>) -> Result<(), Failed>>;
 /// The part of [`follow`] that all questions share. `take` gets the text of each new answer, or
 /// nothing if the question is another one.
 fn keep_asking(
-    question: Memo<Question>,
+    question: Box<dyn Fn() -> Question + Send + Sync>,
     failed: RwSignal<Option<Failed>>,
     seen: RwSignal<Timestamp>,
     take: Take,
 ) {
+    let question = Memo::new(move |_| question());
     let (session, pulse) = (Session::get(), expect_context::<Pulse>());
     pulse.asking.update(|asking| *asking += 1);
     on_cleanup(move || pulse.asking.update(|asking| *asking -= 1));

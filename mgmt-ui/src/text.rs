@@ -7,9 +7,8 @@
 /// Declares texts; `{names}` are parameters.
 macro_rules! texts {
     ($($name:ident $(($($value:ident),+))? = $text:literal;)+) => {
-        $(#[allow(clippy::useless_format)] // only some have parameters
-        pub(crate) fn $name($($($value: impl std::fmt::Display),+)?) -> String {
-            shown(format!($text))
+        $(pub(crate) fn $name($($($value: impl std::fmt::Display),+)?) -> String {
+            shown(format_args!($text))
         })+
     };
 }
@@ -217,6 +216,54 @@ texts! {
         as client_max_body_size of nginx";
     unreadable_file = "the file cannot be read: it was changed or removed since it was chosen";
     status(status) = "the answer has the status {status}";
+
+    // Packages.
+    packages = "Packages";
+    packages_why = "What cargo, npm, pip, docker and curl publish to this store.";
+    find_package = "Find a package";
+    no_packages = "Nothing is published yet. Set up a client for a repository, then publish.";
+    more_packages = "There are more. Type more of the name.";
+    description = "Description";
+    repositories = "Repositories";
+    repository = "Repository";
+    new_repository = "New repository";
+    no_repositories = "There is no repository yet. Create one for each format that you publish.";
+    none_for_you = "There is no repository that you may use. An administrator can create one.";
+    repository_rules = "Small letters, digits and hyphens, such as tools.";
+    format = "Format";
+    plain_files = "Plain files";
+    cargo = "Rust crates (cargo)";
+    npm = "JavaScript (npm)";
+    pypi = "Python (pypi)";
+    oci = "Container images (oci)";
+    everybody_reads = "Public: everybody may read it, without signing in";
+    set_up = "Set up";
+    set_up_this(name) = "Set up {name}";
+    set_up_why = "These lines expect an access key in your shell, as the page Connect shows.";
+    this_package = "This package";
+    install = "Install";
+    owners = "Owners";
+    readme = "README";
+    tags = "Tags";
+    tag = "Tag";
+    published = "Published";
+    available = "Available";
+    files = "Files";
+    history = "History";
+    digest = "Digest";
+    does_to(does, version) = "{does}: {version}";
+    yank = "Yank";
+    yanked = "Yanked";
+    undo_yank = "Undo yank";
+    reason = "Reason";
+    yank_why = "Whoever has chosen this version still gets it. Others are led to another one, or \
+        warned.";
+    package_goes = "Nobody can install it then. It can be brought back for a while.";
+    kept_until(time) = "Kept until {time}";
+    bring_back = "Bring back";
+    package_key = "Key for this package";
+    package_key_why = "It may read and publish this package as far as you may, and nothing else.";
+    token = "Token for package tools";
 
     // What needs a person.
     what_needs_you = "What needs you";
@@ -564,7 +611,9 @@ texts! {
 }
 
 /// A text as it is shown: itself, or longer and in brackets.
-fn shown(text: String) -> String {
+#[inline(never)] // all texts share the code that makes a string
+fn shown(text: std::fmt::Arguments<'_>) -> String {
+    let text = std::fmt::format(text);
     if is_test() { stretched(&text) } else { text }
 }
 

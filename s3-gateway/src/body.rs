@@ -12,22 +12,20 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
+use coffer_front::Gathered;
 use coffer_storage_engine::ports::Runtime;
 use futures::future::{BoxFuture, FutureExt};
 use hyper::body::{Body, Frame, SizeHint};
 use s3s::StdError;
 
-use crate::budget::{Claim, DOCUMENT_MAX, FREE, Holding};
 use crate::error::BodyFailure;
 use crate::request::RequestState;
+use coffer_front::budget::{Claim, DOCUMENT_MAX, FREE, Holding};
 
 /// How long a document may take to arrive once it has its room, because others may be waiting for
 /// that room.
 const DOCUMENT_TIME: Duration = Duration::from_secs(60);
-/// From this length on, a piece fills most of the buffer that the connection read it into, and is
-/// passed on as it is; a copy of a smaller one takes less memory than that buffer.
-const KEPT: usize = 64 << 10;
 
 /// A request body that is being received.
 pub(crate) struct Inbound<B> {
@@ -42,7 +40,7 @@ pub(crate) struct Inbound<B> {
     /// waited for.
     time: Option<BoxFuture<'static, ()>>,
     /// Small pieces, put together.
-    gathered: BytesMut,
+    gathered: Gathered,
 }
 
 impl<B> Inbound<B>
@@ -51,7 +49,7 @@ where
     B::Error: Into<StdError>,
 {
     pub(crate) fn new(inner: B, state: Arc<RequestState>, runtime: Arc<dyn Runtime>) -> Self {
-        let gathered = BytesMut::new();
+        let gathered = Gathered::default();
         Self { inner, state, runtime, asked: false, claim: None, time: None, gathered }
     }
 
@@ -81,17 +79,15 @@ where
             }
             match frame {
                 Some(Ok(frame)) => {
-                    if let Some(piece) = self.gather(frame.into_data().unwrap_or_default()) {
+                    let piece = frame.into_data().unwrap_or_default();
+                    if let Some(piece) = self.gathered.push(piece, self.inner.is_end_stream()) {
                         return Poll::Ready(Some(Ok(piece)));
                     }
                 }
                 Some(Err(error)) => {
                     return Poll::Ready(Some(Err(classify(error.into().as_ref()))));
                 }
-                None if !self.gathered.is_empty() => {
-                    return Poll::Ready(Some(Ok(std::mem::take(&mut self.gathered).freeze())));
-                }
-                None => return Poll::Ready(None),
+                None => return Poll::Ready(self.gathered.rest().map(Ok)),
             }
         }
     }
@@ -115,18 +111,6 @@ where
             self.state.keep_claim(claim);
         }
         Poll::Ready(next)
-    }
-
-    /// Takes the next piece of the body. Returns it together with what was gathered before, if the
-    /// body is complete or there is enough to pass on.
-    fn gather(&mut self, part: Bytes) -> Option<Bytes> {
-        let is_last = self.inner.is_end_stream();
-        let passes = is_last || self.gathered.len() + part.len() >= FREE;
-        if passes && self.gathered.is_empty() && (is_last || part.len() >= KEPT) {
-            return Some(part);
-        }
-        self.gathered.extend_from_slice(&part);
-        passes.then(|| std::mem::take(&mut self.gathered).freeze())
     }
 }
 
@@ -154,11 +138,11 @@ where
     }
 
     fn is_end_stream(&self) -> bool {
-        self.gathered.is_empty() && self.inner.is_end_stream()
+        self.gathered.held() == 0 && self.inner.is_end_stream()
     }
 
     fn size_hint(&self) -> SizeHint {
-        let held = self.gathered.len() as u64;
+        let held = self.gathered.held() as u64;
         let mut hint = self.inner.size_hint();
         if let Some(upper) = hint.upper() {
             hint.set_upper(upper + held);
@@ -194,7 +178,7 @@ mod tests {
     use http_body_util::{BodyExt, StreamBody};
 
     use super::*;
-    use crate::budget::Budget;
+    use coffer_front::budget::Budget;
 
     /// A runtime that has only timers, which end when the test says so.
     #[derive(Debug, Default)]

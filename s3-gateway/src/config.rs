@@ -4,11 +4,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use coffer_front::budget::{Budget, UPLOAD_BUDGET};
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{Clock, Rand};
-
-/// Bytes of uploads in memory at once, unless configured otherwise.
-pub const UPLOAD_BUDGET: usize = 128 << 20;
 
 /// The settings of a gateway.
 #[derive(Clone, Debug)]
@@ -17,8 +15,8 @@ pub struct GatewayConfig {
     pub region: Option<Region>,
     /// Hosts that can follow the name of a bucket in a `Host` header (`photos.s3.example.org`).
     pub base_domains: Vec<BaseDomain>,
-    /// Bytes of uploads in memory at once; further uploads wait.
-    pub upload_budget: usize,
+    /// Bounds the bytes of uploads in memory; further uploads wait.
+    pub budget: Arc<Budget>,
     /// Whether signatures of version 2 are accepted. Some SDKs still presign with it by default.
     pub signature_v2: bool,
     /// The URL under which clients reach the gateway, without a slash at the end. URLs in responses
@@ -38,7 +36,7 @@ impl GatewayConfig {
         Self {
             region: None,
             base_domains: Vec::new(),
-            upload_budget: UPLOAD_BUDGET,
+            budget: Budget::new(UPLOAD_BUDGET),
             signature_v2: true,
             url: None,
             rand,

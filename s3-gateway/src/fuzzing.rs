@@ -1,6 +1,7 @@
 //! Entry points for fuzz targets: this crate's parsers of what clients send. Not part of its public
 //! API.
 
+use coffer_front::budget;
 use coffer_types::RequestId;
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 
@@ -11,7 +12,7 @@ use crate::ops::get_object_attributes;
 use crate::read::{ReadRequest, Target};
 use crate::workarounds::signature::{self, Signed};
 use crate::workarounds::{chunks, document, mend};
-use crate::{budget, convert, listing, operation, request, unbuilt};
+use crate::{convert, listing, operation, request, unbuilt};
 
 /// Headers that are parsed here. The first byte of the input selects one.
 const HEADERS: [&str; 17] = [

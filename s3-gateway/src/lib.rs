@@ -17,7 +17,6 @@ mod api;
 mod asked;
 mod auth;
 mod body;
-mod budget;
 mod checksum;
 mod config;
 mod convert;
@@ -43,9 +42,7 @@ mod wire;
 mod workarounds;
 mod xml;
 
-pub use config::{
-    BaseDomain, GatewayConfig, InvalidBaseDomain, InvalidRegion, Region, UPLOAD_BUDGET,
-};
+pub use config::{BaseDomain, GatewayConfig, InvalidBaseDomain, InvalidRegion, Region};
 pub use operation::OperationName;
 pub use request::Visitor;
 /// The body of an answer.

@@ -11,9 +11,9 @@ use coffer_access::Principal;
 use coffer_types::{RequestId, SessionId};
 use hyper::http::Extensions;
 
-use crate::budget::{Budget, Claim};
 use crate::error::BodyFailure;
 use crate::operation::{OPERATIONS, Support};
+use coffer_front::budget::{Budget, Claim};
 
 /// Somebody who is signed in to the console, in the extensions of a request. The server has checked
 /// the session. Their uploads may have parts of any size, because a proxy may limit what a browser

@@ -19,7 +19,6 @@ use crate::api::Operations;
 use crate::asked::Api;
 use crate::auth::{Gate, Secrets};
 use crate::body::Inbound;
-use crate::budget::{Budget, DOCUMENT_MAX, OBJECT_MAX};
 use crate::config::{GatewayConfig, Region};
 use crate::error::{Code, Failure};
 use crate::host::Hosts;
@@ -33,6 +32,7 @@ use crate::workarounds::presigned::{self, Version};
 use crate::workarounds::refusals::{self, Refused};
 use crate::workarounds::reread::Route;
 use crate::workarounds::signature::{self, Payload, Signed};
+use coffer_front::budget::{Budget, DOCUMENT_MAX, OBJECT_MAX};
 
 /// The most bytes of all headers together.
 const HEADERS_MAX: usize = 16 << 10;
@@ -68,7 +68,7 @@ impl S3Gateway {
         let completed = verifying(&config, &api, &hosts, &signature::ADDED);
         let shared = Shared {
             api,
-            budget: Budget::new(config.upload_budget),
+            budget: config.budget,
             runtime: config.runtime,
             region: config.region,
             hosts,

@@ -12,13 +12,13 @@ use hyper::header::HeaderMap;
 use s3s::dto::StreamingBlob;
 use s3s::{S3Request, TrailingHeaders};
 
-use crate::budget::{Claim, FREE, Holding, Recall};
 use crate::checksum::ClaimedDigests;
 use crate::error::{Code, Failure};
 use crate::request::RequestState;
 use crate::workarounds::chunks::{Chain, ChunkReader, SignedChunks};
 use crate::workarounds::lent::Lent;
 use crate::workarounds::mend::ToldLength;
+use coffer_front::budget::{Claim, FREE, Holding, Recall};
 
 /// What the headers of a request say about the body that follows.
 pub(crate) struct Announced {

@@ -20,6 +20,10 @@ pub(crate) const TARGET: &str = "access";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Operation(pub(crate) &'static str);
 
+/// The code of the error that a registry has answered with, in the same place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ErrorCode(pub(crate) &'static str);
+
 /// The status that is recorded if the client disconnected before the response began.
 const CLIENT_GONE: u16 = 499;
 
@@ -33,6 +37,7 @@ pub(crate) struct Exchange {
     target: String,
     request_id: RequestId,
     op: &'static str,
+    code: Option<&'static str>,
     status: Option<StatusCode>,
     progress: Arc<Progress>,
     sent: u64,
@@ -55,6 +60,7 @@ impl Exchange {
             target: if is_wanted() { redacted(request.uri()) } else { String::new() },
             request_id,
             op: "none",
+            code: None,
             status: None,
             progress: Arc::default(),
             sent: 0,
@@ -71,11 +77,12 @@ impl Exchange {
     pub(crate) fn answered<B>(&mut self, response: &Response<B>) {
         self.status = Some(response.status());
         self.op = response.extensions().get::<Operation>().map_or(self.op, |op| op.0);
+        self.code = response.extensions().get::<ErrorCode>().map(|code| code.0);
     }
 
     fn write_line(&self) {
         let micros = u64::try_from(self.begun.elapsed().as_micros()).unwrap_or(u64::MAX);
-        let Self { request_id, client, method, target, op, sent, .. } = self;
+        let Self { request_id, client, method, target, op, code, sent, .. } = self;
         let received = self.progress.received();
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
         if let Some(error) = &self.error {
@@ -85,13 +92,13 @@ impl Exchange {
             );
         } else if (500..600).contains(&status) {
             tracing::info!(
-                target: TARGET, %request_id, %client, %method, target, op, status, received, sent,
-                micros, "request"
+                target: TARGET, %request_id, %client, %method, target, op, status, code, received,
+                sent, micros, "request"
             );
         } else {
             tracing::debug!(
-                target: TARGET, %request_id, %client, %method, target, op, status, received, sent,
-                micros, "request"
+                target: TARGET, %request_id, %client, %method, target, op, status, code, received,
+                sent, micros, "request"
             );
         }
     }
@@ -110,6 +117,9 @@ impl Drop for Exchange {
         let (took, received) = (self.begun.elapsed(), self.progress.received());
         let ended = Ended { operation: self.op, status, took, received, sent: self.sent };
         self.metrics.requests().count(ended);
+        if let Some(code) = self.code {
+            self.metrics.count_registry_error(self.op, code);
+        }
         self.write_line();
     }
 }
@@ -122,7 +132,7 @@ fn is_wanted() -> bool {
 /// Path and query as they may appear in a log: values of the query are left out unless they are
 /// public, because presigned requests have signatures, credentials and session tokens there.
 fn redacted(uri: &Uri) -> String {
-    let mut target = uri.path().to_owned();
+    let mut target = coffer_package_registries::redacted_path(uri.path()).into_owned();
     let Some(query) = uri.query() else {
         return target;
     };

@@ -1,6 +1,5 @@
 //! Responses that the server creates itself, without the gateway.
 
-use std::fmt::Write;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use coffer_types::RequestId;
@@ -79,17 +78,19 @@ impl S3Error {
         closes: true,
     };
 
-    /// The answer with this error. For HEAD, hyper leaves the body out.
-    pub(crate) fn answer(self, id: RequestId) -> Response<ResponseBody> {
+    /// The answer with this error, for a package tool or for an S3 client. For HEAD, hyper leaves
+    /// the body out.
+    pub(crate) fn answer(self, id: RequestId, is_registry: bool) -> Response<ResponseBody> {
         let Self { status, code, message, closes } = self;
-        let mut xml = String::with_capacity(256);
-        write!(
-            xml,
-            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error><Code>{code}</Code>\
-             <Message>{message}</Message><RequestId>{id}</RequestId></Error>"
-        )
-        .expect("a string takes every text");
-        let mut response = with_type(status, "application/xml", xml);
+        let mut response = if is_registry {
+            coffer_package_registries::refusal(status, message)
+        } else {
+            let xml = format!(
+                "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error><Code>{code}</Code>\
+                 <Message>{message}</Message><RequestId>{id}</RequestId></Error>"
+            );
+            with_type(status, "application/xml", xml)
+        };
         let headers = response.headers_mut();
         headers.insert(REQUEST_ID_HEADER, id_value(id));
         if status == StatusCode::SERVICE_UNAVAILABLE {

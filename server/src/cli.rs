@@ -43,6 +43,8 @@ enum Command {
     /// List, add and drain the drives of a running server
     #[command(subcommand)]
     Drive(Box<DriveCommand>),
+    /// Create repositories for cargo, npm, pip, docker and plain files, and manage their packages
+    Registry(Box<remote::RegistryArgs>),
     /// Check the configuration
     #[command(subcommand)]
     Config(ConfigCommand),
@@ -242,6 +244,7 @@ fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
         Command::Status(args) => remote::status(&args),
         Command::Drive(command) => command.run(),
         Command::Scrub(args) => remote::scrub(&args),
+        Command::Registry(args) => args.run(),
         Command::Config(ConfigCommand::Check(args)) => config_check(&args.flags()),
         Command::Check { drive, json } => {
             let (loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;

@@ -26,6 +26,7 @@ mod outlet;
 mod output;
 mod overview;
 mod owner;
+mod packages;
 mod page;
 mod process;
 mod remote;

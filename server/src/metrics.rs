@@ -13,6 +13,7 @@ use prometheus_client::encoding::{
 };
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::counter::{ConstCounter, Counter};
+use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
@@ -36,6 +37,12 @@ struct Operation {
 struct Outcome {
     op: &'static str,
     status: u16,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct Refusal {
+    op: &'static str,
+    code: &'static str,
 }
 
 /// How many connections to a port are open, and how many had to give way to others.
@@ -87,6 +94,7 @@ pub(crate) struct Metrics {
     requests: Arc<Counters>,
     s3_connections: Connections,
     management_connections: Connections,
+    registry_errors: Family<Refusal, Counter>,
 }
 
 impl Metrics {
@@ -99,7 +107,14 @@ impl Metrics {
         s3_connections.register(&mut registry, "s3");
         management_connections.register(&mut registry, "management");
         registry.register_collector(Box::new(EngineFigures(life)));
-        Self { registry, requests, s3_connections, management_connections }
+        let registry_errors = Family::<Refusal, Counter>::default();
+        let about = "Errors that package tools were answered with, by operation and code";
+        registry.register("registry_errors", about, registry_errors.clone());
+        Self { registry, requests, s3_connections, management_connections, registry_errors }
+    }
+
+    pub(crate) fn count_registry_error(&self, op: &'static str, code: &'static str) {
+        self.registry_errors.get_or_create(&Refusal { op, code }).inc();
     }
 
     /// Adds the number of log lines that were dropped because they were not read.

@@ -138,6 +138,7 @@ async fn serve(settings: &Settings, shares: Shares, log: &Outlet) -> Result<(), 
     let files = DriveFiles { engine: own, endpoints: endpoints.clone(), root_key, is_configured };
     let remove_files = files.keep()?;
     stop.in_order_from_now();
+    let expiry = tokio::spawn(gateway.registries.clone().keep_up());
     door.open(gateway);
     life.serving(vitals); // last: whoever sees that the store is ready sends requests at once
     let out = tell(&Started {
@@ -160,6 +161,7 @@ async fn serve(settings: &Settings, shares: Shares, log: &Outlet) -> Result<(), 
     life.stop();
     supervisor::stopping();
     schedule.abort();
+    expiry.abort();
     backups.stop();
     drain(&stop_s3, s3, limits.shutdown_grace).await;
     drop(door);

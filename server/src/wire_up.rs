@@ -1,7 +1,7 @@
 //! The one place that connects all parts: it makes a running store from the settings.
 //!
 //! ```text
-//! Settings ─► World ─► Engine ─► Access, Store ─┬─► S3Gateway ─► Front of the S3 door
+//! Settings ─► World ─► Engine ─► Access, Store ─┬─► S3Gateway, Registries ─► Front of the S3 door
 //!                                        People └─► ManagementApi ─► management port
 //! ```
 
@@ -9,20 +9,22 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
+use coffer_front::budget::Budget;
 use coffer_mgmt_api::{Place, Setting};
 use coffer_mgmt_server::{Api, ManagementApi};
+use coffer_package_registries::{Outcome, Registries, RegistriesConfig};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
-use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway};
+use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
 use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
 use coffer_types::AccountId;
 use http_body_util::BodyExt;
 use hyper::{Request, Response};
 use serde::Serialize;
 
-use crate::access_log::Operation;
+use crate::access_log::{ErrorCode, Operation};
 use crate::backup::Backups;
 use crate::body::{RequestBody, ResponseBody};
-use crate::config::Settings;
+use crate::config::{PackageSettings, Settings};
 use crate::credentials;
 use crate::endpoint::Endpoint;
 use crate::endpoints::Endpoints;
@@ -30,9 +32,9 @@ use crate::failure::Failure;
 use crate::health::{Life, Vitals};
 use crate::overview::Overviews;
 use crate::process::{ThisProcess, Upkeep};
-use crate::s3_door::Front;
+use crate::s3_door::{Front, names_bucket};
 use crate::traffic::Counters;
-use crate::{memory, open_files};
+use crate::{memory, open_files, packages};
 
 /// A store that serves.
 pub(crate) struct Store {
@@ -73,9 +75,12 @@ pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
     people.block_new_buckets(settings.block_public_access);
     let root = access.root().expect("`accounts` ensures that there is one").id;
-    let gateway =
-        S3Gateway::new(gateway_config(settings)?, door, Arc::clone(&access), people.clone());
-    let gateway = Gateway(gateway);
+    let config = gateway_config(settings)?;
+    let of_registries = registries_config(settings, &config);
+    let registries =
+        Registries::new(of_registries, door.clone(), Arc::clone(&access), people.clone());
+    let s3 = S3Gateway::new(config, door, Arc::clone(&access), people.clone());
+    let gateway = Gateway { s3, registries, domains: settings.domains.clone() };
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
     let backups = Backups::new((engine.clone(), Arc::clone(&access), people.clone()), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
@@ -177,7 +182,7 @@ async fn restore_root(
 fn gateway_config(settings: &Settings) -> Result<GatewayConfig, Failure> {
     let (runtime, clock) = (Arc::new(TokioRuntime::current()), Arc::new(SystemClock::new()));
     let mut config = GatewayConfig::new(Arc::new(SystemRand), runtime, clock);
-    config.upload_budget = memory::upload_budget(settings.upload_budget);
+    config.budget = Budget::new(memory::upload_budget(settings.upload_budget));
     config.url = settings.s3_url.as_ref().map(Endpoint::url);
     if let Some(region) = &settings.region {
         config.region = Some(region.parse().map_err(|error| Failure::from_error(&error))?);
@@ -188,12 +193,39 @@ fn gateway_config(settings: &Settings) -> Result<GatewayConfig, Failure> {
     Ok(config)
 }
 
-/// The gateway as the S3 door sees it.
-pub(crate) struct Gateway(S3Gateway);
+fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> RegistriesConfig {
+    let PackageSettings { mut names, keep_deleted, keep_unused } = settings.packages.clone();
+    // Without names of their own, registries fall back on the whole URL.
+    if !names.is_empty() {
+        names.extend(settings.s3_url.iter().map(|url| url.host.to_ascii_lowercase()));
+    }
+    let (budget, url) = (Arc::clone(&gateway.budget), gateway.url.clone());
+    let (world, domains) = (system_world(), settings.domains.clone());
+    RegistriesConfig { budget, world, names, url, domains, keep_deleted, keep_unused }
+}
+
+/// The protocols as the S3 door sees them.
+pub(crate) struct Gateway {
+    s3: S3Gateway,
+    pub(crate) registries: Registries,
+    domains: Vec<String>,
+}
 
 impl Front for Gateway {
     async fn answer(&self, request: Request<RequestBody>) -> Response<ResponseBody> {
-        let mut response = self.0.call(request).await;
+        if let Some(mount) = self.registries.mount(&request)
+            && !names_bucket(&request, &self.domains)
+            && request.extensions().get::<Visitor>().is_none()
+        {
+            // In a box, so that S3 requests do not carry its size.
+            let mut response = Box::pin(self.registries.call(mount, request)).await;
+            if let Some(Outcome { operation, code }) = response.extensions_mut().remove() {
+                response.extensions_mut().insert(Operation(operation));
+                code.map(|code| response.extensions_mut().insert(ErrorCode(code)));
+            }
+            return response;
+        }
+        let mut response = self.s3.call(request).await;
         if let Some(OperationName(name)) = response.extensions_mut().remove() {
             response.extensions_mut().insert(Operation(name));
         }
@@ -225,6 +257,10 @@ impl Store {
             clock,
             process,
             backups: Arc::new(self.backups.clone()),
+            packages: Arc::new(packages::Desk {
+                registries: self.gateway.registries.clone(),
+                origin: endpoints.s3.clone(),
+            }),
             place: Place {
                 version: env!("CARGO_PKG_VERSION").to_owned(),
                 s3: endpoints.s3.clone(),

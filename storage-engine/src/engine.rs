@@ -312,6 +312,11 @@ impl Engine {
         object::get::head(&self.store, &get)
     }
 
+    /// Whether a read or the scrub has found a version damaged since startup. Nothing is read.
+    pub fn is_damaged(&self, get: GetObject) -> Result<bool, ObjectError> {
+        object::get::is_damaged(&self.store, get)
+    }
+
     /// Deletes a version or hides a key.
     pub async fn delete_object(&self, delete: DeleteObject) -> Result<DeleteDone, ObjectError> {
         object::delete::delete(&self.store, delete).await

@@ -63,7 +63,7 @@ walk("the list of pages is whole", async () => {
   assert.ok(paths.length >= 4, `only ${paths.length} routes were found in mgmt-ui`);
   // `/buckets/:bucket` is shown with a bucket of the store.
   const isKnown = (path) => {
-    const pattern = new RegExp(`^${path.replace(/:\w+/g, "[^/]+")}$`);
+    const pattern = new RegExp(`^${path.replace(/:\w+…/, ".+").replace(/:\w+/, "[^/]+")}$`);
     return [...known].some((one) => pattern.test(one));
   };
   const missing = paths.filter((path) => !path.includes("*") && !isKnown(path));

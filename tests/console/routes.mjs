@@ -4,6 +4,8 @@ export const ROUTES = [
   ["overview", "/", "Everything is served and safe to restart"],
   ["buckets", "/buckets", "Buckets"],
   ["bucket", "/buckets/photos", "photos"],
+  ["packages", "/packages", "Packages"],
+  ["package", "/packages/tools/greeter", "greeter"],
   ["connect", "/connect", /^Signed in as /],
   ["people", "/people", "People"],
   ["keys", "/keys", "Access keys"],

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::time::Duration;
 
-use crate::{Keys, Launch, Server, run_for_output};
+use crate::{Keys, Launch, Server, coffer, run_for_output};
 
 /// A script with its arguments, ready to run against a server.
 pub struct Script {
@@ -21,14 +21,25 @@ pub fn client_script(name: &str, server: &Server) -> Script {
     script.env("AWS", &venv.join("bin/aws"))
 }
 
+/// A script of `tests/clients/packages/`. It is given the binary, because it starts, kills and
+/// repairs its servers by itself.
+pub fn package_script(name: &str) -> Script {
+    let venv = installed("venv");
+    let script = isolated(&venv.join("bin/python")).arg(&format!("packages/{name}"));
+    script.env("AWS", &venv.join("bin/aws")).env("COFFER", Path::new(coffer().get_program()))
+}
+
 /// Any program, run in `tests/clients/` with the same environment as a script.
 pub fn client_program(program: &Path, server: &Server) -> Script {
+    let script = isolated(program).text("ENDPOINT", &server.endpoint());
+    // Newer SDKs read this name.
+    script.text("AWS_ENDPOINT_URL", &server.endpoint()).keys("", &server.keys)
+}
+
+fn isolated(program: &Path) -> Script {
     let mut command = Command::new(program);
     command
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("clients"))
-        .env("ENDPOINT", server.endpoint())
-        // Newer SDKs read this name.
-        .env("AWS_ENDPOINT_URL", server.endpoint())
         // The machine's own configuration must not influence a test.
         .env("AWS_CONFIG_FILE", "/dev/null")
         .env("AWS_SHARED_CREDENTIALS_FILE", "/dev/null")
@@ -42,7 +53,7 @@ pub fn client_program(program: &Path, server: &Server) -> Script {
     for name in theirs.into_iter().chain(["HTTP_PROXY", "http_proxy", "ALL_PROXY"]) {
         command.env_remove(name);
     }
-    Script { command }.keys("", &server.keys)
+    Script { command }
 }
 
 impl Script {

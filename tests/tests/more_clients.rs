@@ -1,9 +1,13 @@
 //! More real clients at their default settings, in `make test-more-clients` only: installing them
 //! takes longer than `make test` may.
 
+use std::io::{self, Write};
+use std::process::Command;
 use std::time::Duration;
 
-use coffer_tests::{client_if_any, client_program, installed, with_client, with_server};
+use coffer_tests::{
+    client_if_any, client_program, installed, package_script, with_client, with_server,
+};
 
 const LIMIT: Duration = Duration::from_mins(5);
 
@@ -11,6 +15,11 @@ const LIMIT: Duration = Duration::from_mins(5);
 const FRAME_TESTS: usize = 6;
 const LITESTREAM_TESTS: usize = 1;
 const JAVA_TESTS: usize = 11;
+const CONFORMANCE_TESTS: usize = 2;
+const IMAGE_TESTS: usize = 3;
+const PODMAN_TESTS: usize = 1;
+const DOCKER_TESTS: usize = 1;
+const YARN_TESTS: usize = 2;
 
 #[test]
 fn pyarrow_pandas_and_smart_open() {
@@ -34,4 +43,46 @@ fn aws_sdk_for_java() {
         let script = script.arg(&format!("{}/*", library.display()));
         script.arg("java/Sdk.java").passes(JAVA_TESTS, LIMIT);
     });
+}
+
+#[test]
+fn oci_conformance() {
+    let Some(programs) = client_if_any("oci-programs", "oci") else { return };
+    package_script("conformance.py").env("CLIENT", &programs).passes(CONFORMANCE_TESTS, LIMIT);
+}
+
+#[test]
+fn a_layer_above_5_gib() {
+    package_script("large_layer.py").passes(1, 2 * LIMIT);
+}
+
+#[test]
+fn crane_oras_and_regctl() {
+    let Some(programs) = client_if_any("oci-programs", "oci") else { return };
+    let script = package_script("with_images.py").env("CLIENT", &programs);
+    script.arg("InGo").passes(IMAGE_TESTS, LIMIT);
+}
+
+#[test]
+fn podman_and_buildah() {
+    if ["podman", "buildah"].iter().all(|name| client_if_any(name, name).is_some()) {
+        package_script("with_images.py").arg("Podman").passes(PODMAN_TESTS, LIMIT);
+    }
+}
+
+#[test]
+fn docker() {
+    if !Command::new("docker").arg("info").output().is_ok_and(|info| info.status.success()) {
+        // Written directly, because the test runner hides the output of a test that passes.
+        io::stderr().write_all(b"SKIPPED: no docker daemon answers\n").expect("standard error");
+        return;
+    }
+    package_script("with_images.py").arg("Docker").passes(DOCKER_TESTS, LIMIT);
+}
+
+#[test]
+fn yarn() {
+    let Some(modules) = client_if_any("npm-packages", "yarn/node_modules") else { return };
+    let script = package_script("with_yarn.py").env("CLIENT", &modules);
+    script.env("NPM", &installed("npm/node_modules/.bin")).passes(YARN_TESTS, LIMIT);
 }

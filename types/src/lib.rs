@@ -12,7 +12,7 @@ mod id;
 mod name;
 mod nearest;
 mod network;
-mod package;
+pub mod package;
 mod rand;
 pub mod telemetry;
 mod user;

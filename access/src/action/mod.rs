@@ -18,10 +18,13 @@ pub enum Bucket {}
 /// Marks actions on an object.
 #[derive(Debug)]
 pub enum Object {}
+/// Marks actions on a package, or on a repository as a whole.
+#[derive(Debug)]
+pub enum Package {}
 
 /// An action that can be allowed.
 pub trait Action: Copy + fmt::Debug {
-    /// What kind of resource it applies to: [`Service`], [`Bucket`] or [`Object`].
+    /// What kind of resource it applies to: [`Service`], [`Bucket`], [`Object`] or [`Package`].
     type Of;
 
     /// Its name in policies.
@@ -82,6 +85,15 @@ actions! {
     DeleteObject(Object): "s3:DeleteObject", "s3:DeleteObjectVersion";
     AbortMultipartUpload(Object): "s3:AbortMultipartUpload";
     ListMultipartUploadParts(Object): "s3:ListMultipartUploadParts";
+    // Writes below the prefix of a repository, past the rules of its format. Only the policy of the
+    // bucket can allow it.
+    BypassRepository(Object): "coffer:BypassRepository";
+    // Of a repository as a whole: whether anything may be done with some package in it.
+    ReadPackage(Package): "coffer:ReadPackage";
+    // Also needed to yank and to restore a version, and to change tags and owners.
+    PublishPackage(Package): "coffer:PublishPackage";
+    DeletePackage(Package): "coffer:DeletePackage";
+    AdministerRepository(Package): "coffer:AdministerRepository";
     // Reads the state of the server as a whole.
     GetOverview(Service): "coffer:GetOverview";
     ListMetrics(Service): "coffer:ListMetrics";
@@ -137,6 +149,21 @@ actions! {
     UpdateAccessKey(Service): "iam:UpdateAccessKey";
     DeleteAccessKey(Service): "iam:DeleteAccessKey";
 }
+
+/// The names of the actions on a [`Package`].
+pub const ON_PACKAGES: [&str; 4] = [
+    "coffer:ReadPackage",
+    "coffer:PublishPackage",
+    "coffer:DeletePackage",
+    "coffer:AdministerRepository",
+];
+
+/// The actions that change what is in a repository.
+pub trait ChangesPackages: Action<Of = Package> {}
+
+impl ChangesPackages for PublishPackage {}
+impl ChangesPackages for DeletePackage {}
+impl ChangesPackages for AdministerRepository {}
 
 #[cfg(test)]
 mod tests {

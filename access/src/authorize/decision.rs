@@ -87,6 +87,8 @@ impl<'a> Decision<'a> {
             Resource::Object(_, key, _) => Target::Object(name, key.as_str()),
             Resource::NewBucket(name, _) => Target::Bucket(name.as_str()),
             Resource::BucketsOf(_) => Target::Buckets,
+            Resource::Package(of, None) => Target::Repository(of.name.as_str()),
+            Resource::Package(of, Some(name)) => Target::Package(of.name.as_str(), name),
             Resource::Identity(_, of) => {
                 identity = of.text();
                 Target::Identity(&identity)
@@ -96,6 +98,29 @@ impl<'a> Decision<'a> {
         };
         let Some(action) = ActionName::find(action) else { return Some(NOTHING) };
         Some(policy::decide(&self.policies, &Request { action, target, context }))
+    }
+
+    /// Whether the policy of a bucket lets the caller write to this key of a repository.
+    pub(super) fn may_bypass(&self, bucket: &str, key: &str, facts: &Facts<'_>) -> bool {
+        let action = ActionName::find(action::BypassRepository.name()).expect("it is in the table");
+        let context = Context { caller: self.caller, owner: self.owner, facts };
+        let request = Request { action, target: Target::Object(bucket, key), context };
+        let said = self.policies.bucket.map(|policy| policy.evaluate(&request));
+        matches!(said, Some(policy::Decision::Allow(_)))
+            && policy::decide(&self.policies, &request).is_allowed()
+    }
+
+    /// Whether the caller's policies may allow anything in a repository of the own account.
+    pub(super) fn may_enter(&self, repository: &str) -> bool {
+        let actions =
+            action::ON_PACKAGES.map(|name| ActionName::find(name).expect("it is in the table"));
+        let opens = |policy: &Policy| {
+            policy.statements().iter().any(|statement| statement.may_open(repository, &actions))
+        };
+        let Policies { identity, key, .. } = self.policies;
+        key.is_none_or(opens)
+            && (matches!(self.caller, Caller::Root(_))
+                || identity.iter().map(Borrow::borrow).any(opens))
     }
 
     /// The first folders of a bucket that the policies name for the caller.

@@ -39,10 +39,19 @@ impl<S: DocumentStore> People<S> {
         stay: bool,
         visit: Visit,
     ) -> Result<SignedIn, SignInError> {
-        let (people, name, sent) = (&self.0, name.trim(), &visit.sent);
-        let identify = people.identify(name, password, sent.client.address);
-        let found = people.attempt(name, sent, identify).await?;
-        people.begin(found, stay, visit).await
+        let found = self.identify(name, password, &visit.sent).await?;
+        self.0.begin(found, stay, visit).await
+    }
+
+    /// Who has this name and this password, or this access key and this secret. No session begins.
+    pub async fn identify(
+        &self,
+        name: &str,
+        password: Secret,
+        sent: &Sent,
+    ) -> Result<Principal, SignInError> {
+        let (people, name) = (&self.0, name.trim());
+        people.attempt(name, sent, people.identify(name, password, sent.client.address)).await
     }
 
     /// Signs in by the secret of a link, which is used up.

@@ -27,30 +27,40 @@ pub const ADMINISTRATOR: Ready = Ready {
 /// All buckets and objects.
 pub const READWRITE: Ready = Ready {
     name: "readwrite",
-    about: "May do everything with buckets and objects.",
+    about: "May do everything with buckets, objects and packages.",
     text: r#"{
   "Version": "2012-10-17",
-  "Statement": {
+  "Statement": [{
     "Sid": "BucketsAndObjects",
     "Effect": "Allow",
     "Action": ["s3:*", "coffer:EmptyBucket", "coffer:ListBucketSweeps"],
     "Resource": "arn:aws:s3:::*"
-  }
+  }, {
+    "Sid": "Packages",
+    "Effect": "Allow",
+    "Action": ["coffer:ReadPackage", "coffer:PublishPackage", "coffer:DeletePackage"],
+    "Resource": "arn:aws:coffer:::*"
+  }]
 }"#,
 };
 
 /// Listing and reading.
 pub const READONLY: Ready = Ready {
     name: "readonly",
-    about: "May list buckets and objects and read them.",
+    about: "May list buckets, objects and packages and read them.",
     text: r#"{
   "Version": "2012-10-17",
-  "Statement": {
+  "Statement": [{
     "Sid": "ListAndRead",
     "Effect": "Allow",
     "Action": ["s3:List*", "s3:GetObject*", "s3:GetBucketLocation", "s3:GetBucketVersioning"],
     "Resource": "arn:aws:s3:::*"
-  }
+  }, {
+    "Sid": "ReadPackages",
+    "Effect": "Allow",
+    "Action": "coffer:ReadPackage",
+    "Resource": "arn:aws:coffer:::*"
+  }]
 }"#,
 };
 

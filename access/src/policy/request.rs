@@ -78,6 +78,10 @@ pub enum Target<'a> {
     Bucket(&'a str),
     /// An object: `arn:aws:s3:::bucket/key`.
     Object(&'a str, &'a str),
+    /// A repository: `arn:aws:coffer:::repository`.
+    Repository(&'a str),
+    /// A package: `arn:aws:coffer:::repository/package`.
+    Package(&'a str, &'a str),
     /// A user, group or policy of the account that owns it: `arn:aws:iam::123456789012:user/anna`.
     Identity(&'a str),
 }

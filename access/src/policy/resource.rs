@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! arn:aws:s3:::bucket/key        arn:partition:service:region:account:name
+//! arn:aws:coffer:::repository/package
 //! ```
 //! Names in S3 have neither region nor account, so everything before the name either matches all
 //! buckets and objects or none: that is decided when a policy is compiled.
@@ -47,6 +48,8 @@ impl<'a> Area<'a> {
 pub(super) struct Resource {
     /// Whether it can name buckets and objects.
     s3: bool,
+    /// Whether it can name repositories and packages.
+    packages: bool,
     /// Whether it can name users, groups and policies, and of which accounts.
     identities: Option<Vec<u8>>,
     name: Pattern,
@@ -58,7 +61,7 @@ impl Resource {
         if text == "*" {
             let everything = Pattern::wildcards("*");
             let name = Pattern::parse(text, syntax)?;
-            return Ok(Self { s3: true, identities: Some(everything), name });
+            return Ok(Self { s3: true, packages: true, identities: Some(everything), name });
         }
         let parts: Vec<&str> = text.splitn(6, ':').collect();
         let ["arn", partition, service, region, account, name] = parts[..] else {
@@ -72,6 +75,7 @@ impl Resource {
         let here = is(partition, "aws") && is(region, "");
         Ok(Self {
             s3: here && is(service, "s3") && is(account, ""),
+            packages: here && is(service, "coffer") && is(account, ""),
             identities: (here && is(service, "iam")).then(|| Pattern::wildcards(account)),
             name: Pattern::parse(name, syntax)?,
         })
@@ -89,6 +93,13 @@ impl Resource {
             Target::Buckets => Text::plain("*"),
             Target::Bucket(bucket) => Text::plain(bucket),
             Target::Object(bucket, key) => Text::object(bucket, key),
+            Target::Repository(name) => {
+                return self.packages && self.name.matches(Text::plain(name), &request.context);
+            }
+            Target::Package(repository, name) => {
+                let text = Text::object(repository, name);
+                return self.packages && self.name.matches(text, &request.context);
+            }
             Target::Identity(name) => {
                 let Some(accounts) = &self.identities else { return false };
                 let owner =
@@ -134,9 +145,16 @@ impl Resource {
 
     /// Whether it can name this bucket or something in it.
     pub(super) fn can_be_in(&self, bucket: &str) -> bool {
+        self.s3 && self.can_begin_with(bucket)
+    }
+
+    /// The same for a repository.
+    pub(super) fn can_be_in_repository(&self, repository: &str) -> bool {
+        self.packages && self.can_begin_with(repository)
+    }
+
+    fn can_begin_with(&self, name: &str) -> bool {
         let widest = self.name.widest();
-        self.s3
-            && (may_match_below(&widest, Text::object(bucket, ""))
-                || glob(&widest, Text::plain(bucket)))
+        may_match_below(&widest, Text::object(name, "")) || glob(&widest, Text::plain(name))
     }
 }

@@ -64,6 +64,14 @@ impl Statement {
         actions.iter().any(|action| self.actions.has(*action))
     }
 
+    /// Whether it may allow one of these actions on a repository or on something in it.
+    pub(crate) fn may_open(&self, repository: &str, actions: &[ActionName]) -> bool {
+        let names = |one: &Resource| one.can_be_in_repository(repository);
+        self.effect == Effect::Allow
+            && self.has_any(actions)
+            && (self.except_resources || self.resources.iter().any(names))
+    }
+
     /// Whether it applies to each request for an action.
     pub(super) fn is_about_all(&self, action: ActionName) -> bool {
         self.actions.has(action)

@@ -13,6 +13,7 @@
 //! | `policy`, the canonical id of its account, `/` and its name | 1 | no |
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
 //! | `bucket_rules`, the bucket's id | 1 | no |
+//! | `repository`, its name | 1 | no |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
 //! | `settings`, `last-start` | 1 | no |
 //! | `backup`, its target | 1 | no |
@@ -26,6 +27,7 @@ mod entry;
 mod group;
 mod link;
 mod policy;
+mod repository;
 mod session;
 mod settings;
 mod user;
@@ -47,6 +49,7 @@ pub(crate) use self::entry::{decode_entry, encode_entry, trail};
 pub(crate) use self::group::{decode_group, encode_group};
 pub(crate) use self::link::{decode_link, encode_link};
 pub(crate) use self::policy::{decode_policy, encode_policy};
+pub(crate) use self::repository::{decode_repository, encode_repository};
 pub(crate) use self::session::{decode_session, encode_session};
 pub(crate) use self::settings::{decode_settings, encode_settings};
 pub(crate) use self::user::{decode_user, encode_user};
@@ -72,6 +75,8 @@ pub(crate) const BACKUP: &str = "backup";
 /// Document kind of the endpoint and the key for backups to S3.
 pub(crate) const BACKUP_REMOTE: &str = "backup_remote";
 
+/// Document kind of repositories of packages.
+pub(crate) const REPOSITORY: &str = "repository";
 /// Document kind of what buckets say about access.
 pub(crate) const BUCKET_RULES: &str = "bucket_rules";
 /// Document kind of settings that every bucket is created with and that were deleted from one. These

@@ -10,6 +10,7 @@ mod buckets;
 mod defaults;
 mod drives;
 mod objects;
+mod repositories;
 mod scrub;
 mod uploads;
 
@@ -23,6 +24,8 @@ use crate::authorize::Authorized;
 use crate::directory::Access;
 use crate::entry::{Entry, properties};
 use crate::{DocumentStore, Server, record};
+
+pub use self::repositories::{RepositoryReader, RepositoryWriter, WriteError};
 
 /// The engine, for callers that can prove their permission. Cheap to clone.
 #[derive(Clone)]

@@ -4,7 +4,6 @@
 #![expect(clippy::cast_precision_loss, reason = "sizes are far below 2^52 bytes")]
 
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 use std::{fs, thread};
 
@@ -97,15 +96,8 @@ fn p99(server: &Server, puts: &mut Plan, goes_on: impl Fn(usize) -> bool) -> any
 }
 
 fn back_up(bench: &Bench, server: &Server, target: &Path) -> anyhow::Result<()> {
-    let key = server.management().credentials.as_ref().context("the server has a key")?;
-    let output = Command::new(&bench.binary)
-        .args(["backup", "--take-over"])
-        .arg(target)
-        .env("COFFER_ENDPOINT", format!("http://{}", server.management().address))
-        .envs([("COFFER_ACCESS_KEY", &key.access_key), ("COFFER_SECRET_KEY", &key.secret_key)])
-        .output()?;
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    Ok(())
+    let target = target.to_str().context("the folder has a plain name")?;
+    server.command(&bench.binary, &["backup", "--take-over", target]).map(drop)
 }
 
 fn bytes_in(path: &Path) -> std::io::Result<u64> {

@@ -16,6 +16,7 @@ mod large_gets_section;
 mod large_puts_section;
 mod million_section;
 mod object_section;
+mod packages_section;
 mod parts_section;
 mod policies_section;
 mod rebuild_section;
@@ -223,6 +224,26 @@ pub const GOALS: &[Goal] = &[
         AtMost(1.5),
         "x",
     ),
+    goal(
+        "packages-index",
+        "GET of cargo's index file: times the server CPU of S3",
+        AtMost(1.0),
+        "x",
+    ),
+    goal("packages-manifest", "the same for the manifest of an image", AtMost(1.0), "x"),
+    goal("packages-packument", "the same for npm's packument", AtMost(1.2), "x"),
+    goal("packages-page", "the same for the page of a Python project", AtMost(1.2), "x"),
+    goal("packages-push", "push of 64 MiB: times the CPU of a signed S3 PUT", AtMost(1.05), "x"),
+    goal("packages-pull", "its pull: times the server CPU of S3 GET", AtMost(1.05), "x"),
+    goal("packages-publish", "publish of 10 KiB, the dearest format: CPU", AtMost(1.0), "ms"),
+    goal("packages-thousandth", "the same for the 1,000th version", AtMost(15.0), "ms"),
+    goal("packages-commands", "commands in the log for a publish", AtMost(1.0), ""),
+    goal("packages-many-publish", "100,000 crates: times the CPU of a publish", AtMost(1.2), "x"),
+    goal("packages-many-read", "the same for reading the index", AtMost(1.2), "x"),
+    goal("packages-many-start", "the same: a start takes longer by", AtMost(20.0), "ms"),
+    goal("packages-many-memory", "the same: idle memory is larger by", AtMost(30.0), "MB"),
+    goal("packages-search-first", "the first search among them", AtMost(1_000.0), "ms"),
+    goal("packages-search-next", "the next ones", AtMost(5.0), "ms"),
     goal("drives-put", "PUT 4 KiB, six drives: times the server CPU with one", AtMost(1.6), "x"),
     goal("drives-get", "GET 64 MiB, 4+2: times the server CPU with one drive", AtMost(1.3), "x"),
     goal("drives-degraded", "the same, two drives gone, per server CPU-second", AtLeast(1.0), "GB"),
@@ -330,7 +351,7 @@ impl Bench {
     /// Measures all that is wanted. A section that fails leaves its goals unmeasured.
     pub fn measure(&self) -> Report {
         let mut report = Report::new(|name| self.wants(name));
-        let sections: [(&str, &[&str], Section); 14] = [
+        let sections: [(&str, &[&str], Section); 15] = [
             ("engine", engine_section::NAMES, engine_section::measure),
             ("objects", object_section::NAMES, object_section::measure),
             ("uploads", uploads_section::NAMES, uploads_section::measure),
@@ -343,6 +364,7 @@ impl Bench {
             ("PUT of large objects", large_puts_section::NAMES, large_puts_section::measure),
             ("a million keys", million_section::NAMES, million_section::measure),
             ("backups", backup_section::NAMES, backup_section::measure),
+            ("packages", packages_section::NAMES, packages_section::measure),
             ("several drives", drives_section::NAMES, drives_section::measure),
             ("indexes built anew", rebuild_section::NAMES, rebuild_section::measure),
         ];
@@ -387,6 +409,7 @@ mod tests {
             large_puts_section::NAMES,
             million_section::NAMES,
             backup_section::NAMES,
+            packages_section::NAMES,
             drives_section::NAMES,
             rebuild_section::NAMES,
         ]

@@ -195,6 +195,18 @@ impl Server {
         &self.management
     }
 
+    /// Runs a command that calls this server, and returns what it prints.
+    pub(super) fn command(&self, binary: &Path, arguments: &[&str]) -> anyhow::Result<String> {
+        let key = self.management.credentials.as_ref().context("the server has a key")?;
+        let output = Command::new(binary)
+            .args(arguments)
+            .env("COFFER_ENDPOINT", format!("http://{}", self.management.address))
+            .envs([("COFFER_ACCESS_KEY", &key.access_key), ("COFFER_SECRET_KEY", &key.secret_key)])
+            .output()?;
+        anyhow::ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        Ok(String::from_utf8(output.stdout)?)
+    }
+
     pub(super) fn pids(&self) -> Vec<u32> {
         vec![self.child.id()]
     }

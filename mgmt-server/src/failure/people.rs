@@ -144,6 +144,10 @@ impl From<Denied> for Failure {
                 let detail = "none of your policies allows this: ask an administrator for one";
                 return Self::new(StatusCode::FORBIDDEN, "not-allowed", "Not allowed", detail);
             }
+            Denied::Repository => {
+                let title = "These objects belong to a repository";
+                return Self::new(StatusCode::FORBIDDEN, "repository", title, denied.to_string());
+            }
             Denied::NotRoot => ("not-root", "Only the root account may do this"),
         };
         let detail = format!("{denied}: use an access key of that account");

@@ -26,6 +26,7 @@ impl Handled for EmptyBucket {
         }
         let bucket = api.store.bucket(&asked.at)?;
         let allowed = asked.may(action::EmptyBucket, BucketRef::from(&bucket))?;
+        api.access.spare_repositories(&allowed, &prefix)?;
         let up_to = up_to.ok_or_else(Failure::no_moment)?;
         let until = moment::parse(&up_to).ok_or_else(Failure::malformed_moment)?;
         api.store.empty(&allowed, &prefix, until).await?;

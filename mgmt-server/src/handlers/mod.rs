@@ -16,6 +16,7 @@ mod me;
 mod metrics;
 mod objects;
 mod overview;
+pub(crate) mod packages;
 mod parts;
 mod policies;
 mod readers;

@@ -16,6 +16,8 @@ use crate::route::{Asked, Handled, Reply};
 
 /// What the names of buckets and objects begin with in policies.
 const ARN: &str = "arn:aws:s3:::";
+const ARN_OF_PACKAGES: &str = "arn:aws:coffer:::";
+const NO_REPOSITORY: &str = "for packages REPOSITORY/PACKAGE; there is no such repository";
 
 impl Handled for TryAccess {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<TriedAccess>, Failure> {
@@ -32,6 +34,13 @@ impl Handled for TryAccess {
         let Explanation { allowed, decided } = if action.as_str().starts_with("iam:") {
             let named = Named::parse(resource).map_err(|why| Failure::no_resource(&why))?;
             explain(Resource::Identity(account, named.identity()))
+        } else if action::ON_PACKAGES.contains(&action.as_str()) {
+            let place = resource.trim().trim_start_matches(ARN_OF_PACKAGES);
+            let (name, package) = place.split_once('/').unzip();
+            let repository = api.access.repository(name.unwrap_or(place));
+            let repository = repository.ok_or_else(|| Failure::no_resource(&NO_REPOSITORY))?;
+            let explain = |it| api.access.explain(&who, from, action.as_str(), it);
+            explain(Resource::Package(&repository, package))
         } else {
             let (bucket, key) = place(resource)?;
             let creates = action.as_str() == action::CreateBucket.name();

@@ -30,7 +30,14 @@ pub(crate) fn page() -> AnyView {
             {icon(icon::DOWNLOAD)}{text::download_lines()}
         </button>
     };
-    let names = [text::identity, text::buckets, text::settings, text::sessions, text::refusals];
+    let names: [_; AuditTopic::ALL.len()] = [
+        text::identity,
+        text::buckets,
+        text::settings,
+        text::sessions,
+        text::refusals,
+        text::packages,
+    ];
     let mut topics = vec![(String::new(), text::all())];
     topics.extend(AuditTopic::ALL.iter().zip(names).map(|(it, name)| (it.as_str().into(), name())));
     let filters = vec![

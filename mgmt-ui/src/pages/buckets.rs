@@ -8,10 +8,9 @@ use leptos::prelude::*;
 
 use crate::address::{self, Address};
 use crate::api::{self, Failed};
-use crate::icon::{self, icon};
 use crate::parts::{self, Field, Input, Mood, Sending, Sheet};
 use crate::session::Session;
-use crate::{browser, format, live, text};
+use crate::{browser, format, icon, live, text};
 
 /// The path of this page.
 pub(crate) const PATH: &str = "/buckets";
@@ -34,19 +33,10 @@ pub(crate) fn page() -> AnyView {
     let search = parts::search(text::find_bucket(), untrack(find), move |typed| {
         go(&address::to(PATH, &[("find", &typed)]), true);
     });
-    let button = may.then(|| {
-        view! {
-            <button class="btn main" type="button" on:click=move |_| creates.set(true)>
-                {text::new_bucket()}
-            </button>
-        }
-    });
+    let button =
+        may.then(|| parts::button("btn main", text::new_bucket(), move || creates.set(true)));
     view! {
-        <div class="head">
-            <div class="grow"><h1>{text::buckets()}</h1></div>
-            {parts::age(live)}
-            {button}
-        </div>
+        {parts::head(text::buckets(), String::new(), (parts::age(live), button).into_any())}
         <section class="card">
             <header>{search}</header>
             {parts::loaded(live, move |buckets| table(buckets, &untrack(find)))}
@@ -80,17 +70,13 @@ fn row(bucket: Bucket) -> AnyView {
     let public = access.filter(|access| access.reach != Reach::Private).map(|it| reach(it.reach));
     let objects = content.map_or_else(text::hidden, |content| format::count(content.objects));
     let size = content.map_or_else(text::hidden, |content| format::bytes(content.bytes));
-    let href = path_of(&name);
-    view! {
-        <tr>
-            <td><a class="name" href=href>{icon(icon::BUCKET)}<span data-server="">{name.to_string()}</span>{public}</a></td>
-            <td class="r wide">{objects}</td>
-            <td class="r">{size}</td>
-            <td class="wide">{kept(versioning)}</td>
-            <td class="dim wider">{format::ago(browser::now(), created)}</td>
-        </tr>
-    }
-    .into_any()
+    parts::row(vec![
+        parts::named(path_of(&name), icon::BUCKET, name.to_string(), public.into_any()),
+        parts::cell("r wide", objects.into_any()),
+        parts::cell("r", size.into_any()),
+        parts::cell("wide", kept(versioning)),
+        parts::cell("dim wider", format::ago(browser::now(), created).into_any()),
+    ])
 }
 
 /// How far a bucket is open, in a word.

@@ -27,35 +27,18 @@ pub(crate) fn page() -> AnyView {
         };
         let more = more.map(|(to, label)| view! { <a class="btn" href=to>{label}</a> });
         let tries = parts::tries("YOUR-BUCKET/", true, true);
-        let facts = [
+        let facts = parts::facts(vec![
             (text::address(), me.server.s3.clone()),
             (text::region(), me.server.region.clone()),
             (text::account(), me.account.to_string()),
+        ]);
+        let lines = parts::connect(&me.server, &key, "YOUR-SECRET", &tries);
+        let cards = vec![
+            parts::card("c7", text::try_it(), ().into_any(), parts::within("in", lines)),
+            parts::card("c5", text::any_client(), ().into_any(), parts::within("in exact", facts)),
         ];
-        let facts = facts.map(|(name, value)| {
-            view! { <dt>{name}</dt><dd class="mono" data-server="">{value}</dd> }
-        });
-        Some(view! {
-            <div class="head">
-                <div class="grow">
-                    <h1>{text::signed_in_as(&me.name)}</h1>
-                    <p class="sub">{text::connect_why()}</p>
-                </div>
-                {more}
-            </div>
-            <div class="grid">
-                <section class="card c7">
-                    <header><h2>{text::try_it()}</h2></header>
-                    <div class="in">
-                        {parts::connect(&me.server, &key, "YOUR-SECRET", &tries)}
-                    </div>
-                </section>
-                <section class="card c5">
-                    <header><h2>{text::any_client()}</h2></header>
-                    <div class="in"><dl class="facts">{Vec::from(facts)}</dl></div>
-                </section>
-            </div>
-        })
+        let head = parts::head(text::signed_in_as(&me.name), text::connect_why(), more.into_any());
+        Some(vec![head, parts::within("grid", cards.into_any())].into_any())
     };
     parts::anew(view)
 }

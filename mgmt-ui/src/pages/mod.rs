@@ -13,6 +13,7 @@ pub(crate) mod keys;
 pub(crate) mod metrics;
 pub(crate) mod not_found;
 pub(crate) mod overview;
+pub(crate) mod packages;
 pub(crate) mod palette;
 pub(crate) mod password;
 pub(crate) mod people;

@@ -1,11 +1,13 @@
 //! `Ctrl K`: pages, buckets, people and actions, found by a few of their letters.
 
-use coffer_mgmt_api::{CreateAccessKey, CreateBucket, CreateUser, ListBuckets, ListUsers};
+use coffer_mgmt_api::{
+    CreateAccessKey, CreateBucket, CreateRepository, CreateUser, ListBuckets, ListUsers,
+};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use leptos::{ev, html};
 
-use super::{buckets, keys, people, sections};
+use super::{buckets, keys, packages, people, sections};
 use crate::icon::{self, icon};
 use crate::session::Session;
 use crate::{address, api, fuzzy, parts, text};
@@ -88,6 +90,7 @@ fn known(session: Session) -> Vec<Place> {
     let pages = pages.map(|it| Place { icon: it.icon, name: (it.name)(), to: it.path.to_owned() });
     let actions = [
         (session.may::<CreateBucket>(), text::new_bucket(), buckets::PATH),
+        (session.may::<CreateRepository>(), text::new_repository(), packages::PATH),
         (session.may::<CreateUser>(), text::new_user(), people::PATH),
         (session.may::<CreateAccessKey>(), text::new_key(), keys::PATH),
     ];

@@ -1,11 +1,13 @@
 //! The pages that the side bar, the palette and the keyboard lead to.
 
 use coffer_mgmt_api::{
-    Endpoint, GetBackupState, GetMe, GetOverview, ListAccessKeys, ListAuditEntries, ListDrives,
-    ListMetrics, ListPolicies, ListSessions, ListSettings, ListUsers, Needs,
+    Endpoint, GetBackupState, GetMe, GetOverview, GetPackage, ListAccessKeys, ListAuditEntries,
+    ListDrives, ListMetrics, ListPolicies, ListSessions, ListSettings, ListUsers, Needs,
 };
 
-use super::{audit, backups, buckets, connect, drives, keys, metrics, people, policies, settings};
+use super::{
+    audit, backups, buckets, connect, drives, keys, metrics, packages, people, policies, settings,
+};
 use crate::session::Session;
 use crate::{icon, text};
 
@@ -32,6 +34,7 @@ const fn of<E: Endpoint>(
 pub(crate) const MAIN: &[Section] = &[
     of::<GetOverview>("/", icon::HOME, text::overview, "o"),
     of::<GetMe>(buckets::PATH, icon::BUCKET, text::buckets, "b"),
+    of::<GetPackage>(packages::PATH, icon::PACKAGE, text::packages, "g"),
     of::<GetMe>(connect::PATH, icon::CONNECT, text::connect, "c"),
 ];
 pub(crate) const ACCESS: &[Section] = &[

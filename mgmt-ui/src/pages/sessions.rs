@@ -59,17 +59,14 @@ fn row(session: Row, may: bool, ending: RwSignal<Option<Row>>) -> AnyView {
                 on:click=move |_| ending.set(Some(session.clone()))>{text::end()}</button>
         }
     });
-    view! {
-        <tr>
-            <td class="wrap"><b data-server="">{name}</b>" "{here}</td>
-            <td class="wrap"><span data-server="">{agent}", "{address}</span></td>
-            <td class="dim wider">{began}</td>
-            <td class="dim wide">{used}</td>
-            <td class="dim wide">{text::within(format::lasting(ends))}</td>
-            <td class="r">{end}</td>
-        </tr>
-    }
-    .into_any()
+    parts::row(vec![
+        parts::cell("wrap", view! { <b data-server="">{name}</b>" "{here} }.into_any()),
+        parts::datum("wrap", format!("{agent}, {address}")),
+        parts::cell("dim wider", began.into_any()),
+        parts::cell("dim wide", used.into_any()),
+        parts::cell("dim wide", text::within(format::lasting(ends)).into_any()),
+        parts::cell("r", end.into_any()),
+    ])
 }
 
 /// A session as people tell it from others.

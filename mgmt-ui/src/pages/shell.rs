@@ -7,7 +7,7 @@ use leptos::task::spawn_local;
 use crate::address::Address;
 use crate::icon::{self, icon, mark};
 use crate::pages::sections::{self, Section};
-use crate::pages::{bucket, buckets, keyboard, keys, password, policies};
+use crate::pages::{bucket, buckets, keyboard, keys, packages, password, policies};
 use crate::session::Session;
 use crate::{api, browser, format, parts, text};
 
@@ -111,7 +111,8 @@ pub(crate) fn name_of(path: &str) -> String {
             if let Some(section) = sections::all().find(|section| section.path == path) {
                 return (section.name)();
             }
-            let name = below(buckets::PATH, path).or_else(|| below(policies::PATH, path));
+            let lists = [buckets::PATH, packages::PATH, policies::PATH];
+            let name = lists.into_iter().find_map(|list| below(list, path));
             name.map_or_else(text::not_found, str::to_owned)
         }
     }
@@ -124,11 +125,9 @@ fn below<'a>(list: &str, path: &'a str) -> Option<&'a str> {
 
 /// The way to a page.
 fn crumbs(path: &str) -> AnyView {
-    let is_policy = below(policies::PATH, path).is_some();
-    let above = is_policy.then(|| {
-        view! { <a href=policies::PATH>{text::policies()}</a>" / " }
-    });
-    view! { {above}<b data-server=is_policy.then_some("")>{name_of(path)}</b> }.into_any()
+    let list = sections::all().find(|list| below(list.path, path).is_some());
+    let above = list.map(|list| view! { <a href=list.path>{(list.name)()}</a>" / " });
+    view! { {above}<b data-server=list.map(|_| "")>{name_of(path)}</b> }.into_any()
 }
 
 /// Ends the session here and on the server. If the server does not answer, the page stays: the

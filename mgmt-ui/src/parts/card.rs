@@ -56,11 +56,20 @@ pub(crate) fn act(
     is_danger: bool,
     does: impl Fn() + 'static,
 ) -> AnyView {
-    button(label, spoken, is_danger, Box::new(does))
+    pressed(if is_danger { "link bad" } else { "link" }, label, Some(spoken), Box::new(does))
 }
 
-fn button(label: String, spoken: String, is_danger: bool, does: Box<dyn Fn()>) -> AnyView {
-    let class = if is_danger { "link bad" } else { "link" };
+/// A button with these classes.
+pub(crate) fn button(class: &'static str, label: String, does: impl Fn() + 'static) -> AnyView {
+    pressed(class, label, None, Box::new(does))
+}
+
+fn pressed(
+    class: &'static str,
+    label: String,
+    spoken: Option<String>,
+    does: Box<dyn Fn()>,
+) -> AnyView {
     view! {
         <button class=class type="button" aria-label=spoken on:click=move |_| does()>{label}</button>
     }
@@ -83,6 +92,16 @@ pub(crate) fn card(
         </section>
     }
     .into_any()
+}
+
+/// A box with these classes.
+pub(crate) fn within(class: &'static str, inside: AnyView) -> AnyView {
+    view! { <div class=class>{inside}</div> }.into_any()
+}
+
+/// The same around something that the server says.
+pub(crate) fn data(class: &'static str, inside: AnyView) -> AnyView {
+    view! { <div class=class data-server="">{inside}</div> }.into_any()
 }
 
 /// Something that needs a person: what it is, why it matters, and the way out.

@@ -5,6 +5,7 @@ use leptos::html;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::sheet::Work;
 use crate::api::Failed;
 use crate::live::Pulse;
 use crate::text;
@@ -66,6 +67,15 @@ pub(crate) fn ask<F: Future<Output = Result<(), Failed>> + 'static>(
     close: impl Fn() + 'static,
     failed: RwSignal<Option<Failed>>,
     does: impl Fn() -> F + 'static,
+) -> AnyView {
+    confirm(question, Box::new(close), failed, Box::new(move || Box::pin(does())))
+}
+
+fn confirm(
+    question: Dialog,
+    close: Box<dyn Fn()>,
+    failed: RwSignal<Option<Failed>>,
+    does: Box<dyn Fn() -> Work>,
 ) -> AnyView {
     let pulse = expect_context::<Pulse>();
     dialog(question, move |sure| {

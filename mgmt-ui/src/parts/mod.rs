@@ -21,7 +21,8 @@ mod words;
 
 pub(crate) use anew::anew;
 pub(crate) use card::{
-    Mood, act, badge, card, gets_in, head, meter, next_page, note, nothing, swatch,
+    Mood, act, badge, button, card, data, gets_in, head, meter, next_page, note, nothing, swatch,
+    within,
 };
 pub(crate) use chart::{Chart, Series, Unit};
 pub(crate) use choose::{choose, picks};
@@ -36,5 +37,5 @@ pub(crate) use menu::{item, menu};
 pub(crate) use page::Page;
 pub(crate) use search::search;
 pub(crate) use sheet::{Sending, Sheet, sheet};
-pub(crate) use table::{cell, datum, facts, narrow, row, table};
+pub(crate) use table::{cell, datum, facts, name, named, narrow, row, table};
 pub(crate) use words::{alert, words};

@@ -12,7 +12,7 @@ use crate::api::Failed;
 use crate::text;
 
 /// What is done with the answer belongs to it, so that all forms share the rest.
-type Work = Pin<Box<dyn Future<Output = Result<(), Failed>>>>;
+pub(super) type Work = Pin<Box<dyn Future<Output = Result<(), Failed>>>>;
 
 /// What a form sends.
 #[derive(Clone, Copy)]

@@ -2,6 +2,8 @@
 
 use leptos::prelude::*;
 
+use crate::icon::icon;
+
 /// A table. Each column has its classes and its heading.
 pub(crate) fn table(columns: Vec<(&'static str, String)>, rows: Vec<AnyView>) -> AnyView {
     let heads =
@@ -27,6 +29,21 @@ pub(crate) fn cell(class: &'static str, inside: AnyView) -> AnyView {
 /// A cell with something that the server says.
 pub(crate) fn datum(class: &'static str, text: String) -> AnyView {
     view! { <td class=class data-server="">{text}</td> }.into_any()
+}
+
+/// A cell with a name that leads to its page, and perhaps something beside it.
+pub(crate) fn named(to: String, outline: &'static str, name: String, beside: AnyView) -> AnyView {
+    let link = view! {
+        <a class="name" href=to>{icon(outline)}<span data-server="">{name}</span>{beside}</a>
+    };
+    cell("", link.into_any())
+}
+
+/// A cell with a name that has no page.
+pub(crate) fn name(outline: &'static str, name: String) -> AnyView {
+    let name =
+        view! { <span class="name">{icon(outline)}<span data-server="">{name}</span></span> };
+    cell("", name.into_any())
 }
 
 /// A second line of a cell, with what stands in the columns that a phone has no room for.

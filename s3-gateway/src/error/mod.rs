@@ -119,6 +119,9 @@ impl From<Denied> for Failure {
             | Denied::NotRoot
             | Denied::ByPolicy
             | Denied::NotAllowed => Self::of(Code::AccessDenied),
+            Denied::Repository => {
+                Self::new(Code::AccessDenied, format!("Access Denied: {denied}."))
+            }
         }
     }
 }

@@ -5,11 +5,11 @@
 //! values that HTTP says to ignore, and because reads have to be fast.
 
 mod part;
-mod range;
 mod target;
 
 use std::borrow::Cow;
 
+use coffer_front::conditions::{self, Comparison};
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::{
@@ -22,7 +22,6 @@ use hyper::header::{
     IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, RANGE,
 };
 
-use self::range::Comparison;
 pub(crate) use self::target::{Target, names_subresource};
 use crate::checksum::Shown;
 use crate::convert;
@@ -55,7 +54,10 @@ impl ReadRequest {
         let mut read = Self {
             key: ObjectKey::parse(key)?,
             version: None,
-            range: headers.get(RANGE).and_then(|v| v.to_str().ok()).and_then(range::parse_range),
+            range: headers
+                .get(RANGE)
+                .and_then(|v| v.to_str().ok())
+                .and_then(conditions::parse_range),
             condition: ReadCondition {
                 if_range: headers.get(IF_RANGE).map(range_condition),
                 ..condition(
@@ -198,7 +200,7 @@ fn range_condition(header: &HeaderValue) -> RangeCondition {
     if let Some(date) = convert::parse_http_date(text) {
         return RangeCondition::Modified(date);
     }
-    match range::parse_tags(text, Comparison::Strong) {
+    match conditions::parse_tags(text, Comparison::Strong) {
         TagCondition::OneOf(mut tags) if tags.len() == 1 => RangeCondition::Tag(tags.remove(0)),
         _ => RangeCondition::Unknown,
     }
@@ -213,7 +215,7 @@ fn tags(headers: &HeaderMap, name: &HeaderName, comparison: Comparison) -> Optio
         all.to_mut().push(',');
         all.to_mut().push_str(line);
     }
-    (!all.is_empty()).then(|| range::parse_tags(&all, comparison))
+    (!all.is_empty()).then(|| conditions::parse_tags(&all, comparison))
 }
 
 /// User metadata; what is not ASCII is encoded as RFC 2047 says, as S3 does.

@@ -108,7 +108,7 @@ mod tests {
     use hyper::header::{HeaderName, HeaderValue};
 
     use super::*;
-    use crate::budget::Budget;
+    use coffer_front::budget::Budget;
 
     fn check(header: Option<(&'static str, &'static str)>, digest: Digest) -> Result<(), Code> {
         let state = RequestState::new(RequestId(1), false, Budget::new(1 << 20), None);

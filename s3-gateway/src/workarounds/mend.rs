@@ -64,7 +64,8 @@ pub(crate) fn check_encoding(uri: &Uri) -> Result<(), Failure> {
 /// repeats the value in its answer, which XML cannot hold then, so the client would be told of an
 /// internal error.
 pub(crate) fn check_values(uri: &Uri) -> Result<(), Failure> {
-    const TYPED: [&str; 4] = ["fetch-owner", "partNumber", "part-number-marker", "response-expires"];
+    const TYPED: [&str; 4] =
+        ["fetch-owner", "partNumber", "part-number-marker", "response-expires"];
     let is_unwritable = |c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}');
     let query = uri.query().filter(|query| query.contains('%') || !query.is_ascii());
     let fields = form_urlencoded::parse(query.unwrap_or_default().as_bytes());

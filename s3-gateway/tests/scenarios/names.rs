@@ -118,7 +118,8 @@ async fn an_operation_is_named_by_text() {
 #[tokio::test]
 async fn a_number_has_no_control_character() {
     let stand = with_bucket().await;
-    for (path, name) in [("/photos", "max-keys"), ("/", "max-buckets"), ("/photos/x", "partNumber")] {
+    for (path, name) in [("/photos", "max-keys"), ("/", "max-buckets"), ("/photos/x", "partNumber")]
+    {
         for value in ["1\0", "\u{ffff}"] {
             let told = stand.main.get(path).query(name, value).send().await;
             assert_eq!(told.error(), (400, "InvalidArgument"), "{name}={value:?}");

@@ -144,7 +144,7 @@ impl BackupDesk for Backups {
             let backup = &service.repository(&target)?.find(which).await?;
             let from = &backup.bucket(&bucket).await?;
             let (into, has_policy) =
-                &service.book.bucket_for(&allowed, (backup, &from.info), name).await?;
+                &service.book.bucket_for(&allowed, (backup, &from.info), (name, &prefix)).await?;
             let restore = RestoreObjects { backup, from, prefix: &prefix, into };
             let done = service.engine.restore_objects(restore, progress).await?;
             Ok(words::restored(backup.number, backup.summary(), &done, *has_policy))

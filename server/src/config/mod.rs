@@ -24,13 +24,14 @@ use std::path::{Path, PathBuf};
 
 pub(crate) use backup::{BackupSettings, Location};
 pub(crate) use layers::{Origin, Problem};
-pub(crate) use settings::{ListenerLimits, LogFormat, Settings, TlsFiles};
+pub(crate) use settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
 #[cfg(test)]
 pub(crate) use table::SETTINGS;
 pub(crate) use table::{
     ACCESS_VARIABLE, CA_VARIABLE, ENDPOINT_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE,
     SECRET_VARIABLE,
 };
+pub(crate) use value::size;
 
 use layers::Layers;
 use table::{CONFIG_VARIABLE, Setting};

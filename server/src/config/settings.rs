@@ -50,6 +50,17 @@ pub(crate) struct ListenerLimits {
     pub(crate) shutdown_grace: Duration,
 }
 
+/// The settings of the package registries.
+#[derive(Clone, Debug)]
+pub(crate) struct PackageSettings {
+    /// Host names that URLs in answers may have.
+    pub(crate) names: Vec<String>,
+    /// How long a deleted version can be restored.
+    pub(crate) keep_deleted: Duration,
+    /// How long layers without an image, and uploads that do not go on, are kept.
+    pub(crate) keep_unused: Duration,
+}
+
 impl ListenerLimits {
     /// How slowly a client may send a body.
     pub(crate) fn pace(&self) -> Pace {
@@ -91,6 +102,8 @@ pub(crate) struct Settings {
     pub(crate) management_url: Option<Endpoint>,
     /// Host names that the management port answers to, in lower case, including the one in its URL.
     pub(crate) management_names: Vec<String>,
+    /// The package registries.
+    pub(crate) packages: PackageSettings,
     /// Proxies that are trusted to say which client sent a request.
     pub(crate) trusted_proxies: Vec<Network>,
     /// TLS, on both ports.

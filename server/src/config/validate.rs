@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 use super::env::SecretVariables;
 use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
-use super::settings::{ListenerLimits, LogFormat, Settings, TlsFiles};
+use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
 use super::{BackupSettings, shown, value};
 use crate::endpoint::Endpoint;
@@ -56,7 +56,12 @@ pub(super) fn settings(
         s3_url: layers.optional("s3.url", value::url),
         block_public_access: layers.value("s3.block_public_access", value::switch),
         management_listen: layers.value("management.listen", value::address),
-        management_names: management_names(&mut layers, management_url.as_ref()),
+        management_names: names(&mut layers, "management.names", management_url.as_ref()),
+        packages: PackageSettings {
+            names: names(&mut layers, "packages.names", None),
+            keep_deleted: layers.value("packages.keep_deleted", positive_span),
+            keep_unused: layers.value("packages.keep_unused", positive_span),
+        },
         management_url,
         trusted_proxies: trusted_proxies(&mut layers, &mut warnings),
         tls: tls(&mut layers),
@@ -286,13 +291,13 @@ fn domains(layers: &mut Layers) -> Vec<String> {
     domains
 }
 
-fn management_names(layers: &mut Layers, url: Option<&Endpoint>) -> Vec<String> {
+fn names(layers: &mut Layers, key: &'static str, url: Option<&Endpoint>) -> Vec<String> {
     let name = |text: &str| {
         let name = text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase();
         let refused = || format!("{text:?} is not a name such as console.example.com");
         if known_names::is_name(&name) { Ok(name) } else { Err(refused()) }
     };
-    let mut names = layers.each("management.names", name);
+    let mut names = layers.each(key, name);
     names.extend(url.and_then(|url| name(&url.host).ok()));
     names
 }

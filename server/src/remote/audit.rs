@@ -13,7 +13,7 @@ use crate::output::{self, print, utc};
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
 pub(crate) struct AuditArgs {
-    /// Only identity, buckets, settings, sessions or refusals
+    /// Only identity, buckets, packages, settings, sessions or refusals
     #[arg(long, value_parser = topic)]
     topic: Option<AuditTopic>,
     /// Only of this user, access key or session; a part of the name is enough

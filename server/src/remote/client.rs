@@ -1,6 +1,6 @@
 //! One call: connect, sign, send, read the answer.
 //!
-//! Invariants: a call ends within [`PATIENCE`]; of an answer no more than [`ANSWER_MAX`] bytes are
+//! Invariants: a call has a time limit; of an answer no more than [`ANSWER_MAX`] bytes are
 //! read; an answer that does not come from the management API is recognised.
 
 use std::time::Duration;
@@ -30,11 +30,17 @@ const ANSWER_MAX: usize = 4 << 20;
 pub(super) struct Client {
     dialer: Dialer,
     key: Credentials,
+    patience: Duration,
 }
 
 impl Client {
     pub(super) fn new(dialer: Dialer, key: Credentials) -> Self {
-        Self { dialer, key }
+        Self { dialer, key, patience: PATIENCE }
+    }
+
+    /// For calls that take longer than [`PATIENCE`].
+    pub(super) fn waiting(self, patience: Duration) -> Self {
+        Self { patience, ..self }
     }
 
     /// Calls an endpoint.
@@ -60,11 +66,11 @@ impl Client {
         body: Vec<u8>,
     ) -> Result<Bytes, CallError> {
         let request = self.request(method, path, body)?;
-        let answered = tokio::time::timeout(PATIENCE, async {
+        let answered = tokio::time::timeout(self.patience, async {
             let response = self.dialer.exchange(request).await?;
             self.read(response).await
         });
-        let slow = || CallError::Slow(self.dialer.endpoint.url(), PATIENCE.as_secs());
+        let slow = || CallError::Slow(self.dialer.endpoint.url(), self.patience.as_secs());
         answered.await.map_err(|_| slow())?
     }
 

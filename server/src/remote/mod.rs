@@ -16,6 +16,7 @@ mod empty;
 mod health;
 mod job;
 mod keys;
+mod registry;
 mod restore;
 mod scrub;
 mod signin;
@@ -33,6 +34,7 @@ pub(crate) use self::backup::{BackupArgs, backup};
 pub(crate) use self::drive::DriveCommand;
 pub(crate) use self::empty::{EmptyArgs, empty};
 pub(crate) use self::health::health;
+pub(crate) use self::registry::RegistryArgs;
 pub(crate) use self::restore::RestoreArgs;
 pub(crate) use self::scrub::{ScrubArgs, scrub};
 pub(crate) use self::signin::signin;
@@ -55,14 +57,14 @@ const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
 struct RemoteArgs {
     /// URL of the management port [default: that of the server on COFFER_DRIVES, else port 9001 of
     /// this machine]
-    #[arg(long, value_name = "URL", env = config::ENDPOINT_VARIABLE)]
+    #[arg(long, value_name = "URL", env = config::ENDPOINT_VARIABLE, global = true)]
     endpoint: Option<String>,
     /// File with the access key, such as ./data/credentials, or its folder [default: the key in
     /// COFFER_ACCESS_KEY and COFFER_SECRET_KEY, else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", global = true)]
     credentials: Option<PathBuf>,
     /// PEM file with the certificates to trust [default: those that this machine trusts]
-    #[arg(long, value_name = "FILE", env = CA_VARIABLE)]
+    #[arg(long, value_name = "FILE", env = CA_VARIABLE, global = true)]
     ca: Option<PathBuf>,
 }
 

@@ -14,6 +14,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, OnceLock};
 
 use coffer_access::Client;
+use coffer_package_registries::is_registry_path;
 use coffer_types::RequestId;
 use futures::FutureExt;
 use hyper::body::Incoming;
@@ -82,11 +83,14 @@ impl<F: Front> S3Door<F> {
         id: RequestId,
         progress: &Arc<Progress>,
     ) -> Response<ResponseBody> {
+        let is_registry =
+            is_registry_path(request.uri().path()) && !names_bucket(&request, &self.config.domains);
+        let refuse = |error: S3Error| error.answer(id, is_registry);
         if head_bytes(&request) > self.config.header_bytes {
-            return S3Error::HEADERS_TOO_LARGE.answer(id);
+            return refuse(S3Error::HEADERS_TOO_LARGE);
         }
         let Some(front) = self.front.get() else {
-            return S3Error::STARTING.answer(id);
+            return refuse(S3Error::STARTING);
         };
         let pace = self.config.pace;
         let mut request = request.map(|body| RequestBody::new(body, pace, Arc::clone(progress)));
@@ -96,16 +100,16 @@ impl<F: Front> S3Door<F> {
         // A panic ends this request only. An index that was damaged while it is open is one cause.
         let Ok(response) = AssertUnwindSafe(answer).catch_unwind().await else {
             self.life.note_panic();
-            return S3Error::PANICKED.answer(id);
+            return refuse(S3Error::PANICKED);
         };
         // Whatever error the gateway returned for the incomplete body, the cause was the slow
         // client.
         match progress.too_slow() {
             Some(TooSlow::Stalled) if !response.status().is_success() => {
-                S3Error::REQUEST_TIMEOUT.answer(id)
+                refuse(S3Error::REQUEST_TIMEOUT)
             }
             Some(TooSlow::BelowRate) if !response.status().is_success() => {
-                S3Error::BELOW_RATE.answer(id)
+                refuse(S3Error::BELOW_RATE)
             }
             _ => response,
         }
@@ -179,7 +183,7 @@ fn head_bytes<B>(request: &Request<B>) -> usize {
 }
 
 /// Whether the host is a subdomain of one of the domains, and so names a bucket.
-fn names_bucket<B>(request: &Request<B>, domains: &[String]) -> bool {
+pub(crate) fn names_bucket<B>(request: &Request<B>, domains: &[String]) -> bool {
     let from_header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
     let Some(host) = request.uri().host().or(from_header) else {
         return false;

@@ -81,6 +81,15 @@ pub(crate) fn head(store: &Store, get: &GetObject) -> Result<VersionInfo, Object
     Ok(info)
 }
 
+/// Whether a read or the scrub has found the version damaged since startup.
+pub(crate) fn is_damaged(store: &Store, get: GetObject) -> Result<bool, ObjectError> {
+    let Found { seq, row, is_latest } =
+        find::version(&find::target(store, &get.bucket)?, &get.key, get.version)?;
+    let VersionInfo { key, version, .. } = query::info(get.key, seq, row, is_latest);
+    let bucket = Some(get.bucket.name().clone());
+    Ok(store.failed_reads().has(&DamagedVersion { bucket, key, version, seq }))
+}
+
 /// Finds a version and opens its bytes. A small read is complete when this returns; a large one
 /// continues while the body is polled.
 pub(crate) async fn get(store: &Store, get: GetObject) -> Result<ObjectRead, ObjectError> {

@@ -23,6 +23,7 @@ const OVERVIEW_TESTS: usize = 4;
 const SESSION_TESTS: usize = 2;
 const BUCKET_TESTS: usize = 5;
 const UPLOAD_TESTS: usize = 2;
+const PACKAGE_TESTS: usize = 3;
 const PEOPLE_TESTS: usize = 3;
 const KEY_TESTS: usize = 2;
 const POLICY_TESTS: usize = 3;
@@ -111,6 +112,11 @@ fn uploads() {
 }
 
 #[test]
+fn packages() {
+    plays("packages", PACKAGE_TESTS);
+}
+
+#[test]
 fn people_and_groups() {
     plays("people", PEOPLE_TESTS);
 }
@@ -160,14 +166,23 @@ fn scale() {
     plays("scale", SCALE_TESTS);
 }
 
+/// Plays a script that visits all routes, of which one is that of a package.
+fn visits(name: &str, tests: usize) {
+    let Some(browser) = browser() else { return };
+    let mut stage = Stage::seeded();
+    stage.publish();
+    let script = browser.script(name, name, stage.server());
+    stage.play(script, tests);
+}
+
 #[test]
 fn every_page() {
-    plays("pages", PAGE_TESTS);
+    visits("pages", PAGE_TESTS);
 }
 
 #[test]
 fn every_text() {
-    plays("texts", TEXT_TESTS);
+    visits("texts", TEXT_TESTS);
 }
 
 #[test]

@@ -107,6 +107,23 @@ impl Stage {
         }
     }
 
+    /// Adds a repository with a package, and so the bucket `packages`.
+    pub(crate) fn publish(&self) {
+        let server = &self.server;
+        let repository = r#"{"name": "tools", "format": "files"}"#;
+        let made = manage(server, &server.keys, "POST", "/api/v1/repositories", repository);
+        assert_eq!(made.status, 201, "{}", made.text());
+        let Keys { access, secret } = &server.keys;
+        let request = format!(
+            "PUT /r/tools/greeter/1.0.0/greeter.sh HTTP/1.1\r\nhost: localhost\r\n\
+             authorization: Bearer {access}:{secret}\r\ncontent-length: 10\r\n\r\necho hello"
+        );
+        let mut connection = server.connect();
+        connection.send(request.as_bytes()).expect("sent");
+        let answer = connection.receive().expect("an answer");
+        assert!(matches!(answer.status, 200 | 201), "{}", answer.text());
+    }
+
     /// The server.
     pub(crate) fn server(&self) -> &Server {
         &self.server

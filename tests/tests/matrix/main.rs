@@ -4,12 +4,14 @@
 //! the operations of S3.
 
 mod callers;
+mod repositories;
 mod s3;
 
 use coffer_tests::{Keys, Launch, Request, Response, Server, Visitor, coffer, manage};
 use serde_json::{Value, json};
 
 use crate::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
+use crate::repositories::REPOSITORIES;
 
 const BUCKET: &str = "data";
 /// A bucket that nobody empties, and the object in it.
@@ -63,9 +65,9 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         }
         "SignOut" | "GetMe" | "GetOverview" | "ListSessions" | "CreateSignInLink"
         | "ListBuckets" | "ListUsers" | "ListGroups" | "ListPolicies" | "ListActions"
-        | "ListAccessKeys" | "ListMetrics" | "ListSettings" | "ListAuditEntries" => {
-            (String::new(), String::new())
-        }
+        | "ListAccessKeys" | "ListMetrics" | "ListSettings" | "ListAuditEntries"
+        | "ListPackages" => (String::new(), String::new()),
+        _ if line.path.starts_with(REPOSITORIES) => repositories::valid(server, line, number),
         _ if line.path == SCRUB || line.name == "ListDrives" => (String::new(), String::new()),
         "SetPace" => body(json!({ "percent": 50 })),
         _ if line.path.starts_with(DRIVES) => {
@@ -201,10 +203,10 @@ fn expected(line: &Line, caller: Caller) -> u16 {
             403
         }
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
-            // The server's state, and a bucket of the root account.
+            // The server's state, and a bucket or repository of the root account.
             None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
             None if [DRIVES, SCRUB, BACKUPS].iter().any(|it| line.path.starts_with(it)) => 403,
-            Some(name) if name.starts_with("bucket}") => 403,
+            Some(name) if name.starts_with("bucket}") || name.starts_with("repository}") => 403,
             // Other accounts do not learn whether there is such a user, or anything else.
             Some(_) => 404,
             None if line.name == "ChangePassword" => 400,

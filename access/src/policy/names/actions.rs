@@ -95,6 +95,8 @@ actions! {
         SubmitMultiRegionAccessPointRoutes UpdateAccessGrantsLocation UpdateJobPriority
         UpdateJobStatus UpdateStorageLensGroup;
     "coffer" on Bucket: EmptyBucket ListBucketSweeps;
+    "coffer" on Object: BypassRepository;
+    "coffer" on Other: AdministerRepository DeletePackage PublishPackage ReadPackage;
     "coffer" on Other: AddDrive BeginScrub CancelBackupJob CancelDrain CancelScrub CreateBackup
         CreateSignInLink DrainDrive GetOverview ListAuditEntries ListBackups ListMetrics
         ListSessions ListSettings RestoreBucket RevokeSession SetBackupRemote SetPace

@@ -72,7 +72,7 @@ fn summary(state: BackupState, page: Page) -> AnyView {
         (text::next_backup(), next.map_or_else(text::no_schedule, browser::local)),
         (text::remote(), remote.unwrap_or_else(text::not_set)),
     ]);
-    let mut inside = vec![view! { <div class="in">{facts}</div> }.into_any()];
+    let mut inside = vec![parts::within("in", facts)];
     inside.extend(jobs.into_iter().map(|it| job(it, page)));
     parts::card("", text::this_store(), acts.into_any(), inside.into_any())
 }

@@ -71,7 +71,7 @@ fn facts(
     });
     let (name, keeps) = (bucket.name.clone(), bucket.versioning == Versioning::Enabled);
     let pulse = expect_context::<live::Pulse>();
-    let switch = move |_| {
+    let switch = move || {
         let name = name.clone();
         spawn_local(async move {
             failed.set(api::call(&name, &SetVersioning { enabled: !keeps }).await.err());
@@ -79,6 +79,7 @@ fn facts(
         });
     };
     let label = if keeps { text::stop_keeping() } else { text::keep_versions() };
+    let asks = |label, what| parts::button("btn bad", label, move || asked.set(Some(what)));
     view! {
         <dl class="facts">
             {content}
@@ -87,19 +88,9 @@ fn facts(
             {bucket.access.clone().map(|access| policy::state(bucket.name.clone(), access, edits, failed))}
         </dl>
         <div class="row">
-            {session.may::<SetVersioning>().then(|| view! {
-                <button class="btn" type="button" on:click=switch>{label}</button>
-            })}
-            {session.may::<EmptyBucket>().then(|| view! {
-                <button class="btn bad" type="button" on:click=move |_| asked.set(Some(Asked::Empty))>
-                    {text::empty()}
-                </button>
-            })}
-            {session.may::<DeleteBucket>().then(|| view! {
-                <button class="btn bad" type="button" on:click=move |_| asked.set(Some(Asked::Delete))>
-                    {text::delete_bucket()}
-                </button>
-            })}
+            {session.may::<SetVersioning>().then(|| parts::button("btn", label, switch))}
+            {session.may::<EmptyBucket>().then(|| asks(text::empty(), Asked::Empty))}
+            {session.may::<DeleteBucket>().then(|| asks(text::delete_bucket(), Asked::Delete))}
         </div>
     }
     .into_any()

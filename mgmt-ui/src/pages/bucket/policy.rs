@@ -80,7 +80,7 @@ fn edit(bucket: BucketName, before: Stored, blocked: bool, edits: Edits) -> AnyV
     let pulse = expect_context::<Pulse>();
     let example = {
         let bucket = bucket.clone();
-        move |_| {
+        move || {
             draft.text.set(everybody_reads(&bucket));
             may_be_public.set(true);
         }
@@ -90,7 +90,7 @@ fn edit(bucket: BucketName, before: Stored, blocked: bool, edits: Edits) -> AnyV
         <p class="sub">{text::policy_why()}" "{number.map(text::account_number)}</p>
         {draft.view()}
         {parts::anew(meanwhile)}
-        <button class="btn" type="button" on:click=example>{text::let_everybody_read()}</button>
+        {parts::button("btn", text::let_everybody_read(), example)}
         {parts::checkbox(text::may_be_public(), may_be_public)}
     };
     let sheet =

@@ -16,7 +16,7 @@ pub(super) fn shown(object: &Version) -> Option<AnyView> {
     let key = ObjectKey::parse(object.key.as_str()).ok().filter(|_| may)?;
     let (bucket, sending) = (object.place.bucket.clone(), Sending::new());
     let lines = RwSignal::new(Vec::new());
-    let ask = move |_| {
+    let ask = move || {
         let (bucket, list) = (bucket.clone(), ListReaders { key: key.clone() });
         sending.send(async move { api::call(&bucket, &list).await }, Vec::new(), move |found| {
             let mut all: Vec<_> = found.readers.into_iter().map(line).collect();
@@ -32,7 +32,7 @@ pub(super) fn shown(object: &Version) -> Option<AnyView> {
         lines.map(|line| view! { <li>{line}</li> }.into_any()).collect::<Vec<_>>()
     };
     let view = view! {
-        <button class="btn" type="button" on:click=ask>{text::who_reads()}</button>
+        {parts::button("btn", text::who_reads(), ask)}
         {parts::alert(sending.failed)}
         <ul class="versions" aria-live="polite">{parts::anew(answer)}</ul>
     };

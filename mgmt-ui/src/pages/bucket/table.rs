@@ -111,9 +111,7 @@ fn actions(
             view! {
                 <span class="spacer"></span>
                 <span class="state sel" role="status">{text::selected(count.get())}</span>
-                <button class="btn" type="button" on:click=move |_| picked.set(Picked::new())>
-                    {text::select_none()}
-                </button>
+                {parts::button("btn", text::select_none(), move || picked.set(Picked::new()))}
                 <button class="btn bad" type="button" aria-keyshortcuts="Delete"
                     on:click=move |_| asks.set(true)>
                     {icon(icon::DELETE)}{text::delete()}

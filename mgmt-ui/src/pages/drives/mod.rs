@@ -36,7 +36,7 @@ fn all(all: Drives, page: Page) -> AnyView {
     let (mut cards, has_others) = (vec![protection(&all, page)], all.redundancy.is_some());
     cards.extend(has_others.then(|| mover(&all, page)));
     cards.extend(all.drives.into_iter().map(|it| drive(it, has_others, page)));
-    view! { <div class="grid">{cards}</div> }.into_any()
+    parts::within("grid", cards.into_any())
 }
 
 fn protection(all: &Drives, page: Page) -> AnyView {
@@ -153,12 +153,7 @@ fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
         None => figures(&drive, &mut facts),
     };
     let inside = vec![parts::facts(facts), below];
-    parts::card(
-        "c4",
-        title,
-        beside.into_any(),
-        view! { <div class="in drive">{inside}</div> }.into_any(),
-    )
+    parts::card("c4", title, beside.into_any(), parts::within("in drive", inside.into_any()))
 }
 
 /// Adds those of a drive that is in service to its facts, and returns how full it is.

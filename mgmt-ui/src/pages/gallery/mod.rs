@@ -22,7 +22,7 @@ pub(crate) fn page() -> AnyView {
     somebody.away.set(true);
     provide_context(somebody);
     view! {
-        <div class="head"><div class="grow"><h1>{text::gallery()}</h1></div></div>
+        {parts::head(text::gallery(), String::new(), ().into_any())}
         <div class="parts">
             {parts::gone(somebody)}
             {buttons()}
@@ -57,16 +57,15 @@ fn access() -> AnyView {
 }
 
 fn shelf(title: String, inside: AnyView) -> AnyView {
-    let inside = view! { <div class="in parts">{inside}</div> };
-    parts::card("", title, ().into_any(), inside.into_any())
+    parts::card("", title, ().into_any(), parts::within("in parts", inside))
 }
 
 fn buttons() -> AnyView {
     let inside = view! {
         <div class="row">
-            <button class="btn main">{text::create()}</button>
-            <button class="btn">{text::copy()}</button>
-            <button class="btn bad">{text::end_session()}</button>
+            {parts::button("btn main", text::create(), || ())}
+            {parts::button("btn", text::copy(), || ())}
+            {parts::button("btn bad", text::end_session(), || ())}
             <button class="btn" disabled=true>{text::copy()}</button>
             <button class="icon" aria-label=text::theme()>{icon(icon::THEME)}</button>
         </div>

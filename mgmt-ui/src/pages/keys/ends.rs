@@ -31,6 +31,13 @@ impl Ends {
         Self { moments, chosen: RwSignal::new(0) }
     }
 
+    /// Those for a key that has to end.
+    pub(super) fn soon() -> Self {
+        let mut ends = Self::new(None);
+        ends.moments.remove(0);
+        ends
+    }
+
     /// The field.
     pub(super) fn view(&self) -> AnyView {
         let names = self.moments.iter().map(|(name, _)| name.clone()).collect();

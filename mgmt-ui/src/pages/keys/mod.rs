@@ -7,11 +7,14 @@ mod new;
 mod secret;
 mod table;
 
+use std::rc::Rc;
+
 use coffer_mgmt_api::{CreateAccessKey, ListAccessKeys};
 use coffer_types::UserName;
 use leptos::prelude::*;
 
 pub(crate) use acts::Acts;
+pub(crate) use secret::Secret;
 pub(crate) use table::{PATH, table};
 
 use crate::address::{self, Address};
@@ -31,11 +34,10 @@ pub(crate) fn page() -> AnyView {
     let question = move || ListAccessKeys { user: user(), after: address.value("after") };
     let live = live::follow::<ListAccessKeys>(move || ((), question()));
     let acts = Acts::new(live.pulse);
-    // The secret of a new key is only here: whoever leaves the page has seen it for the last time.
-    let made = RwSignal::new(None::<secret::Made>);
+    let secret = Secret::new();
     let may = Session::get().may::<CreateAccessKey>();
     let button = move || {
-        (may && made.with(Option::is_none)).then(|| {
+        (may && secret.0.with(Option::is_none)).then(|| {
             view! { <a class="btn main" href=path_of_new()>{text::new_key()}</a> }
         })
     };
@@ -52,20 +54,18 @@ pub(crate) fn page() -> AnyView {
     let go = address::navigator();
     let form = move || {
         let go = go.clone();
-        creates.get().then(|| {
-            new::sheet(move |key| {
-                made.set(key);
-                live.pulse.now();
-                go(PATH, true);
-            })
-        })
+        let close = move || {
+            live.pulse.now();
+            go(PATH, true);
+        };
+        creates.get().then(|| new::sheet(secret, Rc::new(close)))
     };
     let beside = (parts::age(live), parts::anew(button)).into_any();
     let shown = move |keys| table(keys, untrack(user).as_ref(), acts);
     view! {
         {parts::head(text::access_keys(), text::keys_why(), beside)}
         {parts::alert(acts.failed)}
-        {parts::anew(move || made.get().map(|key| secret::card(&key, move || made.set(None))))}
+        {secret.view()}
         <section class="card">{parts::anew(only)}{parts::loaded(live, shown)}</section>
         {parts::anew(form)}
         {parts::anew(move || acts.open.get().map(|open| match open {

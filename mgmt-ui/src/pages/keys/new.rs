@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::ends::Ends;
-use super::secret::Made;
+use super::secret::{Close, Secret};
 use crate::parts::{self, Field, Input, Sending, Sheet};
 use crate::policy::{self, Rights};
 use crate::session::Session;
@@ -26,8 +26,8 @@ struct Form {
     list: RwSignal<bool>,
 }
 
-/// The form. `done` gets the new key, or nothing if there is none.
-pub(super) fn sheet(done: impl Fn(Option<Made>) + Clone + 'static) -> AnyView {
+/// The form. `secret` gets the new key.
+pub(super) fn sheet(secret: Secret, close: Close) -> AnyView {
     let form = Form {
         user: Field::new(),
         about: Field::new(),
@@ -55,19 +55,14 @@ pub(super) fn sheet(done: impl Fn(Option<Made>) + Clone + 'static) -> AnyView {
         {ends.view()}
     };
     let sheet = Sheet { title: text::new_key(), inside: inside.into_any(), does: text::create() };
-    let send = {
-        let done = done.clone();
-        move || {
-            let Some((create, tries)) = form.read(&ends) else {
-                return;
-            };
-            let done = done.clone();
-            let answer = async move { api::call(&(), &create).await };
+    let done = close.clone();
+    let send = move || {
+        if let Some((create, tries)) = form.read(&ends) {
             let fields = vec![("user", form.user), ("about", form.about), ("policy", form.bucket)];
-            sending.send(answer, fields, move |key| done(Some(Made { key, tries })));
+            secret.create(create, Some(tries), sending, fields, done.clone());
         }
     };
-    parts::sheet(sheet, sending.works, send, move || done(None))
+    parts::sheet(sheet, sending.works, send, move || close())
 }
 
 impl Form {

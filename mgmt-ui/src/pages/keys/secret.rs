@@ -1,27 +1,83 @@
 //! A new key with its secret. The server does not show it again.
 
-use coffer_mgmt_api::NewAccessKey;
+use std::rc::Rc;
+
+use coffer_mgmt_api::{CreateAccessKey, NewAccessKey};
 use leptos::html;
 use leptos::prelude::*;
 
+use super::ends::Ends;
+use crate::parts::{self, Field, Sending, Sheet};
 use crate::session::Session;
-use crate::{parts, text};
+use crate::{api, text};
 
 /// What was created.
 #[derive(Clone)]
 pub(super) struct Made {
     /// The key.
-    pub(super) key: NewAccessKey,
-    /// Lines that try what it may do.
-    pub(super) tries: String,
+    key: NewAccessKey,
+    /// Lines that try what it may do; `None` if it is for package tools, which take a token.
+    tries: Option<String>,
 }
 
-/// The card. `saved` takes it off the page.
-pub(super) fn card(made: &Made, saved: impl Fn() + 'static) -> AnyView {
+/// The secret of a new key is only here: whoever leaves the page has seen it for the last time.
+#[derive(Clone, Copy)]
+pub(crate) struct Secret(pub(super) RwSignal<Option<Made>>);
+
+impl Secret {
+    /// There is none yet.
+    pub(crate) fn new() -> Self {
+        Self(RwSignal::new(None))
+    }
+
+    /// Its card, while there is one.
+    pub(crate) fn view(self) -> AnyView {
+        parts::anew(move || self.0.get().map(|made| card(&made, self)))
+    }
+
+    /// The form for a key with this policy, which has to end. `close` takes it off the page.
+    pub(crate) fn sheet(self, about: String, policy: String, close: Close) -> AnyView {
+        let (ends, sending) = (Ends::soon(), Sending::new());
+        let inside =
+            vec![parts::alert(sending.failed), text::package_key_why().into_any(), ends.view()];
+        let sheet =
+            Sheet { title: text::package_key(), inside: inside.into_any(), does: text::create() };
+        let done = Rc::clone(&close);
+        let send = move || {
+            let (about, policy) = (about.clone(), Some(policy.clone()));
+            let create =
+                CreateAccessKey { user: None, about, ends: ends.get(), policy, replaces: vec![] };
+            self.create(create, None, sending, Vec::new(), Rc::clone(&done));
+        };
+        parts::sheet(sheet, sending.works, send, move || close())
+    }
+
+    /// Sends a form, and closes it when the key is there.
+    pub(super) fn create(
+        self,
+        create: CreateAccessKey,
+        tries: Option<String>,
+        sending: Sending,
+        fields: Vec<(&'static str, Field)>,
+        close: Close,
+    ) {
+        sending.send(async move { api::call(&(), &create).await }, fields, move |key| {
+            self.0.set(Some(Made { key, tries }));
+            close();
+        });
+    }
+}
+
+/// What takes a form off the page.
+pub(super) type Close = Rc<dyn Fn()>;
+
+fn card(made: &Made, secret: Secret) -> AnyView {
     let Made { key: NewAccessKey { access_key, secret_key }, tries } = made;
+    let (key, secret_key) = (access_key.as_str(), secret_key.expose());
+    let token = tries.is_none().then(|| parts::lines(text::token(), format!("{key}:{secret_key}")));
+    let tries = tries.as_deref().unwrap_or_default();
     let place = Session::get().me.with_untracked(|me| me.as_ref().map(|me| me.server.clone()));
-    let lines =
-        place.map(|place| parts::connect(&place, access_key.as_str(), secret_key.expose(), tries));
+    let lines = place.map(|place| parts::connect(&place, key, secret_key, tries));
     let element = NodeRef::<html::Section>::new();
     element.on_load(|element| {
         let _ = element.focus();
@@ -31,10 +87,9 @@ pub(super) fn card(made: &Made, saved: impl Fn() + 'static) -> AnyView {
             <header><h2>{text::your_key()}</h2></header>
             <div class="in parts">
                 <p class="sub">{text::your_key_why()}</p>
+                {token}
                 {lines}
-                <button class="btn main go" type="button" on:click=move |_| saved()>
-                    {text::saved_it()}
-                </button>
+                {parts::button("btn main go", text::saved_it(), move || secret.0.set(None))}
             </div>
         </section>
     }

@@ -38,7 +38,7 @@ pub(crate) fn table(keys: AccessKeys, user: Option<&UserName>, acts: Acts) -> An
 fn row(key: AccessKey, acts: Acts) -> AnyView {
     let now = browser::now();
     let whose = match &key.user {
-        Some(user) => view! { <span data-server="">{user.to_string()}</span> }.into_any(),
+        Some(user) => parts::data("", user.to_string().into_any()),
         None => text::the_account().into_any(),
     };
     let used = match key.used {
@@ -64,18 +64,15 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         KeySource::Settings => text::from_the_settings().into_any(),
         KeySource::Made => buttons(key, acts),
     };
-    view! {
-        <tr>
-            <td class="mono" data-server="">{id}{below}</td>
-            <td class="wrap wide">{whose}</td>
-            <td class="wrap dim wider" data-server="">{about}</td>
-            <td class="dim wide">{used}</td>
-            <td class="dim wider">{ends}</td>
-            <td>{state}</td>
-            <td class="acts dim">{end}</td>
-        </tr>
-    }
-    .into_any()
+    parts::row(vec![
+        parts::cell("mono", parts::data("", vec![id.into_any(), below].into_any())),
+        parts::cell("wrap wide", whose),
+        parts::datum("wrap dim wider", about),
+        parts::cell("dim wide", used),
+        parts::cell("dim wider", ends.into_any()),
+        parts::cell("", state),
+        parts::cell("acts dim", end),
+    ])
 }
 
 fn buttons(key: AccessKey, acts: Acts) -> AnyView {

@@ -4,7 +4,7 @@ use coffer_mgmt_api::{BucketSize, Drive, Forecast, Stored, Traffic};
 use coffer_types::Timestamp;
 use leptos::prelude::*;
 
-use crate::icon::{self, icon};
+use crate::icon;
 use crate::parts;
 use crate::session::Session;
 use crate::{browser, format, text};
@@ -85,15 +85,11 @@ pub(super) fn largest(stored: Option<&Stored>) -> AnyView {
 
 fn table(buckets: &[BucketSize]) -> AnyView {
     let rows = buckets.iter().map(|BucketSize { name, objects, bytes }| {
-        view! {
-            <tr>
-                <td><span class="name">{icon(icon::BUCKET)}
-                    <span data-server="">{name.to_string()}</span></span></td>
-                <td class="r dim">{format::count(*objects)}</td>
-                <td class="r" data-server="">{format::bytes(*bytes)}</td>
-            </tr>
-        }
-        .into_any()
+        parts::row(vec![
+            parts::name(icon::BUCKET, name.to_string()),
+            parts::datum("r dim", format::count(*objects)),
+            parts::datum("r", format::bytes(*bytes)),
+        ])
     });
     let columns = vec![("", text::name()), ("r", text::objects()), ("r", text::size())];
     parts::table(columns, rows.collect())
@@ -120,8 +116,7 @@ pub(super) fn store(
         facts.push((text::region(), place.region));
         facts.push((text::version(), place.version));
     }
-    let inside = view! { <div class="in">{parts::facts(facts)}</div> };
-    parts::card("c5", text::this_store(), ().into_any(), inside.into_any())
+    parts::card("c5", text::this_store(), ().into_any(), parts::within("in", parts::facts(facts)))
 }
 
 fn unknown() -> AnyView {

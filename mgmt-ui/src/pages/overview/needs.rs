@@ -58,8 +58,8 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
     let way_out = if let Some(page) = page {
         view! { <a class="btn" href=page>{way_out}</a> }.into_any()
     } else {
-        let explain = move |_| help.set(Some(need.clone()));
-        view! { <button class="btn" type="button" on:click=explain>{way_out}</button> }.into_any()
+        let explain = move || help.set(Some(need.clone()));
+        parts::button("btn", way_out, explain)
     };
     parts::note(mood, what, why, way_out)
 }

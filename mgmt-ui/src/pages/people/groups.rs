@@ -6,20 +6,15 @@ use leptos::prelude::*;
 
 use super::acts::{Acts, Open};
 use super::tabs::{self, PATH};
-use crate::icon::{self, icon};
 use crate::session::Session;
-use crate::{address, format, live, parts, text};
+use crate::{address, format, icon, live, parts, text};
 
 /// The page.
 pub(super) fn page(acts: Acts) -> AnyView {
     let live = live::watch::<ListGroups>();
-    let beside = Session::get().may::<CreateGroup>().then(|| {
-        view! {
-            <button class="btn main" type="button" on:click=move |_| acts.choose(Open::NewGroup)>
-                {text::new_group()}
-            </button>
-        }
-    });
+    let beside = Session::get()
+        .may::<CreateGroup>()
+        .then(|| parts::button("btn main", text::new_group(), move || acts.choose(Open::NewGroup)));
     let beside = view! { {parts::age(live)}{beside} };
     view! {
         {tabs::head(true, beside.into_any())}
@@ -63,13 +58,10 @@ fn row(group: Group, acts: Acts) -> AnyView {
             acts.open.set(Some(Open::DeleteGroup(group.clone())));
         })
     });
-    view! {
-        <tr>
-            <td><span class="name">{icon(icon::PEOPLE)}<span data-server="">{name}</span></span></td>
-            <td class="wrap wide" data-server="">{policies}</td>
-            <td class="r"><a href=members aria-label=spoken>{count}</a></td>
-            <td class="acts">{change}{delete}</td>
-        </tr>
-    }
-    .into_any()
+    parts::row(vec![
+        parts::name(icon::PEOPLE, name),
+        parts::datum("wrap wide", policies),
+        parts::cell("r", view! { <a href=members aria-label=spoken>{count}</a> }.into_any()),
+        parts::cell("acts", (change, delete).into_any()),
+    ])
 }

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use crate::address::{self, Address};
 use crate::session::Session;
-use crate::text;
+use crate::{parts, text};
 
 /// The path of the page.
 pub(crate) const PATH: &str = "/people";
@@ -32,7 +32,7 @@ pub(super) fn head(groups: bool, beside: AnyView) -> AnyView {
         }
     });
     view! {
-        <div class="head"><div class="grow"><h1>{text::people()}</h1></div>{beside}</div>
+        {parts::head(text::people(), String::new(), beside)}
         {tabs}
     }
     .into_any()

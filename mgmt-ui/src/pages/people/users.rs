@@ -9,11 +9,10 @@ use leptos::prelude::*;
 use super::acts::{Acts, Open};
 use super::tabs::{self, PATH};
 use crate::address::{self, Address};
-use crate::icon::{self, icon};
 use crate::pages::keys;
 use crate::parts;
 use crate::session::Session;
-use crate::{format, live, text};
+use crate::{format, icon, live, text};
 
 /// The page.
 pub(super) fn page(address: Address, acts: Acts) -> AnyView {
@@ -26,13 +25,9 @@ pub(super) fn page(address: Address, acts: Acts) -> AnyView {
     let search = parts::search(text::find_user(), untrack(find), move |typed| {
         go(&place(&typed, untrack(group).as_ref(), None), true);
     });
-    let beside = Session::get().may::<CreateUser>().then(|| {
-        view! {
-            <button class="btn main" type="button" on:click=move |_| acts.choose(Open::NewUser)>
-                {text::new_user()}
-            </button>
-        }
-    });
+    let beside = Session::get()
+        .may::<CreateUser>()
+        .then(|| parts::button("btn main", text::new_user(), move || acts.choose(Open::NewUser)));
     let beside = view! { {parts::age(live)}{beside} };
     let only = move || {
         group().map(|group| {
@@ -93,17 +88,14 @@ fn row(user: User, acts: Acts) -> AnyView {
     let keys = view! { <a href=keys aria-label=spoken>{count}</a> };
     let may = policies(&user.policies);
     let state = parts::gets_in(user.active);
-    view! {
-        <tr>
-            <td><span class="name">{icon(icon::PERSON)}<span data-server="">{name}</span></span></td>
-            <td>{state}</td>
-            <td class="wrap dim wider" data-server="">{groups}</td>
-            <td class="wrap wide">{may}</td>
-            <td class="r wide">{keys}</td>
-            <td class="acts">{buttons(user, acts)}</td>
-        </tr>
-    }
-    .into_any()
+    parts::row(vec![
+        parts::name(icon::PERSON, name),
+        parts::cell("", state),
+        parts::datum("wrap dim wider", groups),
+        parts::cell("wrap wide", may),
+        parts::cell("r wide", keys.into_any()),
+        parts::cell("acts", buttons(user, acts)),
+    ])
 }
 
 /// What somebody may do: the names of the policies, and where each comes from.

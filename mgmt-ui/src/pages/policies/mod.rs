@@ -20,20 +20,11 @@ pub(crate) fn page() -> AnyView {
     let writes = RwSignal::new(None::<String>);
     let number = session.me.with_untracked(|me| me.as_ref().map(|me| me.account_number.clone()));
     let button = session.may::<CreatePolicy>().then(|| {
-        view! {
-            <button class="btn main" type="button"
-                on:click=move |_| writes.set(Some(policy::example()))>{text::new_policy()}</button>
-        }
+        parts::button("btn main", text::new_policy(), move || writes.set(Some(policy::example())))
     });
+    let about = number.map(text::account_number).unwrap_or_default();
     view! {
-        <div class="head">
-            <div class="grow">
-                <h1>{text::policies()}</h1>
-                <p class="sub">{number.map(text::account_number)}</p>
-            </div>
-            {parts::age(live)}
-            {button}
-        </div>
+        {parts::head(text::policies(), about, (parts::age(live), button).into_any())}
         <div class="split">
             <section class="card">{parts::loaded(live, table)}</section>
             {session.may::<TryAccess>().then(trial::card)}

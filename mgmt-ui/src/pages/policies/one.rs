@@ -163,9 +163,9 @@ impl Desk {
     fn copy(self) -> Option<AnyView> {
         let writes = RwSignal::new(None::<String>);
         Session::get().may::<CreatePolicy>().then(|| {
-            let begin = move |_| writes.set(Some(self.draft.text.get_untracked()));
+            let begin = move || writes.set(Some(self.draft.text.get_untracked()));
             view! {
-                <button class="btn" type="button" on:click=begin>{text::copy_as_new()}</button>
+                {parts::button("btn", text::copy_as_new(), begin)}
                 {parts::anew(move || writes.get().map(|text| new::sheet(text, writes)))}
             }
             .into_any()
@@ -195,9 +195,7 @@ impl Desk {
         };
         Session::get().may::<DeletePolicy>().then(|| {
             view! {
-                <button class="btn bad" type="button" on:click=move |_| asks.set(true)>
-                    {text::delete()}
-                </button>
+                {parts::button("btn bad", text::delete(), move || asks.set(true))}
                 {parts::anew(move || asks.get().then(&question))}
             }
             .into_any()
@@ -208,7 +206,7 @@ impl Desk {
     fn theirs(self, theirs: String) -> AnyView {
         let take = {
             let theirs = theirs.clone();
-            move |_| {
+            move || {
                 self.draft.text.set(theirs.clone());
                 self.theirs.set(None);
             }
@@ -217,7 +215,7 @@ impl Desk {
             <div class="in form">
                 <p class="sub">{text::save_again()}</p>
                 <pre class="preview" tabindex="0" data-server="">{theirs}</pre>
-                <button class="btn" type="button" on:click=take>{text::take_this()}</button>
+                {parts::button("btn", text::take_this(), take)}
             </div>
         };
         parts::card("", text::now_it_is(), ().into_any(), inside.into_any())

@@ -4,8 +4,7 @@ use coffer_mgmt_api::{Policies, PolicyLine};
 use coffer_types::PolicyName;
 use leptos::prelude::*;
 
-use crate::icon::{self, icon};
-use crate::{format, parts, text};
+use crate::{format, icon, parts, text};
 
 /// The path of the page.
 pub(crate) const PATH: &str = "/policies";
@@ -34,13 +33,10 @@ fn row(policy: PolicyLine) -> AnyView {
         Some(about) => parts::words(&about),
         None => text::of_this_account().into_any(),
     };
-    view! {
-        <tr>
-            <td><a class="name" href=href>{icon(icon::POLICY)}<span data-server="">{name.to_string()}</span></a></td>
-            <td class="wrap dim wide">{about}</td>
-            <td class="r">{format::count(users)}</td>
-            <td class="r">{format::count(groups)}</td>
-        </tr>
-    }
-    .into_any()
+    parts::row(vec![
+        parts::named(href, icon::POLICY, name.to_string(), ().into_any()),
+        parts::cell("wrap dim wide", about),
+        parts::cell("r", format::count(users).into_any()),
+        parts::cell("r", format::count(groups).into_any()),
+    ])
 }

@@ -24,26 +24,28 @@ use tokio::sync::futures::OwnedNotified;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
 /// Bytes that every body may hold without a claim.
-pub(crate) const FREE: usize = 16 << 10;
+pub const FREE: usize = 16 << 10;
 /// The most bytes of a document: a thousand keys of 1,024 bytes, each byte escaped.
-pub(crate) const DOCUMENT_MAX: usize = 8 << 20;
+pub const DOCUMENT_MAX: usize = 8 << 20;
 /// The most bytes that an object put in one piece may have.
-pub(crate) const OBJECT_MAX: u64 = 5 << 30;
+pub const OBJECT_MAX: u64 = 5 << 30;
+/// Bytes of uploads in memory at once, unless configured otherwise.
+pub const UPLOAD_BUDGET: usize = 128 << 20;
 /// Bytes of one permit.
 const UNIT: u64 = 1 << 10;
 
 /// What bytes are claimed for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Holding {
+pub enum Holding {
     /// To be passed on to the engine, which can write them early.
     Piece,
     /// To be kept until the document is complete and the request is answered.
     Document,
 }
 
-/// The budget of one gateway.
+/// The budget of one server, for all its protocols.
 #[derive(Debug)]
-pub(crate) struct Budget {
+pub struct Budget {
     pieces: Share,
     documents: Share,
     shortage: Arc<Shortage>,
@@ -64,7 +66,7 @@ struct Shortage {
 
 impl Budget {
     /// A budget of this size.
-    pub(crate) fn new(bytes: usize) -> Arc<Self> {
+    pub fn new(bytes: usize) -> Arc<Self> {
         let bytes = bytes as u64;
         // A document of the largest size fits, even though it is held twice: as text and as parsed
         // values.
@@ -77,7 +79,7 @@ impl Budget {
     }
 
     /// Claims room for this many bytes. A claim that is larger than the whole share gets all of it.
-    pub(crate) fn claim(&self, holding: Holding, bytes: u64) -> Claim {
+    pub fn claim(&self, holding: Holding, bytes: u64) -> Claim {
         let share = match holding {
             Holding::Piece => &self.pieces,
             Holding::Document => &self.documents,
@@ -96,7 +98,7 @@ impl Budget {
     }
 
     /// Returns a listener that reports when room is short.
-    pub(crate) fn recall(&self) -> Recall {
+    pub fn recall(&self) -> Recall {
         Recall { shortage: Arc::clone(&self.shortage), began: None }
     }
 }
@@ -131,7 +133,7 @@ impl Drop for Waiting {
 }
 
 /// Room that was requested.
-pub(crate) enum Claim {
+pub enum Claim {
     /// Others hold the room.
     Waiting(Pin<Box<dyn Future<Output = OwnedSemaphorePermit> + Send>>),
     /// The room is held until this is dropped.
@@ -140,7 +142,7 @@ pub(crate) enum Claim {
 
 impl Claim {
     /// Ready once the room is held.
-    pub(crate) fn poll_held(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+    pub fn poll_held(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         if let Self::Waiting(waiting) = self {
             *self = Self::Held(ready!(waiting.as_mut().poll(cx)));
         }
@@ -149,7 +151,7 @@ impl Claim {
 
     /// Ties the room to the bytes that it was claimed for. It is released when the last of them is
     /// dropped.
-    pub(crate) fn attach(self, bytes: Bytes) -> Bytes {
+    pub fn attach(self, bytes: Bytes) -> Bytes {
         match self {
             Self::Held(room) => Bytes::from_owner(Roomed { bytes, _room: room }),
             Self::Waiting(_) => bytes,
@@ -180,14 +182,14 @@ impl AsRef<[u8]> for Roomed {
 
 /// Reports when an upload is waiting for room for pieces, so that the engine writes those that it
 /// holds.
-pub(crate) struct Recall {
+pub struct Recall {
     shortage: Arc<Shortage>,
     began: Option<Pin<Box<OwnedNotified>>>,
 }
 
 impl Recall {
     /// Ready while an upload is waiting for room.
-    pub(crate) fn poll_short(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+    pub fn poll_short(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let Self { shortage, began } = self;
         // Starts to listen before the check below, so that a shortage which begins after the check
         // is not missed.
@@ -209,7 +211,7 @@ mod tests {
 
     use super::*;
 
-    const BUDGET: usize = crate::config::UPLOAD_BUDGET;
+    const BUDGET: usize = UPLOAD_BUDGET;
 
     async fn hold(mut claim: Claim) -> Claim {
         poll_fn(|cx| claim.poll_held(cx)).await;

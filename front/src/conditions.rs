@@ -6,7 +6,7 @@ use coffer_storage_engine::object::get::ByteRange;
 use coffer_storage_engine::object::{ETag, TagCondition};
 
 /// One range of bytes; `None` for anything else, several ranges included, as S3 does.
-pub(crate) fn parse_range(header: &str) -> Option<ByteRange> {
+pub fn parse_range(header: &str) -> Option<ByteRange> {
     let (unit, set) = header.split_once('=')?;
     if !unit.trim().eq_ignore_ascii_case("bytes") {
         return None;
@@ -30,7 +30,7 @@ fn parse_offset(digits: &str) -> Option<u64> {
 
 /// How tags are compared: RFC 9110, section 8.8.3.2.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Comparison {
+pub enum Comparison {
     /// Weak tags match nothing.
     Strong,
     /// Weak tags match like strong ones.
@@ -38,7 +38,7 @@ pub(crate) enum Comparison {
 }
 
 /// A list of entity tags, or `*`. Tags without quotes are accepted too, as in S3.
-pub(crate) fn parse_tags(header: &str, comparison: Comparison) -> TagCondition {
+pub fn parse_tags(header: &str, comparison: Comparison) -> TagCondition {
     let mut tags = Vec::new();
     let mut rest = header.trim();
     if rest == "*" {

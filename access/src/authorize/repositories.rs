@@ -1,0 +1,116 @@
+//! Decisions about repositories.
+//!
+//! Only the policies of the caller count, and only in the own account. Everybody may read a public
+//! repository, unless a statement denies it. Through S3, the keys of a repository are read like any
+//! others, but not written.
+
+use coffer_storage_engine::bucket::BucketRef;
+
+use super::decision::{Decision, Facts};
+use super::{Authorized, Denied, Headers, of_owner};
+use crate::action::{self, Action};
+use crate::client::Sent;
+use crate::directory::{Access, Directory};
+use crate::people::Who;
+use crate::policy::Verdict;
+use crate::principal::Principal;
+use crate::repository::{PackageOf, Repository};
+use crate::resource::{Details, Resource, Subject};
+
+/// What changes an object or an upload.
+const WRITES: [&str; 4] =
+    ["s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion", "s3:AbortMultipartUpload"];
+
+pub(super) fn decide(
+    directory: &Directory,
+    principal: &Principal,
+    action: &str,
+    (repository, package): (&Repository, Option<&str>),
+    facts: Facts<'_>,
+) -> Result<(), Denied> {
+    let (resource, reads) =
+        (Resource::Package(repository, package), action == action::ReadPackage.name());
+    let is_open = reads && repository.terms.is_public && directory.is_open(repository.owner);
+    let own = of_owner(principal, resource);
+    if own.is_err() || principal.is_account() {
+        return if is_open { Ok(()) } else { own };
+    }
+    let decision = Decision::new(directory, principal, resource, None);
+    if reads && package.is_none() {
+        let enters = is_open || decision.may_enter(repository.name.as_str());
+        return if enters { Ok(()) } else { Err(Denied::NotAllowed) };
+    }
+    match decision.verdict(action, resource, facts) {
+        Some(Verdict::Allowed(_)) => Ok(()),
+        Some(Verdict::Denied(_)) => Err(Denied::ByPolicy),
+        _ if is_open => Ok(()),
+        _ => Err(Denied::NotAllowed),
+    }
+}
+
+/// Refuses to write to a key of a repository.
+pub(super) fn guard(
+    directory: &Directory,
+    principal: &Principal,
+    from: (&Sent, &dyn Headers),
+    action: &str,
+    resource: Resource<'_>,
+) -> Result<(), Denied> {
+    let Resource::Object(bucket, key, _) = resource else { return Ok(()) };
+    let mut repositories = directory.repositories.in_bucket(bucket.name()).iter();
+    let has_key = |it: &Repository| key.as_str().starts_with(&it.prefix);
+    if repositories.any(|it| has_key(it) && Some(it.owner) == bucket.owner())
+        && WRITES.contains(&action)
+    {
+        return bypass(directory, principal, from, bucket, key.as_str());
+    }
+    Ok(())
+}
+
+fn bypass(
+    directory: &Directory,
+    principal: &Principal,
+    (sent, headers): (&Sent, &dyn Headers),
+    bucket: &BucketRef,
+    key: &str,
+) -> Result<(), Denied> {
+    let resource = Resource::Bucket(bucket);
+    let decision = Decision::new(directory, principal, resource, directory.rules_of(resource));
+    let facts = Facts { sent, headers, details: Details::default(), version: None };
+    let may = decision.may_bypass(bucket.name().as_str(), key, &facts);
+    if may { Ok(()) } else { Err(Denied::Repository) }
+}
+
+impl Access {
+    /// Refuses to empty what belongs to a repository.
+    pub fn spare_repositories(
+        &self,
+        empty: &Authorized<action::EmptyBucket, BucketRef>,
+        prefix: &str,
+    ) -> Result<(), Denied> {
+        let (directory, bucket) = (self.glance(), empty.input());
+        let all = directory.repositories.in_bucket(bucket.name()).iter();
+        let mut hit = all.filter(|it| it.overlaps(bucket.name(), prefix));
+        hit.try_for_each(|it| {
+            let narrower = if prefix.len() > it.prefix.len() { prefix } else { &it.prefix };
+            bypass(&directory, &empty.principal, (&empty.sent, &()), bucket, narrower)
+        })
+    }
+
+    /// Decides again about what was allowed when an upload began: the key may have been revoked
+    /// since, a policy changed, or the repository deleted. `sent` has the present time.
+    pub(crate) fn allows_still(
+        &self,
+        (principal, action, of): (&Principal, &str, &PackageOf),
+        (sent, headers): (&Sent, &dyn Headers),
+    ) -> Result<(), Denied> {
+        let who = match principal {
+            Principal::Anonymous => return Err(Denied::Anonymous),
+            Principal::Holder(key) => Who::Key(key.id),
+            Principal::User(user) => Who::User(user.id.clone()),
+        };
+        let now = self.glance().principal(&who, sent.time).ok_or(Denied::Anonymous)?;
+        let facts = Facts { sent, headers, details: Details::default(), version: None };
+        self.decide(&now, action, of.resource(), facts)
+    }
+}

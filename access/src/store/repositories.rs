@@ -1,0 +1,287 @@
+//! The objects of a repository. A proof about one of its packages opens all keys below its prefix,
+//! and no others: which of them belong to the package only its format knows. Paths are keys without
+//! that prefix.
+
+use std::ops::Deref;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use coffer_storage_engine::Engine;
+use coffer_storage_engine::bucket::{BucketError, BucketRef};
+use coffer_storage_engine::changes::{Change, CommitError, Staged};
+use coffer_storage_engine::engine::ObjectRead;
+use coffer_storage_engine::multipart::{BeginUpload, UploadRef};
+use coffer_storage_engine::object::body::Body;
+use coffer_storage_engine::object::get::{ByteRange, GetObject};
+use coffer_storage_engine::object::list::{ListObjects, ObjectPage};
+use coffer_storage_engine::object::{ObjectError, ReadCondition, StoredHeader, VersionInfo};
+use coffer_types::{AuditTopic, ObjectKey, Timestamp, UploadId};
+
+use super::Store;
+use crate::action::{self, Action, ChangesPackages};
+use crate::authorize::{Authorized, Denied, Headers};
+use crate::directory::Access;
+use crate::entry::{Properties, properties};
+use crate::repository::{PackageOf, Repository};
+use crate::resource::Subject;
+use crate::{Principal, Sent, record};
+
+/// Reads the objects of a repository.
+#[derive(Clone)]
+pub struct RepositoryReader {
+    engine: Engine,
+    repository: Arc<Repository>,
+    bucket: BucketRef,
+}
+
+/// Reads and changes them.
+pub struct RepositoryWriter {
+    reader: RepositoryReader,
+    access: Arc<Access>,
+    /// Who is allowed what; nobody for the store's own work.
+    allowed: Option<(Principal, Sent, &'static str, PackageOf)>,
+}
+
+/// Why nothing was committed.
+#[derive(Debug, thiserror::Error)]
+pub enum WriteError {
+    /// It is not allowed any more.
+    #[error(transparent)]
+    Denied(#[from] Denied),
+    /// The repository was deleted meanwhile.
+    #[error("the repository was deleted")]
+    Gone,
+    /// The engine did not commit it.
+    #[error(transparent)]
+    Commit(#[from] CommitError),
+}
+
+impl Store {
+    /// Opens a repository for reading.
+    pub fn read_repository<A: Action<Of = action::Package>>(
+        &self,
+        proof: &Authorized<A, PackageOf>,
+    ) -> Result<RepositoryReader, BucketError> {
+        RepositoryReader::open(self.engine.clone(), &proof.input().repository)
+    }
+
+    /// Opens a repository for changes.
+    pub fn write_repository<A: ChangesPackages>(
+        &self,
+        proof: &Authorized<A, PackageOf>,
+    ) -> Result<RepositoryWriter, BucketError> {
+        let (principal, sent, of) = (proof.principal(), proof.sent(), proof.input());
+        Ok(RepositoryWriter {
+            reader: RepositoryReader::open(self.changed_by(proof), &of.repository)?,
+            access: Arc::clone(&self.access),
+            allowed: Some((principal.clone(), sent.clone(), proof.action().name(), of.clone())),
+        })
+    }
+
+    /// Opens a repository to remove what has expired. Nobody asks for that, so there is no proof.
+    pub fn tidy_repository(
+        &self,
+        repository: &Arc<Repository>,
+    ) -> Result<RepositoryWriter, BucketError> {
+        let reader = RepositoryReader::open(self.engine.clone(), repository)?;
+        Ok(RepositoryWriter { reader, access: Arc::clone(&self.access), allowed: None }.urgent())
+    }
+}
+
+impl RepositoryReader {
+    fn open(engine: Engine, repository: &Arc<Repository>) -> Result<Self, BucketError> {
+        let bucket = engine.bucket(&repository.bucket)?;
+        if bucket.owner != repository.owner {
+            return Err(BucketError::NotFound(bucket.name));
+        }
+        Ok(Self { engine, repository: Arc::clone(repository), bucket: BucketRef::from(&bucket) })
+    }
+
+    /// The repository.
+    pub fn repository(&self) -> &Arc<Repository> {
+        &self.repository
+    }
+
+    /// The key of a path; `None` if that would be too long.
+    pub fn key(&self, path: &str) -> Option<ObjectKey> {
+        ObjectKey::parse([&self.repository.prefix, path].concat()).ok()
+    }
+
+    /// Finds an object and opens its bytes.
+    pub async fn get(
+        &self,
+        path: &str,
+        range: Option<ByteRange>,
+        condition: ReadCondition,
+    ) -> Result<ObjectRead, ObjectError> {
+        self.engine.get_object(GetObject { range, ..self.of(path, condition)? }).await
+    }
+
+    /// Finds an object.
+    pub async fn head(
+        &self,
+        path: &str,
+        condition: ReadCondition,
+    ) -> Result<VersionInfo, ObjectError> {
+        self.engine.head_object(self.of(path, condition)?).await
+    }
+
+    /// Whether an object is known to be damaged.
+    pub fn is_damaged(&self, path: &str) -> bool {
+        let get = self.of(path, ReadCondition::default());
+        get.and_then(|get| self.engine.is_damaged(get)).unwrap_or(false)
+    }
+
+    /// A page of the objects whose paths have a prefix. The page, and `after`, have whole keys.
+    pub async fn list(
+        &self,
+        (prefix, delimiter): (&str, &str),
+        after: Option<String>,
+        limit: usize,
+    ) -> Result<ObjectPage, ObjectError> {
+        let (bucket, prefix) = (self.bucket.clone(), [&self.repository.prefix, prefix].concat());
+        let list = ListObjects { bucket, prefix, delimiter: delimiter.to_owned(), after, limit };
+        self.engine.list_objects(list).await
+    }
+
+    fn of(&self, path: &str, condition: ReadCondition) -> Result<GetObject, ObjectError> {
+        let key = self.key(path).ok_or(ObjectError::NoSuchKey { delete_marker: None })?;
+        let bucket = self.bucket.clone();
+        Ok(GetObject { bucket, key, version: None, range: None, part: None, condition })
+    }
+
+    fn has(&self, key: &str) -> bool {
+        key.starts_with(&self.repository.prefix)
+    }
+}
+
+impl Deref for RepositoryWriter {
+    type Target = RepositoryReader;
+
+    fn deref(&self) -> &RepositoryReader {
+        &self.reader
+    }
+}
+
+impl RepositoryWriter {
+    /// For changes that a full drive must not prevent, because they lead to free space.
+    #[must_use]
+    pub fn urgent(mut self) -> Self {
+        self.reader.engine = self.reader.engine.urgent();
+        self
+    }
+
+    /// See [`Engine::is_settled`].
+    pub fn is_settled(&self) -> bool {
+        self.engine.is_settled()
+    }
+
+    /// All repositories in the same bucket, whose bytes can be shared: this one first. What is found
+    /// there must not be shown to the sender.
+    pub fn neighbours(&self) -> Vec<RepositoryReader> {
+        let directory = self.access.glance();
+        let others = directory.repositories.in_bucket(self.bucket.name()).iter();
+        let others =
+            others.filter(|it| it.owner == self.repository.owner && !it.is(&self.repository));
+        let open = |it| RepositoryReader { repository: Arc::clone(it), ..self.reader.clone() };
+        std::iter::once(&self.repository).chain(others).map(open).collect()
+    }
+
+    /// Receives a body for a commit.
+    pub async fn stage(
+        &self,
+        length: Option<u64>,
+        body: Pin<&mut (dyn Body + '_)>,
+    ) -> Result<Staged, ObjectError> {
+        self.engine.stage(&self.bucket, length, body).await
+    }
+
+    /// Makes all of these changes, or none. Whether they are allowed is decided again, at the time
+    /// `now`. `told` goes into the audit with them, unless it is empty.
+    pub async fn commit(
+        &self,
+        changes: Vec<Change>,
+        (now, headers): (Timestamp, &dyn Headers),
+        told: &[(&str, &str)],
+    ) -> Result<(), WriteError> {
+        assert!(changes.iter().all(|it| self.has(target(it))), "a change outside the repository");
+        let (mut engine, mut entry) = (self.engine.clone(), None);
+        if let Some((principal, sent, action, of)) = &self.allowed {
+            let sent = Sent { time: now, ..sent.clone() };
+            self.access.allows_still((principal, action, of), (&sent, headers))?;
+            if !told.is_empty() {
+                let topic = AuditTopic::Packages;
+                let mut new = self.access.entry_of(topic, principal, &sent, action, of.resource());
+                new.after = shown(told);
+                engine = engine.audited(record::encode_entry(&new));
+                entry = Some(new);
+            }
+        }
+        // A new one writes its first object before it is stored.
+        let is_new = matches!(&self.allowed, Some((.., of)) if of.package.is_none());
+        let stored = self.access.repository(self.repository.name.as_str());
+        if !is_new && stored.is_none_or(|it| !it.is(&self.repository)) {
+            return Err(WriteError::Gone);
+        }
+        engine.commit_changes(&self.bucket, changes).await?;
+        entry.iter().for_each(crate::Entry::log);
+        Ok(())
+    }
+
+    /// Begins an upload whose object will have these headers.
+    pub async fn begin_upload(
+        &self,
+        key: ObjectKey,
+        headers: Vec<StoredHeader>,
+    ) -> Result<UploadId, ObjectError> {
+        assert!(self.has(key.as_str()), "an upload outside the repository");
+        let (bucket, user_metadata) = (self.bucket.clone(), Vec::new());
+        let begin = BeginUpload { bucket, key, headers, user_metadata, class: 0, checksum: None };
+        self.engine.begin_upload(begin).await
+    }
+
+    /// Drops all open uploads of a key.
+    pub async fn abort_uploads(&self, key: &ObjectKey) -> Result<(), ObjectError> {
+        use coffer_storage_engine::multipart::ListUploads;
+        use coffer_storage_engine::object::list::ListEntry;
+        assert!(self.has(key.as_str()), "an upload outside the repository");
+        let (bucket, prefix) = (self.bucket.clone(), key.as_str().to_owned());
+        let list =
+            ListUploads { bucket, prefix, delimiter: String::new(), after: None, limit: 1_000 };
+        for entry in self.engine.list_uploads(list).await?.entries {
+            let ListEntry::Item(open) = entry else { continue };
+            let upload =
+                UploadRef { bucket: self.bucket.clone(), key: open.key, upload: open.upload };
+            match self.engine.abort_upload(upload).await {
+                Ok(()) | Err(ObjectError::NoSuchUpload) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes all objects of the repository for good.
+    pub async fn drop_all(&self) -> Result<(), BucketError> {
+        let administers = action::AdministerRepository.name();
+        assert!(matches!(&self.allowed, Some((_, _, action, _)) if *action == administers));
+        let until = self.engine.moment(&self.bucket)?;
+        self.engine.drop_prefix(&self.bucket, &self.repository.prefix, until).await
+    }
+}
+
+/// The key that a change is about.
+fn target(change: &Change) -> &str {
+    match change {
+        Change::Put { key, .. }
+        | Change::Copy { key, .. }
+        | Change::Delete { key, .. }
+        | Change::Part { upload: (key, _), .. }
+        | Change::Complete { key, .. }
+        | Change::Require { key, .. } => key.as_str(),
+        Change::RequireEmpty { prefix } => prefix,
+    }
+}
+
+fn shown(told: &[(&str, &str)]) -> Properties {
+    properties(told.iter().map(|(name, value)| (*name, (*value).to_owned())))
+}

@@ -1,0 +1,21 @@
+//! What the crates that serve objects over HTTP share, so that they have one limit and one reading
+//! of the headers. Nothing here knows S3 or a package format.
+
+pub mod budget;
+pub mod conditions;
+mod gather;
+
+pub use gather::Gathered;
+
+/// Lets other tasks run, in a loop whose steps are always ready.
+pub async fn yield_now() {
+    let mut has_yielded = false;
+    std::future::poll_fn(|cx| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return std::task::Poll::Ready(());
+        }
+        cx.waker().wake_by_ref();
+        std::task::Poll::Pending
+    })
+    .await;
+}

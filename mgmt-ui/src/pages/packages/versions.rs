@@ -1,0 +1,182 @@
+//! The versions of a package, or the tags of an image, and what can be done with them. All of it
+//! can be undone.
+
+use std::rc::Rc;
+
+use coffer_mgmt_api::{DeletePackage, RestorePackage, YankPackage};
+use coffer_types::RepositoryName;
+use coffer_types::package::{PackageFile, PackageVersion};
+use leptos::prelude::*;
+
+use crate::api::Question;
+use crate::pages::keys;
+use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
+use crate::{browser, format, text};
+
+/// The package that the versions belong to.
+#[derive(Clone)]
+pub(super) struct Subject {
+    pub(super) repository: RepositoryName,
+    pub(super) name: String,
+    pub(super) is_image: bool,
+}
+
+/// What is open above the page.
+#[derive(Clone)]
+pub(super) enum Form {
+    /// With what the key is for, and its policy.
+    Key(String, String),
+    Yank(Subject, String),
+    Delete(Subject, String),
+    /// The files of a version, or what a tag has named.
+    Files(Subject, PackageVersion),
+}
+
+pub(super) type Page = parts::Page<Form>;
+
+impl Subject {
+    fn yank(&self, version: &str, reason: Option<String>) -> Question {
+        let (name, version) = (self.name.clone(), version.to_owned());
+        Question::of(&self.repository, &YankPackage { name, version, reason })
+    }
+
+    fn restore(&self, version: &str, digest: Option<String>) -> Question {
+        let (name, version) = (self.name.clone(), version.to_owned());
+        Question::of(&self.repository, &RestorePackage { name, version, digest })
+    }
+}
+
+/// The card. `more` is how many versions are left out.
+pub(super) fn card(of: &Subject, all: Vec<PackageVersion>, more: usize, page: Page) -> AnyView {
+    let (title, one) =
+        if of.is_image { (text::tags(), text::tag()) } else { (text::versions(), text::version()) };
+    let columns = vec![
+        ("", one),
+        ("", text::state()),
+        ("wide", text::published()),
+        ("wide", text::who()),
+        ("unseen", text::change()),
+    ];
+    let mut inside =
+        vec![parts::table(columns, all.into_iter().map(|it| row(of, it, page)).collect())];
+    if more > 0 {
+        inside.push(parts::nothing(text::and_more(format::count(more as u64))));
+    }
+    parts::card("", title, ().into_any(), inside.into_any())
+}
+
+fn row(of: &Subject, it: PackageVersion, page: Page) -> AnyView {
+    let acts = buttons(of, &it, page);
+    let (mood, state, why) = match (it.kept_until, it.yanked) {
+        (Some(end), _) => (Mood::Bad, text::deleted(), text::kept_until(browser::local(end))),
+        (None, Some(reason)) => (Mood::Warning, text::yanked(), reason),
+        (None, None) => {
+            let named = it.files.first().filter(|_| of.is_image);
+            (Mood::Good, text::available(), named.map(short).unwrap_or_default())
+        }
+    };
+    let state = vec![parts::badge(mood, state), parts::data("sub", why.into_any())];
+    parts::row(vec![
+        parts::datum("wrap", it.version),
+        parts::cell("wrap", parts::within("row", state.into_any())),
+        parts::datum("dim wide", browser::local(it.published)),
+        parts::datum("wrap wide", it.by),
+        parts::cell("acts", acts),
+    ])
+}
+
+/// As much of a digest as tells it from the others.
+fn short(file: &PackageFile) -> String {
+    file.digest.get(.."sha256:".len() + 12).unwrap_or(&file.digest).to_owned()
+}
+
+fn buttons(of: &Subject, it: &PackageVersion, page: Page) -> AnyView {
+    let (version, session) = (&it.version, page.session);
+    let spoken = |label: &String| text::does_to(label, version);
+    let opener = |label, form| page.opener(String::clone(&label), spoken(&label), form);
+    let sender = |label, question| page.sender(String::clone(&label), spoken(&label), question);
+    let mut acts = vec![opener(files_are(of), Form::Files(of.clone(), it.clone()))];
+    if it.kept_until.is_some() {
+        if session.may::<RestorePackage>() {
+            acts.push(sender(text::bring_back(), of.restore(version, None)));
+        }
+        return acts.into_any();
+    }
+    if !of.is_image && session.may::<YankPackage>() {
+        acts.push(match it.yanked {
+            None => opener(text::yank(), Form::Yank(of.clone(), version.clone())),
+            Some(_) => sender(text::undo_yank(), of.yank(version, None)),
+        });
+    }
+    if session.may::<DeletePackage>() {
+        acts.push(opener(text::delete(), Form::Delete(of.clone(), version.clone())));
+    }
+    acts.into_any()
+}
+
+fn files_are(of: &Subject) -> String {
+    if of.is_image { text::history() } else { text::files() }
+}
+
+pub(super) fn open(form: Form, page: Page, secret: keys::Secret) -> AnyView {
+    let close = move || page.form.set(None);
+    // What is refused in a dialog is said there.
+    let own = Page { sending: Sending::new(), ..page };
+    match form {
+        Form::Key(about, policy) => secret.sheet(about, policy, Rc::new(close)),
+        Form::Files(of, version) => files(&of, version, own),
+        Form::Yank(of, version) => {
+            let reason = Field::new();
+            let input = Input {
+                help: text::yank_why(),
+                first: true,
+                optional: true,
+                ..Input::new("reason", text::reason())
+            };
+            let inside = vec![parts::alert(own.sending.failed), parts::field(reason, input)];
+            let title = text::does_to(text::yank(), &version);
+            let sheet = Sheet { title, inside: inside.into_any(), does: text::yank() };
+            let send = move || own.send(of.yank(&version, Some(reason.trimmed())));
+            parts::sheet(sheet, own.sending.works, send, close)
+        }
+        Form::Delete(Subject { repository, name, .. }, version) => {
+            let (title, inside) = (text::delete_this(&version), text::package_goes().into_any());
+            let question = Question::of(&repository, &DeletePackage { name, version });
+            parts::dialog(Dialog { title, inside, does: Some(text::delete()) }, move |sure| {
+                close();
+                if sure {
+                    page.send(question.clone());
+                }
+            })
+        }
+    }
+}
+
+fn files(of: &Subject, it: PackageVersion, page: Page) -> AnyView {
+    let restores = of.is_image && page.session.may::<RestorePackage>();
+    let now = it.files.first().filter(|_| it.kept_until.is_none()).map(|file| &file.digest);
+    let (begins, ends) = if of.is_image { ("wrap", "r") } else { ("was", "r wide") };
+    let row = |file: &PackageFile| {
+        let digest = file.digest.clone();
+        let first = if of.is_image { browser::local(file.published) } else { file.path.clone() };
+        let last = if !of.is_image {
+            format::bytes(file.size).into_any()
+        } else if restores && now != Some(&digest) {
+            let spoken = text::does_to(text::restore(), short(file));
+            page.sender(text::restore(), spoken, of.restore(&it.version, Some(digest.clone())))
+        } else {
+            ().into_any()
+        };
+        let digest = parts::datum("was", digest);
+        parts::row(vec![parts::datum(begins, first), digest, parts::cell(ends, last)])
+    };
+    let columns = if of.is_image {
+        vec![("", text::published()), ("", text::digest()), ("unseen", text::restore())]
+    } else {
+        vec![("", text::name()), ("", text::digest()), (ends, text::size())]
+    };
+    let table = parts::table(columns, it.files.iter().map(row).collect());
+    let inside = vec![parts::alert(page.sending.failed), table].into_any();
+    let title = text::does_to(files_are(of), &it.version);
+    parts::dialog(Dialog { title, inside, does: None }, move |_| page.form.set(None))
+}

@@ -1,0 +1,118 @@
+//! Archives of tar and gzip.
+
+use std::cell::Cell;
+use std::io::{self, BufReader, Read};
+
+use flate2::bufread::MultiGzDecoder;
+use tar::EntryType;
+
+use super::{Walk, wrong};
+use crate::failure::quoted;
+
+/// The most bytes between two entries. The library reads long names into memory.
+const HEADERS_MAX: u64 = 64 << 10;
+/// The most bytes of padding after the last entry.
+const PADDING_MAX: u64 = 1 << 20;
+
+/// A reader that fails when its allowance is used up.
+struct Allowed<'a, R>(R, &'a Cell<u64>);
+
+impl<R: Read> Read for Allowed<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let read = self.0.read(buffer)?;
+        let left = self.1.get().checked_sub(read as u64);
+        self.1.set(left.ok_or_else(|| wrong("a header in it is too long".into()))?);
+        Ok(read)
+    }
+}
+
+pub(super) fn walk(packed: impl Read, walk: &mut Walk) -> io::Result<()> {
+    let allowance = Cell::new(HEADERS_MAX);
+    let unpacked = MultiGzDecoder::new(BufReader::new(packed));
+    let mut archive = tar::Archive::new(Allowed(unpacked, &allowance));
+    for entry in archive.entries()? {
+        let entry = entry?;
+        walk.spend(HEADERS_MAX - allowance.get())?;
+        allowance.set(u64::MAX);
+        take(entry, walk)?;
+        allowance.set(HEADERS_MAX);
+    }
+    // Some programs would go on to unpack what follows the end.
+    let mut rest = Vec::new();
+    archive.into_inner().0.take(PADDING_MAX + 1).read_to_end(&mut rest)?;
+    if rest.len() as u64 > PADDING_MAX || rest.iter().any(|byte| *byte != 0) {
+        return Err(wrong("something follows its end".into()));
+    }
+    Ok(())
+}
+
+fn take(entry: tar::Entry<'_, impl Read>, walk: &mut Walk) -> io::Result<()> {
+    let (kind, size, raw) =
+        (entry.header().entry_type(), entry.size(), entry.path_bytes().into_owned());
+    if kind == EntryType::XGlobalHeader {
+        return walk.file("", size, entry);
+    }
+    let (parts, name) = (walk.path(&raw)?, || quoted(&String::from_utf8_lossy(&raw)));
+    if !(kind.is_file() || kind.is_dir() && size == 0) {
+        return Err(wrong(format!("{} is a link or a device", name())));
+    }
+    let (folder, below) = match parts.split_first() {
+        None if kind.is_dir() => return Ok(()),
+        Some((folder, below)) if kind.is_dir() || !below.is_empty() => (*folder, below),
+        _ => return Err(wrong(format!("{} is not in the folder of the package", name()))),
+    };
+    if walk.contents.folder.is_empty() {
+        folder.clone_into(&mut walk.contents.folder);
+    }
+    if folder != walk.contents.folder {
+        return Err(wrong(format!("{} is not in the folder of the package", name())));
+    }
+    if kind.is_dir() { Ok(()) } else { walk.file(&below.join("/"), size, entry) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Walks an archive of entries with a raw name, a type and bytes.
+    fn walked(entries: &[(&str, EntryType, &[u8])], left: u64) -> Result<Vec<String>, String> {
+        let packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        let mut builder = tar::Builder::new(packer);
+        for (name, kind, bytes) in entries {
+            let mut header = tar::Header::new_gnu();
+            header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
+            header.set_entry_type(*kind);
+            header.set_size(bytes.len() as u64);
+            header.set_cksum();
+            builder.append(&header, *bytes).expect("in memory");
+        }
+        let packed =
+            builder.into_inner().and_then(flate2::write::GzEncoder::finish).expect("packed");
+        let mut state = Walk::new(|path| path == "m", left);
+        walk(&packed[..], &mut state).map_err(|why| why.to_string())?;
+        Ok([state.contents.folder].into_iter().chain(state.contents.kept.into_keys()).collect())
+    }
+
+    #[test]
+    fn archives_that_lie_are_refused() {
+        let (file, long) = (EntryType::Regular, vec![b'a'; 1 << 20]);
+        let good =
+            [("p/", EntryType::Directory, &b""[..]), ("./p/m", file, b"1"), ("p/x", file, &long)];
+        assert_eq!(walked(&good, 2 << 20), Ok(vec!["p".to_owned(), "m".to_owned()]));
+        assert!(walked(&good, 1 << 20).is_err_and(|why| why.contains("too many bytes")));
+        for (name, kind, bytes, why) in [
+            ("p/../x", file, &b""[..], "leads out"),
+            ("/p/x", file, b"", "leads out"),
+            ("p/a\\b", file, b"", "leads out"),
+            ("p//m", file, b"2", "twice"),
+            ("q/x", file, b"", "not in the folder"),
+            ("x", file, b"", "not in the folder"),
+            ("p/l", EntryType::Symlink, b"", "a link"),
+            ("p/l", EntryType::Link, b"", "a link"),
+            ("././@LongLink", EntryType::GNULongName, &long, "too long"),
+        ] {
+            let told = walked(&[("p/m", file, b""), (name, kind, bytes)], 9 << 20);
+            assert!(told.as_ref().is_err_and(|told| told.contains(why)), "{name}: {told:?}");
+        }
+    }
+}

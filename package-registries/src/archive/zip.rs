@@ -1,0 +1,72 @@
+//! Zip archives. Their directory is at the end, so they are read by range.
+
+use std::cell::RefCell;
+use std::io::{self, BufReader};
+
+use flate2::bufread::DeflateDecoder;
+use rawzip::{CompressionMethod, RECOMMENDED_BUFFER_SIZE, ReaderAt, ZipLocator};
+
+use super::{Source, Walk, wrong};
+use crate::failure::quoted;
+
+/// Keeps the two windows that were read last: one in the directory, one in the entries.
+pub(super) struct Cached<'a>(&'a Source<'a>, RefCell<[(u64, Vec<u8>); 2]>);
+
+impl<'a> Cached<'a> {
+    pub(super) fn new(source: &'a Source<'a>) -> Self {
+        Self(source, RefCell::default())
+    }
+}
+
+impl ReaderAt for Cached<'_> {
+    fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+        let mut windows = self.1.borrow_mut();
+        let has = |(start, bytes): &(u64, Vec<u8>)| {
+            (*start..start + bytes.len() as u64).contains(&offset)
+        };
+        if !has(&windows[0]) {
+            windows.swap(0, 1);
+            if !has(&windows[0]) {
+                windows[0] = (offset, (self.0.window)(offset)?);
+            }
+        }
+        let (start, bytes) = &windows[0];
+        let rest = &bytes[usize::try_from(offset - start).expect("within a window")..];
+        let len = rest.len().min(buffer.len());
+        buffer[..len].copy_from_slice(&rest[..len]);
+        Ok(len)
+    }
+}
+
+pub(super) fn walk(source: &Source<'_>, walk: &mut Walk) -> io::Result<()> {
+    let (mut buffer, mut local) = (vec![0; RECOMMENDED_BUFFER_SIZE], vec![0; 1 << 17]);
+    let located = ZipLocator::new().locate_in_reader(Cached::new(source), &mut buffer, source.size);
+    let archive = located.map_err(|(_, error)| io::Error::other(error))?;
+    let (mut entries, mut count, mut end) = (archive.entries(&mut buffer), 0, 0);
+    while let Some(listed) = entries.next_entry().map_err(io::Error::other)? {
+        let raw = listed.file_path();
+        let path = walk.path(raw.as_bytes())?.join("/");
+        let entry = archive.get_entry(listed.wayfinder()).map_err(io::Error::other)?;
+        let header = entry.local_header(&mut local).map_err(io::Error::other)?;
+        // Programs that read it from the front would see other files than those that read the end.
+        if listed.local_header_offset() < end || header.file_path().as_bytes() != raw.as_bytes() {
+            return Err(wrong(format!("{} is not where the directory says", quoted(&path))));
+        }
+        (count, end) = (count + 1, entry.compressed_data_range().1);
+        if listed.mode().is_symlink() {
+            return Err(wrong(format!("{} is a link", quoted(&path))));
+        }
+        let (size, packed) = (listed.uncompressed_size_hint(), BufReader::new(entry.reader()));
+        match listed.compression_method() {
+            CompressionMethod::STORE => walk.file(&path, size, entry.verifying_reader(packed))?,
+            CompressionMethod::DEFLATE => {
+                walk.file(&path, size, entry.verifying_reader(DeflateDecoder::new(packed)))?;
+            }
+            _ => return Err(wrong(format!("{} is not packed with deflate", quoted(&path)))),
+        }
+    }
+    if count != archive.entries_hint() {
+        return Err(wrong("it has another number of entries than it claims".into()));
+    }
+    Ok(())
+}

@@ -1,0 +1,160 @@
+//! `cargo publish`: the length of a description, the description, the length of the crate, the crate.
+
+use std::collections::BTreeSet;
+
+use coffer_access::action;
+use hyper::StatusCode;
+use semver::VersionReq;
+use serde_json::json;
+use toml::{Table, Value};
+
+use super::Cargo;
+use super::index::{Line, Sent};
+use crate::archive::{self, Contents, Packing, refused};
+use crate::failure::{Failure, Kind, quoted};
+use crate::format::Format;
+use crate::json;
+use crate::package::{Publication, Record};
+use crate::service::{self, Answer, Call, Inbound};
+use crate::shared::cut;
+use crate::store::Wanted;
+
+/// The most bytes of the description, which has the README.
+const SENT_MAX: usize = 4 << 20;
+const MANIFEST: &str = "Cargo.toml";
+/// Names that cargo or a file system has a meaning for.
+const RESERVED: [&str; 10] =
+    ["alloc", "aux", "con", "core", "new", "nul", "prn", "proc-macro", "std", "test"];
+
+pub(super) async fn publish(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
+    // Which crate it is, is not known yet. A stranger must not make us wait for that.
+    call.asker.admit_publisher()?;
+    let (len, what) = (length(body).await?, "the description of the crate");
+    if len > SENT_MAX {
+        return Err(Failure::new(Kind::TooLarge, format!("{what} has at most {SENT_MAX} bytes")));
+    }
+    body.hold(len).await;
+    let mut sent: Sent = json::parse(&body.take_bytes(len).await?, what)?;
+    let package = Cargo.package(&sent.name)?;
+    let writer = call.asker.write(action::PublishPackage, Some(&package))?;
+    check(&sent, &package)?;
+    let len = length(body).await? as u64;
+    let staged = writer.stage(body.at_most(len), Wanted::artifact(Some(len))).await?;
+    if !body.is_over().await? {
+        return Err(Failure::invalid("something follows the crate in the body"));
+    }
+    let wanted = |path: &str| path.eq_ignore_ascii_case(MANIFEST);
+    let (staged, contents) =
+        archive::inspect(&writer.shared, staged, Packing::Tarball, wanted).await?;
+    compare(&sent, &contents)?;
+    let (name, version) = (sent.name.clone(), sent.vers.clone());
+    let path = format!("crates/{name}/{name}-{version}.crate");
+    let files = vec![writer.new_file(path, "application/gzip", staged).await];
+    let edit = writer.edit(&package).await?;
+    check_against(&edit.record, &sent)?;
+    let description = sent.description.take().unwrap_or_default();
+    let readme = sent.readme.take().unwrap_or_default();
+    let details = Some(json::raw(&Line::from(sent)));
+    let new = Publication { name, version, description, readme, details, files };
+    edit.publish(new).await?;
+    let none = json!({"invalid_categories": [], "invalid_badges": [], "other": []});
+    Ok(service::json(StatusCode::OK, &json!({"warnings": none})))
+}
+
+async fn length(body: &mut Inbound) -> Result<usize, Failure> {
+    let bytes = body.take_bytes(4).await?[..].try_into();
+    let bytes = bytes.map_err(|_| Failure::invalid("the body ends before the crate"))?;
+    Ok(u32::from_le_bytes(bytes) as usize)
+}
+
+fn check(sent: &Sent, package: &str) -> Result<(), Failure> {
+    if RESERVED.contains(&package) {
+        return Err(Failure::invalid(format!("the name {package} is reserved: choose another")));
+    }
+    if sent.vers.len() > 150 || semver::Version::parse(&sent.vers).is_err() {
+        return Err(Failure::invalid(format!(
+            "{} is no version such as 1.2.3",
+            quoted(&sent.vers)
+        )));
+    }
+    match sent.deps.iter().find(|it| VersionReq::parse(&it.version_req).is_err()) {
+        Some(wrong) => Err(Failure::invalid(format!(
+            "the version of the dependency {} is not valid",
+            quoted(&wrong.name)
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn check_against(record: &Record, sent: &Sent) -> Result<(), Failure> {
+    if !record.name.is_empty() && record.name != sent.name {
+        let message = format!("the crate is already named {}: use that spelling", record.name);
+        return Err(Failure::new(Kind::Exists, message));
+    }
+    // Cargo takes versions that differ only after a `+` for one.
+    let plain = |version: &str| version.split('+').next().map(str::to_owned);
+    let all = record.versions.iter().chain(record.deleted.iter().map(|it| &it.version));
+    let mut all = all.map(|it| &it.version);
+    match all.find(|it| **it != sent.vers && plain(it) == plain(&sent.vers)) {
+        Some(other) => Err(Failure::new(
+            Kind::Exists,
+            format!("{} {other} already exists: publish a new version", sent.name),
+        )),
+        None => Ok(()),
+    }
+}
+
+/// The index is made from the description, the build from the manifest. They have to agree, or
+/// somebody could hide a dependency from those who look at only one.
+fn compare(sent: &Sent, contents: &Contents) -> Result<(), Failure> {
+    let folder = format!("{}-{}", sent.name, sent.vers);
+    if contents.folder != folder {
+        return Err(refused(&format!("its entries are not below {folder}/")));
+    }
+    if contents.kept.len() > 1 {
+        return Err(refused("it has Cargo.toml in two spellings"));
+    }
+    let manifest: Table = contents.text(MANIFEST)?.parse().map_err(|error: toml::de::Error| {
+        refused(&format!("its Cargo.toml is not valid: {}", cut(error.message(), 200)))
+    })?;
+    let own = |name: &str| manifest.get("package")?.get(name)?.as_str();
+    for (field, claimed) in [
+        ("name", Some(&*sent.name)),
+        ("version", Some(&sent.vers)),
+        ("links", sent.links.as_deref()),
+    ] {
+        if own(field) != claimed {
+            return Err(refused(&format!(
+                "{field} in its Cargo.toml is not the one that was sent"
+            )));
+        }
+    }
+    let built = sent.deps.iter().filter(|it| it.kind.as_deref() != Some("dev"));
+    let claimed = built.map(|it| {
+        let alias = it.explicit_name_in_toml.as_deref().unwrap_or(&it.name);
+        (alias, it.name.as_str(), requirement(&it.version_req))
+    });
+    if claimed.collect::<BTreeSet<_>>() != dependencies(&manifest) {
+        return Err(refused("the dependencies in its Cargo.toml are not those that were sent"));
+    }
+    Ok(())
+}
+
+/// A requirement in one spelling.
+fn requirement(text: &str) -> Option<String> {
+    VersionReq::parse(text).ok().map(|it| it.to_string())
+}
+
+/// What a build needs: the name in the manifest, the crate, and its version.
+fn dependencies(manifest: &Table) -> BTreeSet<(&str, &str, Option<String>)> {
+    let targets = manifest.get("target").and_then(Value::as_table).into_iter();
+    let places = targets.flat_map(Table::values).filter_map(Value::as_table).chain([manifest]);
+    let kinds = ["dependencies", "build-dependencies", "build_dependencies"];
+    let tables = places.flat_map(|place| kinds.map(|kind| place.get(kind)?.as_table())).flatten();
+    let all = tables.flatten().map(|(alias, value)| {
+        let name = value.get("package").and_then(Value::as_str).unwrap_or(alias);
+        let version = value.get("version").unwrap_or(value).as_str();
+        (alias.as_str(), name, requirement(version.unwrap_or("*")))
+    });
+    all.collect()
+}

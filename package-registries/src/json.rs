@@ -1,0 +1,134 @@
+//! JSON from clients, and JSON that is written piece by piece.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use serde::de::Deserialize;
+use serde_json::value::RawValue;
+
+use crate::failure::Failure;
+use crate::shared::cut;
+
+/// How deep a document may nest. What is kept unparsed goes to other clients, which may have a stack.
+const DEPTH_MAX: usize = 64;
+
+/// Stands for the URL of the repository in what is stored, so that a new host name needs no
+/// rewriting. It is DEL: valid in a JSON string, and one byte, so no piece of a body can split it.
+pub(crate) const MARK: u8 = 0x7f;
+
+/// The fields of an object, unparsed.
+pub(crate) type Fields = BTreeMap<String, Box<RawValue>>;
+
+/// Parses what a client has sent. `what` names it.
+pub(crate) fn parse<'a, T: Deserialize<'a>>(bytes: &'a [u8], what: &str) -> Result<T, Failure> {
+    if depth(bytes) > DEPTH_MAX {
+        return Err(Failure::invalid(format!("{what} is nested more than {DEPTH_MAX} deep")));
+    }
+    serde_json::from_slice(bytes).map_err(|error| {
+        Failure::invalid(format!("{what} is not valid: {}", cut(&error.to_string(), 200)))
+    })
+}
+
+fn depth(bytes: &[u8]) -> usize {
+    let (mut depth, mut most, mut in_string, mut is_escaped) = (0_usize, 0, false, false);
+    for byte in bytes {
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'\\' if in_string => is_escaped = true,
+            b'"' => in_string = !in_string,
+            b'[' | b'{' if !in_string => {
+                depth += 1;
+                most = most.max(depth);
+            }
+            b']' | b'}' if !in_string => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    most
+}
+
+pub(crate) fn bytes(value: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(value).expect("plain fields always become JSON")
+}
+
+pub(crate) fn raw(value: &impl Serialize) -> Box<RawValue> {
+    serde_json::value::to_raw_value(value).expect("plain fields always become JSON")
+}
+
+/// A field of this type; `None` if it is missing or of another one.
+pub(crate) fn field<'a, T: Deserialize<'a>>(fields: &'a Fields, name: &str) -> Option<T> {
+    serde_json::from_str(fields.get(name)?.get()).ok()
+}
+
+/// Writes a document that may have [`MARK`]s. What comes from clients never has one.
+#[derive(Default)]
+pub(crate) struct Marked(Vec<u8>);
+
+impl Marked {
+    /// Adds JSON text as it is.
+    pub(crate) fn text(&mut self, json: &str) -> &mut Self {
+        let mut from = 0;
+        for at in memchr::memchr_iter(MARK, json.as_bytes()) {
+            self.0.extend_from_slice(&json.as_bytes()[from..at]);
+            self.0.extend_from_slice(br"\u007f");
+            from = at + 1;
+        }
+        self.0.extend_from_slice(&json.as_bytes()[from..]);
+        self
+    }
+
+    /// Begins the next field of an object.
+    pub(crate) fn name(&mut self, name: &str) -> &mut Self {
+        if self.0.last() != Some(&b'{') {
+            self.0.push(b',');
+        }
+        self.text(raw(&name).get()).text(":")
+    }
+
+    pub(crate) fn field(&mut self, name: &str, value: &impl Serialize) -> &mut Self {
+        self.name(name).text(raw(value).get())
+    }
+
+    /// Adds the URL of a path of the repository, as a string. The path needs no escaping.
+    pub(crate) fn url(&mut self, path: &str) -> &mut Self {
+        self.0.extend([b'"', MARK, b'/']);
+        self.text(path).text("\"")
+    }
+
+    pub(crate) fn finish(self) -> Vec<u8> {
+        self.0
+    }
+}
+
+/// A piece of a stored document, with the URL in the place of each mark.
+pub(crate) fn unmark(piece: &[u8], url: &str) -> Vec<u8> {
+    let (mut out, mut from) = (Vec::with_capacity(piece.len() + piece.len() / 8), 0);
+    for at in memchr::memchr_iter(MARK, piece) {
+        out.extend_from_slice(&piece[from..at]);
+        out.extend_from_slice(url.as_bytes());
+        from = at + 1;
+    }
+    out.extend_from_slice(&piece[from..]);
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_client_wrote_is_never_taken_for_a_mark() {
+        let mut document = Marked::default();
+        document.text("{").field("a\x7f", &"b\x7f").name("url").url("x").text("}");
+        let document = unmark(&document.finish(), "http://h");
+        let read: serde_json::Value = parse(&document, "it").expect("valid");
+        assert_eq!(read, serde_json::json!({"a\x7f": "b\x7f", "url": "http://h/x"}));
+    }
+
+    #[test]
+    fn depth_is_bounded_also_in_what_stays_unparsed() {
+        let nested = |depth| format!(r#"{{"[\"[":{}{}}}"#, "[".repeat(depth), "]".repeat(depth));
+        assert!(parse::<Fields>(nested(DEPTH_MAX - 1).as_bytes(), "it").is_ok());
+        assert!(parse::<Fields>(nested(DEPTH_MAX).as_bytes(), "it").is_err());
+    }
+}

@@ -1,0 +1,35 @@
+//! The protocols of package tools, over objects of the store.
+//!
+//! A registry is a program over objects and keeps nothing of its own: artifacts, the record of each
+//! package and the indexes that clients read are objects of one bucket, and change in one commit.
+//!
+//! ```text
+//! server ─► service: mount, who asks ─► files | cargo | npm | pypi | oci ─► package: the record
+//!              │                                   │          │                  │
+//!              └◄─ errors in the client's form     │       archive               ▼
+//! management ─► manage ────────────────────────────┴─────────────────────► store ─► access::Store
+//! ```
+//!
+//! `docs/packages.md` describes the layout of the objects.
+
+mod archive;
+mod cargo;
+mod failure;
+mod files;
+mod format;
+#[doc(hidden)]
+pub mod fuzzing;
+mod json;
+mod manage;
+mod npm;
+mod oci;
+mod package;
+mod pypi;
+mod service;
+mod shared;
+mod store;
+
+pub use failure::{Failure, Kind};
+pub use manage::{Caller, Check, NewRepository, NewTerms};
+pub use service::{Answer, Mount, Outcome, Registries, is_registry_path, redacted_path, refusal};
+pub use shared::RegistriesConfig;

@@ -1,0 +1,175 @@
+//! Verifying a repository, rendering it again and purging it, in steps that each take a moment.
+
+use coffer_access::action::AdministerRepository;
+use coffer_types::package::Checked;
+use coffer_types::{PackageFormat, RepositoryName};
+
+use super::Caller;
+use super::repositories::put_marker;
+use super::upkeep::carry_out;
+use crate::failure::{Failure, Kind};
+use crate::format;
+use crate::oci::Image;
+use crate::package::{RECORDS, Record};
+use crate::service::Registries;
+use crate::store::{Due, MARKER, SUMMARIES, Writer};
+
+/// A step ends after so many paths, bytes or problems.
+const STEP_MAX: (usize, u64, usize) = (200, 256 << 20, 100);
+
+/// What is done for each package.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Check {
+    /// Its artifacts are hashed, and what clients read is compared with its record.
+    Verify,
+    /// What clients read is written again.
+    Reindex,
+}
+
+impl Registries {
+    /// Removes the next of what was deleted for good.
+    pub async fn purge(
+        &self,
+        caller: &Caller,
+        name: &RepositoryName,
+        after: Option<&str>,
+    ) -> Result<Checked, Failure> {
+        let mut writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
+        writer.objects = writer.objects.urgent();
+        if !writer.objects.is_settled() {
+            let message = "the store is still checking its index: try again in a moment";
+            return Err(Failure::new(Kind::Unavailable, message));
+        }
+        if after.is_none() {
+            writer.begin().finish(&[("purged", "all that was deleted")]).await?;
+        }
+        let page = writer.list((Due::PREFIX, ""), after, STEP_MAX.0).await?;
+        let mut done = Checked { next: page.next, ..Checked::default() };
+        for note in page.paths {
+            if let Err(failure) = carry_out(&writer, &note, true).await {
+                done.problems.push(failure.message.into_owned());
+            }
+        }
+        Ok(done)
+    }
+
+    /// Takes the step after `after`.
+    pub async fn check(
+        &self,
+        caller: &Caller,
+        name: &RepositoryName,
+        (check, after): (Check, Option<&str>),
+    ) -> Result<Checked, Failure> {
+        let writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
+        let is_images = writer.repository().format == PackageFormat::Oci;
+        let prefix = if is_images { "" } else { RECORDS };
+        let page = writer.list((prefix, ""), after, STEP_MAX.0).await?;
+        let mut done = Checked { next: page.next, ..Checked::default() };
+        if after.is_none() && !writer.has(MARKER).await? {
+            match check {
+                Check::Reindex => put_marker(&writer).await?,
+                Check::Verify => done.problems.push(format!(
+                    "{MARKER} is missing, and perhaps more: `coffer registry reindex {name}` goes \
+                     on with what is left"
+                )),
+            }
+        }
+        for path in page.paths {
+            done.packages += u64::from(!is_images || path.starts_with(SUMMARIES));
+            let result = match (check, is_images) {
+                (Check::Verify, _) => verify(&writer, &path, &mut done).await,
+                (Check::Reindex, true) => Image::reindex(&writer, &path, &mut done).await,
+                (Check::Reindex, false) => reindex(&writer, &path, &mut done).await,
+            };
+            match result {
+                Err(failure)
+                    if matches!(failure.kind, Kind::Conflict | Kind::Invalid | Kind::Internal) =>
+                {
+                    let about = if failure.message.contains(&path) { "" } else { &path };
+                    let told = [about, &failure.message].join(": ");
+                    done.problems.push(told.trim_start_matches(": ").to_owned());
+                }
+                other => other?,
+            }
+            if done.bytes > STEP_MAX.1 || done.problems.len() > STEP_MAX.2 {
+                done.next = Some(path);
+                break;
+            }
+        }
+        self.shared.names.forget(writer.repository());
+        Ok(done)
+    }
+}
+
+/// Publishers do not wait for a look. Only if it finds something, it is repeated during their turn.
+async fn verify(writer: &Writer, path: &str, done: &mut Checked) -> Result<(), Failure> {
+    let is_images = writer.repository().format == PackageFormat::Oci;
+    let look = async || {
+        let mut found = Checked::default();
+        let result = if is_images {
+            Image::verify(writer, path, &mut found).await
+        } else {
+            verify_package(writer, path, &mut found).await
+        };
+        (result, found)
+    };
+    let (mut result, mut found) = look().await;
+    if result.is_err() || !found.problems.is_empty() {
+        let package = if is_images { Image::owner_of(path).unwrap_or(path) } else { path };
+        let _turn = writer.shared.turn(writer.repository(), package).await;
+        (result, found) = look().await;
+    }
+    (done.objects, done.bytes) = (done.objects + found.objects, done.bytes + found.bytes);
+    done.problems.append(&mut found.problems);
+    result
+}
+
+async fn verify_package(writer: &Writer, package: &str, done: &mut Checked) -> Result<(), Failure> {
+    let Some((record, _)) = writer.record(package).await? else { return Ok(()) };
+    let live = record.versions.iter().flat_map(|it| &it.files).map(|it| (it.path.clone(), it));
+    let mut files: Vec<_> = live.collect();
+    for deleted in &record.deleted {
+        files.extend(
+            deleted.version.files.iter().enumerate().map(|(at, it)| (deleted.path(at), it)),
+        );
+    }
+    for (path, file) in files {
+        if let Err(failure) = writer.verify(&path, &file.digest(), done).await {
+            done.problems.push(format!("{package}: {failure}"));
+        }
+        if done.problems.len() > 10 * STEP_MAX.2 {
+            let message =
+                format!("{package} has too many problems: the rest of it was not verified");
+            return Err(Failure::new(Kind::Conflict, message));
+        }
+    }
+    if !is_rendered(writer, package, &record).await? {
+        let name = &writer.repository().name;
+        done.problems.push(format!(
+            "what clients read about {package} does not follow from its record: run `coffer registry \
+             reindex {name}`"
+        ));
+    }
+    Ok(())
+}
+
+async fn is_rendered(writer: &Writer, package: &str, record: &Record) -> Result<bool, Failure> {
+    let has_versions = !record.versions.is_empty();
+    for rendering in format::of(writer.repository().format).render(record) {
+        let stored = writer.read(&rendering.path).await?;
+        if stored.as_ref().map(|(bytes, _)| &bytes[..])
+            != has_versions.then_some(&rendering.bytes[..])
+        {
+            return Ok(false);
+        }
+    }
+    Ok(writer.summary(package).await?.is_some() == has_versions)
+}
+
+async fn reindex(writer: &Writer, package: &str, done: &mut Checked) -> Result<(), Failure> {
+    let edit = writer.edit(package).await?;
+    for rendering in edit.format().render(&edit.record) {
+        (done.objects, done.bytes) = (done.objects + 1, done.bytes + rendering.bytes.len() as u64);
+    }
+    edit.finish(&[]).await
+}

@@ -1,0 +1,43 @@
+//! What people do with repositories and packages, through the management API. Each call decides
+//! itself whether its caller may.
+
+mod check;
+mod packages;
+pub(crate) mod readme;
+mod repositories;
+mod upkeep;
+
+use coffer_access::{Principal, Sent};
+use coffer_types::RepositoryName;
+
+pub use self::check::Check;
+pub use self::repositories::{NewRepository, NewTerms};
+use crate::failure::Failure;
+use crate::service::Registries;
+use crate::store::Asker;
+
+/// Who calls, and from where.
+#[derive(Clone, Debug)]
+pub struct Caller {
+    /// Who it is.
+    pub principal: Principal,
+    /// When and from where.
+    pub sent: Sent,
+    /// The `User-Agent`, which policies may ask for.
+    pub agent: String,
+}
+
+impl Caller {
+    fn sender(&self) -> (Principal, Sent, &str) {
+        (self.principal.clone(), self.sent.clone(), &self.agent)
+    }
+}
+
+impl Registries {
+    fn asker(&self, caller: &Caller, name: &RepositoryName) -> Result<Asker, Failure> {
+        let none = || format!("there is no repository {name}: see `coffer registry list`");
+        let repository = self.shared.access.repository(name.as_str());
+        let repository = repository.ok_or_else(|| Failure::not_found(none()))?;
+        Ok(Asker::new(&self.shared, repository, caller.sender()))
+    }
+}

@@ -1,0 +1,172 @@
+//! Finding and showing packages, and changing their versions.
+
+use std::sync::Arc;
+
+use coffer_access::action::{self, ChangesPackages};
+use coffer_types::package::{Package, PackageFile, PackageLine, PackageVersion};
+use coffer_types::{PackageFormat, RepositoryName, Timestamp};
+use serde_json::json;
+
+use super::{Caller, readme};
+use crate::failure::Failure;
+use crate::format::Place;
+use crate::oci::Image;
+use crate::package::{Version, no_package};
+use crate::service::Registries;
+use crate::store::{Asker, Writer};
+
+/// The most packages of a search.
+const FOUND_MAX: usize = 200;
+/// The most versions that are shown, and the most of their files.
+const SHOWN_MAX: (usize, usize) = (500, 5_000);
+
+impl Registries {
+    /// The first packages whose names contain a text, and whether there are more.
+    pub async fn search(
+        &self,
+        caller: &Caller,
+        text: &str,
+        only: Option<&RepositoryName>,
+    ) -> Result<(Vec<PackageLine>, bool), Failure> {
+        let all = match only {
+            Some(name) => vec![Arc::clone(&self.asker(caller, name)?.repository)],
+            None => self.repositories(caller),
+        };
+        let mut found = Vec::new();
+        for repository in all {
+            let (asker, room) =
+                (Asker::new(&self.shared, repository, caller.sender()), FOUND_MAX - found.len());
+            let (lines, total) = asker.search(text, (0, room)).await?;
+            found.extend(lines);
+            if total > room {
+                return Ok((found, true));
+            }
+        }
+        Ok((found, false))
+    }
+
+    /// A package, for clients of the port at `origin`. Only with `may_be_new` it need not exist.
+    pub async fn package(
+        &self,
+        caller: &Caller,
+        (repository, name): (&RepositoryName, &str),
+        (origin, may_be_new): (&str, bool),
+    ) -> Result<Package, Failure> {
+        let asker = self.asker(caller, repository)?;
+        let package = asker.format().package(name)?;
+        let reader = asker.read(Some(&package))?;
+        let record = reader.record(&package).await?.map(|(it, _)| it).unwrap_or_default();
+        let summary = reader.summary(&package).await?.unwrap_or_default();
+        let (mut versions, more) = if asker.repository.format == PackageFormat::Oci {
+            Image(&package).versions(&reader).await?
+        } else {
+            let deleted = record.deleted.iter().map(|it| shown(&it.version, Some(it.until)));
+            (deleted.chain(record.versions.iter().map(|it| shown(it, None))).rev().collect(), 0)
+        };
+        if versions.is_empty() && summary.name.is_empty() && !may_be_new {
+            return Err(no_package(name));
+        }
+        let more = more + keep_newest(&mut versions);
+        let name = if record.name.is_empty() { package.clone() } else { record.name };
+        let place = Place { repository: &asker.repository, origin };
+        let statement = json!({
+            "Effect": "Allow",
+            "Action": ["coffer:ReadPackage", "coffer:PublishPackage"],
+            "Resource": format!("arn:aws:coffer:::{repository}/{package}"),
+        });
+        Ok(Package {
+            install: asker.format().install(&place, &name, &summary.latest),
+            name,
+            description: summary.description,
+            readme: readme::html(&record.readme),
+            owners: record.owners,
+            versions,
+            more,
+            policy: format!("{:#}", json!({"Version": "2012-10-17", "Statement": [statement]})),
+        })
+    }
+
+    /// Yanks a version for a reason, or undoes that.
+    pub async fn yank(
+        &self,
+        caller: &Caller,
+        (repository, name, version): (&RepositoryName, &str, &str),
+        reason: Option<&str>,
+    ) -> Result<(), Failure> {
+        let (writer, package) = self.writer(caller, action::PublishPackage, (repository, name))?;
+        if writer.repository().format == PackageFormat::Oci {
+            return Err(Failure::invalid(
+                "a tag cannot be yanked: delete it, or restore an earlier one",
+            ));
+        }
+        writer.yank((&package, version), reason).await
+    }
+
+    /// Deletes a version, or a tag or a manifest of an image.
+    pub async fn remove(
+        &self,
+        caller: &Caller,
+        (repository, name, version): (&RepositoryName, &str, &str),
+    ) -> Result<(), Failure> {
+        let (writer, package) = self.writer(caller, action::DeletePackage, (repository, name))?;
+        match writer.repository().format {
+            PackageFormat::Oci => Image(&package).delete(&writer, version).await,
+            _ => writer.delete_version(&package, version).await,
+        }
+    }
+
+    /// Brings that back, or lets a tag name a manifest again.
+    pub async fn restore(
+        &self,
+        caller: &Caller,
+        (repository, name, version): (&RepositoryName, &str, &str),
+        digest: Option<&str>,
+    ) -> Result<(), Failure> {
+        let (writer, package) = self.writer(caller, action::PublishPackage, (repository, name))?;
+        match writer.repository().format {
+            PackageFormat::Oci => Image(&package).restore(&writer, version, digest).await,
+            _ => writer.restore_version(&package, version, digest).await,
+        }
+    }
+
+    /// For a package, with the one spelling of its name.
+    fn writer(
+        &self,
+        caller: &Caller,
+        action: impl ChangesPackages,
+        (repository, name): (&RepositoryName, &str),
+    ) -> Result<(Writer, String), Failure> {
+        let asker = self.asker(caller, repository)?;
+        let package = asker.format().package(name)?;
+        Ok((asker.write(action, Some(&package))?, package))
+    }
+}
+
+fn shown(version: &Version, kept_until: Option<Timestamp>) -> PackageVersion {
+    let files = version.files.iter().map(|file| PackageFile {
+        path: file.path.clone(),
+        size: file.size,
+        digest: file.digest().to_string(),
+        published: file.published,
+    });
+    PackageVersion {
+        version: version.version.clone(),
+        published: version.published,
+        by: version.by.clone(),
+        yanked: version.yanked.clone(),
+        kept_until,
+        files: files.collect(),
+    }
+}
+
+/// Puts the newest first, and returns how many do not fit into an answer.
+fn keep_newest(versions: &mut Vec<PackageVersion>) -> usize {
+    versions.sort_by_key(|version| std::cmp::Reverse(version.published));
+    let mut files = 0;
+    let fits = versions.iter().take(SHOWN_MAX.0).take_while(|version| {
+        files += version.files.len();
+        files <= SHOWN_MAX.1
+    });
+    let kept = fits.count();
+    versions.drain(kept..).count()
+}

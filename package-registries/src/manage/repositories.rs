@@ -1,0 +1,266 @@
+//! Creating, changing, listing and deleting repositories.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use coffer_access::action::{self, AdministerRepository};
+use coffer_access::{Denied, Repository, RepositoryTerms};
+use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
+use coffer_storage_engine::object::ReadCondition;
+use coffer_storage_engine::object::get::GetObject;
+use coffer_types::package::Setup;
+use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
+use serde::{Deserialize, Serialize};
+
+use super::Caller;
+use crate::failure::{Failure, Kind, quoted};
+use crate::format::{self, Place};
+use crate::json;
+use crate::service::Registries;
+use crate::store::{Asker, MARKER, Stored, Writer};
+
+const BUCKET: &str = "packages";
+/// The longest paths of images still fit behind it.
+const PREFIX_MAX: usize = 200;
+const HOSTS_MAX: usize = 16;
+
+/// A repository to create.
+#[derive(Debug)]
+pub struct NewRepository {
+    /// Its name.
+    pub name: RepositoryName,
+    /// Which clients it serves.
+    pub format: PackageFormat,
+    /// By default `packages`.
+    pub bucket: Option<BucketName>,
+    /// By default its name.
+    pub prefix: Option<String>,
+    /// What differs from the defaults.
+    pub terms: NewTerms,
+}
+
+/// Changes to [`RepositoryTerms`].
+#[derive(Debug, Default)]
+#[allow(missing_docs)] // they are documented there
+pub struct NewTerms {
+    pub is_public: Option<bool>,
+    pub may_replace: Option<bool>,
+    pub largest_file: Option<u64>,
+    pub hosts: Option<Vec<String>>,
+}
+
+/// What is at [`MARKER`].
+#[derive(PartialEq, Serialize, Deserialize)]
+struct Marker {
+    format: PackageFormat,
+    layout: u32,
+}
+
+impl Marker {
+    fn of(format: PackageFormat) -> Self {
+        Self { format, layout: 1 }
+    }
+}
+
+pub(super) async fn put_marker(writer: &Writer) -> Result<(), Failure> {
+    let (mut commit, marker) = (writer.begin_anew(), Marker::of(writer.repository().format));
+    commit.put_bytes(Stored::json(MARKER), json::bytes(&marker)).await?;
+    commit.finish(&[]).await
+}
+
+impl Registries {
+    /// The repositories of the caller's account in which they may do anything.
+    pub fn repositories(&self, caller: &Caller) -> Vec<Arc<Repository>> {
+        let account = caller.principal.account().map(|account| account.id);
+        let mut all = self.shared.access.repositories();
+        all.retain(|it| {
+            let asker = Asker::new(&self.shared, Arc::clone(it), caller.sender());
+            Some(it.owner) == account && asker.may(action::ReadPackage, None)
+        });
+        all
+    }
+
+    /// The URL of a repository on the port at `origin`, and how its clients are set up.
+    pub fn setup(repository: &Repository, origin: &str) -> (String, Vec<Setup>) {
+        let place = Place { repository, origin };
+        (place.url(), format::of(repository.format).setup(&place))
+    }
+
+    /// Creates a repository, and its bucket if that is missing.
+    pub async fn create(
+        &self,
+        caller: &Caller,
+        new: NewRepository,
+    ) -> Result<Arc<Repository>, Failure> {
+        let NewRepository { name, format, bucket, prefix, terms } = new;
+        let owner = caller.principal.account().ok_or(Denied::Anonymous)?.id;
+        let bucket = bucket.unwrap_or_else(|| BucketName::parse(BUCKET).expect("a valid name"));
+        let prefix = check_prefix(prefix.as_deref().unwrap_or(name.as_str()))?;
+        let is_images = format == PackageFormat::Oci;
+        let largest_file = if is_images { 100 << 30 } else { 5 << 30 };
+        let usual = RepositoryTerms {
+            is_public: false,
+            may_replace: is_images,
+            largest_file,
+            hosts: Vec::new(),
+        };
+        let (terms, created) = (self.terms(caller, &usual, terms)?, self.shared.now());
+        let repository =
+            Arc::new(Repository { name, owner, format, bucket, prefix, created, terms });
+        let asker = Asker::new(&self.shared, Arc::clone(&repository), caller.sender());
+        let create = asker.authorize(AdministerRepository, None)?;
+        self.shared.people.check_new_repository(&create)?;
+        asker.claim_keys().await?;
+        mark(&asker.write(AdministerRepository, None)?).await?;
+        self.shared.people.create_repository(create).await?;
+        self.shared.names.forget(&repository);
+        Ok(repository)
+    }
+
+    /// Gives a repository other terms.
+    pub async fn change(
+        &self,
+        caller: &Caller,
+        name: &RepositoryName,
+        new: NewTerms,
+    ) -> Result<Arc<Repository>, Failure> {
+        let asker = self.asker(caller, name)?;
+        let change = asker.authorize(AdministerRepository, None)?;
+        let terms = self.terms(caller, &asker.repository.terms, new)?;
+        Ok(self.shared.people.change_repository(change, terms).await?)
+    }
+
+    /// Deletes a repository. Unless it is empty, the caller has to say whether its objects go too.
+    pub async fn delete(
+        &self,
+        caller: &Caller,
+        name: &RepositoryName,
+        with_objects: Option<bool>,
+    ) -> Result<(), Failure> {
+        let asker = self.asker(caller, name)?;
+        let delete = asker.authorize(AdministerRepository, None)?;
+        let objects = match self.shared.store.write_repository(&delete) {
+            Err(BucketError::NotFound(_)) => None,
+            opened => Some(Writer::new(&self.shared, opened?.urgent(), None)),
+        };
+        if let Some(writer) = objects.as_ref().filter(|_| with_objects.is_none())
+            && writer.first("", 2).await?.iter().any(|path| path != MARKER)
+        {
+            let message = "the repository is not empty: say what becomes of its objects, with \
+                           --objects keep or --objects delete";
+            return Err(Failure::new(Kind::Conflict, message));
+        }
+        // In this order, a crash leaves objects without a repository, which a new one takes over.
+        self.shared.people.delete_repository(delete).await?;
+        self.shared.names.forget(&asker.repository);
+        if let Some(writer) = objects.filter(|_| with_objects != Some(false)) {
+            writer.objects.drop_all().await?;
+        }
+        Ok(())
+    }
+
+    fn terms(
+        &self,
+        caller: &Caller,
+        old: &RepositoryTerms,
+        new: NewTerms,
+    ) -> Result<RepositoryTerms, Failure> {
+        let hosts = new.hosts.map(|all| all.iter().map(|host| self.check_host(host)).collect());
+        let hosts: Vec<_> = hosts.unwrap_or_else(|| Ok(old.hosts.clone()))?;
+        if hosts.len() > HOSTS_MAX {
+            return Err(Failure::invalid(format!(
+                "a repository has at most {HOSTS_MAX} host names"
+            )));
+        }
+        // A host name takes all requests that come by it, also those of other accounts.
+        let account = caller.principal.account().map(|account| account.id);
+        if hosts != old.hosts && account != self.shared.access.root().map(|root| root.id) {
+            return Err(Denied::NotRoot.into());
+        }
+        Ok(RepositoryTerms {
+            is_public: new.is_public.unwrap_or(old.is_public),
+            may_replace: new.may_replace.unwrap_or(old.may_replace),
+            largest_file: new.largest_file.unwrap_or(old.largest_file),
+            hosts,
+        })
+    }
+
+    fn check_host(&self, host: &str) -> Result<String, Failure> {
+        let (config, name) = (&self.shared.config, host.trim_end_matches('.').to_ascii_lowercase());
+        let is_label = |it: &str| {
+            (1..64).contains(&it.len())
+                && it.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
+        };
+        let is_below = |domain: &String| name == *domain || name.ends_with(&format!(".{domain}"));
+        let of_url =
+            config.url.as_deref().and_then(|url| url.split("://").nth(1)?.split(':').next());
+        let why = if name.len() > 253 || !name.split('.').all(is_label) {
+            "is not a host name such as npm.example.com"
+        } else if config.domains.iter().any(is_below) {
+            "would also name a bucket (s3.domains): choose a name in another domain"
+        } else if name == "localhost"
+            || name.parse::<IpAddr>().is_ok()
+            || config.names.contains(&name)
+            || of_url == Some(&name)
+        {
+            "is an address of the whole store: choose a name for this repository alone"
+        } else {
+            return Ok(name);
+        };
+        Err(Failure::invalid(format!("{} {why}", quoted(host))))
+    }
+}
+
+/// The prefix with a slash at its end.
+fn check_prefix(prefix: &str) -> Result<String, Failure> {
+    let folders = prefix.strip_suffix('/').unwrap_or(prefix);
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    let is_folder = |it: &str| !it.is_empty() && !it.starts_with('.') && it.chars().all(is_plain);
+    if folders.len() < PREFIX_MAX && folders.split('/').all(is_folder) {
+        return Ok(format!("{folders}/"));
+    }
+    let message = format!("a prefix is up to {PREFIX_MAX} bytes of folders such as team/npm/");
+    Err(Failure::invalid(format!("{message}, not {}", quoted(prefix))))
+}
+
+impl Asker {
+    /// Makes the bucket of a new repository if it is missing. A repository opens its keys, so whoever
+    /// makes it has to be allowed to read and write them through S3.
+    async fn claim_keys(&self) -> Result<(), Failure> {
+        let (Repository { owner, bucket: name, prefix, .. }, store) =
+            (&*self.repository, &self.shared.store);
+        if let Err(BucketError::NotFound(_)) = store.bucket(name) {
+            let create = CreateBucket { name: name.clone(), owner: *owner, location: None };
+            match store.create_bucket(self.authorize_in_s3(action::CreateBucket, create)?).await {
+                Ok(_) | Err(BucketError::Exists { .. }) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        let bucket = store.bucket(name)?;
+        if bucket.owner != *owner {
+            let message =
+                format!("the bucket {name} belongs to another account: name one with --bucket");
+            return Err(Failure::new(Kind::Conflict, message));
+        }
+        let key = ObjectKey::parse([prefix, MARKER].concat()).expect("a prefix leaves room for it");
+        let (bucket, condition) = (BucketRef::from(&bucket), ReadCondition::default());
+        let marker = GetObject { bucket, key, version: None, range: None, part: None, condition };
+        let _ = self.authorize_in_s3(action::GetObject, &marker)?;
+        self.authorize_in_s3(action::PutObject, &marker).map(drop)
+    }
+}
+
+/// Marks the keys of a new repository, unless one of the same format has left them.
+async fn mark(writer: &Writer) -> Result<(), Failure> {
+    let Repository { format, bucket, prefix, .. } = writer.repository();
+    let what = match writer.json::<Marker>(MARKER).await? {
+        Some((found, _)) if found == Marker::of(*format) => return Ok(()),
+        Some((found, _)) => format!("the objects of a repository of the format {}", found.format),
+        None if writer.first("", 1).await?.is_empty() => return put_marker(writer).await,
+        None => "other objects".to_owned(),
+    };
+    Err(Failure::new(
+        Kind::Conflict,
+        format!("{bucket}/{prefix} has {what}: choose another prefix"),
+    ))
+}

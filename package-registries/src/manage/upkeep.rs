@@ -1,0 +1,72 @@
+//! Removing what has expired. Each commit that leaves something for later leaves a note under that
+//! time, so a round reads only the notes that are due.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_access::Repository;
+
+use crate::failure::Failure;
+use crate::oci::Image;
+use crate::service::Registries;
+use crate::store::{Due, Writer};
+
+/// The least and the most time between two rounds.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_mins(1));
+
+impl Registries {
+    /// Removes what is due, again and again. It can be dropped at any moment.
+    pub async fn keep_up(self) {
+        let config = &self.shared.config;
+        let pause = (config.keep_deleted.min(config.keep_unused) / 4).clamp(PAUSE.0, PAUSE.1);
+        loop {
+            config.world.runtime.sleep(pause).await;
+            self.shared.names.expire(self.shared.now());
+            for repository in self.shared.access.repositories() {
+                if let Err(error) = self.round(&repository).await {
+                    let repository = repository.name.as_str();
+                    tracing::info!(repository, %error, "what has expired is removed later");
+                }
+            }
+        }
+    }
+
+    /// Goes on after a note that fails, and returns the last failure.
+    async fn round(&self, repository: &Arc<Repository>) -> Result<(), Failure> {
+        let writer =
+            Writer::new(&self.shared, self.shared.store.tidy_repository(repository)?, None);
+        let (now, mut after, mut result) = (Due::name(self.shared.now()), None, Ok(()));
+        // While the index is being checked, "nothing holds it" may be wrong.
+        while writer.objects.is_settled() {
+            let page = writer.list((Due::PREFIX, ""), after.as_deref(), 32).await?;
+            for name in page.paths {
+                if name >= now {
+                    return result;
+                }
+                result = carry_out(&writer, &name, false).await.and(result);
+            }
+            after = page.next;
+            if after.is_none() {
+                break;
+            }
+        }
+        result
+    }
+}
+
+/// Does what the note with this name says. A purge removes what was deleted before its time, but leaves
+/// alone what a running push may need.
+pub(super) async fn carry_out(writer: &Writer, name: &str, is_purge: bool) -> Result<(), Failure> {
+    let note = &[Due::PREFIX, name].concat();
+    let Some((due, _)) = writer.json(note).await? else { return Ok(()) };
+    match &due {
+        Due::Version { package, id } => writer.expire_version((package, id), note).await,
+        Due::Manifest { image, digest } => {
+            Image(image).expire_manifest(writer, digest, (note, is_purge)).await
+        }
+        Due::Tag { image, tag } => Image(image).expire_tag(writer, tag, (note, is_purge)).await,
+        Due::Blob { .. } | Due::Upload { .. } if is_purge => Ok(()),
+        Due::Blob { image, digest } => Image(image).collect(writer, digest, note).await,
+        Due::Upload { image, id } => Image(image).expire_upload(writer, id, note).await,
+    }
+}

@@ -1,0 +1,241 @@
+//! Changing the manifests of an image, each time during its turn and in one commit.
+//!
+//! The commit of a manifest requires its layers and writes what holds them; that which removes a layer
+//! requires that nothing holds it. So whichever comes second is refused.
+
+use coffer_types::Timestamp;
+
+use super::layout::Reference;
+use super::manifest::{Manifest, Part, invalid};
+use super::tag::History;
+use super::{Image, digest, lists};
+use crate::failure::{Failure, Kind, quoted};
+use crate::store::{Commit, Digest, Due, Expect, Reader, Stored, Summary, Writer, noted};
+
+/// How many tags are deleted in one commit.
+const TAGS_AT_ONCE: usize = 100;
+
+impl Image<'_> {
+    /// Stores a manifest, and lets these tags name it.
+    pub(super) async fn push(
+        self,
+        writer: &Writer,
+        manifest: &Manifest,
+        tags: &[String],
+    ) -> Result<(), Failure> {
+        let _turn = writer.shared.turn(writer.repository(), self.0).await;
+        self.put(writer, manifest, tags, "published").await
+    }
+
+    /// The same during the turn. `verb` goes into the audit if anything is new.
+    pub(super) async fn put(
+        self,
+        writer: &Writer,
+        manifest: &Manifest,
+        tags: &[String],
+        verb: &str,
+    ) -> Result<(), Failure> {
+        let (mut commit, digest) = (writer.begin(), manifest.digest.to_string());
+        for part in &manifest.parts {
+            self.hold_part(&mut commit, part, &digest).await?;
+        }
+        let path = self.manifest(&digest);
+        let mut is_new = !writer.has(&path).await?;
+        commit.put_bytes(Stored::at(&path, &manifest.media_type), manifest.bytes.clone()).await?;
+        commit.delete(&self.deleted(&digest))?;
+        if let Some(subject) = &manifest.subject {
+            let path = self.referrer(subject, &digest);
+            commit.put_bytes(Stored::json(&path), manifest.descriptor()).await?;
+        }
+        for tag in tags {
+            is_new |= self.set_tag(&mut commit, tag, manifest).await?;
+        }
+        let mut summary = writer.summary(self.0).await?.unwrap_or_default();
+        self.0.clone_into(&mut summary.name);
+        if let Some(tag) = tags.last().filter(|_| is_new || summary.latest.is_empty()) {
+            tag.clone_into(&mut summary.latest);
+            manifest.description().unwrap_or_default().clone_into(&mut summary.description);
+        }
+        let named = if tags.is_empty() { digest.clone() } else { tags.join(", ") };
+        let told = [(verb, &*named), ("digest", &digest)];
+        commit.finish_with((self.0, Some(summary)), if is_new { &told } else { &[] }).await
+    }
+
+    async fn hold_part(
+        self,
+        commit: &mut Commit<'_>,
+        part: &Part,
+        by: &str,
+    ) -> Result<(), Failure> {
+        let (path, Part { digest, size, .. }) = (part.path(self), part);
+        match commit.writer.head(&path).await? {
+            Some(info) if info.size != *size => {
+                return Err(invalid(format!("{digest} has {} bytes, not {size}", info.size)));
+            }
+            Some(_) => commit.require(&path, Expect::Something)?,
+            None if part.is_foreign => {}
+            None => {
+                let message = format!("{} has no {digest}: push that first, or restore it", self.0);
+                return Err(Failure::invalid(message).coded("MANIFEST_BLOB_UNKNOWN"));
+            }
+        }
+        commit.put_empty(&self.hold(digest, by)).await
+    }
+
+    /// Refuses to delete what a manifest needs that is not deleted itself.
+    pub(super) async fn check_unused(self, reader: &Reader, held: &Digest) -> Result<(), Failure> {
+        let (prefix, mut after) = (self.hold(held, ""), None);
+        loop {
+            let page = reader.list((&prefix, ""), after.as_deref(), 100).await?;
+            for holder in page.paths {
+                if reader.has(&self.manifest(&holder)).await? {
+                    let message = format!("the manifest {holder} needs {held}: delete that first");
+                    return Err(Failure::new(Kind::Conflict, message));
+                }
+            }
+            let Some(next) = page.next else { return Ok(()) };
+            after = Some(next);
+        }
+    }
+
+    /// Deletes a tag, or a manifest with all its tags.
+    pub(crate) async fn delete(self, writer: &Writer, reference: &str) -> Result<(), Failure> {
+        let parsed = Reference::parse(reference)?;
+        let _turn = writer.shared.turn(writer.repository(), self.0).await;
+        let tag = match parsed {
+            Reference::Digest(digest) => return self.delete_manifest(writer, &digest).await,
+            Reference::Tag(tag) => tag,
+        };
+        let mut commit = writer.begin();
+        if !self.delete_tag(&mut commit, tag).await? {
+            return Err(self.no_manifest(tag));
+        }
+        let summary = self.summary_without(writer, &[tag.to_owned()], None).await?;
+        commit.finish_with((self.0, summary), &[("deleted", tag)]).await
+    }
+
+    async fn delete_manifest(self, writer: &Writer, digest: &Digest) -> Result<(), Failure> {
+        let (path, named) = (self.manifest(digest), digest.to_string());
+        let manifest = Manifest::read(writer, &path, digest).await?;
+        let manifest = manifest.ok_or_else(|| self.no_manifest(&named))?;
+        self.check_unused(writer, digest).await?;
+        loop {
+            let tags = writer.first(&self.named(digest, ""), TAGS_AT_ONCE).await?;
+            let (mut commit, is_last) = (writer.begin(), tags.len() < TAGS_AT_ONCE);
+            for tag in &tags {
+                if !self.delete_tag(&mut commit, tag).await? {
+                    commit.delete(&self.named(digest, tag))?;
+                }
+            }
+            if is_last {
+                self.trash(&mut commit, &manifest).await?;
+            }
+            let summary = self.summary_without(writer, &tags, is_last.then_some(digest)).await?;
+            let told = [("deleted", &*named), ("tags", &tags.join(", "))];
+            commit.finish_with((self.0, summary), &told).await?;
+            if is_last {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn trash(self, commit: &mut Commit<'_>, manifest: &Manifest) -> Result<(), Failure> {
+        let (shared, digest) = (&commit.writer.shared, manifest.digest.to_string());
+        let (until, path) = (shared.now().plus(shared.config.keep_deleted), self.deleted(&digest));
+        let stored = Stored::at(&path, &manifest.media_type);
+        let stored = stored.noting("until", until.as_millis().to_string());
+        commit.put_bytes(stored, manifest.bytes.clone()).await?;
+        commit.delete(&self.manifest(&digest))?;
+        if let Some(subject) = &manifest.subject {
+            commit.delete(&self.referrer(subject, &digest))?;
+        }
+        commit.put_due(until, &Due::Manifest { image: self.0.to_owned(), digest }).await
+    }
+
+    /// The summary once these tags and this manifest are gone; `None` if no manifest is left.
+    async fn summary_without(
+        self,
+        reader: &Reader,
+        tags: &[String],
+        manifest: Option<&Digest>,
+    ) -> Result<Option<Summary>, Failure> {
+        let mut left = 0;
+        for algorithm in ["sha256:", "sha512:"] {
+            left += reader.first(&self.manifest(algorithm), 2).await?.len();
+        }
+        let stays = left > usize::from(manifest.is_some());
+        let Some(mut summary) = reader.summary(self.0).await?.filter(|_| stays) else {
+            return Ok(None);
+        };
+        if tags.contains(&summary.latest) {
+            let (others, _) = lists::tags_after(reader, self, None, 1_000).await?;
+            summary.latest = others.into_iter().rfind(|it| !tags.contains(it)).unwrap_or_default();
+        }
+        Ok(Some(summary))
+    }
+
+    /// Brings a deleted manifest back, or lets a tag name again what it has named: by default the last
+    /// one that it does not name now.
+    pub(crate) async fn restore(
+        self,
+        writer: &Writer,
+        reference: &str,
+        wanted: Option<&str>,
+    ) -> Result<(), Failure> {
+        let parsed = Reference::parse(reference)?;
+        let _turn = writer.shared.turn(writer.repository(), self.0).await;
+        let (target, tags) = match parsed {
+            Reference::Digest(digest) => (digest, Vec::new()),
+            Reference::Tag(tag) => {
+                let (history, _) = History::read(writer, self, tag).await?;
+                let mut earlier = history.targets.iter().map(|it| &*it.digest);
+                let found =
+                    earlier.find(|it| wanted.map_or(history.current() != Some(it), |w| w == *it));
+                let what = wanted.map_or("another manifest".to_owned(), quoted);
+                let none = || Failure::not_found(format!("the tag {tag} has not named {what}"));
+                (digest(found.ok_or_else(none)?)?, vec![tag.to_owned()])
+            }
+        };
+        for path in [self.manifest(&target), self.deleted(&target)] {
+            if let Some(manifest) = Manifest::read(writer, &path, &target).await? {
+                return self.put(writer, &manifest, &tags, "restored").await;
+            }
+        }
+        Err(Failure::not_found(format!("the manifest {target} is gone for good: push it again")))
+    }
+
+    /// Removes a deleted manifest for good, unless it was brought back, and the note that it is due.
+    /// Its layers are looked at when they have been unused for long enough, or by a purge at once.
+    pub(crate) async fn expire_manifest(
+        self,
+        writer: &Writer,
+        named: &str,
+        (note, is_purge): (&str, bool),
+    ) -> Result<(), Failure> {
+        let _turn = writer.shared.turn(writer.repository(), self.0).await;
+        let (mut commit, path, now) = (writer.begin(), self.deleted(named), writer.shared.now());
+        let until = writer.head(&path).await?.and_then(|info| noted(&info, "until")?.parse().ok());
+        let mut parts = Vec::new();
+        if until.is_some_and(|until| is_purge || Timestamp::from_millis(until) <= now)
+            && let Some(manifest) = Manifest::read(writer, &path, &digest(named)?).await?
+        {
+            commit.require(&self.manifest(named), Expect::Nothing)?;
+            commit.delete(&path)?;
+            parts = manifest.parts;
+        }
+        for part in &parts {
+            commit.delete(&self.hold(&part.digest, named))?;
+            if !part.is_manifest {
+                self.collect_later(&mut commit, &part.digest).await?;
+            }
+        }
+        commit.delete(note)?;
+        commit.finish(&[]).await?;
+        for part in parts.iter().filter(|part| is_purge && !part.is_manifest) {
+            let mut commit = writer.begin();
+            self.drop_unless_held(&mut commit, &part.digest).await?;
+            commit.finish(&[]).await?;
+        }
+        Ok(())
+    }
+}

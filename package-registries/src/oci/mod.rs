@@ -1,0 +1,206 @@
+//! Container images and other artifacts, by the OCI distribution specification 1.1.
+//!
+//! | path below `/v2/REPOSITORY/IMAGE` | |
+//! |---|---|
+//! | `blobs/DIGEST` | GET, HEAD, DELETE |
+//! | `blobs/uploads/`, `blobs/uploads/ID` | POST; PATCH, PUT, GET, DELETE |
+//! | `manifests/TAG`, `manifests/DIGEST` | GET, HEAD, PUT, DELETE |
+//! | `tags/list`, `referrers/DIGEST` | GET |
+
+mod blob;
+mod check;
+mod image;
+mod layout;
+mod lists;
+mod manifest;
+mod tag;
+mod upload;
+
+use coffer_access::{Denied, Principal, Sent, action};
+use coffer_types::package::Setup;
+use hyper::{StatusCode, header};
+use serde_json::json;
+
+pub(crate) use self::layout::Image;
+use self::layout::Reference;
+use self::manifest::MANIFEST_MAX;
+pub(crate) use self::manifest::Manifest;
+use crate::failure::{Failure, quoted};
+use crate::format::{self, Format, KEY, Place, SECRET};
+use crate::service::{self, Answer, Call, Credentials, Inbound};
+use crate::shared::iso;
+use crate::store::{Digest, noted};
+
+/// The most tags that one push sets.
+const TAGS_MAX: usize = 20;
+
+pub(crate) struct Oci;
+
+impl Format for Oci {
+    fn package(&self, name: &str) -> Result<String, Failure> {
+        Image::parse(name).map(|_| name.to_owned())
+    }
+
+    fn install(&self, place: &Place<'_>, name: &str, latest: &str) -> String {
+        let tag = if latest.is_empty() { "TAG" } else { latest };
+        format!("docker pull {}/{}/{name}:{tag}", place.split().1, place.name())
+    }
+
+    fn setup(&self, place: &Place<'_>) -> Vec<Setup> {
+        let ((scheme, host), name) = (place.split(), place.name());
+        let plain = if scheme == "http" { " --tls-verify=false" } else { "" };
+        let image = format!("{host}/{name}/IMAGE:TAG");
+        let one = |client: &str, flag: &str, push: String| {
+            let login = format!("{client} login{flag} -u \"{KEY}\" --password-stdin {host}");
+            format::setup(client, &[format!("printf %s \"{SECRET}\" | {login}"), push])
+        };
+        let copy =
+            format!("# skopeo copy{} SOURCE docker://{image}", plain.replace("--", "--dest-"));
+        vec![
+            one("docker", "", format!("# docker push {image}")),
+            one("podman", plain, format!("# podman push{plain} {image}")),
+            one("skopeo", plain, copy),
+        ]
+    }
+}
+
+/// Answers the two paths that belong to no repository, and names the operation.
+///
+/// Clients learn only from `/v2/` whether to sign in at all, so it refuses whoever has shown nothing.
+/// They then ask for a pass, with their key if they have one.
+pub(crate) fn serve_root(
+    path: &str,
+    who: &Credentials,
+    sent: &Sent,
+) -> Option<(&'static str, Result<Answer, Failure>)> {
+    Some(match path {
+        "/v2" | "/v2/" if who.has_pass || who.principal.account().is_some() => {
+            ("OciPing", Ok(service::json(StatusCode::OK, &json!({}))))
+        }
+        "/v2" | "/v2/" => ("OciPing", Err(Denied::Anonymous.into())),
+        "/v2/token" => {
+            // A pass that could buy the next one would never end.
+            let holder = if who.has_pass { &Principal::Anonymous } else { &who.principal };
+            let ((pass, seconds), now) = (service::pass(holder, sent.time), iso(sent.time, false));
+            let body = json!({"token": pass, "access_token": pass, "expires_in": seconds, "issued_at": now});
+            let mut answer = service::json(StatusCode::OK, &body);
+            service::set(&mut answer, header::CACHE_CONTROL, "no-store");
+            ("OciToken", Ok(answer))
+        }
+        _ => return None,
+    })
+}
+
+pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
+    // The name of an image may have any of these words in it, so a path is read from its end.
+    let (name, kind, last) = match &call.segments()[..] {
+        [name @ .., "blobs", "uploads"] => (name.join("/"), "uploads", ""),
+        [name @ .., "blobs", "uploads", id] => (name.join("/"), "uploads", *id),
+        [name @ .., "tags", "list"] => (name.join("/"), "tags", ""),
+        [name @ .., kind @ ("blobs" | "manifests" | "referrers"), last] => {
+            (name.join("/"), *kind, *last)
+        }
+        _ => return Err(Failure::no_path()),
+    };
+    let image = Image::parse(&name)?;
+    // What writes is in boxes, so that a pull does not carry its size.
+    match (kind, call.method()) {
+        ("manifests", "GET") => get_manifest(call.is("OciGetManifest"), image, last).await,
+        ("manifests", "PUT") => {
+            Box::pin(put_manifest(call.is("OciPutManifest"), body, image, last)).await
+        }
+        ("manifests", "DELETE") => {
+            let writer =
+                call.is("OciDeleteManifest").asker.write(action::DeletePackage, Some(&name))?;
+            Box::pin(image.delete(&writer, last)).await?;
+            Ok(service::empty(StatusCode::ACCEPTED))
+        }
+        ("manifests", _) => Err(Failure::wrong_method("GET, HEAD, PUT, DELETE")),
+        ("blobs", "GET") => blob::get(call.is("OciGetBlob"), image, &digest(last)?).await,
+        ("blobs", "DELETE") => {
+            Box::pin(blob::delete(call.is("OciDeleteBlob"), image, &digest(last)?)).await
+        }
+        ("blobs", _) => Err(Failure::wrong_method("GET, HEAD, DELETE")),
+        ("uploads", _) => Box::pin(upload::serve(call, body, image, last)).await,
+        ("tags", "GET") => lists::tags(call.is("OciListTags"), image).await,
+        (_, "GET") => lists::referrers(call.is("OciListReferrers"), image, &digest(last)?).await,
+        _ => Err(Failure::wrong_method("GET, HEAD")),
+    }
+}
+
+fn digest(text: &str) -> Result<Digest, Failure> {
+    Digest::parse(text).ok_or_else(|| {
+        let message = format!(
+            "{} is not a digest: sha256: or sha512: and hexadecimal digits in lower case",
+            quoted(text)
+        );
+        Failure::invalid(message).coded("DIGEST_INVALID")
+    })
+}
+
+fn other_digest(claimed: &Digest, found: &Digest) -> Failure {
+    let message = format!("what was sent has the digest {found}, not {claimed}: push it again");
+    Failure::invalid(message).coded("DIGEST_INVALID")
+}
+
+/// The path by which this client reaches a path of the repository.
+fn location(call: &Call<'_>, path: &str) -> String {
+    if call.has_own_host {
+        format!("/v2/{path}")
+    } else {
+        format!("/v2/{}/{path}", call.asker.repository.name)
+    }
+}
+
+fn created(call: &Call<'_>, path: &str, digest: &Digest) -> Answer {
+    let mut answer = service::empty(StatusCode::CREATED);
+    service::set(&mut answer, header::LOCATION, location(call, path));
+    service::set(&mut answer, "docker-content-digest", digest.to_string());
+    answer
+}
+
+async fn get_manifest(
+    call: &Call<'_>,
+    image: Image<'_>,
+    reference: &str,
+) -> Result<Answer, Failure> {
+    let reader = call.asker.read(Some(image.0))?;
+    if reference.contains(':') {
+        digest(reference)?;
+    }
+    let found = call.object(&reader, &image.manifest(reference)).await?;
+    let (mut answer, info) = found.ok_or_else(|| image.no_manifest(reference))?;
+    service::set(&mut answer, "docker-content-digest", noted(&info, "digest").unwrap_or(reference));
+    Ok(answer)
+}
+
+async fn put_manifest(
+    call: &Call<'_>,
+    body: &mut Inbound,
+    image: Image<'_>,
+    reference: &str,
+) -> Result<Answer, Failure> {
+    let writer = call.asker.write(action::PublishPackage, Some(image.0))?;
+    let (mut tags, mut claimed) = (call.parameters("tag"), None);
+    match Reference::parse(reference)? {
+        Reference::Tag(tag) => tags.push(tag.to_owned()),
+        Reference::Digest(digest) => claimed = Some(digest),
+    }
+    tags.sort_unstable();
+    tags.dedup();
+    tags.iter().try_for_each(|tag| layout::check_tag(tag))?;
+    if tags.len() > TAGS_MAX {
+        return Err(manifest::invalid(format!("one push sets at most {TAGS_MAX} tags")));
+    }
+    let bytes = body.document(MANIFEST_MAX, "a manifest").await?;
+    let manifest = Manifest::parse(bytes, call.header(header::CONTENT_TYPE), claimed.as_ref())?;
+    image.push(&writer, &manifest, &tags).await?;
+    let mut answer = created(call, &image.manifest(&manifest.digest), &manifest.digest);
+    if let Some(subject) = &manifest.subject {
+        service::set(&mut answer, "oci-subject", subject.to_string());
+    }
+    if call.parameter("tag").is_some() {
+        service::set(&mut answer, "oci-tag", tags.join(", "));
+    }
+    Ok(answer)
+}

@@ -1,0 +1,169 @@
+//! Tags. The history of a tag is its record: the copy of the manifest that clients read follows from
+//! it.
+
+use coffer_types::Timestamp;
+use coffer_types::package::{PackageFile, PackageVersion};
+use serde::{Deserialize, Serialize};
+
+use super::Image;
+use super::manifest::Manifest;
+use crate::failure::{Failure, Kind};
+use crate::json;
+use crate::store::{Commit, Due, Expect, Reader, Stored, Writer};
+
+/// How many targets of a tag are remembered.
+const TARGETS_MAX: usize = 50;
+/// How many tags of an image are read to be shown.
+const SHOWN_MAX: usize = 5_000;
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct History {
+    /// The newest first.
+    pub(super) targets: Vec<Target>,
+    /// If the tag is deleted: until when this is kept.
+    pub(super) kept_until: Option<Timestamp>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Target {
+    pub(super) digest: String,
+    size: u64,
+    time: Timestamp,
+    by: String,
+}
+
+impl History {
+    /// That of a tag, which is empty for a new one, and the condition that it has not changed.
+    pub(super) async fn read(
+        reader: &Reader,
+        image: Image<'_>,
+        tag: &str,
+    ) -> Result<(Self, Expect), Failure> {
+        let (history, seen) = reader.json(&image.history(tag)).await?.unzip();
+        Ok((history.unwrap_or_default(), Expect::seen(seen)))
+    }
+
+    /// The manifest that the tag names now.
+    pub(super) fn current(&self) -> Option<&str> {
+        self.targets.first().filter(|_| self.kept_until.is_none()).map(|it| &*it.digest)
+    }
+}
+
+impl Image<'_> {
+    /// Lets a tag name a manifest. Returns whether it has named another one, or none.
+    pub(super) async fn set_tag(
+        self,
+        commit: &mut Commit<'_>,
+        tag: &str,
+        manifest: &Manifest,
+    ) -> Result<bool, Failure> {
+        let (writer, digest) = (commit.writer, manifest.digest.to_string());
+        let (mut history, seen) = History::read(writer, self, tag).await?;
+        let is_new = history.current() != Some(&digest);
+        if let Some(old) = history.current().filter(|_| is_new) {
+            if !writer.repository().terms.may_replace {
+                let message = format!(
+                    "the tag {tag} of {} exists already, and this repository lets no tag move: push \
+                     a new one",
+                    self.0
+                );
+                return Err(Failure::new(Kind::Exists, message));
+            }
+            commit.delete(&self.named(old, tag))?;
+        }
+        if history.targets.first().is_none_or(|last| last.digest != digest) {
+            let (size, time, by) =
+                (manifest.bytes.len() as u64, writer.shared.now(), writer.author());
+            history.targets.insert(0, Target { digest: digest.clone(), size, time, by });
+            history.targets.truncate(TARGETS_MAX);
+        }
+        history.kept_until = None;
+        let (record, copy) = (self.history(tag), self.manifest(tag));
+        commit.put_bytes(Stored::json(&record).expecting(seen), json::bytes(&history)).await?;
+        commit.put_empty(&self.named(&digest, tag)).await?;
+        let stored = Stored::at(&copy, &manifest.media_type).noting("digest", digest);
+        commit.put_bytes(stored, manifest.bytes.clone()).await?;
+        Ok(is_new)
+    }
+
+    /// Deletes a tag, but not its manifest. Returns whether there was one.
+    pub(super) async fn delete_tag(
+        self,
+        commit: &mut Commit<'_>,
+        tag: &str,
+    ) -> Result<bool, Failure> {
+        let (mut history, seen) = History::read(commit.writer, self, tag).await?;
+        let Some(current) = history.current() else { return Ok(false) };
+        commit.delete(&self.named(current, tag))?;
+        commit.delete(&self.manifest(tag))?;
+        let shared = &commit.writer.shared;
+        let until = shared.now().plus(shared.config.keep_deleted);
+        history.kept_until = Some(until);
+        let path = self.history(tag);
+        commit.put_bytes(Stored::json(&path).expecting(seen), json::bytes(&history)).await?;
+        commit.put_due(until, &Due::Tag { image: self.0.to_owned(), tag: tag.to_owned() }).await?;
+        Ok(true)
+    }
+
+    /// Forgets a deleted tag, unless it was set again, and the note that it is due.
+    pub(crate) async fn expire_tag(
+        self,
+        writer: &Writer,
+        tag: &str,
+        (note, is_purge): (&str, bool),
+    ) -> Result<(), Failure> {
+        let _turn = writer.shared.turn(writer.repository(), self.0).await;
+        let ((history, seen), mut commit) =
+            (History::read(writer, self, tag).await?, writer.begin());
+        if history.kept_until.is_some_and(|until| is_purge || until <= writer.shared.now()) {
+            commit.delete_if(&self.history(tag), seen)?;
+        }
+        commit.delete(note)?;
+        commit.finish(&[]).await
+    }
+
+    /// Its tags as people see them, and how many are left out.
+    pub(crate) async fn versions(
+        self,
+        reader: &Reader,
+    ) -> Result<(Vec<PackageVersion>, usize), Failure> {
+        let (tags, mut versions) =
+            (reader.first(&self.history(""), 100 * SHOWN_MAX).await?, Vec::new());
+        for tag in tags.iter().rev().take(SHOWN_MAX) {
+            let (History { targets, kept_until }, _) = History::read(reader, self, tag).await?;
+            let Some(last) = targets.first() else { continue };
+            let files = targets.iter().map(|it| PackageFile {
+                path: self.manifest(&it.digest),
+                size: it.size,
+                digest: it.digest.clone(),
+                published: it.time,
+            });
+            let (version, published, by) = (tag.clone(), last.time, last.by.clone());
+            let files = files.collect();
+            versions.push(PackageVersion {
+                version,
+                published,
+                by,
+                yanked: None,
+                kept_until,
+                files,
+            });
+            coffer_front::yield_now().await;
+        }
+        Ok((versions, tags.len().saturating_sub(SHOWN_MAX)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn golden_bytes() {
+        let golden =
+            r#"{"targets":[{"digest":"sha256:0","size":2,"time":5,"by":"anna"}],"keptUntil":9}"#;
+        let history: History = serde_json::from_str(golden).expect("read");
+        assert_eq!((json::bytes(&history), history.current()), (golden.into(), None));
+    }
+}

@@ -1,0 +1,163 @@
+//! One change of a package: wait for its turn, read its record, change it, and commit it with all that
+//! follows from it.
+
+use coffer_access::action;
+use coffer_storage_engine::object::ETag;
+use coffer_types::UserName;
+use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit};
+
+use super::record::{LAYOUT, RECORDS, Record, Version, no_package, no_version};
+use crate::failure::{Failure, Kind, quoted};
+use crate::format::{self, Format, Rendering};
+use crate::json::{self, MARK};
+use crate::shared::cut;
+use crate::store::{Commit, Expect, Stored, Summary, WHOLE_MAX, Writer};
+
+/// The most owners of a package, and the most bytes of a reason to yank.
+const OWNERS_MAX: usize = 100;
+const REASON_MAX: usize = 1_024;
+
+pub(crate) struct Edit<'w> {
+    pub(crate) package: String,
+    pub(crate) record: Record,
+    pub(crate) commit: Commit<'w>,
+    /// The entity tag and the size of the record as it was read.
+    seen: Option<(ETag, u64)>,
+    _turn: (OwnedMutexGuard<()>, OwnedSemaphorePermit),
+}
+
+impl Writer {
+    /// Begins to change a package, which need not exist.
+    pub(crate) async fn edit(&self, package: &str) -> Result<Edit<'_>, Failure> {
+        let turn = self.shared.turn(self.repository(), package).await;
+        let size = self.head(&[RECORDS, package].concat()).await?.map_or(0, |info| info.size);
+        let room = self.shared.room_for_record(size).await;
+        let (record, tag) = self.record(package).await?.unzip();
+        let record = record.unwrap_or_default();
+        if let Some(asker) = self.asker.as_ref().filter(|_| !record.owners.is_empty())
+            && !record.owners.contains(&asker.name())
+            && !asker.may(action::AdministerRepository, None)
+        {
+            let owners = record.owners.join(", ");
+            let message = format!("only its owners may change {package}: ask one of {owners}");
+            return Err(Failure::new(Kind::Denied, message));
+        }
+        let (package, seen) = (package.to_owned(), tag.map(|tag| (tag, size)));
+        Ok(Edit { package, record, commit: self.begin(), seen, _turn: (turn, room) })
+    }
+
+    /// The same for one that has versions.
+    pub(crate) async fn edit_existing(&self, package: &str) -> Result<Edit<'_>, Failure> {
+        let edit = self.edit(package).await?;
+        if edit.record.versions.is_empty() { Err(no_package(package)) } else { Ok(edit) }
+    }
+
+    /// Yanks a version for a reason, or undoes that.
+    pub(crate) async fn yank(
+        &self,
+        (package, version): (&str, &str),
+        reason: Option<&str>,
+    ) -> Result<(), Failure> {
+        let mut edit = self.edit_existing(package).await?;
+        edit.version(version)?.yank(reason);
+        edit.finish(&[(if reason.is_some() { "yanked" } else { "unyanked" }, version)]).await
+    }
+}
+
+impl Version {
+    pub(crate) fn yank(&mut self, reason: Option<&str>) {
+        self.yanked = reason.map(|reason| cut(reason, REASON_MAX).to_owned());
+    }
+}
+
+impl<'w> Edit<'w> {
+    pub(crate) fn writer(&self) -> &'w Writer {
+        self.commit.writer
+    }
+
+    pub(crate) fn format(&self) -> &'static dyn Format {
+        format::of(self.writer().repository().format)
+    }
+
+    pub(crate) fn version(&mut self, version: &str) -> Result<&mut Version, Failure> {
+        let found = self.record.versions.iter_mut().find(|it| it.version == version);
+        found.ok_or_else(|| no_version(&self.package, version))
+    }
+
+    /// Replaces the owners. Whoever names the first ones is among them, so as not to lock themselves
+    /// out.
+    pub(crate) fn set_owners(&mut self, mut owners: Vec<String>) -> Result<(), Failure> {
+        let (writer, old) = (self.writer(), &self.record.owners);
+        let (own, account) = (writer.author(), writer.repository().owner);
+        let is_user = |name: &str| {
+            UserName::parse(name).is_ok_and(|name| writer.shared.people.has_user(account, &name))
+        };
+        if let Some(name) =
+            owners.iter().find(|it| **it != own && !old.contains(it) && !is_user(it))
+        {
+            return Err(Failure::not_found(format!("this account has no user {}", quoted(name))));
+        }
+        if old.is_empty() && !owners.is_empty() {
+            owners.push(own);
+        }
+        owners.sort_unstable();
+        owners.dedup();
+        if owners.len() > OWNERS_MAX {
+            return Err(Failure::invalid(format!("a package has at most {OWNERS_MAX} owners")));
+        }
+        self.record.owners = owners;
+        Ok(())
+    }
+
+    /// Commits the record and its renderings. `told` goes into the audit, unless it is empty.
+    pub(crate) async fn finish(self, told: &[(&str, &str)]) -> Result<(), Failure> {
+        let (format, now) = (self.format(), self.writer().shared.now());
+        let Self { package, mut record, mut commit, seen, _turn: turn } = self;
+        record.layout = LAYOUT;
+        // Without an entry of the audit, nothing has changed that a client would notice.
+        if !told.is_empty() {
+            (record.revision, record.changed) = (record.revision + 1, now);
+        }
+        let (tag, size) = seen.unzip();
+        let (path, expect) = ([RECORDS, &package].concat(), Expect::seen(tag));
+        if record.versions.is_empty() && record.deleted.is_empty() {
+            commit.delete_if(&path, expect)?;
+        } else {
+            let bytes = json::bytes(&record);
+            check_size(bytes.len() as u64, size.unwrap_or(0), told)?;
+            commit.put_bytes(Stored::json(&path).expecting(expect), bytes).await?;
+        }
+        for Rendering { path, content_type, bytes, is_marked } in format.render(&record) {
+            let mut stored = Stored::at(&path, content_type);
+            if is_marked {
+                stored =
+                    stored.noting("marks", memchr::memchr_iter(MARK, &bytes).count().to_string());
+            }
+            if record.versions.is_empty() {
+                commit.delete(&path)?;
+            } else {
+                commit.put_bytes(stored, bytes).await?;
+            }
+        }
+        let summary = format.latest(&record).map(|latest| Summary {
+            name: record.name.clone(),
+            latest: latest.version.clone(),
+            description: record.description.clone(),
+        });
+        let finished = commit.finish_with((&package, summary), told).await;
+        drop(turn);
+        finished
+    }
+}
+
+/// A record grows up to half of what can be read, so that there is always room to delete versions.
+fn check_size(size: u64, before: u64, told: &[(&str, &str)]) -> Result<(), Failure> {
+    let deletes = told.iter().any(|(what, _)| *what == "deleted");
+    let most = if deletes { WHOLE_MAX } else { WHOLE_MAX / 2 };
+    if size > most.max(before) {
+        let message = "the description of this package's versions has reached 16 MiB: delete old \
+                       ones, then run `coffer registry purge`";
+        return Err(Failure::new(Kind::TooLarge, message));
+    }
+    Ok(())
+}

@@ -1,0 +1,13 @@
+//! Packages with versions: the record of each, and changing it.
+//!
+//! The record holds what is true. What clients read is rendered from it, in the same commit as the
+//! record and the artifacts.
+
+mod edit;
+mod publish;
+mod record;
+mod trash;
+
+pub(crate) use self::edit::Edit;
+pub(crate) use self::publish::{Publication, Published, exists};
+pub(crate) use self::record::{File, RECORDS, Record, Version, no_package, no_version};

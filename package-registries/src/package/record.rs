@@ -1,0 +1,149 @@
+//! The record of a package, as JSON. Fields are only ever added; a record with a higher `layout` is
+//! refused, so that nothing in it is lost by a change.
+
+use std::collections::BTreeMap;
+
+use coffer_storage_engine::object::ETag;
+use coffer_types::Timestamp;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+use crate::failure::{Failure, Kind, quoted};
+use crate::json::Fields;
+use crate::store::{Digest, Reader};
+
+/// What the paths of records begin with.
+pub(crate) const RECORDS: &str = ".coffer/packages/";
+pub(super) const LAYOUT: u32 = 1;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Record {
+    pub(super) layout: u32,
+    /// Counts its changes.
+    pub(crate) revision: u64,
+    pub(crate) changed: Timestamp,
+    /// As it was published.
+    pub(crate) name: String,
+    pub(crate) description: String,
+    /// That of the last version that was published with one.
+    pub(crate) readme: String,
+    /// Who alone may change it, if anybody is named.
+    pub(crate) owners: Vec<String>,
+    /// Names for versions.
+    pub(crate) tags: BTreeMap<String, String>,
+    /// What a client has said about the package that means nothing here.
+    pub(crate) extra: Fields,
+    /// In the order in which they were published.
+    pub(crate) versions: Vec<Version>,
+    /// In the order in which they were deleted.
+    pub(crate) deleted: Vec<Deleted>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[expect(clippy::struct_field_names, reason = "every format calls it so")]
+pub(crate) struct Version {
+    pub(crate) version: String,
+    pub(crate) published: Timestamp,
+    pub(crate) by: String,
+    /// Why it is yanked, if it is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) yanked: Option<String>,
+    /// What its format needs to know about it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) details: Option<Box<RawValue>>,
+    /// At least one.
+    pub(crate) files: Vec<File>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct File {
+    pub(crate) path: String,
+    pub(crate) size: u64,
+    pub(crate) sha256: String,
+    pub(crate) published: Timestamp,
+    /// What its format needs to know about it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) details: Option<Box<RawValue>>,
+}
+
+/// A version, or some of its files, that can still be brought back.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Deleted {
+    /// Says where its files lie.
+    pub(super) id: String,
+    pub(crate) until: Timestamp,
+    /// The tags that named it.
+    pub(super) tags: Vec<String>,
+    pub(crate) version: Version,
+}
+
+impl Record {
+    pub(crate) fn version(&self, version: &str) -> Option<&Version> {
+        self.versions.iter().find(|it| it.version == version)
+    }
+
+    /// The highest version by an order, if possible one that is not yanked. Those that have no place
+    /// in the order are lower than all others; of equal ones, the newest counts.
+    pub(crate) fn highest<T: Ord>(&self, order: impl Fn(&str) -> Option<T>) -> Option<&Version> {
+        self.versions.iter().max_by_key(|it| (it.yanked.is_none(), order(&it.version)))
+    }
+}
+
+impl File {
+    /// The last part of its path.
+    pub(crate) fn name(&self) -> &str {
+        self.path.rsplit('/').next().unwrap_or_default()
+    }
+
+    pub(crate) fn digest(&self) -> Digest {
+        Digest::sha256(self.sha256.clone())
+    }
+}
+
+impl Deleted {
+    /// Where one of its files lies.
+    pub(crate) fn path(&self, file: usize) -> String {
+        format!(".coffer/deleted/{}/{file}", self.id)
+    }
+}
+
+impl Reader {
+    pub(crate) async fn record(&self, package: &str) -> Result<Option<(Record, ETag)>, Failure> {
+        let found = self.json::<Record>(&[RECORDS, package].concat()).await?;
+        if found.as_ref().is_some_and(|(record, _)| record.layout > LAYOUT) {
+            let message = "a newer version of Coffer has written this package: use that one";
+            return Err(Failure::new(Kind::Internal, message));
+        }
+        Ok(found)
+    }
+
+    /// The record of a package that has versions.
+    pub(crate) async fn package(&self, package: &str) -> Result<Record, Failure> {
+        let found = self.record(package).await?.filter(|(record, _)| !record.versions.is_empty());
+        found.map(|(record, _)| record).ok_or_else(|| no_package(package))
+    }
+}
+
+pub(crate) fn no_package(package: &str) -> Failure {
+    Failure::not_found(format!("this repository has no package {}", quoted(package)))
+}
+
+pub(crate) fn no_version(package: &str, version: &str) -> Failure {
+    Failure::not_found(format!("{package} has no version {}", quoted(version)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn golden_bytes() {
+        let version = r#"{"version":"1.0.0","published":5,"by":"anna","yanked":"","details":{"a":1},"files":[{"path":"p","size":2,"sha256":"00","published":5}]}"#;
+        let golden = format!(
+            r#"{{"layout":1,"revision":3,"changed":7,"name":"N","description":"d","readme":"r","owners":["anna"],"tags":{{"latest":"1.0.0"}},"extra":{{"x":[]}},"versions":[{version}],"deleted":[{{"id":"i","until":9,"tags":[],"version":{version}}}]}}"#
+        );
+        let record: Record = serde_json::from_str(&golden).expect("read");
+        assert_eq!(serde_json::to_string(&record).expect("written"), golden);
+        assert_eq!(record.deleted[0].path(0), ".coffer/deleted/i/0");
+    }
+}

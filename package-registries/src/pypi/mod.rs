@@ -1,0 +1,109 @@
+//! Python packages: the "Simple repository API" of the packaging specifications, and the upload that
+//! twine and uv speak.
+
+mod pages;
+mod upload;
+
+use std::str::FromStr;
+
+use coffer_types::package::Setup;
+use hyper::{StatusCode, header};
+
+use crate::failure::{Failure, quoted};
+use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
+use crate::package::{Record, Version, no_package};
+use crate::service::{self, Answer, Call, Inbound};
+
+pub(crate) struct Pypi;
+
+impl Format for Pypi {
+    fn package(&self, name: &str) -> Result<String, Failure> {
+        let (is_plain, marks) = (|c: char| c.is_ascii_alphanumeric(), ['-', '_', '.']);
+        let is_valid = name.starts_with(is_plain) && name.ends_with(is_plain) && name.len() <= 200;
+        if !is_valid || !name.chars().all(|c| is_plain(c) || marks.contains(&c)) {
+            return Err(Failure::invalid(format!(
+                "the name of a project has up to 200 of A-Z a-z 0-9 . _ -, and a letter or a digit \
+                 at both ends, not {}",
+                quoted(name)
+            )));
+        }
+        let words: Vec<_> = name.split(marks).filter(|word| !word.is_empty()).collect();
+        Ok(words.join("-").to_ascii_lowercase())
+    }
+
+    fn render(&self, record: &Record) -> Vec<Rendering> {
+        let package = self.package(&record.name).unwrap_or_default();
+        vec![pages::json(&package, record), pages::html(&package, record)]
+    }
+
+    fn latest<'r>(&self, record: &'r Record) -> Option<&'r Version> {
+        record.highest(|version| {
+            let version = pep440_rs::Version::from_str(version).ok()?;
+            Some((!version.any_prerelease(), version))
+        })
+    }
+
+    fn install(&self, _: &Place<'_>, name: &str, latest: &str) -> String {
+        format!("pip install {name}=={latest}")
+    }
+
+    fn setup(&self, place: &Place<'_>) -> Vec<Setup> {
+        let (name, url, (scheme, host)) = (place.name(), place.url(), place.split());
+        let index = format!("export UV_INDEX_{}", place.variable());
+        let pip = [
+            format!(
+                "export PIP_EXTRA_INDEX_URL=\"{scheme}://{KEY}:{SECRET}@{host}/r/{name}/simple/\""
+            ),
+            "# pip takes the highest version of all its indexes: choose names that no public"
+                .into(),
+            "# project has, or use uv, which asks this one first.".into(),
+        ];
+        let uv = [
+            format!("export UV_INDEX={name}={url}/simple/"),
+            format!("{index}_USERNAME=\"{KEY}\""),
+            format!("{index}_PASSWORD=\"{SECRET}\""),
+            format!("export UV_PUBLISH_URL={url}/legacy/"),
+            format!("export UV_PUBLISH_TOKEN=\"{KEY}:{SECRET}\""),
+        ];
+        let twine = [
+            format!("export TWINE_REPOSITORY_URL={url}/legacy/"),
+            format!("export TWINE_USERNAME=\"{KEY}\""),
+            format!("export TWINE_PASSWORD=\"{SECRET}\""),
+        ];
+        vec![format::setup("pip", &pip), format::setup("uv", &uv), format::setup("twine", &twine)]
+    }
+}
+
+pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
+    let segments = call.segments();
+    let package = |name| Pypi.package(name).map_err(Failure::into_not_found);
+    let mut answer = match (call.method(), &segments[..]) {
+        ("POST", [] | ["" | "legacy"] | ["legacy", ""]) => {
+            return upload::upload(call.is("PypiUpload"), body).await;
+        }
+        ("GET", ["packages", name, file]) => {
+            let reader = call.is("PypiDownload").asker.read(Some(&package(name)?))?;
+            let missing = || Failure::not_found(format!("there is no file {}", quoted(file)));
+            return call.object_or(&reader, &segments.join("/"), missing).await;
+        }
+        ("GET", ["simple"]) => moved(call.is("PypiProjects"), ""),
+        ("GET", ["simple", ""]) => pages::all(call.is("PypiProjects")).await?,
+        ("GET", ["simple", name, ""]) if *name == package(name)? => {
+            let reader = call.is("PypiProject").asker.read(Some(name))?;
+            let path = pages::path(name, pages::wants_json(call));
+            call.object_or(&reader, &path, || no_package(name)).await?
+        }
+        ("GET", ["simple", name] | ["simple", name, ""]) => {
+            moved(call.is("PypiProject"), &format!("{}/", package(name)?))
+        }
+        _ => return Err(Failure::no_path()),
+    };
+    service::set(&mut answer, header::VARY, "accept");
+    Ok(answer)
+}
+
+fn moved(call: &Call<'_>, to: &str) -> Answer {
+    let mut answer = service::empty(StatusCode::MOVED_PERMANENTLY);
+    service::set(&mut answer, header::LOCATION, format!("{}/simple/{to}", call.url()));
+    answer
+}

@@ -1,0 +1,148 @@
+//! The pages of the index, in JSON and in HTML. Their links are relative, so they need no marks.
+
+use std::fmt::Write;
+
+use hyper::StatusCode;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::failure::Failure;
+use crate::format::Rendering;
+use crate::package::{File, Record, Version};
+use crate::service::{self, Answer, Call};
+use crate::shared::iso;
+
+const JSON: &str = "application/vnd.pypi.simple.v1+json";
+const HTML: &str = "text/html; charset=utf-8";
+const API: &str = "1.4";
+
+/// The details of a distribution. The file with its metadata has none.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Details {
+    pub(super) requires_python: Option<String>,
+    /// The SHA-256 of the metadata that lies beside it.
+    pub(super) metadata: Option<String>,
+}
+
+/// A distribution on the page in JSON.
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct Listed<'r> {
+    filename: &'r str,
+    url: String,
+    hashes: Hashes<&'r str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    requires_python: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    core_metadata: Option<Hashes<String>>,
+    size: u64,
+    upload_time: String,
+    yanked: serde_json::Value,
+}
+
+#[derive(Serialize)]
+struct Hashes<T> {
+    sha256: T,
+}
+
+pub(super) fn path(package: &str, as_json: bool) -> String {
+    format!("simple/{package}/index.{}", if as_json { "json" } else { "html" })
+}
+
+pub(super) fn wants_json(call: &Call<'_>) -> bool {
+    call.accepts(JSON) || call.accepts("application/vnd.pypi.simple.latest+json")
+}
+
+fn distributions(record: &Record) -> impl Iterator<Item = (&Version, &File, Details)> {
+    let files = record.versions.iter().flat_map(|it| it.files.iter().map(move |file| (it, file)));
+    files.filter_map(|(version, file)| {
+        Some((version, file, serde_json::from_str(file.details.as_ref()?.get()).ok()?))
+    })
+}
+
+pub(super) fn json(package: &str, record: &Record) -> Rendering {
+    #[derive(Serialize)]
+    struct Page<'r> {
+        meta: serde_json::Value,
+        name: &'r str,
+        versions: Vec<&'r str>,
+        files: Vec<Listed<'r>>,
+    }
+    let files = distributions(record).map(|(version, file, details)| Listed {
+        filename: file.name(),
+        url: format!("../../{}", file.path),
+        hashes: Hashes { sha256: &file.sha256 },
+        requires_python: details.requires_python,
+        core_metadata: details.metadata.map(|sha256| Hashes { sha256 }),
+        size: file.size,
+        upload_time: iso(file.published, true),
+        yanked: match version.yanked.as_deref() {
+            Some(reason) if !reason.is_empty() => reason.into(),
+            yanked => yanked.is_some().into(),
+        },
+    });
+    let versions = record.versions.iter().map(|it| it.version.as_str()).collect();
+    let page =
+        Page { meta: json!({"api-version": API}), name: package, versions, files: files.collect() };
+    let bytes = crate::json::bytes(&page);
+    Rendering { path: path(package, true), content_type: JSON, bytes, is_marked: false }
+}
+
+fn escape(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+}
+
+fn begin(title: &str) -> String {
+    format!(
+        "<!DOCTYPE html>\n<html><head><meta name=\"pypi:repository-version\" content=\"{API}\">\
+         <title>{title}</title></head><body>\n"
+    )
+}
+
+pub(super) fn html(package: &str, record: &Record) -> Rendering {
+    let mut page = begin(package);
+    for (version, file, details) in distributions(record) {
+        let attributes = [
+            ("href", Some(format!("../../{}#sha256={}", file.path, file.sha256))),
+            ("data-requires-python", details.requires_python),
+            ("data-core-metadata", details.metadata.map(|sha256| format!("sha256={sha256}"))),
+            ("data-upload-time", Some(iso(file.published, true))),
+            ("data-yanked", version.yanked.clone()),
+        ];
+        page.push_str("<a");
+        for (name, value) in attributes.into_iter().filter_map(|(name, it)| Some((name, it?))) {
+            write!(page, " {name}=\"{}\"", escape(&value)).expect("a String takes any text");
+        }
+        writeln!(page, ">{}</a><br>", file.name()).expect("a String takes any text");
+    }
+    let bytes = (page + "</body></html>\n").into_bytes();
+    Rendering { path: path(package, false), content_type: HTML, bytes, is_marked: false }
+}
+
+/// The page of all projects that the sender may read.
+pub(super) async fn all(call: &Call<'_>) -> Result<Answer, Failure> {
+    let as_json = wants_json(call);
+    let mut out = if as_json {
+        format!(r#"{{"meta":{{"api-version":"{API}"}},"projects":["#)
+    } else {
+        begin("Projects")
+    };
+    let mut after = None;
+    loop {
+        let page = call.asker.packages(after.as_deref()).await?;
+        for name in page.paths {
+            let comma = if out.ends_with('[') { "" } else { "," };
+            let written = if as_json {
+                write!(out, r#"{comma}{{"name":"{name}"}}"#)
+            } else {
+                writeln!(out, "<a href=\"{name}/\">{name}</a><br>")
+            };
+            written.expect("a String takes any text");
+        }
+        after = page.next;
+        if after.is_none() {
+            out.push_str(if as_json { "]}" } else { "</body></html>\n" });
+            return Ok(service::with_type(StatusCode::OK, if as_json { JSON } else { HTML }, out));
+        }
+    }
+}

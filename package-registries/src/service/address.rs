@@ -1,0 +1,162 @@
+//! Which requests are for a registry, their paths, and the URLs in answers.
+//!
+//! ```text
+//! any host       /r/REPOSITORY/…         /v2/REPOSITORY/IMAGE/…
+//! its own host   /…                      /v2/IMAGE/…
+//! ```
+//! No bucket can be named `r` or `v2`. Below a host that names a bucket, all paths are keys: the
+//! server does not ask here then.
+
+use std::borrow::Cow;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use coffer_access::{Client, Repository};
+use coffer_types::PackageFormat;
+use hyper::http::request::Parts;
+use hyper::http::uri::Authority;
+use hyper::{HeaderMap, Request, Uri, header};
+use percent_encoding::percent_decode_str;
+
+use super::Registries;
+use crate::failure::Failure;
+
+/// The most bytes of a path.
+const PATH_MAX: usize = 2 << 10;
+
+/// Where a request goes.
+#[derive(Clone, Debug)]
+pub struct Mount {
+    /// `None` if the path names none, or one that does not exist.
+    pub(super) repository: Option<Arc<Repository>>,
+    pub(super) has_own_host: bool,
+    is_v2: bool,
+}
+
+/// Whether a path is one of the registries on every host.
+pub fn is_registry_path(path: &str) -> bool {
+    path.starts_with("/r/") || is_v2(path)
+}
+
+fn is_v2(path: &str) -> bool {
+    path == "/v2" || path.starts_with("/v2/")
+}
+
+/// A path as it may appear in a log. npm puts a token there when it logs out, and polls with a secret
+/// while it logs in.
+pub fn redacted_path(path: &str) -> Cow<'_, str> {
+    let secret = ["/-/user/token/", "/-/v1/done/", "/tokens/token/"];
+    let end = secret.iter().find_map(|before| Some(path.find(before)? + before.len()));
+    end.map_or(path.into(), |end| format!("{}…", &path[..end]).into())
+}
+
+fn authority(uri: &Uri, headers: &HeaderMap) -> Option<Authority> {
+    let named = || Authority::try_from(headers.get(header::HOST)?.as_bytes()).ok();
+    // It goes into documents and headers as it is.
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte);
+    uri.authority().cloned().or_else(named).filter(|it| it.as_str().bytes().all(is_plain))
+}
+
+impl Registries {
+    /// Where a request goes; `None` if it is not for a registry.
+    pub fn mount<B>(&self, request: &Request<B>) -> Option<Mount> {
+        let (access, path) = (&self.shared.access, request.uri().path());
+        let named = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
+        let host = request.uri().host().or(named).unwrap_or_default();
+        let host = host.split(':').next().unwrap_or_default().trim_end_matches('.');
+        if let Some(repository) = access.repository_at(host) {
+            let is_v2 = repository.format == PackageFormat::Oci && is_v2(path);
+            return Some(Mount { repository: Some(repository), has_own_host: true, is_v2 });
+        }
+        is_registry_path(path).then(|| Mount {
+            repository: path.split('/').nth(2).and_then(|name| access.repository(name)),
+            has_own_host: false,
+            is_v2: is_v2(path),
+        })
+    }
+
+    /// Scheme, host and port for URLs in the answer. They follow the address by which the client
+    /// came if that is known to be ours, so that nobody can make a cache keep links to elsewhere.
+    pub(super) fn origin(&self, head: &Parts, mount: &Mount, client: Client) -> String {
+        let (config, scheme) = (&self.shared.config, client.scheme());
+        let asked = authority(&head.uri, &head.headers);
+        let asked = asked.unwrap_or_else(|| Authority::from_static("localhost"));
+        let name = asked.host().trim_matches(['[', ']']).trim_end_matches('.').to_ascii_lowercase();
+        let is_loopback =
+            name == "localhost" || name.parse().is_ok_and(|it: IpAddr| it.is_loopback());
+        let is_known = is_loopback || mount.has_own_host || config.names.contains(&name);
+        match (config.names.first(), &config.url, asked.port()) {
+            (Some(first), _, Some(port)) if !is_known => format!("{scheme}://{first}:{port}"),
+            (Some(first), _, None) if !is_known => format!("{scheme}://{first}"),
+            (None, Some(url), _) if !is_known => url.clone(),
+            _ => format!("{scheme}://{asked}"),
+        }
+    }
+}
+
+pub(super) fn url(origin: &str, repository: &Repository, has_own_host: bool) -> String {
+    if has_own_host { origin.to_owned() } else { format!("{origin}/r/{}", repository.name) }
+}
+
+impl Mount {
+    pub(super) fn is_for_images(&self) -> bool {
+        self.is_v2
+    }
+
+    /// The format whose clients come here, if that is known.
+    pub(super) fn format(&self) -> Option<PackageFormat> {
+        let of_repository = || self.repository.as_ref().map(|it| it.format);
+        self.is_v2.then_some(PackageFormat::Oci).or_else(of_repository)
+    }
+
+    /// The decoded segments of a path below the repository. Nothing is collapsed: what could mean
+    /// two things is refused.
+    pub(super) fn segments(&self, path: &str) -> Result<Vec<String>, Failure> {
+        if path.len() > PATH_MAX {
+            return Err(Failure::invalid(format!("a path has at most {PATH_MAX} bytes")));
+        }
+        let skipped = if self.has_own_host { 1 + usize::from(self.is_v2) } else { 3 };
+        let mut segments = Vec::new();
+        for raw in path.split('/').skip(skipped) {
+            let decoded = percent_decode_str(raw).decode_utf8().ok();
+            // npm writes `@scope%2fname`.
+            let may_split = self.format() == Some(PackageFormat::Npm);
+            let decoded = decoded.filter(|text| may_split || !text.contains('/'));
+            segments.extend(decoded.ok_or_else(odd)?.split('/').map(str::to_owned));
+        }
+        let is_odd = |(at, segment): (usize, &String)| {
+            [".", ".."].contains(&&**segment)
+                || segment.contains(|c: char| c.is_control() || c == '\\')
+                || (segment.is_empty() && at + 1 < segments.len())
+        };
+        if segments.iter().enumerate().any(is_odd) { Err(odd()) } else { Ok(segments) }
+    }
+}
+
+fn odd() -> Failure {
+    Failure::invalid(
+        "a path has no `.`, `..` or empty segment, no encoded slash, no backslash and no control \
+         character",
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn paths_are_decoded_and_never_collapsed() {
+        let mount = Mount { repository: None, has_own_host: false, is_v2: false };
+        assert_eq!(mount.segments("/r/x/a%2Bb/c/").expect("plain"), ["a+b", "c", ""]);
+        assert_eq!(mount.segments("/r/x").expect("plain"), [""; 0]);
+        for odd in ["a/../b", "%2e%2E", "./a", "a//b", "a%2fb", "a%00", "a%5Cb", "%ff"] {
+            assert!(mount.segments(&format!("/r/x/{odd}")).is_err(), "{odd}");
+        }
+    }
+
+    #[test]
+    fn a_token_in_a_path_stays_out_of_the_log() {
+        assert_eq!(redacted_path("/r/js/-/user/token/KEY:secret"), "/r/js/-/user/token/…");
+        assert_eq!(redacted_path("/r/js/left-pad"), "/r/js/left-pad");
+    }
+}

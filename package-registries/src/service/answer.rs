@@ -1,0 +1,197 @@
+//! Answers: small ones that are made here, and stored objects.
+
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use coffer_front::conditions::{self, Comparison};
+use coffer_storage_engine::object::{
+    ObjectError, RangeCondition, ReadCondition, TagCondition, VersionInfo,
+};
+use futures::{StreamExt, TryStreamExt, stream};
+use http_body_util::combinators::UnsyncBoxBody;
+use http_body_util::{BodyExt, Full, StreamBody};
+use hyper::body::Frame;
+use hyper::header::{self, HeaderValue, IntoHeaderName};
+use hyper::{Method, Response, StatusCode};
+use serde::Serialize;
+
+use super::{BoxError, Call, Mount};
+use crate::failure::Failure;
+use crate::store::{Algorithm, Digest, Reader, content_type, noted};
+
+/// An answer to a package tool.
+pub type Answer = Response<UnsyncBoxBody<Bytes, BoxError>>;
+
+/// Sets a header, unless the value cannot be one.
+pub(crate) fn set(
+    answer: &mut Answer,
+    name: impl IntoHeaderName,
+    value: impl TryInto<HeaderValue>,
+) {
+    if let Ok(value) = value.try_into() {
+        answer.headers_mut().insert(name, value);
+    }
+}
+
+fn full(status: StatusCode, bytes: Bytes) -> Answer {
+    let mut answer = Response::new(Full::new(bytes).map_err(|never| match never {}).boxed_unsync());
+    *answer.status_mut() = status;
+    answer
+}
+
+pub(crate) fn empty(status: StatusCode) -> Answer {
+    full(status, Bytes::new())
+}
+
+pub(crate) fn with_type(status: StatusCode, content_type: &str, bytes: impl Into<Bytes>) -> Answer {
+    let mut answer = full(status, bytes.into());
+    set(&mut answer, header::CONTENT_TYPE, content_type);
+    answer
+}
+
+pub(crate) fn json(status: StatusCode, value: &impl Serialize) -> Answer {
+    with_type(status, "application/json", crate::json::bytes(value))
+}
+
+pub(super) fn only_reads(method: &Method) -> Result<(), Failure> {
+    // Clients that try to get a token by POST go on with GET after a 404.
+    if matches!(*method, Method::GET | Method::HEAD) { Ok(()) } else { Err(Failure::no_path()) }
+}
+
+/// Adds what every answer has. Whatever was published, a browser does not run it.
+pub(super) fn guard(answer: &mut Answer, mount: &Mount) {
+    let is_public = mount.repository.as_ref().is_some_and(|it| it.terms.is_public);
+    let (headers, value) = (answer.headers_mut(), HeaderValue::from_static);
+    let caching = if is_public { "no-cache" } else { "private, no-cache" };
+    headers.entry(header::CACHE_CONTROL).or_insert(value(caching));
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, value("nosniff"));
+    let policy = "default-src 'none'; frame-ancestors 'none'; sandbox allow-forms";
+    headers.insert(header::CONTENT_SECURITY_POLICY, value(policy));
+    if mount.is_for_images() {
+        headers.insert("docker-distribution-api-version", value("registry/2.0"));
+    }
+}
+
+fn describe(answer: &mut Answer, info: &VersionInfo) {
+    let modified = SystemTime::UNIX_EPOCH + Duration::from_secs(info.modified.as_secs());
+    set(answer, header::ETAG, format!("\"{}\"", info.etag));
+    set(answer, header::LAST_MODIFIED, httpdate::fmt_http_date(modified));
+    set(answer, header::CONTENT_TYPE, content_type(info));
+}
+
+/// An answer with these bytes. The first piece is read now, so that damage there has a status.
+async fn streamed(
+    mut pieces: impl futures::Stream<Item = Result<Bytes, ObjectError>> + Send + Unpin + 'static,
+    len: u64,
+) -> Result<Answer, Failure> {
+    let first = pieces.try_next().await?.unwrap_or_default();
+    if first.len() as u64 == len {
+        return Ok(full(StatusCode::OK, first));
+    }
+    let frames =
+        stream::iter([Ok(first)]).chain(pieces).map_ok(Frame::data).map_err(BoxError::from);
+    Ok(Response::new(StreamBody::new(frames).boxed_unsync()))
+}
+
+impl Call<'_> {
+    pub(crate) fn tags(&self, name: header::HeaderName, how: Comparison) -> Option<TagCondition> {
+        self.header(name).map(|text| conditions::parse_tags(text, how))
+    }
+
+    /// Dates are left out: they have whole seconds, and an index may change twice in one.
+    fn condition(&self) -> ReadCondition {
+        let if_range = self.tags(header::IF_RANGE, Comparison::Strong).map(|tags| match tags {
+            TagCondition::OneOf(mut tags) if tags.len() == 1 => RangeCondition::Tag(tags.remove(0)),
+            _ => RangeCondition::Unknown,
+        });
+        ReadCondition {
+            if_match: self.tags(header::IF_MATCH, Comparison::Strong),
+            if_none_match: self.tags(header::IF_NONE_MATCH, Comparison::Weak),
+            if_range,
+            ..ReadCondition::default()
+        }
+    }
+
+    /// Answers with an object, obeying ranges and conditions; `None` if there is none.
+    pub(crate) async fn object(
+        &self,
+        reader: &Reader,
+        path: &str,
+    ) -> Result<Option<(Answer, VersionInfo)>, Failure> {
+        let range = self.header(header::RANGE).and_then(conditions::parse_range);
+        let read = match self.head.method {
+            Method::HEAD => {
+                reader.0.head(path, self.condition()).await.map(|info| (info, None, None))
+            }
+            _ => reader
+                .0
+                .get(path, range, self.condition())
+                .await
+                .map(|it| (it.info, it.range, Some(it.body))),
+        };
+        let (info, range, body) = match read {
+            Ok(read) => read,
+            Err(ObjectError::NoSuchKey { .. }) => return Ok(None),
+            Err(ObjectError::NotModified { info }) => {
+                let mut answer = empty(StatusCode::NOT_MODIFIED);
+                describe(&mut answer, &info);
+                return Ok(Some((answer, *info)));
+            }
+            Err(error) => return Err(error.into()),
+        };
+        let len = range.map_or(info.size, |(_, len)| len);
+        let mut answer = match body {
+            Some(body) => streamed(body, len).await?,
+            None => empty(StatusCode::OK),
+        };
+        describe(&mut answer, &info);
+        set(&mut answer, header::CONTENT_LENGTH, len);
+        set(&mut answer, header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
+        if let Some((first, len)) = range {
+            *answer.status_mut() = StatusCode::PARTIAL_CONTENT;
+            let range = format!("bytes {first}-{}/{}", first + len - 1, info.size);
+            set(&mut answer, header::CONTENT_RANGE, range);
+        }
+        Ok(Some((answer, info)))
+    }
+
+    /// The same, for callers that need only the answer.
+    pub(crate) async fn object_or(
+        &self,
+        reader: &Reader,
+        path: &str,
+        missing: impl FnOnce() -> Failure,
+    ) -> Result<Answer, Failure> {
+        Ok(self.object(reader, path).await?.ok_or_else(missing)?.0)
+    }
+
+    /// Answers with a rendering, with the URL of the repository in the place of its marks.
+    pub(crate) async fn marked(
+        &self,
+        reader: &Reader,
+        path: &str,
+    ) -> Result<Option<Answer>, Failure> {
+        let mut read = match reader.0.get(path, None, ReadCondition::default()).await {
+            Err(ObjectError::NoSuchKey { .. }) => return Ok(None),
+            read => read?,
+        };
+        let url = self.url();
+        let of_url = Digest::of(Algorithm::Sha256, url.as_bytes()).hex;
+        let tag = format!("{}-{}", read.info.etag, &of_url[..8]);
+        read.info.etag = coffer_storage_engine::object::ETag::new(tag);
+        let is_known = match self.tags(header::IF_NONE_MATCH, Comparison::Weak) {
+            Some(TagCondition::OneOf(tags)) => tags.contains(&read.info.etag),
+            any => any.is_some(),
+        };
+        let mut answer = empty(StatusCode::NOT_MODIFIED);
+        if !is_known {
+            let marks: u64 = noted(&read.info, "marks").and_then(|it| it.parse().ok()).unwrap_or(0);
+            let len = read.info.size + marks.min(read.info.size) * (url.len() as u64 - 1);
+            let pieces = read.body.map_ok(move |piece| crate::json::unmark(&piece, &url).into());
+            answer = streamed(pieces, len).await?;
+            set(&mut answer, header::CONTENT_LENGTH, len);
+        }
+        describe(&mut answer, &read.info);
+        Ok(Some(answer))
+    }
+}

@@ -1,0 +1,131 @@
+//! What all requests work with.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_access::{Access, People, Repository, Store};
+use coffer_front::budget::Budget;
+use coffer_storage_engine::ports::World;
+use coffer_types::Timestamp;
+use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
+
+use crate::failure::{Failure, Kind};
+
+/// How many packages can be changed at once.
+const QUEUES: usize = 1 << 10;
+/// Bytes of records that may be in memory at once to be changed. Their renderings take a few times
+/// as much.
+const RECORD_BYTES: u32 = 16 << 20;
+/// Archives that are unpacked at once, each on a thread.
+const INSPECTIONS: usize = 4;
+
+/// The settings of the registries.
+#[derive(Clone)]
+pub struct RegistriesConfig {
+    /// Bounds the bytes of uploads in memory, together with those of other protocols.
+    pub budget: Arc<Budget>,
+    /// Clock, randomness and threads.
+    pub world: World,
+    /// Host names that URLs in answers may have, in lower case.
+    pub names: Vec<String>,
+    /// The URL of the port for clients that came by another name, without a slash at the end.
+    pub url: Option<String>,
+    /// Domains whose subdomains name buckets.
+    pub domains: Vec<String>,
+    /// How long a deleted version can be brought back.
+    pub keep_deleted: Duration,
+    /// How long a layer that no image uses, and an upload that nobody continues, are kept.
+    pub keep_unused: Duration,
+}
+
+pub(crate) struct Shared {
+    pub(crate) config: RegistriesConfig,
+    pub(crate) store: Store,
+    pub(crate) access: Arc<Access>,
+    pub(crate) people: People,
+    pub(crate) names: crate::store::Names,
+    queues: Box<[Arc<Mutex<()>>]>,
+    records: Arc<Semaphore>,
+    inspections: Arc<Semaphore>,
+}
+
+impl Shared {
+    pub(crate) fn new(
+        config: RegistriesConfig,
+        store: Store,
+        access: Arc<Access>,
+        people: People,
+    ) -> Self {
+        Self {
+            config,
+            store,
+            access,
+            people,
+            names: crate::store::Names::default(),
+            queues: (0..QUEUES).map(|_| Arc::default()).collect(),
+            records: Arc::new(Semaphore::new(RECORD_BYTES as usize)),
+            inspections: Arc::new(Semaphore::new(INSPECTIONS)),
+        }
+    }
+
+    pub(crate) fn now(&self) -> Timestamp {
+        self.config.world.clock.wall()
+    }
+
+    /// 32 hexadecimal digits that nobody can guess.
+    pub(crate) fn new_id(&self) -> String {
+        let mut bytes = [0; 16];
+        self.config.world.rand.fill(&mut bytes);
+        hex(&bytes)
+    }
+
+    /// Waits for those who are changing a package. The store decides by conditions all the same; this
+    /// spares them from losing to each other. A turn is never held while a client is waited for.
+    pub(crate) async fn turn(&self, repository: &Repository, package: &str) -> OwnedMutexGuard<()> {
+        let mut hasher = DefaultHasher::new();
+        (&repository.name, package).hash(&mut hasher);
+        let at = usize::try_from(hasher.finish() % QUEUES as u64).expect("a small number");
+        Arc::clone(&self.queues[at]).lock_owned().await
+    }
+
+    /// Waits for room for a record of this size.
+    pub(crate) async fn room_for_record(&self, size: u64) -> OwnedSemaphorePermit {
+        let bytes = u32::try_from(size).map_or(RECORD_BYTES, |size| size.min(RECORD_BYTES));
+        Arc::clone(&self.records).acquire_many_owned(bytes).await.expect("it is never closed")
+    }
+
+    /// Runs work that blocks, a few at a time.
+    pub(crate) async fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Failure> {
+        let permit = Arc::clone(&self.inspections).acquire_owned().await;
+        let (tell, told) = tokio::sync::oneshot::channel();
+        let work = move || {
+            // Whoever has left needs no answer.
+            let _ = tell.send(work());
+            drop(permit);
+        };
+        self.config.world.runtime.spawn_blocking("archive", Box::new(work));
+        told.await.map_err(|_| Failure::new(Kind::Internal, "the archive could not be examined"))
+    }
+}
+
+/// Bytes as lower-case hexadecimal digits.
+pub(crate) fn hex(bytes: &[u8]) -> String {
+    hex_simd::encode_to_string(bytes, hex_simd::AsciiCase::Lower)
+}
+
+/// A time as in `2026-12-26T01:02:03Z`, with fractions if `precise`.
+pub(crate) fn iso(time: Timestamp, precise: bool) -> String {
+    let millis = if precise { time.as_millis() } else { time.as_secs() * 1_000 };
+    let time = jiff::Timestamp::from_millisecond(i64::try_from(millis).unwrap_or(i64::MAX));
+    let time = time.unwrap_or(jiff::Timestamp::MAX);
+    if precise { format!("{time:.3}") } else { time.to_string() }
+}
+
+/// The beginning of a text, of at most so many bytes.
+pub(crate) fn cut(text: &str, most: usize) -> &str {
+    &text[..text.floor_char_boundary(most)]
+}

@@ -1,0 +1,181 @@
+//! Who asks for something in a repository, and what they get once it is allowed.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use coffer_access::action::{self, Action, ChangesPackages};
+use coffer_access::{
+    Authorized, Denied, Headers, PackageOf, Principal, Repository, RepositoryWriter, Sent, Subject,
+};
+
+use super::Reader;
+use crate::failure::Failure;
+use crate::format::{self, Format};
+use crate::shared::Shared;
+
+/// The one header that policies may ask for.
+#[derive(Clone, Default)]
+pub(crate) struct Agent(String);
+
+impl Headers for Agent {
+    fn header(&self, name: &str) -> Option<&str> {
+        (name == "user-agent" && !self.0.is_empty()).then_some(&self.0)
+    }
+}
+
+/// The sender of a request to a repository.
+#[derive(Clone)]
+pub(crate) struct Asker {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) repository: Arc<Repository>,
+    pub(crate) principal: Principal,
+    pub(crate) sent: Sent,
+    pub(crate) agent: Agent,
+}
+
+/// Changes the objects of a repository, for one package.
+pub(crate) struct Writer {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) objects: RepositoryWriter,
+    reader: Reader,
+    /// `None` for the store's own work.
+    pub(crate) asker: Option<Asker>,
+}
+
+impl Asker {
+    pub(crate) fn new(
+        shared: &Arc<Shared>,
+        repository: Arc<Repository>,
+        (principal, sent, agent): (Principal, Sent, &str),
+    ) -> Self {
+        let (shared, agent) = (Arc::clone(shared), Agent(agent.to_owned()));
+        Self { shared, repository, principal, sent, agent }
+    }
+
+    /// The same sender in another repository.
+    pub(crate) fn at(&self, repository: Arc<Repository>) -> Self {
+        Self { repository, ..self.clone() }
+    }
+
+    pub(crate) fn format(&self) -> &'static dyn Format {
+        format::of(self.repository.format)
+    }
+
+    /// The name of the user, or of the account whose own key it is.
+    pub(crate) fn name(&self) -> String {
+        let user = self.shared.people.own_name(&self.principal).map(String::from);
+        let account = || self.principal.account().map(|account| account.name.to_string());
+        user.or_else(account).unwrap_or_default()
+    }
+
+    fn of(&self, package: Option<&str>) -> PackageOf {
+        PackageOf { repository: Arc::clone(&self.repository), package: package.map(str::to_owned) }
+    }
+
+    /// Whether the sender may do this. Nobody has asked for it, so a refusal is not counted.
+    pub(crate) fn may(
+        &self,
+        action: impl Action<Of = action::Package>,
+        package: Option<&str>,
+    ) -> bool {
+        let from = (&self.sent, &self.agent as &dyn Headers);
+        self.shared.access.if_allowed(&self.principal, from, action, self.of(package)).is_ok()
+    }
+
+    pub(crate) fn authorize<A: Action<Of = action::Package>>(
+        &self,
+        action: A,
+        package: Option<&str>,
+    ) -> Result<Authorized<A, PackageOf>, Failure> {
+        let (access, of) = (&self.shared.access, self.of(package));
+        let from = (&self.sent, &self.agent as &dyn Headers);
+        // Most clients send their key only after they were refused without it.
+        let decided = match self.principal {
+            Principal::Anonymous => access.if_allowed(&self.principal, from, action, of),
+            _ => access.authorize(&self.principal, from, action, of),
+        };
+        decided.map_err(|denied| {
+            let mut failure = Failure::from(denied);
+            if matches!(denied, Denied::NotAllowed | Denied::ByPolicy) {
+                let package = package.map(|name| format!("/{name}")).unwrap_or_default();
+                let (action, name) = (action.name(), &self.repository.name);
+                failure.message = format!(
+                    "{denied}: the access key needs {action} on arn:aws:coffer:::{name}{package}"
+                )
+                .into();
+            }
+            failure
+        })
+    }
+
+    /// Decides about something that is not a package.
+    pub(crate) fn authorize_in_s3<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        action: A,
+        input: T,
+    ) -> Result<Authorized<A, T>, Failure> {
+        let (from, name) = ((&self.sent, &self.agent as &dyn Headers), action.name());
+        self.shared.access.authorize(&self.principal, from, action, input).map_err(|denied| {
+            let bucket = &self.repository.bucket;
+            let message = format!("{denied}: this needs {name} in the bucket {bucket}").into();
+            Failure { message, denied: None, ..denied.into() }
+        })
+    }
+
+    /// Refuses whoever could not publish any package here, before a body is read that says which.
+    pub(crate) fn admit_publisher(&self) -> Result<(), Failure> {
+        let denied = match self.principal.account() {
+            None => Denied::Anonymous,
+            Some(account) if account.id != self.repository.owner => Denied::NotOwner,
+            Some(_) => return self.authorize(action::ReadPackage, None).map(drop),
+        };
+        Err(denied.into())
+    }
+
+    /// Opens the repository to read a package. Without one, the caller has to ask about each package
+    /// that it shows.
+    pub(crate) fn read(&self, package: Option<&str>) -> Result<Reader, Failure> {
+        let proof = self.authorize(action::ReadPackage, package)?;
+        Ok(Reader(self.shared.store.read_repository(&proof)?))
+    }
+
+    pub(crate) fn write(
+        &self,
+        action: impl ChangesPackages,
+        package: Option<&str>,
+    ) -> Result<Writer, Failure> {
+        let objects = self.shared.store.write_repository(&self.authorize(action, package)?)?;
+        // Deleting is what makes room.
+        let deletes = action.name() == action::DeletePackage.name();
+        let objects = if deletes { objects.urgent() } else { objects };
+        Ok(Writer::new(&self.shared, objects, Some(self.clone())))
+    }
+}
+
+impl Writer {
+    pub(crate) fn new(
+        shared: &Arc<Shared>,
+        objects: RepositoryWriter,
+        asker: Option<Asker>,
+    ) -> Self {
+        let reader = Reader((*objects).clone());
+        Self { shared: Arc::clone(shared), objects, reader, asker }
+    }
+
+    pub(crate) fn repository(&self) -> &Repository {
+        self.objects.repository()
+    }
+
+    /// Who is recorded as the author of a change.
+    pub(crate) fn author(&self) -> String {
+        self.asker.as_ref().map(Asker::name).unwrap_or_default()
+    }
+}
+
+impl Deref for Writer {
+    type Target = Reader;
+
+    fn deref(&self) -> &Reader {
+        &self.reader
+    }
+}

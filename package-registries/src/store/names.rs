@@ -1,0 +1,167 @@
+//! The names of the packages that have versions, and searching them.
+//!
+//! Each has a small object with its summary. A search reads their names into memory, where they stay
+//! for a few minutes. That list may have names too many, never too few: a name is added before and
+//! after its commit, and a hit counts only if its summary can be read.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use coffer_access::{Repository, action};
+use coffer_types::package::PackageLine;
+use coffer_types::{RepositoryName, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use super::{Asker, Commit, Page, Reader, Stored};
+use crate::failure::Failure;
+use crate::json;
+
+pub(crate) const PREFIX: &str = ".coffer/names/";
+/// How long a list is believed: objects may have been restored from a backup meanwhile.
+const KEPT: Duration = Duration::from_mins(5);
+/// Hits are counted up to this number.
+const HITS_MAX: usize = 10_000;
+
+/// What a list says about a package.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Summary {
+    pub(crate) name: String,
+    pub(crate) latest: String,
+    pub(crate) description: String,
+}
+
+/// The lists of the repositories that were searched lately.
+#[derive(Default)]
+pub(crate) struct Names(Mutex<BTreeMap<RepositoryName, (Timestamp, Arc<List>)>>);
+
+/// `None` until it is read.
+type List = tokio::sync::Mutex<Option<BTreeSet<Box<str>>>>;
+
+impl Names {
+    fn all(&self) -> std::sync::MutexGuard<'_, BTreeMap<RepositoryName, (Timestamp, Arc<List>)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Forgets the lists that are too old.
+    pub(crate) fn expire(&self, now: Timestamp) {
+        self.all().retain(|_, (read, _)| (*read..read.plus(KEPT)).contains(&now));
+    }
+
+    pub(crate) fn forget(&self, repository: &Repository) {
+        self.all().remove(&repository.name);
+    }
+
+    async fn note(&self, repository: &Repository, package: &str, exists: bool) {
+        let list = self.all().get(&repository.name).map(|(_, list)| Arc::clone(list));
+        if let Some(list) = list
+            && let Some(names) = &mut *list.lock().await
+        {
+            let _changed =
+                if exists { names.insert(package.into()) } else { names.remove(package) };
+        }
+    }
+}
+
+impl Commit<'_> {
+    /// Commits, with the summary of a package, or without one if it has no version left.
+    pub(crate) async fn finish_with(
+        mut self,
+        (package, summary): (&str, Option<Summary>),
+        told: &[(&str, &str)],
+    ) -> Result<(), Failure> {
+        let (names, repository) = (&self.writer.shared.names, self.writer.repository());
+        let path = [PREFIX, package].concat();
+        match &summary {
+            Some(summary) => {
+                self.put_bytes(Stored::json(&path), json::bytes(summary)).await?;
+                names.note(repository, package, true).await;
+            }
+            None => self.delete(&path)?,
+        }
+        self.finish(told).await?;
+        names.note(repository, package, summary.is_some()).await;
+        Ok(())
+    }
+}
+
+impl Reader {
+    pub(crate) async fn summary(&self, package: &str) -> Result<Option<Summary>, Failure> {
+        Ok(self.json(&[PREFIX, package].concat()).await?.map(|(summary, _)| summary))
+    }
+}
+
+impl Asker {
+    /// A page of the packages that the sender may read.
+    pub(crate) async fn packages(&self, after: Option<&str>) -> Result<Page, Failure> {
+        let (reader, mut after) = (self.read(None)?, after.map(str::to_owned));
+        let mut paths = Vec::new();
+        loop {
+            let page = reader.list((PREFIX, ""), after.as_deref(), 1_000).await?;
+            let readable = |name: &String| self.may(action::ReadPackage, Some(name));
+            paths.extend(page.paths.into_iter().filter(readable));
+            after = page.next;
+            // The last name that was looked at may be one that the sender must not learn.
+            if after.is_none() || paths.len() >= 1_000 {
+                return Ok(Page { next: after.and(paths.last().cloned()), paths });
+            }
+            coffer_front::yield_now().await;
+        }
+    }
+
+    /// Packages that the sender may read and whose names contain a text, the best matches first, and
+    /// how many there are.
+    pub(crate) async fn search(
+        &self,
+        text: &str,
+        (from, most): (usize, usize),
+    ) -> Result<(Vec<PackageLine>, usize), Failure> {
+        let reader = self.read(None)?;
+        let text = text.trim();
+        let text = self.format().package(text).unwrap_or_else(|_| text.to_owned()).to_lowercase();
+        let new = || (self.shared.now(), Arc::default());
+        let name = self.repository.name.clone();
+        let list = Arc::clone(&self.shared.names.all().entry(name).or_insert_with(new).1);
+        let mut list = list.lock().await;
+        if list.is_none() {
+            let names = reader.first(PREFIX, usize::MAX).await?;
+            *list = Some(names.into_iter().map(String::into_boxed_str).collect());
+        }
+        let (page, total) = self.hits(list.iter().flatten(), &text, (from, most));
+        drop(list);
+        let mut lines = Vec::new();
+        for package in page {
+            let Some(Summary { name, latest, description }) = reader.summary(&package).await?
+            else {
+                continue;
+            };
+            let repository = self.repository.name.clone();
+            lines.push(PackageLine { repository, name, latest, description });
+        }
+        Ok((lines, total))
+    }
+
+    fn hits<'n>(
+        &self,
+        names: impl Iterator<Item = &'n Box<str>>,
+        text: &str,
+        (from, most): (usize, usize),
+    ) -> (Vec<Box<str>>, usize) {
+        // Only plain files have capitals in their names.
+        let folds = self.repository.format == coffer_types::PackageFormat::Files;
+        let finder = memchr::memmem::Finder::new(text);
+        let at = |name: &str| {
+            if folds {
+                finder.find(name.to_ascii_lowercase().as_bytes())
+            } else {
+                finder.find(name.as_bytes())
+            }
+        };
+        let hits = names.filter_map(|name| Some(((name.len() != text.len(), at(name)? > 0), name)));
+        let hits = hits.filter(|(_, name)| self.may(action::ReadPackage, Some(name)));
+        let mut hits: Vec<_> = hits.take(HITS_MAX).collect();
+        hits.sort_by_key(|(rank, _)| *rank);
+        let page = hits.iter().skip(from).take(most).map(|(_, name)| (*name).clone());
+        (page.collect(), hits.len())
+    }
+}

@@ -1,0 +1,51 @@
+"""Registries on a full drive: they refuse to publish, in a sentence, and go on with all that leads
+to free space. `tests/small_drive.sh` names a file system of its own in `COFFER_SMALL_DRIVE`."""
+
+import itertools
+import os
+import shutil
+import unittest
+
+from formats import FORMATS, Files
+from store import Case, until
+
+MIB = 1 << 20
+
+
+class FullDrive(Case):
+    SETTINGS = 'segment_size = "4 MiB"\n[packages]\nkeep_deleted = "1 s"\n'
+    DRIVES_IN = os.environ["COFFER_SMALL_DRIVE"]
+
+    def test_only_publishing_is_refused(self):
+        self.store.announced += ["full", "space"]
+        with open(f"{self.DRIVES_IN}/ballast", "wb") as file:
+            os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(self.DRIVES_IN).free - 400 * MIB)
+        repositories = [kind(self.store, "--public", "true") for kind in FORMATS]
+        published = [repository.published("tool", "1.0.0") for repository in repositories]
+        filling = Files(self.store)
+        for count in itertools.count():
+            if filling.publish("filling", str(count), count, 4 * MIB).status != 201:
+                break
+        self.assertGreater(count, 10)
+
+        for repository, artifact in zip(repositories, published):
+            with self.subTest(repository.FORMAT):
+                before = repository.objects()
+                answer = self.store.send(repository.large_upload("tool", 30 * MIB))
+                self.assertIn("full", repository.complaint(answer.expect(503, 507)))
+                self.assertEqual(repository.objects(), before)
+                self.assertEqual(repository.read("tool", "1.0.0").body, artifact)
+                self.store.registry("set", repository.name, "--public", "false")
+                self.store.registry("remove", repository.name, "tool", "1.0.0")
+
+        for number in range(count):
+            self.store.ask("DELETE", f"{filling.base}/filling/{number}").expect(204)
+        for repository in repositories:
+            upload = repository.large_upload("tool", 5 * MIB)
+            until("there is space again", lambda: self.store.send(upload).status < 300, 60)
+            repository.verify()
+        self.store.check()
+
+
+if __name__ == "__main__":
+    unittest.main()

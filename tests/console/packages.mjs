@@ -1,0 +1,211 @@
+// Packages: a repository is created, filled as package tools do it, and then searched, read,
+// yanked, deleted and put right again.
+
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { gzipSync } from "node:zlib";
+
+import { ANNA, ROOT, becomes, call, heading, look, please, signIn, walk } from "./browser.mjs";
+
+const NAME = "@acme/greeter";
+const MANIFEST = "application/vnd.oci.image.manifest.v1+json";
+const README = `# Greeter
+
+Says **hello**, as in [the guide](https://example.com/guide).
+
+- in any language
+- at any time
+
+\`\`\`js
+greet("world");
+\`\`\`
+
+<script>globalThis.ran = "script"</script>
+
+<img src="/nothing" onerror="globalThis.ran = 'image'">
+
+[Press here](javascript:globalThis.ran='link') or <a href="javascript:globalThis.ran='tag'">here</a>.
+
+The end.
+`;
+
+/** Asks the S3 port as a package tool does. */
+async function ask(method, path, { body, type, token = `${ROOT.name}:${ROOT.password}` } = {}) {
+  const headers = { authorization: `Bearer ${token}`, ...(type && { "content-type": type }) };
+  const answer = await fetch(new URL(path, process.env.ENDPOINT), { method, headers, body });
+  const { ok, status } = answer;
+  return { ok, status, headers: answer.headers, text: await answer.text() };
+}
+
+async function must(method, path, options) {
+  const answer = await ask(method, path, options);
+  assert.ok(answer.ok, `${method} ${path}: ${answer.status} ${answer.text}`);
+  return answer;
+}
+
+const hash = (kind, bytes, as = "hex") => createHash(kind).update(bytes).digest(as);
+const digest = (bytes) => `sha256:${hash("sha256", bytes)}`;
+
+/** A compressed tar archive with one file. */
+function archive(path, text) {
+  const [head, bytes] = [Buffer.alloc(512), Buffer.from(text)];
+  const octal = (number, digits) => number.toString(8).padStart(digits, "0");
+  const fields = [
+    [0, path], [100, "0000644"], [108, "0000000"], [116, "0000000"], [124, octal(bytes.length, 11)],
+    [136, octal(0, 11)], [148, "        "], [156, "0"], [257, "ustar\x0000"],
+  ];
+  for (const [at, field] of fields) head.write(field, at);
+  head.write(`${octal(head.reduce((sum, byte) => sum + byte), 6)}\0`, 148);
+  return gzipSync(Buffer.concat([head, bytes, Buffer.alloc(1024 + (-bytes.length & 511))]));
+}
+
+/** What `npm publish` sends. */
+function publish(version) {
+  const about = { name: NAME, version, description: "Says hello" };
+  const bytes = archive("package/package.json", JSON.stringify(about));
+  const file = `${NAME}-${version}.tgz`;
+  const dist = {
+    shasum: hash("sha1", bytes), integrity: `sha512-${hash("sha512", bytes, "base64")}`,
+    tarball: `${process.env.ENDPOINT}/r/web/${NAME}/-/${file}`,
+  };
+  const body = JSON.stringify({
+    _id: NAME, name: NAME, description: about.description, "dist-tags": { latest: version },
+    versions: { [version]: { ...about, _id: `${NAME}@${version}`, readme: README, dist } },
+    _attachments: { [file]: { data: bytes.toString("base64"), length: bytes.length } },
+  });
+  return must("PUT", "/r/web/@acme%2fgreeter", { body, type: "application/json" });
+}
+
+/** Pushes an image without layers as `stable`. Returns the digest of its manifest. */
+async function push(author) {
+  const config = JSON.stringify({ author, architecture: "amd64", os: "linux" });
+  const blob = { body: config, type: "application/octet-stream" };
+  await must("POST", `/v2/images/team/app/blobs/uploads/?digest=${digest(config)}`, blob);
+  const mediaType = "application/vnd.oci.image.config.v1+json";
+  const body = JSON.stringify({
+    schemaVersion: 2, mediaType: MANIFEST, layers: [],
+    config: { mediaType, digest: digest(config), size: config.length },
+  });
+  await must("PUT", "/v2/images/team/app/manifests/stable", { body, type: MANIFEST });
+  return digest(body);
+}
+
+async function signedIn(open) {
+  const page = await open("/packages");
+  await signIn(page, ANNA);
+  await heading(page, "Repositories");
+  return page;
+}
+
+const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
+
+walk("a package is found, read, yanked, deleted and brought back", async (open) => {
+  const page = await signedIn(open);
+  await page.getByText("There is no repository yet").waitFor();
+  await press(page, "New repository");
+  const form = page.getByRole("dialog", { name: "New repository" });
+  await form.getByRole("textbox", { name: "Name" }).fill("Web");
+  await press(form, "Create");
+  await form.getByText("begins with a letter").waitFor();
+  await form.getByRole("textbox", { name: "Name" }).fill("web");
+  await form.getByRole("combobox", { name: "Format" }).selectOption("JavaScript (npm)");
+  await press(form, "Create");
+  const lines = page.getByRole("dialog", { name: "Set up web" });
+  await lines.getByText("/r/web").first().waitFor();
+  await look(page, "set-up");
+  await press(lines, "Close");
+  await page.getByRole("row", { name: /^web npm Private/ }).waitFor();
+
+  await publish("1.0.0");
+  await publish("1.1.0");
+  await call(page, "POST", "/api/v1/repositories", { name: "tools", format: "files" });
+  await must("PUT", "/r/tools/grep/3.11/grep.tar", { body: "bytes" });
+  const found = page.getByRole("region", { name: "Packages" }).getByRole("link");
+  await page.getByRole("searchbox", { name: "Find a package" }).fill("gre");
+  await becomes(() => found.allInnerTexts(), ["grep", NAME]);
+  await page.getByRole("searchbox", { name: "Find a package" }).fill("greet");
+  await becomes(() => found.allInnerTexts(), [NAME]);
+  await found.click();
+  await heading(page, NAME);
+  assert.equal(new URL(page.url()).pathname, `/packages/web/${NAME}`);
+  await page.getByRole("region", { name: "Install" }).getByText(NAME).waitFor();
+
+  // The page's policy would stop scripts, too, but not without a line in the browser's console.
+  const readme = page.getByRole("region", { name: "README" });
+  await readme.getByText("The end.").waitFor();
+  assert.equal(await readme.locator("script, img, [onerror], [href^='javascript' i]").count(), 0);
+  await readme.getByText("Press here").click();
+  assert.equal(await page.evaluate(() => globalThis.ran), undefined);
+
+  const row = page.getByRole("row", { name: /^1\.1\.0/ });
+  const npmSees = async () => JSON.parse((await must("GET", `/r/web/${NAME}`)).text).versions;
+  await press(row, "Yank: 1.1.0");
+  await page.getByRole("textbox", { name: "Reason" }).fill("greets twice");
+  await press(page.getByRole("dialog"), "Yank");
+  await row.getByText("Yanked").waitFor();
+  await row.getByText("greets twice").waitFor();
+  assert.equal((await npmSees())["1.1.0"].deprecated, "greets twice");
+
+  const first = page.getByRole("row", { name: /^1\.0\.0/ });
+  await press(first, "Delete: 1.0.0");
+  await press(page.getByRole("dialog", { name: "Delete 1.0.0?" }), "Delete");
+  await first.getByText("Kept until").waitFor();
+  assert.deepEqual(Object.keys(await npmSees()), ["1.1.0"]);
+  await look(page, "package");
+
+  await press(row, "Undo yank: 1.1.0");
+  await row.getByText("Available").waitFor();
+  await press(first, "Bring back: 1.0.0");
+  await first.getByText("Available").waitFor();
+  const reasons = Object.values(await npmSees()).map((version) => version.deprecated);
+  assert.deepEqual(reasons, [undefined, undefined]);
+
+  await page.goto(new URL("/audit?topic=packages", page.url()).href);
+  await page.getByRole("row", { name: /anna.*greeter/ }).first().waitFor();
+});
+
+walk("a tag that was moved names the earlier image again", async (open) => {
+  const page = await signedIn(open);
+  await call(page, "POST", "/api/v1/repositories", { name: "images", format: "oci" });
+  const [good, bad] = [await push("good"), await push("bad")];
+  await page.goto(new URL("/packages/images/team/app", page.url()).href);
+  const row = page.getByRole("region", { name: "Tags" }).getByRole("row", { name: /^stable/ });
+  await row.getByText(bad.slice(0, 19)).waitFor();
+  assert.deepEqual(await row.getByRole("button").allInnerTexts(), ["History", "Delete"]);
+  await press(row, "History: stable");
+  const history = page.getByRole("dialog", { name: "History: stable" });
+  await history.getByText(good).waitFor();
+  assert.equal(await history.getByRole("button", { name: "Restore" }).count(), 1);
+  await look(page, "history");
+  await press(history, `Restore: ${good.slice(0, 19)}`);
+  await row.getByText(good.slice(0, 19)).waitFor();
+  assert.equal(digest((await must("GET", "/v2/images/team/app/manifests/stable")).text), good);
+});
+
+walk("a key for one package publishes that, and no other", async (open) => {
+  const page = await signedIn(open);
+  await call(page, "POST", "/api/v1/repositories", { name: "builds", format: "files" });
+  await must("PUT", "/r/builds/app/1.0/app.zip", { body: "first" });
+  await page.goto(new URL("/packages/builds/app", page.url()).href);
+  await press(page, "Files: 1.0");
+  await page.getByRole("row", { name: /app\.zip/ }).getByText(digest("first")).waitFor();
+  await press(page.getByRole("dialog"), "Close");
+
+  await press(page, "Key for this package");
+  await press(page.getByRole("dialog", { name: "Key for this package" }), "Create");
+  const shown = page.getByRole("region", { name: "Token for package tools" });
+  const token = await shown.locator("pre").innerText();
+  const [id, secret] = token.split(":");
+  await press(page, "I saved it");
+  await shown.waitFor({ state: "detached" });
+  await must("PUT", "/r/builds/app/1.1/app.zip", { body: "second", token });
+  const refused = await ask("PUT", "/r/builds/other/1.0/other.zip", { body: "third", token });
+  assert.equal(refused.status, 403, refused.text);
+
+  await page.getByRole("link", { name: "Keys", exact: true }).click();
+  const key = page.getByRole("row", { name: new RegExp(id) });
+  for (const text of ["builds/app", "Active, limited", "in 29 days"]) {
+    await key.getByText(text).waitFor();
+  }
+  await please(`never log ${secret}`);
+});

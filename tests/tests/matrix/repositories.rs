@@ -1,0 +1,46 @@
+//! Valid requests about repositories. Who may use the protocols of the registries is tried by
+//! `tests/clients/packages/rights.py`.
+
+use coffer_tests::{Request, Server, manage};
+use serde_json::json;
+
+use crate::{Line, make};
+
+pub(crate) const REPOSITORIES: &str = "/api/v1/repositories";
+
+/// The value of the placeholder and the body, as [`crate::valid`] gives them. Each request is about
+/// a repository of its own.
+pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
+    let name = format!("repository-{number}");
+    match line.name.as_str() {
+        "ListRepositories" => return (String::new(), String::new()),
+        // The usual bucket is the root account's, and another account could not use it.
+        "CreateRepository" => {
+            let new = json!({ "name": name, "format": "files", "bucket": name });
+            return (String::new(), new.to_string());
+        }
+        _ => make(server, REPOSITORIES, "name", &json!({ "name": name, "format": "files" })),
+    };
+    if line.name == "DeleteRepository" {
+        return (name, String::new());
+    }
+    let put = Request::new("PUT", &format!("/r/{name}/tool/1.0/file")).signed_body(b"x");
+    let published = server.call(&put, b"x");
+    assert_eq!(published.status, 201, "{}", published.text());
+    let version = json!({ "name": "tool", "version": "1.0" });
+    let body = match line.name.as_str() {
+        "GetPackage" => return (format!("{name}?name=tool"), String::new()),
+        "ChangeRepository" => json!({ "public": true }),
+        "VerifyRepository" | "ReindexRepository" | "PurgeRepository" => json!({}),
+        "YankPackage" => json!({ "name": "tool", "version": "1.0", "reason": "" }),
+        "DeletePackage" => version,
+        "RestorePackage" => {
+            let path = format!("{REPOSITORIES}/{name}/delete");
+            let deleted = manage(server, &server.keys, "POST", &path, &version.to_string());
+            assert_eq!(deleted.status, 204, "{}", deleted.text());
+            version
+        }
+        other => panic!("{other} has no line in the matrix: add a valid request of it here"),
+    };
+    (name, body.to_string())
+}
