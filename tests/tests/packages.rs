@@ -41,7 +41,7 @@ fn recorded_traffic() {
 
 #[test]
 fn repositories() {
-    package_script("repositories.py").passes(14, LIMIT);
+    package_script("repositories.py").passes(15, LIMIT);
 }
 
 #[test]

@@ -20,8 +20,8 @@ use crate::json;
 pub(crate) const PREFIX: &str = ".coffer/names/";
 /// How long a list is believed: objects may have been restored from a backup meanwhile.
 const KEPT: Duration = Duration::from_mins(5);
-/// Hits are counted up to this number.
-const HITS_MAX: usize = 10_000;
+/// Hits are counted up to this number: for each, the policies are asked.
+const HITS_MAX: usize = 1_000;
 
 /// What a list says about a package.
 #[derive(Default, Serialize, Deserialize)]
@@ -158,9 +158,14 @@ impl Asker {
             }
         };
         let hits = names.filter_map(|name| Some(((name.len() != text.len(), at(name)? > 0), name)));
-        let hits = hits.filter(|(_, name)| self.may(action::ReadPackage, Some(name)));
-        let mut hits: Vec<_> = hits.take(HITS_MAX).collect();
+        // Ranked before they are cut, or the very name that was asked for could be left out.
+        let mut hits: Vec<_> = hits.collect();
         hits.sort_by_key(|(rank, _)| *rank);
+        hits = hits
+            .into_iter()
+            .filter(|(_, name)| self.may(action::ReadPackage, Some(name)))
+            .take(HITS_MAX)
+            .collect();
         let page = hits.iter().skip(from).take(most).map(|(_, name)| (*name).clone());
         (page.collect(), hits.len())
     }

@@ -80,6 +80,13 @@ class Commands(Case):
             self.store.signed(harm).expect(200, 204)
             self.assertIn("tool", self.store.registry("verify", repository.name, code=3))
 
+    def test_the_very_name_is_found_among_a_thousand_that_contain_it(self):
+        repository = Files(self.store)
+        for package in [*(f"a{number}-z" for number in range(1001)), "z"]:
+            repository.publish(package, "1.0.0", size=8).expect(201)
+        found = self.shown("search", "z", "--repository", repository.name)
+        self.assertEqual((found["packages"][0]["name"], found["more"]), ("z", True))
+
     def test_reindex_renders_what_was_lost(self):
         repository = Cargo(self.store)
         repository.published("tool", "1.0.0")
