@@ -23,7 +23,7 @@ use crate::record::{
     self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, DELETED_DEFAULT, GROUP, LINK, POLICY, PUBLIC_ACCESS,
     REPOSITORY, RecordError, SESSION, USER,
 };
-use crate::repository::Repositories;
+use crate::repository::{Repositories, Repository};
 use crate::resource::Resource;
 use crate::rules::{AllRules, BucketRules};
 use crate::tally::Tally;
@@ -356,4 +356,22 @@ fn owner(
 fn open_accounts(keys: &HashMap<Box<str>, Arc<AccessKey>>) -> BTreeSet<AccountId> {
     let given = keys.values().filter(|key| key.origin != KeyOrigin::Made);
     given.map(|key| key.account.id).collect()
+}
+
+impl Access {
+    /// Looks a repository up. This needs no proof, because authorization has to know it first.
+    pub fn repository(&self, name: &str) -> Option<Arc<Repository>> {
+        self.glance().repositories.by_name.get(name).cloned()
+    }
+
+    /// The same by one of its host names, in any case.
+    pub fn repository_at(&self, host: &str) -> Option<Arc<Repository>> {
+        let by_host = &self.glance().repositories.by_host;
+        if by_host.is_empty() { None } else { by_host.get(&host.to_ascii_lowercase()).cloned() }
+    }
+
+    /// All repositories, by name.
+    pub fn repositories(&self) -> Vec<Arc<Repository>> {
+        self.glance().repositories.by_name.values().cloned().collect()
+    }
 }

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::directory::Access;
 use crate::entry::{Properties, properties};
 
 /// A repository. The order of its fields is on disk.
@@ -99,23 +98,5 @@ impl FromIterator<Arc<Repository>> for Repositories {
             all.by_name.insert(one.name.to_string(), one);
         }
         all
-    }
-}
-
-impl Access {
-    /// Looks a repository up. This needs no proof, because authorization has to know it first.
-    pub fn repository(&self, name: &str) -> Option<Arc<Repository>> {
-        self.glance().repositories.by_name.get(name).cloned()
-    }
-
-    /// The same by one of its host names, in any case.
-    pub fn repository_at(&self, host: &str) -> Option<Arc<Repository>> {
-        let by_host = &self.glance().repositories.by_host;
-        if by_host.is_empty() { None } else { by_host.get(&host.to_ascii_lowercase()).cloned() }
-    }
-
-    /// All repositories, by name.
-    pub fn repositories(&self) -> Vec<Arc<Repository>> {
-        self.glance().repositories.by_name.values().cloned().collect()
     }
 }

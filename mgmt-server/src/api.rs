@@ -2,15 +2,18 @@
 
 use std::sync::Arc;
 
-use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
+use coffer_access::{
+    Access, Audit, Authorized, Denied, People, Principal, Server, Store, Visit, action,
+};
 use coffer_mgmt_api::{
-    BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
-    Place, RestoreBucket, SetBackupRemote, Settings, VerifyBackups,
+    BackupJob, BackupState, Backups, ChangeRepository, CreateBackup, CreateRepository,
+    DeletePackage, DeleteRepository, Endpoint, GetPackage, ListBackups, ListMetrics, ListPackages,
+    ListRepositories, Metrics, Overview, Place, PurgeRepository, ReindexRepository, RestoreBucket,
+    RestorePackage, SetBackupRemote, Settings, VerifyBackups, VerifyRepository, YankPackage,
 };
 use coffer_types::Clock;
 use futures::future::BoxFuture;
-
-use crate::handlers::packages::PackageDesk;
+use hyper::StatusCode;
 
 /// What only the process knows. The server implements it.
 pub trait Process: Send + Sync + 'static {
@@ -96,4 +99,57 @@ pub trait BackupDesk: Send + Sync + 'static {
         allowed: Authorized<action::SetBackupRemote, Server>,
         set: SetBackupRemote,
     ) -> Later<'_, ()>;
+}
+
+/// A request about packages that is not authorized yet.
+pub struct PackageCall<E: Endpoint> {
+    /// Who sent it.
+    pub principal: Principal,
+    /// Where it comes from.
+    pub visit: Visit,
+    /// What the placeholder in its path stands for.
+    pub at: E::At,
+    /// Its fields.
+    pub what: E,
+}
+
+/// Why it was not carried out.
+#[derive(Debug)]
+pub struct PackageRefusal {
+    /// The status of the answer.
+    pub status: StatusCode,
+    /// The kind of the problem.
+    pub kind: &'static str,
+    /// What is wrong, and what to do.
+    pub detail: String,
+    /// Why it was denied, if it was.
+    pub denied: Option<Denied>,
+    /// For the log.
+    pub cause: Option<axum::BoxError>,
+}
+
+/// Carries out the requests of one endpoint.
+pub trait Serves<E: Endpoint> {
+    /// Decides, and does.
+    fn serve(&self, call: PackageCall<E>) -> BoxFuture<'_, Result<E::Answer, PackageRefusal>>;
+}
+
+/// What the API asks of the registries. The server implements it.
+pub trait PackageDesk:
+    Serves<ListRepositories>
+    + Serves<CreateRepository>
+    + Serves<ChangeRepository>
+    + Serves<DeleteRepository>
+    + Serves<VerifyRepository>
+    + Serves<ReindexRepository>
+    + Serves<PurgeRepository>
+    + Serves<ListPackages>
+    + Serves<GetPackage>
+    + Serves<YankPackage>
+    + Serves<DeletePackage>
+    + Serves<RestorePackage>
+    + Send
+    + Sync
+    + 'static
+{
 }

@@ -24,9 +24,10 @@ mod handlers;
 mod moment;
 mod route;
 
-pub use api::{Api, BackupDesk, BackupRefusal, Process};
+pub use api::{
+    Api, BackupDesk, BackupRefusal, PackageCall, PackageDesk, PackageRefusal, Process, Serves,
+};
 pub use handlers::drives::shown_drives;
-pub use handlers::packages::{PackageCall, PackageDesk, PackageRefusal, Serves};
 
 use std::convert::Infallible;
 use std::future::ready;

@@ -13,7 +13,7 @@ use coffer_storage_engine::object::ObjectError;
 use hyper::StatusCode;
 use hyper::header::HeaderName;
 
-use crate::shared::cut;
+use crate::text::cut;
 
 /// What kind of failure it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use serde::de::Deserialize;
 use serde_json::value::RawValue;
 
 use crate::failure::Failure;
-use crate::shared::cut;
+use crate::text::cut;
 
 /// How deep a document may nest. What is kept unparsed goes to other clients, which may have a stack.
 const DEPTH_MAX: usize = 64;

@@ -28,6 +28,7 @@ mod pypi;
 mod service;
 mod shared;
 mod store;
+mod text;
 
 pub use failure::{Failure, Kind};
 pub use manage::{Caller, Check, NewRepository, NewTerms};

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::json::Marked;
 use crate::package::Record;
-use crate::shared::iso;
+use crate::text::iso;
 
 type Features = BTreeMap<String, Vec<String>>;
 

@@ -16,8 +16,8 @@ use crate::format::Format;
 use crate::json;
 use crate::package::{Publication, Record};
 use crate::service::{self, Answer, Call, Inbound};
-use crate::shared::cut;
 use crate::store::Wanted;
+use crate::text::cut;
 
 /// The most bytes of the description, which has the README.
 const SENT_MAX: usize = 4 << 20;

@@ -19,7 +19,7 @@ use crate::failure::{Failure, quoted};
 use crate::format::{self, Format, KEY, Place, SECRET};
 use crate::package::{Record, Version, no_version};
 use crate::service::{self, Answer, Call, Inbound};
-use crate::shared::{hex, iso};
+use crate::text::{hex, iso};
 
 const LATEST: &str = "latest";
 

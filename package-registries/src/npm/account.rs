@@ -16,8 +16,8 @@ use super::ok;
 use crate::failure::{Failure, Kind, quoted};
 use crate::json;
 use crate::service::{self, Answer, Call, Inbound};
-use crate::shared::iso;
 use crate::store::{Algorithm, Asker, Digest};
+use crate::text::iso;
 
 const TOKEN_LIFE: Duration = Duration::from_hours(90 * 24);
 /// What keys that were made here say about themselves.
@@ -143,7 +143,7 @@ impl Logins {
                 "too many are logging in: try again later",
             ));
         }
-        waiting.insert(crate::shared::cut(id, 64).to_owned(), (now.plus(WAITS.0), token));
+        waiting.insert(crate::text::cut(id, 64).to_owned(), (now.plus(WAITS.0), token));
         Ok(page(call, "<!doctype html><title>Logged in</title><p>Logged in. Go back to npm."))
     }
 

@@ -205,7 +205,7 @@ pub(super) async fn unpublish(
         for version in &doomed {
             edit.delete(version, |_| true).await?;
         }
-        edit.finish(&[("deleted", crate::shared::cut(&doomed.join(", "), 1_000))]).await?;
+        edit.finish(&[("deleted", crate::text::cut(&doomed.join(", "), 1_000))]).await?;
     }
     Ok(ok(StatusCode::OK))
 }

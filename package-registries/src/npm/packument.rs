@@ -10,7 +10,7 @@ use super::{LATEST, Npm};
 use crate::format::{Format, Rendering};
 use crate::json::Marked;
 use crate::package::{Record, Version};
-use crate::shared::iso;
+use crate::text::iso;
 
 pub(super) const ABBREVIATED: &str = "application/vnd.npm.install-v1+json";
 

@@ -9,8 +9,8 @@ use serde_json::json;
 use super::{Image, digest, other_digest};
 use crate::failure::{Failure, quoted};
 use crate::json;
-use crate::shared::cut;
 use crate::store::{Algorithm, Digest, Reader, content_type};
+use crate::text::cut;
 
 pub(super) const MANIFEST_MAX: usize = 4 << 20;
 pub(super) const INDEX: &str = "application/vnd.oci.image.index.v1+json";

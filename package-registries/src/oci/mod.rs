@@ -28,8 +28,8 @@ pub(crate) use self::manifest::Manifest;
 use crate::failure::{Failure, quoted};
 use crate::format::{self, Format, KEY, Place, SECRET};
 use crate::service::{self, Answer, Call, Credentials, Inbound};
-use crate::shared::iso;
 use crate::store::{Digest, noted};
+use crate::text::iso;
 
 /// The most tags that one push sets.
 const TAGS_MAX: usize = 20;

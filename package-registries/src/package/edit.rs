@@ -10,8 +10,8 @@ use super::record::{LAYOUT, RECORDS, Record, Version, no_package, no_version};
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{self, Format, Rendering};
 use crate::json::{self, MARK};
-use crate::shared::cut;
 use crate::store::{Commit, Expect, Stored, Summary, WHOLE_MAX, Writer};
+use crate::text::cut;
 
 /// The most owners of a package, and the most bytes of a reason to yank.
 const OWNERS_MAX: usize = 100;

@@ -7,8 +7,8 @@ use serde_json::value::RawValue;
 
 use super::{Edit, File, Version};
 use crate::failure::{Failure, Kind};
-use crate::shared::cut;
 use crate::store::{Digest, Expect, Stored, Twin, Writer, checksum};
+use crate::text::cut;
 
 /// Up to this size, noting where bytes are would take about as much room as they do.
 pub(super) const SHARED_FROM: u64 = 16 << 10;

@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::format::Rendering;
 use crate::package::{File, Record, Version};
 use crate::service::{self, Answer, Call};
-use crate::shared::iso;
+use crate::text::iso;
 
 const JSON: &str = "application/vnd.pypi.simple.v1+json";
 const HTML: &str = "text/html; charset=utf-8";

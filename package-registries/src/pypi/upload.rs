@@ -24,8 +24,8 @@ use crate::format::Format;
 use crate::json;
 use crate::package::{Publication, exists};
 use crate::service::{self, Answer, Call, Inbound};
-use crate::shared::{cut, hex};
 use crate::store::{Wanted, Writer, checksum};
+use crate::text::{cut, hex};
 
 /// The fields that are kept, and the most bytes of each.
 const FIELDS: [&str; 6] =

@@ -20,7 +20,8 @@ use subtle::ConstantTimeEq;
 
 use super::signature;
 use crate::failure::{Failure, Kind};
-use crate::shared::{Shared, hex};
+use crate::shared::Shared;
+use crate::text::hex;
 
 /// How long a pass is valid.
 const PASS_LIFE: Duration = Duration::from_hours(1);

@@ -14,7 +14,7 @@ use sha2::{Digest as _, Sha256, Sha512};
 
 use super::{Commit, Reader, Stored, Writer, noted};
 use crate::failure::{Failure, Kind};
-use crate::shared::hex;
+use crate::text::hex;
 
 /// In how many repositories of a bucket equal bytes are looked for.
 const NEIGHBOURS_MAX: usize = 64;
