@@ -184,15 +184,20 @@ impl Compactor {
     }
 
     /// Lists a shard as damaged, so that its object is reported by name.
+    ///
+    /// What a start has listed is no alarm: a crash tears the last fragment of an upload that was
+    /// never acknowledged, and compaction may get to it before the search for orphans does.
     fn report(
         &self,
         key: ShardKey,
         location: &Location,
         why: &dyn fmt::Display,
     ) -> Result<(), DriveError> {
-        tracing::error!(%why, extent = ?key.extent, "a damaged shard was found and kept");
-        let listed = self.shards.note_damaged(key, location);
-        listed.map_err(|error| DriveError::Failed(chain(&error)))
+        let is_news = self.shards.note_damaged(key, location);
+        if is_news.map_err(|error| DriveError::Failed(chain(&error)))? {
+            tracing::error!(%why, extent = ?key.extent, "a damaged shard was found and kept");
+        }
+        Ok(())
     }
 
     /// The shards of a batch to which the drive index still points.

@@ -4,17 +4,22 @@ use std::ops::Bound;
 
 use coffer_types::{ExtentId, GroupId};
 
-use super::table::{DAMAGED, MISSING, ShardIndex, ShardIndexError, decode, rows_of};
+use super::table::{DAMAGED, MISSING, SHARDS, ShardIndex, ShardIndexError, decode, rows_of};
 use crate::format::shard_row::{Location, RowError, ShardKey};
 
 impl ShardIndex {
-    /// Lists a shard as damaged.
+    /// Lists a shard as damaged. Returns whether that is news: it was not listed, and it has not
+    /// been deleted since it was read.
     pub(crate) fn note_damaged(
         &self,
         key: ShardKey,
         location: &Location,
-    ) -> Result<(), ShardIndexError> {
-        self.change(|change| change.list_damaged(key, location))
+    ) -> Result<bool, ShardIndexError> {
+        self.change(|change| {
+            let was_listed = change.transaction().get(DAMAGED, &key.to_bytes())?.is_some();
+            change.list_damaged(key, location)?;
+            Ok(!was_listed && change.current(SHARDS, key)?.is_some())
+        })
     }
 
     /// The first `most` shards of the list. Compaction may have moved them since.

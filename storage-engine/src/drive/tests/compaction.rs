@@ -141,6 +141,28 @@ fn rot_is_copied_as_it_is_and_never_served() {
     assert!(matches!(drive.read_range(keep, 0..7_000), Err(ReadError::Corrupt { .. })));
 }
 
+/// Compaction raises an alarm for what is news.
+#[test]
+fn a_fragment_that_a_kill_has_torn_is_no_news() {
+    let mut drive = TestDrive::first(&tiny());
+    let [torn, rotten] = [(); 2].map(|()| ShardKey::whole(drive.put(7_000).expect("puts"), 0));
+    let place = |key| drive.shards.get(key).expect("reads").expect("there");
+    let (torn_at, rotten_at) = (place(torn), place(rotten));
+    // The write got as far as its first page.
+    let end = usize::try_from(torn_at.offset).expect("small") + 7_000;
+    let path = drive.pool.paths().segment(torn_at.segment);
+    drive.world.disk.change(&path, |bytes| bytes[end - 2_000..end].fill(0));
+    let drive = drive.killed();
+    let is_news = |key, location| drive.shards.note_damaged(key, location).expect("lists");
+
+    assert_eq!(drive.shards.damaged(9).expect("reads"), [(torn, torn_at.clone())]);
+    assert!(!is_news(torn, &torn_at), "the start has found it");
+    drive.shards.remove_extents(&[torn.extent]).expect("removes");
+    drive.shards.forget_damaged(torn).expect("forgets");
+    assert!(!is_news(torn, &torn_at), "it was deleted while it was read");
+    assert!(is_news(rotten, &rotten_at));
+}
+
 #[test]
 fn a_rotten_header_hides_nothing_from_compaction() {
     let mut drive = TestDrive::first(&tiny());
