@@ -37,7 +37,7 @@ pub(crate) struct Asked {
     pub(crate) sent: Sent,
     access: Arc<Access>,
     /// Its headers, if a decision may need them.
-    headers: Asking,
+    pub(crate) headers: Asking,
     principal: Principal,
     /// The account that must own the bucket, if the request names one.
     expected_owner: ExpectedOwner,

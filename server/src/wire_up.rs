@@ -32,7 +32,7 @@ use crate::failure::Failure;
 use crate::health::{Life, Vitals};
 use crate::overview::Overviews;
 use crate::process::{ThisProcess, Upkeep};
-use crate::s3_door::{Front, names_bucket};
+use crate::s3_door::Front;
 use crate::traffic::Counters;
 use crate::{memory, open_files, packages};
 
@@ -80,7 +80,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
     let registries =
         Registries::new(of_registries, door.clone(), Arc::clone(&access), people.clone());
     let s3 = S3Gateway::new(config, door, Arc::clone(&access), people.clone());
-    let gateway = Gateway { s3, registries, domains: settings.domains.clone() };
+    let gateway = Gateway { s3, registries };
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
     let backups = Backups::new((engine.clone(), Arc::clone(&access), people.clone()), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
@@ -208,15 +208,19 @@ fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> Registries
 pub(crate) struct Gateway {
     s3: S3Gateway,
     pub(crate) registries: Registries,
-    domains: Vec<String>,
 }
 
 impl Front for Gateway {
-    async fn answer(&self, request: Request<RequestBody>) -> Response<ResponseBody> {
-        if let Some(mount) = self.registries.mount(&request)
-            && !names_bucket(&request, &self.domains)
-            && request.extensions().get::<Visitor>().is_none()
-        {
+    fn has_registry_for<B>(&self, request: &Request<B>) -> bool {
+        self.registries.mount(request).is_some() && request.extensions().get::<Visitor>().is_none()
+    }
+
+    async fn answer(
+        &self,
+        request: Request<RequestBody>,
+        is_registry: bool,
+    ) -> Response<ResponseBody> {
+        if is_registry && let Some(mount) = self.registries.mount(&request) {
             // In a box, so that S3 requests do not carry its size.
             let mut response = Box::pin(self.registries.call(mount, request)).await;
             if let Some(Outcome { operation, code }) = response.extensions_mut().remove() {

@@ -46,7 +46,7 @@ fn repositories() {
 
 #[test]
 fn bad_input() {
-    package_script("bad_input.py").passes(23, LIMIT);
+    package_script("bad_input.py").passes(25, LIMIT);
 }
 
 #[test]

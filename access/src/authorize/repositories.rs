@@ -82,6 +82,16 @@ fn bypass(
 }
 
 impl Access {
+    /// Refuses a put whose key has come to belong to a repository since it was allowed.
+    pub(crate) fn spares_still(
+        &self,
+        principal: &Principal,
+        from: (&Sent, &dyn Headers),
+        resource: Resource<'_>,
+    ) -> Result<(), Denied> {
+        guard(&self.glance(), principal, from, action::PutObject.name(), resource)
+    }
+
     /// Refuses to empty what belongs to a repository.
     pub fn spare_repositories(
         &self,

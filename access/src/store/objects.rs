@@ -1,29 +1,69 @@
 //! Objects and their versions.
 
-use std::pin::Pin;
+use std::pin::{Pin, pin};
+use std::task::{Context, Poll};
 
+use bytes::Bytes;
 use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::multipart::PartPage;
-use coffer_storage_engine::object::body::Body;
+use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_storage_engine::object::copy::{CopyDone, CopySource, CopyTarget};
 use coffer_storage_engine::object::delete::{DeleteDone, DeleteObject};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListObjects, ListVersions, ObjectPage, VersionPage};
 use coffer_storage_engine::object::put::{PutDone, PutObject};
 use coffer_storage_engine::object::{ObjectError, VersionId, VersionInfo};
+use coffer_types::ChecksumAlgorithm;
 
 use super::Store;
 use crate::action::{self, ObjectSetting};
-use crate::authorize::Authorized;
+use crate::authorize::{Authorized, Denied, Headers};
+use crate::resource::Resource;
+
+/// A body that is refused at its end, unless `allows` agrees then.
+struct Guarded<'a, 'b, F> {
+    body: Pin<&'a mut (dyn Body + 'b)>,
+    allows: F,
+}
+
+impl<F: Fn() -> Result<(), Denied> + Send + Unpin> Body for Guarded<'_, '_, F> {
+    fn poll_piece(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Bytes, BodyError>>> {
+        self.body.as_mut().poll_piece(cx)
+    }
+
+    fn poll_short(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
+        self.body.as_mut().poll_short(cx)
+    }
+
+    fn algorithms(&self) -> Vec<ChecksumAlgorithm> {
+        self.body.algorithms()
+    }
+
+    fn expected(mut self: Pin<&mut Self>) -> Result<ExpectedDigests, BodyError> {
+        (self.allows)()?;
+        self.body.as_mut().expected()
+    }
+}
 
 impl Store {
     /// Puts an object. When this returns, data and metadata are durable.
+    ///
+    /// A sender can hold its last byte back until a repository has published a file under the same
+    /// key. Then the body fails with [`Denied::Repository`].
     pub async fn put_object(
         &self,
         put: Authorized<action::PutObject, PutObject>,
+        headers: &dyn Headers,
         body: Pin<&mut (dyn Body + '_)>,
     ) -> Result<PutDone, ObjectError> {
-        self.changed_by(&put).put_object(put.into_input(), body).await
+        let (principal, sent) = (put.principal().clone(), put.sent().clone());
+        let (bucket, key) = (put.input().bucket.clone(), put.input().key.clone());
+        let resource = Resource::Object(&bucket, &key, None);
+        let allows = || self.access.spares_still(&principal, (&sent, headers), resource);
+        self.changed_by(&put).put_object(put.into_input(), pin!(Guarded { body, allows })).await
     }
 
     /// Finds a version and opens its bytes.

@@ -2,6 +2,7 @@
 
 use std::error::Error;
 
+use coffer_access::Denied;
 use s3s::BodySizeLimitExceeded;
 use s3s::stream::aws_chunked_stream::AwsChunkedStreamError;
 use s3s::stream::upload_stream::UploadStreamError;
@@ -36,6 +37,9 @@ pub(crate) enum BodyFailure {
 pub(crate) fn body_failure(error: &(dyn Error + 'static)) -> Failure {
     if let Some(failure) = error.downcast_ref::<BodyFailure>() {
         return failure.into();
+    }
+    if let Some(denied) = error.downcast_ref::<Denied>() {
+        return (*denied).into();
     }
     if let Some(error) = error.downcast_ref::<UploadStreamError>() {
         return match error {

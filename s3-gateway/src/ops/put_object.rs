@@ -39,7 +39,7 @@ pub(crate) async fn put_object(
     };
     let put = asked.may(action::PutObject, put)?;
     let upload = pin!(announced.upload(input.body, request.trailing_headers));
-    let done = api.store.put_object(put, upload).await?;
+    let done = api.store.put_object(put, &asked.headers, upload).await?;
     Ok(S3Response::with_headers(PutObjectOutput::default(), answer(&bucket, &done)))
 }
 

@@ -32,12 +32,16 @@ use crate::senders::Senders;
 /// The body of an answer; that of a probe leaves no line in the log.
 pub(crate) type Counted = CountedBody<Option<Exchange>>;
 
-/// What answers S3 requests.
+/// What answers the requests of S3 and of package tools.
 pub(crate) trait Front: Send + Sync + 'static {
+    /// Whether the path or the host name of a request is that of a registry.
+    fn has_registry_for<B>(&self, request: &Request<B>) -> bool;
+
     /// Answers one request. Its id is in the extensions.
     fn answer(
         &self,
         request: Request<RequestBody>,
+        is_registry: bool,
     ) -> impl Future<Output = Response<ResponseBody>> + Send;
 }
 
@@ -83,20 +87,21 @@ impl<F: Front> S3Door<F> {
         id: RequestId,
         progress: &Arc<Progress>,
     ) -> Response<ResponseBody> {
-        let is_registry =
-            is_registry_path(request.uri().path()) && !names_bucket(&request, &self.config.domains);
+        let front = self.front.get();
+        // The host names of repositories are not known while the store starts.
+        let by_path = || is_registry_path(request.uri().path());
+        let is_registry = front.map_or_else(by_path, |front| front.has_registry_for(&request))
+            && !names_bucket(&request, &self.config.domains);
         let refuse = |error: S3Error| error.answer(id, is_registry);
         if head_bytes(&request) > self.config.header_bytes {
             return refuse(S3Error::HEADERS_TOO_LARGE);
         }
-        let Some(front) = self.front.get() else {
-            return refuse(S3Error::STARTING);
-        };
+        let Some(front) = front else { return refuse(S3Error::STARTING) };
         let pace = self.config.pace;
         let mut request = request.map(|body| RequestBody::new(body, pace, Arc::clone(progress)));
         request.extensions_mut().insert(id);
         // In a box, because it is large: otherwise each connection would hold and copy its bytes.
-        let answer = Box::pin(front.answer(request));
+        let answer = Box::pin(front.answer(request, is_registry));
         // A panic ends this request only. An index that was damaged while it is open is one cause.
         let Ok(response) = AssertUnwindSafe(answer).catch_unwind().await else {
             self.life.note_panic();
@@ -183,7 +188,7 @@ fn head_bytes<B>(request: &Request<B>) -> usize {
 }
 
 /// Whether the host is a subdomain of one of the domains, and so names a bucket.
-pub(crate) fn names_bucket<B>(request: &Request<B>, domains: &[String]) -> bool {
+fn names_bucket<B>(request: &Request<B>, domains: &[String]) -> bool {
     let from_header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
     let Some(host) = request.uri().host().or(from_header) else {
         return false;

@@ -39,7 +39,11 @@ struct Dummy {
 }
 
 impl Front for Dummy {
-    async fn answer(&self, request: Request<RequestBody>) -> Response<ResponseBody> {
+    fn has_registry_for<B>(&self, _: &Request<B>) -> bool {
+        false
+    }
+
+    async fn answer(&self, request: Request<RequestBody>, _: bool) -> Response<ResponseBody> {
         let path = request.uri().path().to_owned();
         let mut response = match path.as_str() {
             "/refuse" => status(StatusCode::FORBIDDEN, "no"),
@@ -167,6 +171,12 @@ async fn probes_answer_before_the_store_is_open_and_requests_wait_politely() {
     assert!(refused.contains("retry-after: 1\r\n"), "{refused}");
     let (_, id) = refused.split_once("x-amz-request-id: ").expect("an id");
     assert!(refused.contains(&format!("<RequestId>{}</RequestId>", &id[..16])), "{refused}");
+    for path in ["/r/tools/left-pad", "/v2/"] {
+        let refused = port.get(path, "x").await;
+        assert!(refused.starts_with("HTTP/1.1 503 "), "{refused}");
+        assert!(refused.contains(r#""code":"UNAVAILABLE""#), "{refused}");
+        assert!(port.get(path, "bucket.s3.test").await.contains("<Code>ServiceUnavailable"));
+    }
 
     port.life.serving(vitals(EngineStatus::default(), &[]));
     port.door.open(port.dummy.clone());

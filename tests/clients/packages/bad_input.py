@@ -12,7 +12,7 @@ import archives
 from archives import as_json, b64, digest, packed, pattern, sha256, tar_entries, tar_head
 from archives import tgz, zipped
 from formats import FORMATS, JSON, Cargo, Files, Npm, Oci, Pypi, for_each_format
-from store import Case, Request, until
+from store import BUCKET, Case, Request, until
 
 MIB = 1 << 20
 DEEP = b"[" * 10_000 + b"]" * 10_000
@@ -354,6 +354,11 @@ class Heads(BadInput):
         # The door does not know the format, so it answers with JSON that every client can read.
         self.assertIn("maximum", repository.sentence(self.store.send(large).expect(400, 431)))
 
+    def test_a_head_that_is_too_large_for_a_repository_with_a_host_name(self):
+        repository = Npm(self.store, "--host", "npm.test")
+        large = Request("GET", "/tool", headers={"Host": "npm.test", "X-Filling": "a" * 70_000})
+        self.assertIn("maximum", repository.sentence(self.store.send(large).expect(400, 431)))
+
 
 class Interruptions(BadInput):
     # Small segments, so that a large upload fills several.
@@ -381,6 +386,18 @@ class Interruptions(BadInput):
         self.store.registry("delete", repository.name, "--objects", "delete")
         repository.complaint(wire.send(rest).answer().expect(404, 409, 410))
         self.assertEqual(repository.objects(), {})
+
+    def test_a_put_that_is_older_than_a_repository_replaces_nothing_in_it(self):
+        Files(self.store)  # It makes the bucket.
+        address = {"Bucket": BUCKET, "Key": "later/tool/1/file.bin"}
+        url = self.store.s3().generate_presigned_url("put_object", address)
+        put = Request("PUT", url.removeprefix(self.store.url), b"evil", {"Expect": "100-continue"})
+        wire = self.store.begin(put, key=None)
+        self.assertIn(b" 100 ", wire.socket.recv(100))
+        repository = Files(self.store, name="later")
+        published = repository.published("tool", "1")
+        self.assertIn(b"a repository", wire.send(put.body).answer().expect(403).body)
+        self.assertEqual(repository.read("tool", "1").body, published)
 
     @for_each_format
     def test_the_client_goes_away(self, repository):
