@@ -12,7 +12,7 @@ use coffer_mgmt_api::signature;
 
 use self::tools::{Call, Tools};
 use super::rounds::{median, spread};
-use super::server::Drive;
+use super::server::{Drive, Server};
 use super::{Bench, Reading, Report};
 
 pub(super) const NAMES: &[&str] = &[
@@ -124,12 +124,24 @@ fn publishes(bench: &Bench) -> anyhow::Result<Figures> {
     Ok(vec![worst(&first), worst(&late), (each, format!("{commands} for {all} publishes"))])
 }
 
+/// Waits until a server has done what follows a start: it verifies long indexes, and may dump them.
+fn settle(server: &Server) -> anyhow::Result<()> {
+    for _ in 0..60 {
+        let before = server.usage()?.cpu;
+        std::thread::sleep(Duration::from_secs(2));
+        if server.usage()?.cpu.saturating_sub(before) < Duration::from_millis(30) {
+            return Ok(());
+        }
+    }
+    anyhow::bail!("the server is still busy two minutes after its start")
+}
+
 fn many(bench: &Bench) -> anyhow::Result<Figures> {
     let (count, drives) =
         (if bench.quick { 10_000 } else { 100_000 }, [(); 2].map(|()| Drive::new(&bench.dir)));
     let [full, empty] = drives;
     let drives = [full?, empty?];
-    let (mut starts, mut memory) = ([Vec::new(), Vec::new()], [0.0; 2]);
+    let (mut starts, mut memory) = ([Vec::new(), Vec::new()], [Vec::new(), Vec::new()]);
     for (side, count) in [count, 1].into_iter().enumerate() {
         let tools = Tools::start(bench, &drives[side])?;
         tools.cost(count, 32, |at| bodies::cargo(&format!("tool{at}"), 0))?;
@@ -137,12 +149,13 @@ fn many(bench: &Bench) -> anyhow::Result<Figures> {
         for _ in 0..ROUNDS {
             let server = drives[side].start(&bench.binary)?;
             starts[side].push(server.ready_after().as_secs_f64() * 1e3);
-            std::thread::sleep(Duration::from_secs(2));
-            memory[side] = server.usage()?.resident as f64 / 1e6;
+            settle(&server)?;
+            memory[side].push(server.usage()?.resident as f64 / 1e6);
             server.stop()?;
         }
     }
     let sides = [Tools::start(bench, &drives[0])?, Tools::start(bench, &drives[1])?];
+    sides.iter().try_for_each(|side| settle(&side.server))?;
     let search = |text: &str| {
         let (path, began) = (format!("/r/cargo/api/v1/crates?q={text}"), Instant::now());
         sides[0].cost(1, 1, |_| Call::get(&path)).map(|_| began.elapsed().as_secs_f64() * 1e3)
@@ -152,14 +165,15 @@ fn many(bench: &Bench) -> anyhow::Result<Figures> {
     let next = next.into_iter().collect::<anyhow::Result<Vec<_>>>()?;
     let new = |round, at| bodies::cargo(&format!("tool{}-{round}", at * 97 % count), 0);
     let read = |_| Call::get("/r/cargo/index/to/ol/tool0");
+    let more = |[full, empty]: &[Vec<f64>; 2], unit| {
+        let detail = format!("{} beside {} {unit}", spread(full, 0), spread(empty, 0));
+        (median(full) - median(empty), detail)
+    };
     Ok(vec![
         beside(|side, round| sides[side].cost(PUBLISHES / 2, 1, |at| new(round, at)))?,
         beside(|side, _| sides[side].cost(READS, 16, read))?,
-        (
-            median(&starts[0]) - median(&starts[1]),
-            format!("{} beside {} ms", spread(&starts[0], 0), spread(&starts[1], 0)),
-        ),
-        (memory[0] - memory[1], format!("{:.0} beside {:.0} MB", memory[0], memory[1])),
+        more(&starts, "ms"),
+        more(&memory, "MB"),
         (first, format!("of {count} crates")),
         (median(&next), format!("{} ms", spread(&next, 1))),
     ])
