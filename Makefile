@@ -156,7 +156,8 @@ pictures: test-console
 
 # Clients that take too long to install to be tested in every run.
 test-more-clients: toolchain tools $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
-                   $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed
+                   $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed \
+                   $(TOOLS)/npm12/.installed
 	$(BUILD_ALL)
 	cargo test --locked --workspace --test more_clients --no-fail-fast
 
@@ -231,7 +232,8 @@ $(TOOLS)/js/.installed: tests/clients/js/package.json tests/clients/js/package-l
 $(TOOLS)/console/.installed: tests/console/package.json tests/console/package-lock.json
 $(TOOLS)/npm/.installed: $(wildcard tests/clients/packages/npm/package*.json)
 $(TOOLS)/yarn/.installed: $(wildcard tests/clients/packages/yarn/package*.json)
-$(patsubst %,$(TOOLS)/%/.installed,js console npm yarn):
+$(TOOLS)/npm12/.installed: $(wildcard tests/clients/packages/npm12/package*.json)
+$(patsubst %,$(TOOLS)/%/.installed,js console npm npm12 yarn):
 	@$(call without,npm); \
 	rm -rf $(@D); mkdir -p $(@D); cp $^ $(@D); \
 	npm --prefix $(@D) ci --no-audit --no-fund --ignore-scripts --loglevel=error; \

@@ -1,4 +1,5 @@
-"""JavaScript packages with npm and pnpm. `CLIENT` is the `node_modules` that has them."""
+"""JavaScript packages with npm and pnpm. `CLIENT` is the `node_modules` that has them, and
+`NODE_IN` may be a pattern for the folder of another Node."""
 
 import glob
 import json
@@ -22,6 +23,7 @@ def project(person, name, version, text="hello"):
 class JavaScript(Walk):
     # pnpm's own launcher is a script that looks for this program.
     PATH = [*glob.glob(f"{MODULES}/@pnpm/exe.*"), f"{MODULES}/.bin"]
+    PATH += glob.glob(os.environ.get("NODE_IN", ""))
     ENVIRONMENT = {"npm_config_update_notifier": "false", "npm_config_fetch_retries": "0"}
 
     def begin(self, tool):
@@ -77,6 +79,7 @@ class WithNpm(JavaScript):
         self.assertEqual(locked["integrity"], integrity(self.through_s3(key)))
 
         shown = json.loads(user.sh(f"npm view --json {self.package}"))
+        shown = shown[0] if isinstance(shown, list) else shown  # A list since npm 12.
         self.assertEqual(shown["ofOurOwn"], {"kept": [1, 2]})
         self.assertLessEqual({"1.0.0", "1.1.0", "created", "modified"}, set(shown["time"]))
         found = json.loads(user.sh(f"npm search --json greet {self.registry}"))
