@@ -132,6 +132,16 @@ impl Headers for () {
     }
 }
 
+/// The `User-Agent` of a request that is not one of S3: its only header that policies may ask for.
+#[derive(Clone, Debug)]
+pub struct Agent<T>(pub T);
+
+impl<T: AsRef<str> + Sync> Headers for Agent<T> {
+    fn header(&self, name: &str) -> Option<&str> {
+        Some(self.0.as_ref()).filter(|agent| name == "user-agent" && !agent.is_empty())
+    }
+}
+
 impl Access {
     /// Decides whether `principal` may perform `action` on the resource that `input` names. `sent`
     /// is the origin of the request, `headers` what else it says. Returns the proof that

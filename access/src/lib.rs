@@ -42,7 +42,7 @@ mod tally;
 
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
 pub use audit::{Audit, AuditFilter, ListedEntry};
-pub use authorize::{Authorized, Decided, Denied, Explanation, Headers, Place};
+pub use authorize::{Agent, Authorized, Decided, Denied, Explanation, Headers, Place};
 pub use backups::{BackupBook, LastBackup, Remote};
 pub use client::{Client, Sent};
 pub use credentials::{Credentials, RefusedCredentials};

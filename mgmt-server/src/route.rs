@@ -10,7 +10,7 @@ use axum::extract::rejection::RawPathParamsRejection;
 use axum::extract::{RawPathParams, Request, State};
 use axum::response::Response;
 use coffer_access::action::Action;
-use coffer_access::{Access, Authorized, Denied, Headers, Principal, Sent, Subject, Visit};
+use coffer_access::{Access, Agent, Authorized, Denied, Headers, Principal, Sent, Subject, Visit};
 use coffer_mgmt_api::signature::Refused;
 use coffer_mgmt_api::{At, Endpoint, Needs};
 use coffer_types::AccountId;
@@ -87,15 +87,6 @@ impl<E: Endpoint> Asked<E> {
     pub(crate) fn account(&self) -> Result<AccountId, Failure> {
         let account = self.principal.account().map(|account| account.id);
         account.ok_or_else(|| Refused::Anonymous.into())
-    }
-}
-
-/// The one header of such requests that policies may ask for.
-struct Agent<'a>(&'a str);
-
-impl Headers for Agent<'_> {
-    fn header(&self, name: &str) -> Option<&str> {
-        (name == "user-agent" && !self.0.is_empty()).then_some(self.0)
     }
 }
 

@@ -77,13 +77,3 @@ impl Place<'_> {
 pub(crate) fn setup(client: &str, lines: &[String]) -> Setup {
     Setup { client: client.to_owned(), lines: lines.join("\n") }
 }
-
-pub(crate) fn of(format: PackageFormat) -> &'static dyn Format {
-    match format {
-        PackageFormat::Files => &crate::files::Files,
-        PackageFormat::Cargo => &crate::cargo::Cargo,
-        PackageFormat::Npm => &crate::npm::Npm,
-        PackageFormat::Pypi => &crate::pypi::Pypi,
-        PackageFormat::Oci => &crate::oci::Oci,
-    }
-}

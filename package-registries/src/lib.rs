@@ -4,10 +4,11 @@
 //! package and the indexes that clients read are objects of one bucket, and change in one commit.
 //!
 //! ```text
-//! server ─► service: mount, who asks ─► files | cargo | npm | pypi | oci ─► package: the record
-//!              │                                   │          │                  │
-//!              └◄─ errors in the client's form     │       archive               ▼
-//! management ─► manage ────────────────────────────┴─────────────────────► store ─► access::Store
+//! server ─────► registries ─► files | cargo | npm | pypi | oci ─► package: the record
+//!                   │           │          │        │                 │
+//!                   ▼           ▼       archive     │                 │
+//!               service: mount, who asks, errors    │                 ▼
+//! management ─► manage ─────────────────────────────┴─────────────► store ─► access::Store
 //! ```
 //!
 //! `docs/packages.md` describes the layout of the objects.
@@ -21,10 +22,12 @@ mod format;
 pub mod fuzzing;
 mod json;
 mod manage;
+mod names;
 mod npm;
 mod oci;
 mod package;
 mod pypi;
+mod registries;
 mod service;
 mod shared;
 mod store;
@@ -32,5 +35,6 @@ mod text;
 
 pub use failure::{Failure, Kind};
 pub use manage::{Caller, Check, NewRepository, NewTerms};
-pub use service::{Answer, Mount, Outcome, Registries, is_registry_path, redacted_path, refusal};
+pub use registries::{Outcome, Registries};
+pub use service::{Answer, Mount, is_registry_path, redacted_path, refusal};
 pub use shared::RegistriesConfig;

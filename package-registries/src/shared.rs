@@ -7,10 +7,12 @@ use std::time::Duration;
 use coffer_access::{Access, People, Repository, Store};
 use coffer_front::budget::Budget;
 use coffer_storage_engine::ports::World;
-use coffer_types::Timestamp;
+use coffer_types::{PackageFormat, Timestamp};
 use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
 
 use crate::failure::{Failure, Kind};
+use crate::format::Format;
+use crate::names::Names;
 use crate::text::hex;
 
 /// How many packages can be changed at once.
@@ -45,7 +47,8 @@ pub(crate) struct Shared {
     pub(crate) store: Store,
     pub(crate) access: Arc<Access>,
     pub(crate) people: People,
-    pub(crate) names: crate::store::Names,
+    pub(crate) names: Names,
+    pub(crate) format_of: fn(PackageFormat) -> &'static dyn Format,
     queues: Box<[Arc<Mutex<()>>]>,
     records: Arc<Semaphore>,
     inspections: Arc<Semaphore>,
@@ -57,13 +60,15 @@ impl Shared {
         store: Store,
         access: Arc<Access>,
         people: People,
+        format_of: fn(PackageFormat) -> &'static dyn Format,
     ) -> Self {
         Self {
             config,
             store,
             access,
             people,
-            names: crate::store::Names::default(),
+            names: Names::default(),
+            format_of,
             queues: (0..QUEUES).map(|_| Arc::default()).collect(),
             records: Arc::new(Semaphore::new(RECORD_BYTES as usize)),
             inspections: Arc::new(Semaphore::new(INSPECTIONS)),

@@ -8,10 +8,9 @@ use super::Caller;
 use super::repositories::put_marker;
 use super::upkeep::carry_out;
 use crate::failure::{Failure, Kind};
-use crate::format;
 use crate::oci::Image;
 use crate::package::{RECORDS, Record};
-use crate::service::Registries;
+use crate::registries::{Registries, format_of};
 use crate::store::{Due, MARKER, SUMMARIES, Writer};
 
 /// A step ends after so many paths, bytes or problems.
@@ -155,7 +154,7 @@ async fn verify_package(writer: &Writer, package: &str, done: &mut Checked) -> R
 
 async fn is_rendered(writer: &Writer, package: &str, record: &Record) -> Result<bool, Failure> {
     let has_versions = !record.versions.is_empty();
-    for rendering in format::of(writer.repository().format).render(record) {
+    for rendering in format_of(writer.repository().format).render(record) {
         let stored = writer.read(&rendering.path).await?;
         if stored.as_ref().map(|(bytes, _)| &bytes[..])
             != has_versions.then_some(&rendering.bytes[..])

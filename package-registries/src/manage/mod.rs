@@ -13,7 +13,7 @@ use coffer_types::RepositoryName;
 pub use self::check::Check;
 pub use self::repositories::{NewRepository, NewTerms};
 use crate::failure::Failure;
-use crate::service::Registries;
+use crate::registries::Registries;
 use crate::store::Asker;
 
 /// Who calls, and from where.

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::format::Place;
 use crate::oci::Image;
 use crate::package::{Version, no_package};
-use crate::service::Registries;
+use crate::registries::Registries;
 use crate::store::{Asker, Writer};
 
 /// The most packages of a search.

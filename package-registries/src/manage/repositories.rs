@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 
 use super::Caller;
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{self, Place};
+use crate::format::Place;
 use crate::json;
-use crate::service::Registries;
+use crate::registries::{Registries, format_of};
 use crate::store::{Asker, MARKER, Stored, Writer};
 
 const BUCKET: &str = "packages";
@@ -83,7 +83,7 @@ impl Registries {
     /// The URL of a repository on the port at `origin`, and how its clients are set up.
     pub fn setup(repository: &Repository, origin: &str) -> (String, Vec<Setup>) {
         let place = Place { repository, origin };
-        (place.url(), format::of(repository.format).setup(&place))
+        (place.url(), format_of(repository.format).setup(&place))
     }
 
     /// Creates a repository, and its bucket if that is missing.

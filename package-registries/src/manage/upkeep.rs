@@ -8,7 +8,7 @@ use coffer_access::Repository;
 
 use crate::failure::Failure;
 use crate::oci::Image;
-use crate::service::Registries;
+use crate::registries::Registries;
 use crate::store::{Due, Writer};
 
 /// The least and the most time between two rounds.

@@ -8,7 +8,7 @@ use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit};
 
 use super::record::{LAYOUT, RECORDS, Record, Version, no_package, no_version};
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{self, Format, Rendering};
+use crate::format::{Format, Rendering};
 use crate::json::{self, MARK};
 use crate::store::{Commit, Expect, Stored, Summary, WHOLE_MAX, Writer};
 use crate::text::cut;
@@ -76,7 +76,7 @@ impl<'w> Edit<'w> {
     }
 
     pub(crate) fn format(&self) -> &'static dyn Format {
-        format::of(self.writer().repository().format)
+        (self.writer().shared.format_of)(self.writer().repository().format)
     }
 
     pub(crate) fn version(&mut self, version: &str) -> Result<&mut Version, Failure> {

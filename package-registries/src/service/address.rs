@@ -11,15 +11,15 @@ use std::borrow::Cow;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use coffer_access::{Client, Repository};
+use coffer_access::{Access, Client, Repository};
 use coffer_types::PackageFormat;
 use hyper::http::request::Parts;
 use hyper::http::uri::Authority;
 use hyper::{HeaderMap, Request, Uri, header};
 use percent_encoding::percent_decode_str;
 
-use super::Registries;
 use crate::failure::Failure;
+use crate::shared::RegistriesConfig;
 
 /// The most bytes of a path.
 const PATH_MAX: usize = 2 << 10;
@@ -28,8 +28,8 @@ const PATH_MAX: usize = 2 << 10;
 #[derive(Clone, Debug)]
 pub struct Mount {
     /// `None` if the path names none, or one that does not exist.
-    pub(super) repository: Option<Arc<Repository>>,
-    pub(super) has_own_host: bool,
+    pub(crate) repository: Option<Arc<Repository>>,
+    pub(crate) has_own_host: bool,
     is_v2: bool,
 }
 
@@ -57,18 +57,22 @@ fn authority(uri: &Uri, headers: &HeaderMap) -> Option<Authority> {
     uri.authority().cloned().or_else(named).filter(|it| it.as_str().bytes().all(is_plain))
 }
 
-impl Registries {
+pub(super) fn url(origin: &str, repository: &Repository, has_own_host: bool) -> String {
+    if has_own_host { origin.to_owned() } else { format!("{origin}/r/{}", repository.name) }
+}
+
+impl Mount {
     /// Where a request goes; `None` if it is not for a registry.
-    pub fn mount<B>(&self, request: &Request<B>) -> Option<Mount> {
-        let (access, path) = (&self.shared.access, request.uri().path());
+    pub(crate) fn of<B>(access: &Access, request: &Request<B>) -> Option<Self> {
+        let path = request.uri().path();
         let named = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
         let host = request.uri().host().or(named).unwrap_or_default();
         let host = host.split(':').next().unwrap_or_default().trim_end_matches('.');
         if let Some(repository) = access.repository_at(host) {
             let is_v2 = repository.format == PackageFormat::Oci && is_v2(path);
-            return Some(Mount { repository: Some(repository), has_own_host: true, is_v2 });
+            return Some(Self { repository: Some(repository), has_own_host: true, is_v2 });
         }
-        is_registry_path(path).then(|| Mount {
+        is_registry_path(path).then(|| Self {
             repository: path.split('/').nth(2).and_then(|name| access.repository(name)),
             has_own_host: false,
             is_v2: is_v2(path),
@@ -77,14 +81,14 @@ impl Registries {
 
     /// Scheme, host and port for URLs in the answer. They follow the address by which the client
     /// came if that is known to be ours, so that nobody can make a cache keep links to elsewhere.
-    pub(super) fn origin(&self, head: &Parts, mount: &Mount, client: Client) -> String {
-        let (config, scheme) = (&self.shared.config, client.scheme());
+    pub(crate) fn origin(&self, config: &RegistriesConfig, head: &Parts, client: Client) -> String {
+        let scheme = client.scheme();
         let asked = authority(&head.uri, &head.headers);
         let asked = asked.unwrap_or_else(|| Authority::from_static("localhost"));
         let name = asked.host().trim_matches(['[', ']']).trim_end_matches('.').to_ascii_lowercase();
         let is_loopback =
             name == "localhost" || name.parse().is_ok_and(|it: IpAddr| it.is_loopback());
-        let is_known = is_loopback || mount.has_own_host || config.names.contains(&name);
+        let is_known = is_loopback || self.has_own_host || config.names.contains(&name);
         match (config.names.first(), &config.url, asked.port()) {
             (Some(first), _, Some(port)) if !is_known => format!("{scheme}://{first}:{port}"),
             (Some(first), _, None) if !is_known => format!("{scheme}://{first}"),
@@ -92,14 +96,8 @@ impl Registries {
             _ => format!("{scheme}://{asked}"),
         }
     }
-}
 
-pub(super) fn url(origin: &str, repository: &Repository, has_own_host: bool) -> String {
-    if has_own_host { origin.to_owned() } else { format!("{origin}/r/{}", repository.name) }
-}
-
-impl Mount {
-    pub(super) fn is_for_images(&self) -> bool {
+    pub(crate) fn is_for_images(&self) -> bool {
         self.is_v2
     }
 
@@ -111,7 +109,7 @@ impl Mount {
 
     /// The decoded segments of a path below the repository. Nothing is collapsed: what could mean
     /// two things is refused.
-    pub(super) fn segments(&self, path: &str) -> Result<Vec<String>, Failure> {
+    pub(crate) fn segments(&self, path: &str) -> Result<Vec<String>, Failure> {
         if path.len() > PATH_MAX {
             return Err(Failure::invalid(format!("a path has at most {PATH_MAX} bytes")));
         }

@@ -53,13 +53,13 @@ pub(crate) fn json(status: StatusCode, value: &impl Serialize) -> Answer {
     with_type(status, "application/json", crate::json::bytes(value))
 }
 
-pub(super) fn only_reads(method: &Method) -> Result<(), Failure> {
+pub(crate) fn only_reads(method: &Method) -> Result<(), Failure> {
     // Clients that try to get a token by POST go on with GET after a 404.
     if matches!(*method, Method::GET | Method::HEAD) { Ok(()) } else { Err(Failure::no_path()) }
 }
 
 /// Adds what every answer has. Whatever was published, a browser does not run it.
-pub(super) fn guard(answer: &mut Answer, mount: &Mount) {
+pub(crate) fn guard(answer: &mut Answer, mount: &Mount) {
     let is_public = mount.repository.as_ref().is_some_and(|it| it.terms.is_public);
     let (headers, value) = (answer.headers_mut(), HeaderValue::from_static);
     let caching = if is_public { "no-cache" } else { "private, no-cache" };

@@ -25,7 +25,7 @@ fn with_reason(mut answer: Answer, message: &str) -> Answer {
 }
 
 /// The answer for a failure, and its code. What needs an operator is logged.
-pub(super) fn answer(
+pub(crate) fn answer(
     failure: Failure,
     (mount, origin): (&Mount, &str),
     (id, operation): (RequestId, &str),

@@ -52,7 +52,7 @@ enum State {
 }
 
 impl Inbound {
-    pub(super) fn new(
+    pub(crate) fn new(
         inner: UnsyncBoxBody<Bytes, BoxError>,
         head: &Parts,
         shared: &Arc<Shared>,
@@ -73,7 +73,7 @@ impl Inbound {
         }
     }
 
-    pub(super) fn expect_sha256(&mut self, hex: Option<String>) {
+    pub(crate) fn expect_sha256(&mut self, hex: Option<String>) {
         self.signed = hex.map(|hex| (Hasher::new(Algorithm::Sha256), hex));
     }
 
@@ -142,7 +142,7 @@ impl Inbound {
 
     /// Reads what is left of a body that was answered. Returns whether the connection can take
     /// another request.
-    pub(super) async fn drain(&mut self) -> bool {
+    pub(crate) async fn drain(&mut self) -> bool {
         (self.held, self.signed, self.is_encoded) = (None, None, false);
         let left = self.inner.size_hint().lower();
         if matches!(self.state, State::Awaited | State::Failed) || left > DRAIN_MAX {

@@ -34,10 +34,10 @@ pub(crate) struct Credentials {
     /// Whether it has a pass. An anonymous sender may have one.
     pub(crate) has_pass: bool,
     /// What a signature says about the body.
-    pub(super) body_sha256: Option<String>,
+    pub(crate) body_sha256: Option<String>,
 }
 
-pub(super) fn identify(
+pub(crate) fn identify(
     shared: &Shared,
     head: &Parts,
     sent: &Sent,

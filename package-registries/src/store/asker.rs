@@ -5,23 +5,14 @@ use std::sync::Arc;
 
 use coffer_access::action::{self, Action, ChangesPackages};
 use coffer_access::{
-    Authorized, Denied, Headers, PackageOf, Principal, Repository, RepositoryWriter, Sent, Subject,
+    Agent, Authorized, Denied, Headers, PackageOf, Principal, Repository, RepositoryWriter, Sent,
+    Subject,
 };
 
 use super::Reader;
 use crate::failure::Failure;
-use crate::format::{self, Format};
+use crate::format::Format;
 use crate::shared::Shared;
-
-/// The one header that policies may ask for.
-#[derive(Clone, Default)]
-pub(crate) struct Agent(String);
-
-impl Headers for Agent {
-    fn header(&self, name: &str) -> Option<&str> {
-        (name == "user-agent" && !self.0.is_empty()).then_some(&self.0)
-    }
-}
 
 /// The sender of a request to a repository.
 #[derive(Clone)]
@@ -30,7 +21,7 @@ pub(crate) struct Asker {
     pub(crate) repository: Arc<Repository>,
     pub(crate) principal: Principal,
     pub(crate) sent: Sent,
-    pub(crate) agent: Agent,
+    pub(crate) agent: Agent<String>,
 }
 
 /// Changes the objects of a repository, for one package.
@@ -58,7 +49,7 @@ impl Asker {
     }
 
     pub(crate) fn format(&self) -> &'static dyn Format {
-        format::of(self.repository.format)
+        (self.shared.format_of)(self.repository.format)
     }
 
     /// The name of the user, or of the account whose own key it is.

@@ -17,7 +17,7 @@ pub(crate) use self::asker::{Asker, Writer};
 pub(crate) use self::commit::{Commit, Due, Expect, Stored};
 pub(crate) use self::digest::{Algorithm, Digest, Hasher, Twin, checksum};
 pub(crate) use self::feed::Wanted;
-pub(crate) use self::names::{Names, PREFIX as SUMMARIES, Summary};
+pub(crate) use self::names::{PREFIX as SUMMARIES, Summary};
 use crate::failure::{Failure, Kind};
 
 /// Says that the objects around it are a repository, and of which format. Every commit requires it.

@@ -4,13 +4,8 @@
 //! for a few minutes. That list may have names too many, never too few: a name is added before and
 //! after its commit, and a hit counts only if its summary can be read.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
-
-use coffer_access::{Repository, action};
+use coffer_access::action;
 use coffer_types::package::PackageLine;
-use coffer_types::{RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::{Asker, Commit, Page, Reader, Stored};
@@ -18,8 +13,6 @@ use crate::failure::Failure;
 use crate::json;
 
 pub(crate) const PREFIX: &str = ".coffer/names/";
-/// How long a list is believed: objects may have been restored from a backup meanwhile.
-const KEPT: Duration = Duration::from_mins(5);
 /// Hits are counted up to this number: for each, the policies are asked.
 const HITS_MAX: usize = 1_000;
 
@@ -29,38 +22,6 @@ pub(crate) struct Summary {
     pub(crate) name: String,
     pub(crate) latest: String,
     pub(crate) description: String,
-}
-
-/// The lists of the repositories that were searched lately.
-#[derive(Default)]
-pub(crate) struct Names(Mutex<BTreeMap<RepositoryName, (Timestamp, Arc<List>)>>);
-
-/// `None` until it is read.
-type List = tokio::sync::Mutex<Option<BTreeSet<Box<str>>>>;
-
-impl Names {
-    fn all(&self) -> std::sync::MutexGuard<'_, BTreeMap<RepositoryName, (Timestamp, Arc<List>)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Forgets the lists that are too old.
-    pub(crate) fn expire(&self, now: Timestamp) {
-        self.all().retain(|_, (read, _)| (*read..read.plus(KEPT)).contains(&now));
-    }
-
-    pub(crate) fn forget(&self, repository: &Repository) {
-        self.all().remove(&repository.name);
-    }
-
-    async fn note(&self, repository: &Repository, package: &str, exists: bool) {
-        let list = self.all().get(&repository.name).map(|(_, list)| Arc::clone(list));
-        if let Some(list) = list
-            && let Some(names) = &mut *list.lock().await
-        {
-            let _changed =
-                if exists { names.insert(package.into()) } else { names.remove(package) };
-        }
-    }
 }
 
 impl Commit<'_> {
@@ -119,9 +80,7 @@ impl Asker {
         let reader = self.read(None)?;
         let text = text.trim();
         let text = self.format().package(text).unwrap_or_else(|_| text.to_owned()).to_lowercase();
-        let new = || (self.shared.now(), Arc::default());
-        let name = self.repository.name.clone();
-        let list = Arc::clone(&self.shared.names.all().entry(name).or_insert_with(new).1);
+        let list = self.shared.names.of(&self.repository, self.shared.now());
         let mut list = list.lock().await;
         if list.is_none() {
             let names = reader.first(PREFIX, usize::MAX).await?;

@@ -1,0 +1,48 @@
+//! The names of packages that a search has read, kept in memory for the next one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use coffer_access::Repository;
+use coffer_types::{RepositoryName, Timestamp};
+
+/// How long a list is believed: objects may have been restored from a backup meanwhile.
+const KEPT: Duration = Duration::from_mins(5);
+
+/// The lists of the repositories that were searched lately.
+#[derive(Default)]
+pub(crate) struct Names(Mutex<BTreeMap<RepositoryName, (Timestamp, Arc<List>)>>);
+
+/// `None` until it is read.
+pub(crate) type List = tokio::sync::Mutex<Option<BTreeSet<Box<str>>>>;
+
+impl Names {
+    fn all(&self) -> std::sync::MutexGuard<'_, BTreeMap<RepositoryName, (Timestamp, Arc<List>)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn of(&self, repository: &Repository, now: Timestamp) -> Arc<List> {
+        let new = || (now, Arc::default());
+        Arc::clone(&self.all().entry(repository.name.clone()).or_insert_with(new).1)
+    }
+
+    /// Forgets the lists that are too old.
+    pub(crate) fn expire(&self, now: Timestamp) {
+        self.all().retain(|_, (read, _)| (*read..read.plus(KEPT)).contains(&now));
+    }
+
+    pub(crate) fn forget(&self, repository: &Repository) {
+        self.all().remove(&repository.name);
+    }
+
+    pub(crate) async fn note(&self, repository: &Repository, package: &str, exists: bool) {
+        let list = self.all().get(&repository.name).map(|(_, list)| Arc::clone(list));
+        if let Some(list) = list
+            && let Some(names) = &mut *list.lock().await
+        {
+            let _changed =
+                if exists { names.insert(package.into()) } else { names.remove(package) };
+        }
+    }
+}
