@@ -44,7 +44,8 @@ pub enum Denied {
     /// The key lies below the prefix of a repository.
     #[error(
         "these keys belong to a repository of packages: publish and delete with the package tool or \
-         `coffer registry`, or allow coffer:BypassRepository in the policy of the bucket"
+         `coffer registry`, or allow its administrator coffer:BypassRepository in the policy of the \
+         bucket"
     )]
     Repository,
 }

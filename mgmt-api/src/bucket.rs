@@ -65,7 +65,7 @@ pub enum Reach {
     Private,
     /// Whoever its policy names.
     Shared,
-    /// Everybody may do something.
+    /// Everybody may do something, by its policy or through a public repository.
     Public,
 }
 

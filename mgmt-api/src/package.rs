@@ -44,7 +44,7 @@ pub struct Repository {
     pub setup: Vec<Setup>,
 }
 
-/// Creates a repository. The objects that a deleted one of the same format has left are taken over.
+/// Creates a repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreateRepository {
@@ -58,6 +58,9 @@ pub struct CreateRepository {
     /// What its keys begin with; by default its name and a slash.
     #[serde(default)]
     pub prefix: Option<String>,
+    /// Whether to serve the packages that lie there already. Without this, there must be none.
+    #[serde(default)]
+    pub take_over: bool,
     /// What can be changed later.
     #[serde(default)]
     pub terms: ChangeRepository,

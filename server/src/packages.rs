@@ -42,8 +42,9 @@ serves! {
         let all = desk.registries.repositories(caller);
         Ok(Repositories { repositories: all.iter().map(|it| desk.shown(it)).collect() })
     };
-    CreateRepository |desk, caller, (), CreateRepository { name, format, bucket, prefix, terms }| {
-        let new = NewRepository { name, format, bucket, prefix, terms: new_terms(terms) };
+    CreateRepository |desk, caller, (), what| {
+        let CreateRepository { name, format, bucket, prefix, take_over, terms } = what;
+        let new = NewRepository { name, format, bucket, prefix, take_over, terms: new_terms(terms) };
         desk.registries.create(caller, new).await.map(|it| desk.shown(&it))
     };
     ChangeRepository |desk, caller, at, terms|

@@ -25,7 +25,7 @@ fn npm_and_pnpm() {
 
 #[test]
 fn pip_twine_and_uv() {
-    package_script("with_pip.py").env("CLIENT", &installed("pypi/bin")).passes(2, LIMIT);
+    package_script("with_pip.py").env("CLIENT", &installed("pypi/bin")).passes(3, LIMIT);
 }
 
 #[test]
@@ -47,6 +47,11 @@ fn repositories() {
 #[test]
 fn bad_input() {
     package_script("bad_input.py").passes(25, LIMIT);
+}
+
+#[test]
+fn intruders() {
+    package_script("intruders.py").passes(10, LIMIT);
 }
 
 #[test]

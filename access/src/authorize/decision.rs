@@ -154,13 +154,15 @@ impl<'a> Decision<'a> {
     /// Whether this would delete an object that a statement may protect: emptying a bucket deletes
     /// without asking about each.
     pub(super) fn ignores_protection(&self, action: &str) -> bool {
-        if action != action::EmptyBucket.name() {
-            return false;
-        }
-        let deletes: Vec<_> = DELETES.iter().filter_map(|name| ActionName::find(name)).collect();
+        action == action::EmptyBucket.name() && self.may_deny(&DELETES)
+    }
+
+    /// Whether a statement denies one of these actions to somebody, somewhere.
+    pub(super) fn may_deny(&self, actions: &[&str]) -> bool {
+        let actions: Vec<_> = actions.iter().filter_map(|name| ActionName::find(name)).collect();
         let Policies { identity, key, bucket } = self.policies;
         let all = identity.iter().map(Borrow::borrow).chain(key).chain(bucket);
-        all.into_iter().any(|policy: &Policy| policy.may_deny(&deletes))
+        all.into_iter().any(|policy: &Policy| policy.may_deny(&actions))
     }
 }
 

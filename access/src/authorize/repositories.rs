@@ -11,7 +11,7 @@ use super::{Authorized, Denied, Headers, of_owner};
 use crate::action::{self, Action};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
-use crate::people::Who;
+use crate::people::{KeyOf, Who};
 use crate::policy::Verdict;
 use crate::principal::Principal;
 use crate::repository::{PackageOf, Repository};
@@ -59,25 +59,30 @@ pub(super) fn guard(
     let Resource::Object(bucket, key, _) = resource else { return Ok(()) };
     let mut repositories = directory.repositories.in_bucket(bucket.name()).iter();
     let has_key = |it: &Repository| key.as_str().starts_with(&it.prefix);
-    if repositories.any(|it| has_key(it) && Some(it.owner) == bucket.owner())
+    if let Some(repository) =
+        repositories.find(|it| has_key(it) && Some(it.owner) == bucket.owner())
         && WRITES.contains(&action)
     {
-        return bypass(directory, principal, from, bucket, key.as_str());
+        return bypass(directory, principal, from, (bucket, repository), key.as_str());
     }
     Ok(())
 }
 
+/// It takes the policy of the bucket, so that nobody does it by mistake, and an administrator of the
+/// repository, because `s3:*` is enough to write that policy.
 fn bypass(
     directory: &Directory,
     principal: &Principal,
     (sent, headers): (&Sent, &dyn Headers),
-    bucket: &BucketRef,
+    (bucket, repository): (&BucketRef, &Repository),
     key: &str,
 ) -> Result<(), Denied> {
     let resource = Resource::Bucket(bucket);
     let decision = Decision::new(directory, principal, resource, directory.rules_of(resource));
     let facts = Facts { sent, headers, details: Details::default(), version: None };
-    let may = decision.may_bypass(bucket.name().as_str(), key, &facts);
+    let administer = action::AdministerRepository.name();
+    let may = decision.may_bypass(bucket.name().as_str(), key, &facts)
+        && decide(directory, principal, administer, (repository, None), facts).is_ok();
     if may { Ok(()) } else { Err(Denied::Repository) }
 }
 
@@ -103,7 +108,39 @@ impl Access {
         let mut hit = all.filter(|it| it.overlaps(bucket.name(), prefix));
         hit.try_for_each(|it| {
             let narrower = if prefix.len() > it.prefix.len() { prefix } else { &it.prefix };
-            bypass(&directory, &empty.principal, (&empty.sent, &()), bucket, narrower)
+            bypass(&directory, &empty.principal, (&empty.sent, &()), (bucket, it), narrower)
+        })
+    }
+
+    /// Whether a statement may keep a user from reading or deleting some object of this bucket. A
+    /// repository does both without asking about each key.
+    pub fn may_withhold(&self, principal: &Principal, bucket: &BucketRef) -> bool {
+        let (directory, resource) = (self.glance(), Resource::Bucket(bucket));
+        let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
+        !principal.is_account() && decision.may_deny(&[&WRITES[..], &["s3:GetObject"]].concat())
+    }
+
+    /// Whether everybody may read a repository in this bucket: any, or the one that has this key.
+    pub fn has_public_repository(&self, bucket: &BucketRef, key: Option<&str>) -> bool {
+        let directory = self.glance();
+        let mut all = directory.repositories.in_bucket(bucket.name()).iter();
+        all.any(|it| it.terms.is_public && key.is_none_or(|key| key.starts_with(&it.prefix)))
+    }
+
+    /// Lets somebody log out, whatever their policies say: the proof to delete a key of their own
+    /// user. The caller has to know that logging in has made it.
+    pub fn log_out(
+        &self,
+        (principal, sent): (&Principal, &Sent),
+        key: KeyOf,
+    ) -> Option<Authorized<action::DeleteAccessKey, KeyOf>> {
+        let is_own = key.user.is_some() && key.user == self.glance().name_of(principal);
+        let (principal, sent) = (principal.clone(), sent.clone());
+        is_own.then_some(Authorized {
+            action: action::DeleteAccessKey,
+            principal,
+            sent,
+            input: key,
         })
     }
 

@@ -74,9 +74,10 @@ impl<S: DocumentStore> People<S> {
         self.0.access.snapshot().name_of(principal)
     }
 
-    /// Whether the account has a user of exactly this name.
-    pub fn has_user(&self, account: AccountId, name: &UserName) -> bool {
-        self.0.access.snapshot().user_in(account, name).is_some()
+    /// The id of the account's user of exactly this name.
+    pub fn user_id(&self, account: AccountId, name: &str) -> Option<UserId> {
+        let name = UserName::parse(name).ok()?;
+        self.0.access.snapshot().user_in(account, &name).map(|user| user.id.clone())
     }
 
     /// The user of this name, or the holder of the key with this id, to find out what they may do.

@@ -114,14 +114,15 @@ fn check(
     }
     let Some(new) = new else { return Ok(()) };
     let others = || all.by_name.values().filter(|other| other.name != new.name);
-    if let Some(other) = others().find(|other| other.overlaps(&new.bucket, &new.prefix)) {
+    let own = others().filter(|other| other.owner == new.owner);
+    if let Some(other) = own.clone().find(|other| other.overlaps(&new.bucket, &new.prefix)) {
         return Err(RepositoryError::Overlaps(other.name.clone()));
     }
     let mut hosts = others().flat_map(|other| &other.terms.hosts);
     if let Some(host) = hosts.find(|host| new.terms.hosts.contains(host)) {
         return Err(RepositoryError::HostTaken(host.clone()));
     }
-    if others().filter(|other| other.owner == new.owner).count() >= REPOSITORIES_MAX {
+    if own.count() >= REPOSITORIES_MAX {
         return Err(RepositoryError::TooMany);
     }
     Ok(())

@@ -47,7 +47,8 @@ pub(super) fn shown<E: Endpoint>(
     let access = status.ok().map(|status| {
         let rules = api.access.bucket_rules(&status);
         let mut named = rules.shared_with();
-        let reach = match (named.is_empty(), rules.is_public()) {
+        let is_public = rules.is_public() || api.access.has_public_repository(status.input(), None);
+        let reach = match (named.is_empty(), is_public) {
             (_, true) => Reach::Public,
             (true, false) => Reach::Private,
             (false, false) => Reach::Shared,

@@ -34,7 +34,9 @@ impl Handled for ListReaders {
             );
             told.allowed.then(|| Reader { name: name_of(who), statement: told.decided.map(shown) })
         };
-        if let Some(everybody) = reads(&Principal::Anonymous) {
+        let is_published = api.access.has_public_repository(&bucket, Some(asked.what.key.as_str()));
+        let published = is_published.then_some(Reader { name: None, statement: None });
+        if let Some(everybody) = reads(&Principal::Anonymous).or(published) {
             return Ok(Reply::new(Readers {
                 readers: vec![everybody],
                 more: 0,

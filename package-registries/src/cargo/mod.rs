@@ -128,7 +128,11 @@ async fn yank(call: &Call<'_>, at: (&str, &str), reason: Option<&str>) -> Result
 
 async fn owners(call: &Call<'_>, package: &str) -> Result<Answer, Failure> {
     let record = call.asker.read(Some(package))?.package(package).await?;
-    let users = record.owners.iter().zip(1..).map(|(name, id)| json!({"id": id, "login": name}));
+    let users = record
+        .owner_names()
+        .into_iter()
+        .zip(1..)
+        .map(|(name, id)| json!({"id": id, "login": name}));
     Ok(service::json(StatusCode::OK, &json!({"users": users.collect::<Vec<_>>()})))
 }
 
@@ -145,7 +149,7 @@ async fn change_owners(
     let what = "the list of owners";
     let Named { users } = json::parse(&body.document(16 << 10, what).await?, what)?;
     let mut edit = writer.edit_existing(package).await?;
-    let mut owners = edit.record.owners.clone();
+    let mut owners = edit.record.owner_names();
     if call.method() == "PUT" {
         owners.extend(users);
     } else if let Some(stranger) = users.iter().find(|user| !owners.contains(user)) {
@@ -154,7 +158,7 @@ async fn change_owners(
         owners.retain(|owner| !users.contains(owner));
     }
     edit.set_owners(owners)?;
-    let all = edit.record.owners.join(", ");
+    let all = edit.record.owner_names().join(", ");
     let all = if all.is_empty() { "nobody: policies decide" } else { &all };
     edit.finish(&[("owners", all)]).await?;
     let message = format!("{package} is owned by {all}");

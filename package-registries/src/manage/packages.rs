@@ -67,6 +67,7 @@ impl Registries {
             return Err(no_package(name));
         }
         let more = more + keep_newest(&mut versions);
+        let owners = record.owner_names();
         let name = if record.name.is_empty() { package.clone() } else { record.name };
         let place = Place { repository: &asker.repository, origin };
         let statement = json!({
@@ -79,7 +80,7 @@ impl Registries {
             name,
             description: summary.description,
             readme: readme::html(&record.readme),
-            owners: record.owners,
+            owners,
             versions,
             more,
             policy: format!("{:#}", json!({"Version": "2012-10-17", "Statement": [statement]})),

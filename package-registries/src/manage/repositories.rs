@@ -35,6 +35,8 @@ pub struct NewRepository {
     pub bucket: Option<BucketName>,
     /// By default its name.
     pub prefix: Option<String>,
+    /// Whether to serve the packages that lie there already.
+    pub take_over: bool,
     /// What differs from the defaults.
     pub terms: NewTerms,
 }
@@ -92,7 +94,7 @@ impl Registries {
         caller: &Caller,
         new: NewRepository,
     ) -> Result<Arc<Repository>, Failure> {
-        let NewRepository { name, format, bucket, prefix, terms } = new;
+        let NewRepository { name, format, bucket, prefix, take_over, terms } = new;
         let owner = caller.principal.account().ok_or(Denied::Anonymous)?.id;
         let bucket = bucket.unwrap_or_else(|| BucketName::parse(BUCKET).expect("a valid name"));
         let prefix = check_prefix(prefix.as_deref().unwrap_or(name.as_str()))?;
@@ -110,8 +112,10 @@ impl Registries {
         let asker = Asker::new(&self.shared, Arc::clone(&repository), caller.sender());
         let create = asker.authorize(AdministerRepository, None)?;
         self.shared.people.check_new_repository(&create)?;
-        asker.claim_keys().await?;
-        mark(&asker.write(AdministerRepository, None)?).await?;
+        let bucket = asker.claim_keys().await?;
+        if mark(&asker.write(AdministerRepository, None)?).await? {
+            asker.admit_takeover(&bucket, take_over)?;
+        }
         self.shared.people.create_repository(create).await?;
         self.shared.names.forget(&repository);
         Ok(repository)
@@ -150,7 +154,7 @@ impl Registries {
                            --objects keep or --objects delete";
             return Err(Failure::new(Kind::Conflict, message));
         }
-        // In this order, a crash leaves objects without a repository, which a new one takes over.
+        // In this order, a crash leaves objects without a repository, which a new one can take over.
         self.shared.people.delete_repository(delete).await?;
         self.shared.names.forget(&asker.repository);
         if let Some(writer) = objects.filter(|_| with_objects != Some(false)) {
@@ -226,7 +230,7 @@ fn check_prefix(prefix: &str) -> Result<String, Failure> {
 impl Asker {
     /// Makes the bucket of a new repository if it is missing. A repository opens its keys, so whoever
     /// makes it has to be allowed to read and write them through S3.
-    async fn claim_keys(&self) -> Result<(), Failure> {
+    async fn claim_keys(&self) -> Result<BucketRef, Failure> {
         let (Repository { owner, bucket: name, prefix, .. }, store) =
             (&*self.repository, &self.shared.store);
         if let Err(BucketError::NotFound(_)) = store.bucket(name) {
@@ -246,17 +250,39 @@ impl Asker {
         let (bucket, condition) = (BucketRef::from(&bucket), ReadCondition::default());
         let marker = GetObject { bucket, key, version: None, range: None, part: None, condition };
         let _ = self.authorize_in_s3(action::GetObject, &marker)?;
-        self.authorize_in_s3(action::PutObject, &marker).map(drop)
+        let _ = self.authorize_in_s3(action::PutObject, &marker)?;
+        Ok(marker.bucket)
+    }
+
+    /// Whoever could write to the bucket may have put those packages there, and a policy may be
+    /// keeping them from the sender.
+    fn admit_takeover(&self, bucket: &BucketRef, is_wanted: bool) -> Result<(), Failure> {
+        let place = format!("{}/{} has packages", self.repository.bucket, self.repository.prefix);
+        if !is_wanted {
+            let advice = "choose another prefix, or, if you know where they are from, run `coffer \
+                          registry create` with --take-over";
+            return Err(Failure::new(Kind::Conflict, format!("{place}: {advice}")));
+        }
+        if self.shared.access.may_withhold(&self.principal, bucket) {
+            let why = "a policy denies access to some objects: use the key of the account";
+            return Err(Failure::new(Kind::Denied, format!("{place}, and {why}")));
+        }
+        Ok(())
     }
 }
 
-/// Marks the keys of a new repository, unless one of the same format has left them.
-async fn mark(writer: &Writer) -> Result<(), Failure> {
+/// Marks the keys of a new repository, unless one of the same format has left them. Returns whether
+/// that has left anything else.
+async fn mark(writer: &Writer) -> Result<bool, Failure> {
     let Repository { format, bucket, prefix, .. } = writer.repository();
     let what = match writer.json::<Marker>(MARKER).await? {
-        Some((found, _)) if found == Marker::of(*format) => return Ok(()),
+        Some((found, _)) if found == Marker::of(*format) => {
+            return Ok(writer.first("", 2).await?.len() > 1);
+        }
         Some((found, _)) => format!("the objects of a repository of the format {}", found.format),
-        None if writer.first("", 1).await?.is_empty() => return put_marker(writer).await,
+        None if writer.first("", 1).await?.is_empty() => {
+            return put_marker(writer).await.map(|()| false);
+        }
         None => "other objects".to_owned(),
     };
     Err(Failure::new(

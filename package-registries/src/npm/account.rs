@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use coffer_access::policy::WrittenPolicy;
-use coffer_access::{Headers, KeyTerms, ListKeys, NewKey, Principal, Secret, action};
-use coffer_types::{AccessKeyId, Timestamp, UserName};
+use coffer_access::{AccessKey, Headers, KeyTerms, ListKeys, NewKey, Principal, Secret, action};
+use coffer_types::{AccessKeyId, Timestamp};
 use hyper::{StatusCode, header};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -174,14 +174,13 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
     let repository = &asker.repository.name;
     let actions = ["coffer:ReadPackage", "coffer:PublishPackage", "coffer:DeletePackage"];
     let own = format!("arn:aws:iam::{}:user/{}", user.account.number(), user.name);
-    let keys = ["iam:ListAccessKeys", "iam:DeleteAccessKey"];
     let policy = json!({"Version": "2012-10-17", "Statement": [
         {
             "Effect": "Allow",
             "Action": actions[..if login.readonly { 1 } else { 3 }],
             "Resource": format!("arn:aws:coffer:::{repository}/*"),
         },
-        {"Effect": "Allow", "Action": keys[..if login.readonly { 1 } else { 2 }], "Resource": own},
+        {"Effect": "Allow", "Action": "iam:ListAccessKeys", "Resource": own},
     ]});
     let policy = WrittenPolicy::parse(&format!("{policy:#}")).expect("names need no escaping");
     let life = login.expires.map_or(TOKEN_LIFE, |days| Duration::from_hours(24 * u64::from(days)));
@@ -207,8 +206,7 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
 fn find_user(call: &Call<'_>, name: &str) -> Result<Answer, Failure> {
     let asker = known(call)?;
     asker.admit_publisher()?;
-    let is_user = |name| asker.shared.people.has_user(asker.repository.owner, &name);
-    if name != asker.name() && !UserName::parse(name).is_ok_and(is_user) {
+    if name != asker.name() && asker.shared.people.user_id(asker.repository.owner, name).is_none() {
         return Err(Failure::not_found(format!("this account has no user {}", quoted(name))));
     }
     Ok(service::json(StatusCode::OK, &json!({"name": name, "email": ""})))
@@ -222,9 +220,7 @@ fn tokens(asker: &Asker) -> Result<Value, Failure> {
     let list = shared.access.authorize(&asker.principal, from, action::ListAccessKeys, list)?;
     let own = shared.people.keys(&list).into_iter().filter(|it| it.user == user);
     let objects = own.map(|it| {
-        let writes = |policy: &Arc<WrittenPolicy>| policy.text().contains("PublishPackage");
-        let is_ours = it.key.terms.about.starts_with(ABOUT);
-        let readonly = is_ours && !it.key.terms.policy.as_ref().is_some_and(writes);
+        let readonly = is_token(&it.key) && !publishes(&it.key);
         let (id, created) = (it.key.id, iso(it.key.created, true));
         json!({"key": id, "token": id, "name": it.key.terms.about, "readonly": readonly, "created": created})
     });
@@ -232,18 +228,33 @@ fn tokens(asker: &Asker) -> Result<Value, Failure> {
     Ok(json!({"total": objects.len(), "objects": objects, "urls": {}}))
 }
 
+/// Whether logging in has made this key.
+fn is_token(key: &AccessKey) -> bool {
+    key.terms.about.starts_with(ABOUT)
+}
+
+fn publishes(token: &AccessKey) -> bool {
+    token.terms.policy.as_ref().is_some_and(|policy| policy.text().contains("PublishPackage"))
+}
+
 /// Deletes a key. Logging out deletes only one that logging in has made: any other has other uses.
+///
+/// A token needs no policy to end itself, nor, unless it only reads, the other tokens of its user.
 async fn revoke(call: &Call<'_>, token: &str, logs_out: bool) -> Result<Answer, Failure> {
     let (asker, id) = (known(call)?, token.split(':').next().unwrap_or_default());
     let (shared, account) = (&asker.shared, asker.principal.account().map(|it| it.id));
-    let is_ours = shared.access.key(id).is_some_and(|key| key.terms.about.starts_with(ABOUT));
+    let is_ours = shared.access.key(id).is_some_and(|key| is_token(&key));
     if is_ours || !logs_out {
         let id =
             AccessKeyId::parse(id).map_err(|_| Failure::not_found("there is no such token"))?;
         let key = shared.people.find_key(account.expect("the sender is known"), id);
+        let is_free = matches!(&asker.principal, Principal::Holder(own)
+            if is_ours && is_token(own) && (own.id == id || publishes(own)));
+        let own = shared.access.log_out((&asker.principal, &asker.sent), key.clone());
         let from = (&asker.sent, &asker.agent as &dyn Headers);
-        let delete =
-            shared.access.authorize(&asker.principal, from, action::DeleteAccessKey, key)?;
+        let by_policy =
+            || shared.access.authorize(&asker.principal, from, action::DeleteAccessKey, key);
+        let delete = own.filter(|_| is_free).map_or_else(by_policy, Ok)?;
         shared.people.delete_access_key(delete).await?;
     }
     Ok(ok(StatusCode::OK))

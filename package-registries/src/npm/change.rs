@@ -99,12 +99,17 @@ pub(super) async fn put(
     package: &str,
     revision: &str,
 ) -> Result<Answer, Failure> {
-    let writer = if call.asker.may(action::DeletePackage, Some(package)) {
+    let may_delete = call.asker.may(action::DeletePackage, Some(package));
+    if !may_delete {
+        call.asker.authorize(action::PublishPackage, Some(package))?;
+    }
+    let text = body.document(coffer_front::budget::DOCUMENT_MAX, "the document").await?;
+    // The audit names this action. A change of owners comes without versions.
+    let writer = if may_delete && json::parse::<Edited>(&text, "the document")?.versions.is_some() {
         call.asker.write(action::DeletePackage, Some(package))?
     } else {
         call.asker.write(action::PublishPackage, Some(package))?
     };
-    let text = body.document(coffer_front::budget::DOCUMENT_MAX, "the document").await?;
     edit(call, &writer, package, (&text, Some(revision))).await
 }
 
@@ -124,9 +129,9 @@ pub(super) async fn edit(
         deprecate(&mut edit, versions, &mut told)?;
     }
     let owners = maintainers.map(|all| all.into_iter().map(|it| it.name).collect::<Vec<_>>());
-    if let Some(owners) = owners.filter(|owners| *owners != edit.record.owners) {
+    if let Some(owners) = owners.filter(|owners| *owners != edit.record.owner_names()) {
         edit.set_owners(owners)?;
-        told.push(("owners", format!("[{}]", edit.record.owners.join(", "))));
+        told.push(("owners", format!("[{}]", edit.record.owner_names().join(", "))));
     }
     let live = edit.record.versions.iter().map(|it| it.version.clone());
     let is_gone = |it: &String| {

@@ -104,7 +104,7 @@ pub(super) fn full(record: &Record) -> Rendering {
     for version in &record.versions {
         out.field(&version.version, &iso(version.published, true));
     }
-    let owners = record.owners.iter().map(|name| json!({"name": name, "email": ""}));
+    let owners = record.owners.iter().map(|it| json!({"name": it.name, "email": ""}));
     out.text("}").field("maintainers", &owners.collect::<Vec<_>>()).field("readme", &record.readme);
     for (name, value) in &record.extra {
         out.name(name).text(value.get());

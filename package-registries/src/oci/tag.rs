@@ -62,7 +62,7 @@ impl Image<'_> {
         let (mut history, seen) = History::read(writer, self, tag).await?;
         let is_new = history.current() != Some(&digest);
         if let Some(old) = history.current().filter(|_| is_new) {
-            if !writer.repository().terms.may_replace {
+            if !writer.may_replace() {
                 let message = format!(
                     "the tag {tag} of {} exists already, and this repository lets no tag move: push \
                      a new one",

@@ -3,14 +3,13 @@
 
 use coffer_access::action;
 use coffer_storage_engine::object::ETag;
-use coffer_types::UserName;
 use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit};
 
-use super::record::{LAYOUT, RECORDS, Record, Version, no_package, no_version};
+use super::record::{LAYOUT, Owner, RECORDS, Record, Version, no_package, no_version};
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{Format, Rendering};
 use crate::json::{self, MARK};
-use crate::store::{Commit, Expect, Stored, Summary, WHOLE_MAX, Writer};
+use crate::store::{Asker, Commit, Expect, Stored, Summary, WHOLE_MAX, Writer};
 use crate::text::cut;
 
 /// The most owners of a package, and the most bytes of a reason to yank.
@@ -35,10 +34,10 @@ impl Writer {
         let (record, tag) = self.record(package).await?.unzip();
         let record = record.unwrap_or_default();
         if let Some(asker) = self.asker.as_ref().filter(|_| !record.owners.is_empty())
-            && !record.owners.contains(&asker.name())
+            && !record.owners.iter().any(|owner| owner.user.as_ref() == asker.user_id())
             && !asker.may(action::AdministerRepository, None)
         {
-            let owners = record.owners.join(", ");
+            let owners = record.owner_names().join(", ");
             let message = format!("only its owners may change {package}: ask one of {owners}");
             return Err(Failure::new(Kind::Denied, message));
         }
@@ -86,26 +85,28 @@ impl<'w> Edit<'w> {
 
     /// Replaces the owners. Whoever names the first ones is among them, so as not to lock themselves
     /// out.
-    pub(crate) fn set_owners(&mut self, mut owners: Vec<String>) -> Result<(), Failure> {
+    pub(crate) fn set_owners(&mut self, mut names: Vec<String>) -> Result<(), Failure> {
         let (writer, old) = (self.writer(), &self.record.owners);
         let (own, account) = (writer.author(), writer.repository().owner);
-        let is_user = |name: &str| {
-            UserName::parse(name).is_ok_and(|name| writer.shared.people.has_user(account, &name))
-        };
-        if let Some(name) =
-            owners.iter().find(|it| **it != own && !old.contains(it) && !is_user(it))
-        {
-            return Err(Failure::not_found(format!("this account has no user {}", quoted(name))));
+        if old.is_empty() && !names.is_empty() {
+            names.push(own.clone());
         }
-        if old.is_empty() && !owners.is_empty() {
-            owners.push(own);
-        }
-        owners.sort_unstable();
-        owners.dedup();
-        if owners.len() > OWNERS_MAX {
+        names.sort_unstable();
+        names.dedup();
+        if names.len() > OWNERS_MAX {
             return Err(Failure::invalid(format!("a package has at most {OWNERS_MAX} owners")));
         }
-        self.record.owners = owners;
+        let owner = |name: String| {
+            let user = match old.iter().find(|owner| owner.name == name) {
+                Some(owner) => owner.user.clone(),
+                None if name == own => writer.asker.as_ref().and_then(Asker::user_id).cloned(),
+                None => Some(writer.shared.people.user_id(account, &name).ok_or_else(|| {
+                    Failure::not_found(format!("this account has no user {}", quoted(&name)))
+                })?),
+            };
+            Ok(Owner { name, user })
+        };
+        self.record.owners = names.into_iter().map(owner).collect::<Result<_, Failure>>()?;
         Ok(())
     }
 
@@ -116,7 +117,7 @@ impl<'w> Edit<'w> {
         record.layout = LAYOUT;
         // Without an entry of the audit, nothing has changed that a client would notice.
         if !told.is_empty() {
-            (record.revision, record.changed) = (record.revision + 1, now);
+            (record.revision, record.changed) = (record.revision.wrapping_add(1), now);
         }
         let (tag, size) = seen.unzip();
         let (path, expect) = ([RECORDS, &package].concat(), Expect::seen(tag));

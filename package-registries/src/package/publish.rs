@@ -68,7 +68,7 @@ impl Edit<'_> {
         let same_path = old.and_then(|it| it.files.iter().find(|file| file.path == artifact.path));
         let published = match same_path {
             Some(old) if old.sha256 == artifact.digest.hex => Published::Same,
-            Some(_) if writer.repository().terms.may_replace => Published::Replaced,
+            Some(_) if writer.may_replace() => Published::Replaced,
             Some(old) => return Err(exists(&name, &version, old.name())),
             None if old.is_some_and(|it| it.files.len() + files.len() > FILES_MAX) => {
                 return Err(Failure::invalid(format!("a version has at most {FILES_MAX} files")));

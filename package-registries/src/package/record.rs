@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use coffer_storage_engine::object::ETag;
-use coffer_types::Timestamp;
+use coffer_types::{Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -28,7 +28,7 @@ pub(crate) struct Record {
     /// That of the last version that was published with one.
     pub(crate) readme: String,
     /// Who alone may change it, if anybody is named.
-    pub(crate) owners: Vec<String>,
+    pub(crate) owners: Vec<Owner>,
     /// Names for versions.
     pub(crate) tags: BTreeMap<String, String>,
     /// What a client has said about the package that means nothing here.
@@ -37,6 +37,14 @@ pub(crate) struct Record {
     pub(crate) versions: Vec<Version>,
     /// In the order in which they were deleted.
     pub(crate) deleted: Vec<Deleted>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Owner {
+    /// As it was when they became one. Somebody else may have it by now.
+    pub(crate) name: String,
+    /// `None` for the account itself.
+    pub(crate) user: Option<UserId>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -78,6 +86,10 @@ pub(crate) struct Deleted {
 }
 
 impl Record {
+    pub(crate) fn owner_names(&self) -> Vec<String> {
+        self.owners.iter().map(|owner| owner.name.clone()).collect()
+    }
+
     pub(crate) fn version(&self, version: &str) -> Option<&Version> {
         self.versions.iter().find(|it| it.version == version)
     }
@@ -140,7 +152,7 @@ mod tests {
     fn golden_bytes() {
         let version = r#"{"version":"1.0.0","published":5,"by":"anna","yanked":"","details":{"a":1},"files":[{"path":"p","size":2,"sha256":"00","published":5}]}"#;
         let golden = format!(
-            r#"{{"layout":1,"revision":3,"changed":7,"name":"N","description":"d","readme":"r","owners":["anna"],"tags":{{"latest":"1.0.0"}},"extra":{{"x":[]}},"versions":[{version}],"deleted":[{{"id":"i","until":9,"tags":[],"version":{version}}}]}}"#
+            r#"{{"layout":1,"revision":3,"changed":7,"name":"N","description":"d","readme":"r","owners":[{{"name":"anna","user":"CU0123456789ABCDEFGH"}},{{"name":"root","user":null}}],"tags":{{"latest":"1.0.0"}},"extra":{{"x":[]}},"versions":[{version}],"deleted":[{{"id":"i","until":9,"tags":[],"version":{version}}}]}}"#
         );
         let record: Record = serde_json::from_str(&golden).expect("read");
         assert_eq!(serde_json::to_string(&record).expect("written"), golden);

@@ -263,7 +263,7 @@ async fn publish(received: Received) -> Result<(), Failure> {
     let known = known.find(|it| Version::from_str(it).is_ok_and(|it| it == file.version));
     let version = known.cloned().unwrap_or_else(|| file.version.to_string());
     let others = edit.record.version(&version).into_iter().flat_map(|it| &it.files);
-    let mut others = others.filter(|it| it.path != path && !writer.repository().terms.may_replace);
+    let mut others = others.filter(|it| it.path != path && !writer.may_replace());
     if let Some(other) = others.find(|it| use_of(it.name()) == use_of(&file.text)) {
         return Err(exists(name, &version, other.name()));
     }

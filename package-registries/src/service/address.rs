@@ -90,6 +90,10 @@ impl Mount {
             name == "localhost" || name.parse().is_ok_and(|it: IpAddr| it.is_loopback());
         let is_known = is_loopback || self.has_own_host || config.names.contains(&name);
         match (config.names.first(), &config.url, asked.port()) {
+            // Behind a proxy that is not trusted, only the setting knows of TLS.
+            (_, Some(url), _) if url.strip_prefix("https://") == Some(asked.as_str()) => {
+                url.clone()
+            }
             (Some(first), _, Some(port)) if !is_known => format!("{scheme}://{first}:{port}"),
             (Some(first), _, None) if !is_known => format!("{scheme}://{first}"),
             (None, Some(url), _) if !is_known => url.clone(),

@@ -51,6 +51,7 @@ pub(crate) fn identify(
     let has_pass = takes_pass && scheme.eq_ignore_ascii_case("bearer") && !rest.contains(':');
     let mut body_sha256 = None;
     let key = if scheme.eq_ignore_ascii_case("basic") {
+        refuse_forms(head)?;
         let decoded = base64_simd::STANDARD.decode_to_vec(rest).unwrap_or_default();
         let text = String::from_utf8(decoded).unwrap_or_default();
         let password = text.split_once(':').map_or("", |(_, password)| password);
@@ -74,6 +75,16 @@ pub(crate) fn identify(
         Failure::new(Kind::Unauthenticated, message)
     })?;
     Ok(Credentials { principal, has_pass, body_sha256 })
+}
+
+/// A browser that was once given a key sends it along with every form, also that of a foreign page.
+/// It names the origin of each; no package tool does.
+fn refuse_forms(head: &Parts) -> Result<(), Failure> {
+    if head.headers.contains_key(header::ORIGIN) && !head.method.is_safe() {
+        let message = "a page in a browser cannot change packages: use the package tool";
+        return Err(Failure::new(Kind::Denied, message));
+    }
+    Ok(())
 }
 
 /// The id of the key; as an error, the one that was claimed.

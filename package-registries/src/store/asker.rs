@@ -8,6 +8,7 @@ use coffer_access::{
     Agent, Authorized, Denied, Headers, PackageOf, Principal, Repository, RepositoryWriter, Sent,
     Subject,
 };
+use coffer_types::UserId;
 
 use super::Reader;
 use crate::failure::Failure;
@@ -57,6 +58,15 @@ impl Asker {
         let user = self.shared.people.own_name(&self.principal).map(String::from);
         let account = || self.principal.account().map(|account| account.name.to_string());
         user.or_else(account).unwrap_or_default()
+    }
+
+    /// The user who asks, or whose key does; `None` for a key of the account.
+    pub(crate) fn user_id(&self) -> Option<&UserId> {
+        match &self.principal {
+            Principal::Holder(key) => key.user.as_ref(),
+            Principal::User(user) => Some(&user.id),
+            Principal::Anonymous => None,
+        }
     }
 
     fn of(&self, package: Option<&str>) -> PackageOf {
@@ -155,6 +165,12 @@ impl Writer {
 
     pub(crate) fn repository(&self) -> &Repository {
         self.objects.repository()
+    }
+
+    /// Whether versions may be replaced. That may have been forbidden while a body arrived.
+    pub(crate) fn may_replace(&self) -> bool {
+        let now = self.shared.access.repository(self.repository().name.as_str());
+        now.is_some_and(|it| it.terms.may_replace)
     }
 
     /// Who is recorded as the author of a change.

@@ -7,6 +7,7 @@ import unittest
 import archives
 from archives import pattern, sha256, wheel_files, wheel_name, zipped
 from formats import Pypi
+from store import Key
 from walk import Walk
 
 NAME = "our-greeter"
@@ -77,6 +78,11 @@ class WithPip(Python):
         self.assertEqual(sha256(self.through_s3(self.repository.key(NAME, "1.10"))), sha256(wheel))
         said = self.user("pip").sh(f"pip install --dry-run --report report.json {NAME}")
         self.assertIn(f"{wheel_name(NAME, '1.10')}.metadata", said)
+
+    def test_a_secret_with_a_slash_stays_in_its_place(self):
+        person = self.person(Key("KEY", "a/b@c+d")).paste(Pypi(self.store), "pip")
+        url = person.environment["PIP_EXTRA_INDEX_URL"]
+        self.assertIn(f"//KEY:a%2Fb%40c%2Bd@{self.store.host}/", url)
 
 
 class WithUv(Python):

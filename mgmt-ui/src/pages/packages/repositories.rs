@@ -72,6 +72,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
             format: PackageFormat::ALL[format.get_untracked()],
             bucket: None,
             prefix: None,
+            take_over: false,
             terms: ChangeRepository { public: Some(public.get_untracked()), ..Default::default() },
         };
         let answer = async move { api::call(&(), &create).await };

@@ -38,6 +38,9 @@ enum Command {
         /// What their keys begin with [default: NAME/]
         #[arg(long)]
         prefix: Option<String>,
+        /// Serve the packages that lie there already: left by a deleted repository, or restored
+        #[arg(long)]
+        take_over: bool,
         #[command(flatten)]
         terms: Terms,
     },
@@ -167,8 +170,8 @@ impl RegistryArgs {
     /// Carries the command out.
     pub(crate) fn run(&self) -> Result<(), Failure> {
         match &self.command {
-            Command::Create { name, format, bucket, prefix, terms } => {
-                self.create((name, *format), (bucket.clone(), prefix.clone()), terms)
+            Command::Create { name, format, bucket, prefix, take_over, terms } => {
+                self.create((name, *format), (bucket.clone(), prefix.clone(), *take_over), terms)
             }
             Command::List => self.list(),
             Command::Show { name, client } => self.show(name, client.as_deref()),

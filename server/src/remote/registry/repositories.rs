@@ -35,11 +35,11 @@ impl RegistryArgs {
     pub(super) fn create(
         &self,
         (name, format): (&RepositoryName, PackageFormat),
-        (bucket, prefix): (Option<BucketName>, Option<String>),
+        (bucket, prefix, take_over): (Option<BucketName>, Option<String>, bool),
         terms: &Terms,
     ) -> Result<(), Failure> {
-        let create =
-            CreateRepository { name: name.clone(), format, bucket, prefix, terms: terms.change() };
+        let (name, terms) = (name.clone(), terms.change());
+        let create = CreateRepository { name, format, bucket, prefix, take_over, terms };
         let made = self.call(&(), &create)?;
         self.print(&made, || with_setup(&made))
     }
