@@ -25,7 +25,7 @@ const PACKAGE: &str = "coffer-mgmt-ui";
 const FLAGS: &str = "--cfg erase_components";
 
 /// The module as sent, in bytes. Larger ones take too long on a slow line.
-const MODULE_MAX: usize = 352_000;
+const MODULE_MAX: usize = 350_000;
 /// Everything that a first visit loads, in bytes.
 const VISIT_MAX: usize = 550_000;
 

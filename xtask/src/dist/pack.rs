@@ -5,6 +5,9 @@ use std::io::Write;
 
 use anyhow::{Context, Result};
 use brotli::enc::BrotliEncoderParams;
+use brotli::enc::backward_references::BrotliEncoderMode::{
+    BROTLI_FORCE_MSB_PRIOR, BROTLI_MODE_GENERIC,
+};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
@@ -59,7 +62,10 @@ impl Packed {
 }
 
 fn brotli(mut content: &[u8]) -> Result<Vec<u8>> {
+    // The encoder takes the module for text, which makes it 1.4 % larger.
+    let is_module = content.starts_with(b"\0asm");
     let best = BrotliEncoderParams {
+        mode: if is_module { BROTLI_FORCE_MSB_PRIOR } else { BROTLI_MODE_GENERIC },
         quality: 11,
         lgwin: 24,
         size_hint: content.len(),
