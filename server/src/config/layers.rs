@@ -58,10 +58,23 @@ pub(crate) struct Entry {
     pub(crate) origin: Origin,
 }
 
+impl Entry {
+    /// The texts as paths; those that a file names are relative to that file.
+    fn paths(&self) -> Vec<PathBuf> {
+        let folder = match &self.origin {
+            Origin::File(path, _) => path.parent().unwrap_or(Path::new("")),
+            Origin::Default | Origin::Variable(_) | Origin::Flag(_) => Path::new(""),
+        };
+        self.texts.iter().filter(|t| !t.is_empty()).map(|text| folder.join(text)).collect()
+    }
+}
+
 /// The value in effect for each key.
 #[derive(Debug, Default)]
 pub(crate) struct Layers {
     entries: BTreeMap<&'static str, Entry>,
+    /// Values that a later layer has replaced, with their keys.
+    overridden: Vec<(&'static str, Entry)>,
     problems: Vec<Problem>,
 }
 
@@ -69,7 +82,8 @@ impl Layers {
     /// Sets a key, and replaces the value of an earlier layer.
     pub(crate) fn set(&mut self, setting: &'static Setting, texts: Vec<String>, origin: Origin) {
         debug_assert!(setting.list || texts.len() == 1, "{} takes one value", setting.key);
-        self.entries.insert(setting.key, Entry { texts, origin });
+        let replaced = self.entries.insert(setting.key, Entry { texts, origin });
+        self.overridden.extend(replaced.map(|entry| (setting.key, entry)));
     }
 
     /// What was written for a key; `None` if it was not set.
@@ -138,14 +152,13 @@ impl Layers {
 
     /// Paths; those that a file names are relative to that file.
     pub(crate) fn paths(&self, key: &str) -> Vec<PathBuf> {
-        let Some(entry) = self.written(key) else {
-            return Vec::new();
-        };
-        let folder = match &entry.origin {
-            Origin::File(path, _) => path.parent().unwrap_or(Path::new("")),
-            Origin::Default | Origin::Variable(_) | Origin::Flag(_) => Path::new(""),
-        };
-        entry.texts.iter().filter(|t| !t.is_empty()).map(|text| folder.join(text)).collect()
+        self.written(key).map(Entry::paths).unwrap_or_default()
+    }
+
+    /// The paths of a key in the layers that lost against a later one.
+    pub(crate) fn overridden_paths(&self, key: &str) -> Vec<PathBuf> {
+        let entries = self.overridden.iter().filter(|(of, _)| *of == key);
+        entries.flat_map(|(_, entry)| entry.paths()).collect()
     }
 
     /// All that is wrong so far, in the order it was found.

@@ -73,6 +73,10 @@ impl ListenerLimits {
 pub(crate) struct Settings {
     /// Folders of the drives.
     pub(crate) drives: Vec<PathBuf>,
+    /// Drives from the file or the variable that a higher layer has replaced.
+    pub(crate) overridden_drives: Vec<PathBuf>,
+    /// Whether a start with only empty directories creates a new store.
+    pub(crate) create_store: bool,
     /// Start even if acknowledged commands were lost to rot.
     pub(crate) accept_loss: bool,
     /// How several drives protect each other.

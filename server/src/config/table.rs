@@ -34,6 +34,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
         .about("The access key of the root account, if the store is not to make one"),
     one("store_key_file", Some("--store-key-file"), "")
         .about("The key that seals secrets, if it is not on the drive"),
+    one("create_store", None, "true").about("Create a new store if all directories are empty"),
     one("accept_loss", Some("--accept-loss"), "false")
         .about("Start although acknowledged writes were lost"),
     one("accept_degraded", Some("--accept-degraded"), "false")
@@ -61,6 +62,8 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("backup.schedule", None, "").about("When backups are made: at 02:30 UTC, or every 6 h"),
     one("backup.keep", None, "30").about("How many backups a target keeps"),
     one("backup.hold_max", None, "10 GiB").about("Deleted bytes kept for a running backup"),
+    one("backup.s3_key_file", None, "").about("File with the key for s3://, read for each request"),
+    one("backup.s3_retry", None, "10 min").about("How long a request to s3:// is retried"),
     one("scrub.every", None, "30 d").about("How often all that is stored is read, or never"),
     many("packages.names", None).about("Host names that URLs in answers of registries may have"),
     one("packages.keep_deleted", None, "7 d").about("How long a deleted version can be restored"),

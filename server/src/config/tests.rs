@@ -91,6 +91,16 @@ fn later_layers_win() {
 }
 
 #[test]
+fn drives_that_a_later_layer_replaces_are_reported() {
+    let case = Case::new("drives = [\"a\"]\ncreate_store = false\n");
+    let settings = case.load(&[], &[]).expect("valid").settings;
+    assert!(settings.overridden_drives.is_empty() && !settings.create_store);
+    let loaded = case.load(&[("COFFER_DRIVES", "/b,/c")], &[("drives", "/d")]).expect("valid");
+    let expected = [case.folder.path().join("a"), "/b".into(), "/c".into()];
+    assert_eq!(loaded.settings.overridden_drives, expected);
+}
+
+#[test]
 fn an_empty_variable_switches_a_value_off() {
     let case = Case::new("[s3]\nregion = \"eu-1\"\n");
     let loaded = case.load(&[("COFFER_S3_REGION", "")], &[]).expect("right");

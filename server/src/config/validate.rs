@@ -43,6 +43,8 @@ pub(super) fn settings(
     let management_url = layers.optional("management.url", value::url);
     let settings = Settings {
         drives: layers.paths("drives"),
+        overridden_drives: layers.overridden_paths("drives"),
+        create_store: layers.value("create_store", value::switch),
         accept_loss: layers.value("accept_loss", value::switch),
         protection: protection(&mut layers),
         segment_size: layers.optional("segment_size", segment_size),
