@@ -13,8 +13,10 @@ mod name;
 mod nearest;
 mod network;
 pub mod package;
+pub mod quantity;
 mod rand;
 pub mod telemetry;
+pub mod text_file;
 mod user;
 
 pub use access_key::{AccessKeyId, InvalidAccessKeyId};
