@@ -6,6 +6,9 @@
 mod decision;
 mod entries;
 mod explain;
+mod facts;
+mod headers;
+mod missing;
 mod repositories;
 
 use std::sync::Arc;
@@ -13,8 +16,13 @@ use std::sync::Arc;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::engine::Asker;
 
-use self::decision::{Decision, Facts};
+use self::decision::Decision;
 pub use self::explain::{Decided, Explanation, Place};
+pub(crate) use self::facts::Deployment;
+use self::facts::Facts;
+pub use self::headers::{
+    Agent, ApiHeaders, AuthType, Headers, ListingParameters, Signature, UNSIGNED_PAYLOAD,
+};
 use crate::action::{Action, BucketSetting, ChangePassword};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
@@ -85,6 +93,8 @@ pub struct Authorized<A, T> {
     action: A,
     principal: Principal,
     sent: Sent,
+    /// Boxed, because most requests have none and this value is moved often.
+    headers: Option<Box<ApiHeaders>>,
     input: T,
 }
 
@@ -118,28 +128,13 @@ impl<A: Action, T> Authorized<A, T> {
     pub(crate) fn sent(&self) -> &Sent {
         &self.sent
     }
-}
 
-/// What the headers of a request say, for conditions of policies. A protocol crate implements it.
-pub trait Headers: Sync {
-    /// The value of a header, by its name in lower case.
-    fn header(&self, name: &str) -> Option<&str>;
-}
-
-/// A request without headers that anybody may ask for.
-impl Headers for () {
-    fn header(&self, _name: &str) -> Option<&str> {
-        None
-    }
-}
-
-/// The `User-Agent` of a request that is not one of S3: its only header that policies may ask for.
-#[derive(Clone, Debug)]
-pub struct Agent<T>(pub T);
-
-impl<T: AsRef<str> + Sync> Headers for Agent<T> {
-    fn header(&self, name: &str) -> Option<&str> {
-        Some(self.0.as_ref()).filter(|agent| name == "user-agent" && !agent.is_empty())
+    /// The headers of a management API request, for further decisions about it.
+    pub(crate) fn headers(&self) -> &dyn Headers {
+        match &self.headers {
+            Some(headers) => &**headers,
+            None => &(),
+        }
     }
 }
 
@@ -159,7 +154,8 @@ impl Access {
             self.count_refusal(principal, from.0, name_on(action, resource), resource, denied);
             return Err(denied);
         }
-        Ok(Authorized { action, principal: principal.clone(), sent: from.0.clone(), input })
+        let (sent, headers) = (from.0.clone(), from.1.retain().map(Box::new));
+        Ok(Authorized { action, principal: principal.clone(), sent, headers, input })
     }
 
     /// The same for what an answer has only for some. Nobody asked for it, so nothing is counted.
@@ -171,7 +167,8 @@ impl Access {
         input: T,
     ) -> Result<Authorized<A, T>, Denied> {
         self.decide_on(principal, from, action, &input)?;
-        Ok(Authorized { action, principal: principal.clone(), sent: from.0.clone(), input })
+        let (sent, headers) = (from.0.clone(), from.1.retain().map(Box::new));
+        Ok(Authorized { action, principal: principal.clone(), sent, headers, input })
     }
 
     fn decide_on<A: Action, T: Subject<Of = A::Of>>(
@@ -182,7 +179,8 @@ impl Access {
         input: &T,
     ) -> Result<(), Denied> {
         let resource = input.resource();
-        let facts = Facts { sent, headers, details: input.details(), version: None };
+        let details = facts::as_sent(input.details(), headers);
+        let facts = Facts { sent, headers, details, version: None };
         self.decide(principal, name_on(action, resource), resource, facts)
     }
 

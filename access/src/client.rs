@@ -14,12 +14,27 @@ pub struct Client {
     pub port: Option<u16>,
     /// Whether it speaks TLS, with this server or with the first proxy.
     pub tls: bool,
+    /// The version of TLS, if it is connected directly. Proxies do not report it.
+    pub tls_version: Option<TlsVersion>,
+}
+
+/// A version of TLS that this server accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TlsVersion {
+    /// TLS 1.2.
+    V1_2,
+    /// TLS 1.3.
+    V1_3,
 }
 
 impl Client {
     /// An unknown client, with an address that no client can have.
-    pub const UNKNOWN: Self =
-        Self { address: IpAddr::V4(Ipv4Addr::UNSPECIFIED), port: None, tls: false };
+    pub const UNKNOWN: Self = Self {
+        address: IpAddr::V4(Ipv4Addr::UNSPECIFIED),
+        port: None,
+        tls: false,
+        tls_version: None,
+    };
 
     /// The scheme of the URLs through which it reaches this store.
     pub fn scheme(&self) -> &'static str {

@@ -16,6 +16,7 @@ use coffer_types::{
 };
 
 use crate::account::{AccessKey, Account, KeyOrigin};
+use crate::authorize::Deployment;
 use crate::documents::DocumentStore;
 use crate::grant::{self, Grant};
 use crate::people::{Group, NamedPolicy, Session, UnusedLink, User, Who};
@@ -27,7 +28,7 @@ use crate::repository::{Repositories, Repository};
 use crate::resource::Resource;
 use crate::rules::{AllRules, BucketRules};
 use crate::tally::Tally;
-use crate::{AccessError, Principal};
+use crate::{AccessError, Principal, policy_warnings};
 
 /// All accounts, and who gets in. Shared by all protocol crates.
 #[derive(Debug)]
@@ -55,13 +56,17 @@ pub(crate) struct Directory {
     pub(crate) links: Arc<BTreeMap<SessionId, UnusedLink>>,
     pub(crate) rules: Arc<AllRules>,
     pub(crate) repositories: Arc<Repositories>,
+    /// Not stored: it comes from the settings.
+    pub(crate) deployment: Arc<Deployment>,
     open: Arc<BTreeSet<AccountId>>,
 }
 
 impl Access {
-    /// Reads everything.
+    /// Reads everything, and logs the warnings of stored policies.
     pub fn load(store: &impl DocumentStore) -> Result<Self, AccessError> {
-        let directory = ArcSwap::from_pointee(Directory::read(store)?);
+        let directory = Directory::read(store)?;
+        policy_warnings::log_all(&directory);
+        let directory = ArcSwap::from_pointee(directory);
         Ok(Self { directory, today: AtomicU32::default(), tally: Tally::default() })
     }
 
@@ -73,7 +78,8 @@ impl Access {
 
     /// Reads everything again. Only a start does so: later, each change replaces what it changed.
     pub(crate) fn reload(&self, store: &impl DocumentStore) -> Result<(), AccessError> {
-        self.directory.store(Arc::new(Directory::read(store)?));
+        let deployment = Arc::clone(&self.glance().deployment);
+        self.directory.store(Arc::new(Directory { deployment, ..Directory::read(store)? }));
         Ok(())
     }
 
@@ -207,6 +213,7 @@ impl Directory {
             links: Arc::new(links),
             rules: Arc::new(rules),
             repositories: Arc::new(repositories),
+            deployment: Arc::default(),
             open: Arc::new(open),
         };
         directory.grant();

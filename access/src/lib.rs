@@ -31,6 +31,7 @@ mod lost_key;
 mod pace;
 mod people;
 pub mod policy;
+mod policy_warnings;
 mod principal;
 mod record;
 mod repository;
@@ -42,9 +43,12 @@ mod tally;
 
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
 pub use audit::{Audit, AuditFilter, ListedEntry};
-pub use authorize::{Agent, Authorized, Decided, Denied, Explanation, Headers, Place};
+pub use authorize::{
+    Agent, ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers,
+    ListingParameters, Place, Signature, UNSIGNED_PAYLOAD,
+};
 pub use backups::{BackupBook, LastBackup, Remote};
-pub use client::{Client, Sent};
+pub use client::{Client, Sent, TlsVersion};
 pub use credentials::{Credentials, RefusedCredentials};
 pub use directory::Access;
 pub use documents::DocumentStore;

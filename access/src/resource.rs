@@ -7,12 +7,12 @@ use coffer_storage_engine::bucket::{BucketRef, CreateBucket, ListBuckets};
 use coffer_storage_engine::multipart::{
     BeginUpload, CompleteUpload, CopyPart, ListParts, ListUploads, PutPart, UploadRef,
 };
-use coffer_storage_engine::object::VersionId;
 use coffer_storage_engine::object::copy::{CopySource, CopyTarget};
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListObjects, ListVersions};
 use coffer_storage_engine::object::put::PutObject;
+use coffer_storage_engine::object::{VersionId, WriteCondition};
 use coffer_types::{AccountId, BucketName, GroupName, ObjectKey, PolicyName, UserName};
 
 use crate::action::{Bucket, Object, Package, Service};
@@ -141,6 +141,10 @@ pub struct Details<'a> {
     pub max_keys: Option<f64>,
     /// Where a new bucket shall be.
     pub location: Option<&'a str>,
+    /// For a write: whether it creates an object, rather than starting an upload or adding a part.
+    pub creates_object: Option<bool>,
+    /// The precondition of a write or a delete.
+    pub condition: Option<&'a WriteCondition>,
 }
 
 /// The input of a call, which names the resource that the call applies to.
@@ -173,7 +177,17 @@ impl<T: Subject> Subject for &T {
 fn listing<'a>(prefix: &'a str, delimiter: &'a str, limit: usize) -> Details<'a> {
     let max_keys = u32::try_from(limit).ok().map(f64::from);
     let delimiter = Some(delimiter).filter(|delimiter| !delimiter.is_empty());
-    Details { prefix: Some(prefix), delimiter, max_keys, location: None }
+    Details { prefix: Some(prefix), delimiter, max_keys, ..Details::default() }
+}
+
+/// The details of a write that creates an object.
+fn creation(condition: &WriteCondition) -> Details<'_> {
+    Details { creates_object: Some(true), condition: Some(condition), ..Details::default() }
+}
+
+/// The details of a write that starts a multipart upload or adds a part.
+fn upload_step() -> Details<'static> {
+    Details { creates_object: Some(false), ..Details::default() }
 }
 
 /// Objects of a bucket whose keys are not known yet. With this input, the decision is whether an
@@ -194,6 +208,7 @@ macro_rules! subjects {
             }
 
             $(fn details(&self) -> Details<'_> {
+                #[allow(unused_variables)] // some details are the same for every input
                 let $it = self;
                 $details
             })?
@@ -228,13 +243,17 @@ subjects! {
     ObjectsOf(Object) |objects| Resource::ObjectsOf(&objects.0);
     GetObject(Object) |get| Resource::Object(&get.bucket, &get.key, get.version);
     CopySource(Object) |copy| Resource::Object(&copy.bucket, &copy.key, copy.version);
-    DeleteObject(Object) |delete| Resource::Object(&delete.bucket, &delete.key, delete.version);
-    PutObject(Object) |put| Resource::Object(&put.bucket, &put.key, None);
-    CopyTarget(Object) |copy| Resource::Object(&copy.bucket, &copy.key, None);
-    BeginUpload(Object) |begin| Resource::Object(&begin.bucket, &begin.key, None);
+    DeleteObject(Object) |delete| Resource::Object(&delete.bucket, &delete.key, delete.version),
+        Details { condition: Some(&delete.condition), ..Details::default() };
+    PutObject(Object) |put| Resource::Object(&put.bucket, &put.key, None),
+        creation(&put.condition);
+    CopyTarget(Object) |copy| Resource::Object(&copy.bucket, &copy.key, None),
+        creation(&copy.condition);
+    BeginUpload(Object) |begin| Resource::Object(&begin.bucket, &begin.key, None), upload_step();
     UploadRef(Object) |upload| Resource::Object(&upload.bucket, &upload.key, None);
-    PutPart(Object) |put| put.upload.resource();
-    CopyPart(Object) |copy| copy.upload.resource();
-    CompleteUpload(Object) |complete| complete.upload.resource();
+    PutPart(Object) |put| put.upload.resource(), upload_step();
+    CopyPart(Object) |copy| copy.upload.resource(), upload_step();
+    CompleteUpload(Object) |complete| complete.upload.resource(),
+        creation(&complete.condition);
     ListParts(Object) |list| list.upload.resource();
 }

@@ -12,7 +12,9 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::entry::{Properties, properties};
-use crate::policy::{ActionName, Effect, Kind, Policy, PolicyError, Principal, Statement};
+use crate::policy::{
+    ActionName, Effect, Kind, Policy, PolicyError, Principal, Statement, Warning, without_bom,
+};
 
 /// The rules of all buckets that have other ones than a new bucket.
 pub(crate) type AllRules = HashMap<BucketId, Arc<BucketRules>>;
@@ -34,7 +36,7 @@ pub struct BucketPolicy {
     /// Whether it allows something to everybody.
     pub is_public: bool,
     pub(crate) compiled: Policy,
-    bucket: BucketName,
+    pub(crate) bucket: BucketName,
 }
 
 /// Which kinds of public access are blocked. The order is on disk.
@@ -120,8 +122,14 @@ impl BucketRules {
 }
 
 impl BucketPolicy {
+    /// What may not work as its author expects.
+    pub fn warnings(&self) -> &[Warning] {
+        self.compiled.warnings()
+    }
+
     /// Compiles the policy of a bucket.
     pub(crate) fn parse(text: &str, bucket: &BucketRef) -> Result<Self, PolicyError> {
+        let text = without_bom(text);
         let compiled = Policy::parse(text, Kind::Bucket(bucket.name().as_str()))?;
         Ok(Self {
             text: text.into(),

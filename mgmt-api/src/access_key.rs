@@ -52,6 +52,9 @@ pub struct AccessKey {
     /// What it is limited to, in the language of AWS IAM; `None` for everything that its user may
     /// do.
     pub policy: Option<String>,
+    /// What may not work as the author of its policy expects, each with its line and column.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// Where an access key comes from.
@@ -95,6 +98,9 @@ pub struct NewAccessKey {
     pub access_key: AccessKeyId,
     /// Its secret.
     pub secret_key: Hidden,
+    /// What may not work as the author of its policy expects, each with its line and column.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// Changes the access key in the path. A limit is lifted by `null`, never by leaving its field out.

@@ -55,6 +55,9 @@ pub struct BucketAccess {
     pub has_policy: bool,
     /// Whether a policy that makes it public is refused.
     pub blocks_public: bool,
+    /// What may not work as the author of its policy expects, each with its line and column.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// How far a bucket is open.

@@ -1,6 +1,6 @@
 //! Policies of an account, and what they decide.
 
-use coffer_types::{GroupName, ObjectKey, PolicyName, Timestamp, UserName};
+use coffer_types::{BucketName, GroupName, ObjectKey, PolicyName, Timestamp, UserName};
 use serde::{Deserialize, Serialize};
 
 /// Lists the policies that can be attached.
@@ -28,6 +28,9 @@ pub struct PolicyLine {
     pub users: u64,
     /// How many groups it is attached to.
     pub groups: u64,
+    /// What may not work as the author of the policy expects, each with its line and column.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// Reads the policy in the path.
@@ -51,6 +54,9 @@ pub struct Policy {
     pub users: Vec<UserName>,
     /// The groups that it is attached to.
     pub groups: Vec<GroupName>,
+    /// What may not work as the author of the policy expects, each with its line and column.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// Creates a policy.
@@ -85,6 +91,9 @@ pub struct DeletePolicy {}
 pub struct CheckPolicy {
     /// The text.
     pub text: String,
+    /// The bucket whose policy it is; `None` for a policy of users, groups or access keys.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bucket: Option<BucketName>,
 }
 
 /// What is wrong with a text.
@@ -93,6 +102,9 @@ pub struct CheckPolicy {
 pub struct CheckedPolicy {
     /// The first mistake; `None` if the text is a policy.
     pub mistake: Option<Mistake>,
+    /// What may not work as the author of the text expects, each with its line and column.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A mistake in a policy.
@@ -130,8 +142,8 @@ pub struct TryAccess {
     /// The action, such as `s3:GetObject`.
     pub action: String,
     /// A bucket, or a bucket and a key: `photos/2026/a.jpg`, also with `arn:aws:s3:::` before it.
-    /// For actions on people `user/anna`, `group/devs` or `policy/home`; for those on packages
-    /// `crates/serde`. Empty for all others.
+    /// For listings, what follows the bucket is the prefix. For actions on people `user/anna`,
+    /// `group/devs` or `policy/home`; for those on packages `crates/serde`. Empty for all others.
     #[serde(default)]
     pub resource: String,
 }

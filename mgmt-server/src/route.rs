@@ -10,8 +10,11 @@ use axum::extract::rejection::RawPathParamsRejection;
 use axum::extract::{RawPathParams, Request, State};
 use axum::response::Response;
 use coffer_access::action::Action;
-use coffer_access::{Access, Agent, Authorized, Denied, Headers, Principal, Sent, Subject, Visit};
-use coffer_mgmt_api::signature::Refused;
+use coffer_access::{
+    Access, ApiHeaders, AuthType, Authorized, Denied, Headers, Principal, Sent, Signature, Subject,
+    UNSIGNED_PAYLOAD, Visit,
+};
+use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Refused};
 use coffer_mgmt_api::{At, Endpoint, Needs};
 use coffer_types::AccountId;
 use hyper::HeaderMap;
@@ -64,8 +67,12 @@ impl<E: Endpoint> Asked<E> {
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, Failure> {
-        let agent = self.agent();
-        Ok(self.access.authorize(&self.principal, (&self.visit.sent, &agent), action, input)?)
+        Ok(self.access.authorize(
+            &self.principal,
+            (&self.visit.sent, self.headers()),
+            action,
+            input,
+        )?)
     }
 
     /// The same for what an answer has only for some: a refusal is not counted.
@@ -74,13 +81,12 @@ impl<E: Endpoint> Asked<E> {
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, Denied> {
-        let agent = self.agent();
-        self.access.if_allowed(&self.principal, (&self.visit.sent, &agent), action, input)
+        self.access.if_allowed(&self.principal, (&self.visit.sent, self.headers()), action, input)
     }
 
     /// What policies may ask of its headers.
-    pub(crate) fn agent(&self) -> impl Headers {
-        Agent(&self.visit.agent)
+    pub(crate) fn headers(&self) -> &dyn Headers {
+        &self.visit.headers
     }
 
     /// The account that the sender belongs to.
@@ -145,6 +151,7 @@ async fn carry_out<E: Handled>(
         sent,
         agent: text_of(&head.headers, &header::USER_AGENT),
         cookies: text_of(&head.headers, &header::COOKIE),
+        headers: ApiHeaders::default(),
     };
     let (sender, body) = auth::identify(api, E::LINE.needs, &head, body, &visit).await?;
     let at = placeholder.ok_or_else(|| "the path is not UTF-8".to_owned());
@@ -152,6 +159,7 @@ async fn carry_out<E: Handled>(
     let at = at.map_err(|why| Failure::path(E::At::INVALID, why))?;
     let what = body::fields::<E>(head.uri.query().unwrap_or_default(), &body)?;
     let Sender { principal, session } = sender;
+    visit.headers = policy_headers(&head.headers, session.is_some());
     visit.sent.session = session;
     let access = Arc::clone(&api.access);
     let reply = E::handle(api, Asked { principal, access, visit, at, what }).await?;
@@ -160,6 +168,23 @@ async fn carry_out<E: Handled>(
         response.headers_mut().insert(header::SET_COOKIE, cookie);
     }
     Ok(response)
+}
+
+/// What conditions of policies see of an authenticated request.
+fn policy_headers(headers: &HeaderMap, is_session: bool) -> ApiHeaders {
+    let text = |name| text_of(headers, &HeaderName::from_static(name));
+    let (signature, content_sha256) = if is_session {
+        (Signature::FRESH, UNSIGNED_PAYLOAD.into())
+    } else {
+        (Signature::v4(AuthType::Header, text(DATE_HEADER).as_bytes()), text(BODY_HEADER).into())
+    };
+    ApiHeaders {
+        user_agent: text("user-agent").into(),
+        referer: text("referer").into(),
+        content_sha256,
+        copy_source: None,
+        signature: Some(signature),
+    }
 }
 
 /// The value of a header as text; empty if it is missing. HTTP/2 may split cookies over several

@@ -1,19 +1,26 @@
 //! Who sent a request, and whether they may do what it says: every operation begins here.
 
+mod policy_context;
+mod signing;
+
 use std::sync::Arc;
 
 use coffer_access::Headers;
-use coffer_access::action::{Action, GetObject, ListBucket};
+use coffer_access::action::{Action, GetObject};
+use coffer_access::policy::AccountNumber;
 use coffer_access::{
-    Access, Authorized, Client, People, Principal, SeenPolicy, Sent, Store, Subject,
+    Access, Authorized, Client, People, Principal, Resource, SeenPolicy, Sent, Store, Subject,
 };
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
 use coffer_storage_engine::object::copy::CopySource;
-use coffer_types::{AccountId, BucketName, Clock};
+use coffer_storage_engine::object::{ObjectError, VersionId};
+use coffer_types::{AccountId, BucketName, Clock, ObjectKey};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue, IF_MATCH, IF_NONE_MATCH};
 use hyper::http::Extensions;
 use s3s::S3Request;
 
+pub(crate) use self::policy_context::Asking;
+pub(crate) use self::signing::signature_of;
 use crate::config::{DEFAULT_REGION, Region};
 use crate::error::{Code, Failure};
 use crate::request::{RequestState, Visitor};
@@ -43,22 +50,6 @@ pub(crate) struct Asked {
     expected_owner: ExpectedOwner,
     /// The account that must own the source bucket of a copy, if the request names one.
     expected_source_owner: ExpectedOwner,
-}
-
-/// The headers of a request, for conditions of policies. Empty where no policy is asked.
-pub(crate) struct Asking(HeaderMap);
-
-impl Asking {
-    /// Those of a request of this sender.
-    pub(crate) fn of(access: &Access, sender: &Principal, headers: &HeaderMap) -> Self {
-        Self(if access.asks_for_headers(sender) { headers.clone() } else { HeaderMap::new() })
-    }
-}
-
-impl Headers for Asking {
-    fn header(&self, name: &str) -> Option<&str> {
-        self.0.get(name)?.to_str().ok()
-    }
 }
 
 /// The account that must own a bucket, if a header names one.
@@ -92,7 +83,8 @@ impl Api {
         let [expected_owner, expected_source_owner] = [EXPECTED_OWNER, EXPECTED_SOURCE_OWNER]
             .map(|header| ExpectedOwner { named: request.headers.get(&header).cloned(), header });
         let access = Arc::clone(&self.access);
-        let headers = Asking::of(&access, &principal, &request.headers);
+        let headers =
+            Asking::of(&access, &principal, &request.headers).with_request(&request.uri, &state);
         Ok(Asked { state, sent, access, headers, principal, expected_owner, expected_source_owner })
     }
 
@@ -183,12 +175,35 @@ impl Asked {
         Ok(authorized)
     }
 
-    /// The failure for an object that is not there: whoever may not list the bucket does not learn
-    /// that ("GetObject": "If you don't have the s3:ListBucket permission, Amazon S3 returns an HTTP
-    /// status code 403").
+    /// Applies the 403-or-404 rule to an error about this object.
+    pub(crate) fn may_reveal(
+        &self,
+        bucket: &BucketInfo,
+        key: &ObjectKey,
+        version: Option<VersionId>,
+        error: &ObjectError,
+    ) -> Result<(), Failure> {
+        let bucket = BucketRef::from(bucket);
+        let object = Resource::Object(&bucket, key, version);
+        Ok(self.access.may_reveal(&self.principal, (&self.sent, &self.headers), object, error)?)
+    }
+
+    /// The failure for an error about this object, by the 403-or-404 rule.
+    pub(crate) fn object_failure(
+        &self,
+        bucket: &BucketInfo,
+        key: &ObjectKey,
+        version: Option<VersionId>,
+        error: ObjectError,
+    ) -> Failure {
+        self.may_reveal(bucket, key, version, &error).err().unwrap_or_else(|| error.into())
+    }
+
+    /// Hides a missing key from a sender who may not list the whole bucket.
     pub(crate) fn without_listing(&self, bucket: &BucketInfo, failure: Failure) -> Failure {
+        let list = coffer_access::action::ListBucket;
         let hidden = failure.code == Code::NoSuchKey
-            && self.if_allowed(ListBucket, BucketRef::from(bucket)).is_none();
+            && self.if_allowed(list, BucketRef::from(bucket)).is_none();
         if hidden { Failure::of(Code::AccessDenied) } else { failure }
     }
 
@@ -205,14 +220,14 @@ impl ExpectedOwner {
         else {
             return Ok(());
         };
-        let of_aws = named.len() == 12 && named.bytes().all(|byte| byte.is_ascii_digit());
+        let number = AccountNumber::parse(named);
         match named.parse::<AccountId>() {
             Ok(named) if named == owner => Ok(()),
-            Err(_) if !of_aws => {
+            Err(_) if number == Some(AccountNumber::of(owner.as_bytes())) => Ok(()),
+            Err(_) if number.is_none() => {
                 let message = format!("The value of {} must be the id of an account.", self.header);
                 Err(Failure::new(Code::InvalidBucketOwner, message))
             }
-            // The id of an AWS account is valid, but such an account owns nothing here.
             Ok(_) | Err(_) => {
                 let header = &self.header;
                 let message =

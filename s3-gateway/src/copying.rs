@@ -5,7 +5,7 @@ use coffer_access::action::GetObject;
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::copy::CopySource;
 use coffer_storage_engine::object::get::ByteRange;
-use coffer_storage_engine::object::{ReadCondition, VersionId};
+use coffer_storage_engine::object::{ObjectError, ReadCondition, VersionId};
 use coffer_types::ObjectKey;
 use hyper::header::{HeaderMap, HeaderName};
 use s3s::dto;
@@ -58,6 +58,22 @@ impl Source {
     /// Whether a copy to this place would copy the current version onto itself.
     pub(crate) fn is_current_of(&self, bucket: &BucketInfo, key: &ObjectKey) -> bool {
         self.version.is_none() && self.bucket.id == bucket.id && self.key == *key
+    }
+
+    /// The value of `s3:x-amz-copy-source`. It comes from the parsed source, so that policies see
+    /// the object that is copied, however the header spells it.
+    pub(crate) fn in_policies(&self) -> String {
+        format!("{}/{}", self.bucket.name, self.key.as_str())
+    }
+
+    /// Applies the 403-or-404 rule if the error is about the source.
+    pub(crate) fn may_reveal(&self, asked: &Asked, error: &ObjectError) -> Result<(), Failure> {
+        match error {
+            ObjectError::Source(_) => {
+                asked.may_reveal(&self.bucket, &self.key, self.version, error)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The proof that the sender may read it.

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
-use coffer_access::Principal;
+use coffer_access::{Principal, Signature};
 use coffer_types::{RequestId, SessionId};
 use hyper::http::Extensions;
 
@@ -32,6 +32,7 @@ pub(crate) struct RequestState {
     pub(crate) visitor: Option<Visitor>,
     operation: OnceLock<usize>,
     verified: OnceLock<Verified>,
+    signature: OnceLock<Signature>,
     /// Whether some of the body is still to be read.
     body_left: AtomicBool,
     inner: Mutex<Inner>,
@@ -75,7 +76,8 @@ impl RequestState {
     ) -> Arc<Self> {
         let (operation, verified, inner) = (OnceLock::new(), OnceLock::new(), Mutex::default());
         let body_left = AtomicBool::new(has_body);
-        Arc::new(Self { id, budget, visitor, operation, verified, body_left, inner })
+        let signature = OnceLock::new();
+        Arc::new(Self { id, budget, visitor, operation, verified, signature, body_left, inner })
     }
 
     /// The state that [`crate::S3Gateway::call`] put into every request.
@@ -101,6 +103,18 @@ impl RequestState {
     pub(crate) fn set_verified(&self, verified: Verified) {
         // Set once, between the two readings.
         let _ = self.verified.set(verified);
+    }
+
+    /// How the request was signed when it arrived. A second reading no longer has the signature.
+    pub(crate) fn signature(&self) -> Option<Signature> {
+        self.signature.get().copied()
+    }
+
+    pub(crate) fn set_signature(&self, signature: Option<Signature>) {
+        if let Some(signature) = signature {
+            // Set once, before the first reading.
+            let _ = self.signature.set(signature);
+        }
     }
 
     /// Whether the body is a document that is read whole, rather than the bytes of an object.

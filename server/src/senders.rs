@@ -17,7 +17,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use coffer_access::Client;
+use coffer_access::{Client, TlsVersion};
 use coffer_types::Network;
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 use hyper::http::uri::Authority;
@@ -42,12 +42,14 @@ impl Senders {
     pub(crate) fn client<B>(&self, request: &mut Request<B>, peer: SocketAddr) -> Client {
         // A socket for both IPv4 and IPv6 reports IPv4 addresses as mapped IPv6 addresses.
         let address = peer.ip().to_canonical();
-        let direct = Client { address, port: Some(peer.port()), tls: self.tls };
+        let tls_version = request.extensions().get::<TlsVersion>().copied();
+        let direct = Client { address, port: Some(peer.port()), tls: self.tls, tls_version };
         if self.proxies.is_empty() || !self.trusts(address) {
             return direct;
         }
         let headers = request.headers();
-        let mut client = direct;
+        // The version on this connection is the proxy's choice, not the client's.
+        let mut client = Client { tls_version: None, ..direct };
         let mut hops = 0;
         for told in from_the_last(headers, &FORWARDED_FOR) {
             // Ignore everything to the left of an entry that is not an address: it is unknown who
@@ -67,6 +69,10 @@ impl Senders {
             Some(scheme) if scheme.eq_ignore_ascii_case("https") => client.tls = true,
             Some(scheme) if scheme.eq_ignore_ascii_case("http") => client.tls = false,
             _ => {}
+        }
+        if hops == 0 && said_there(&FORWARDED_PROTO).is_none() {
+            // Nothing was forwarded: the client itself is in a trusted network.
+            client = direct;
         }
         if let Some(host) = said_there(&FORWARDED_HOST).and_then(host_of) {
             send_to(request, host);

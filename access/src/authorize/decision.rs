@@ -6,30 +6,29 @@ use std::sync::Arc;
 
 use coffer_types::UserId;
 
-use super::{ANYTHING, Headers, Principal};
+use super::facts::{Facts, KeyValues};
+use super::{ANYTHING, Principal};
 use crate::account::Account;
 use crate::action::{self, Action};
-use crate::client::{Client, Sent};
 use crate::directory::Directory;
 use crate::grant::Grant;
 use crate::people::User;
 use crate::policy::{
-    self, AccountRef, ActionName, Area, Caller, Context, Key, Policies, Policy, Request, Target,
-    Value, Verdict,
+    self, AccountRef, ActionName, Area, Caller, Context, Policies, Policy, Request, Statement,
+    Target, Verdict,
 };
-use crate::resource::{Details, Resource};
+use crate::resource::Resource;
 use crate::rules::BucketRules;
 
 /// What emptying a bucket does to its objects.
 const DELETES: [&str; 2] = ["s3:DeleteObject", "s3:DeleteObjectVersion"];
 
-/// The most bytes of a header that conditions look at. Longer ones count as missing.
-const HEADER_MAX: usize = 1 << 10;
 /// Folders that are tried for somebody who may not list a whole bucket.
 const FOLDERS_MAX: usize = 8;
 
 /// Who asks, and all policies that count.
 pub(super) struct Decision<'a> {
+    directory: &'a Directory,
     caller: Caller<'a>,
     owner: Option<AccountRef<'a>>,
     policies: Policies<'a, Grant>,
@@ -50,6 +49,7 @@ impl<'a> Decision<'a> {
         };
         let identity = user.and_then(|id| directory.grants.get(id)).map_or(&[][..], |all| all);
         Self {
+            directory,
             caller: caller(principal, &directory.users),
             owner: directory.owner_of(resource, principal).map(|owner| account(owner)),
             policies: Policies {
@@ -73,7 +73,8 @@ impl<'a> Decision<'a> {
         if let Resource::Object(_, _, version) = resource {
             facts.version = version.map(|version| version.to_string());
         }
-        let context = Context { caller: self.caller, owner: self.owner, facts: &facts };
+        let values = KeyValues { facts: &facts, directory: self.directory };
+        let context = self.context(&values);
         let name = resource.bucket().map_or("", |bucket| bucket.name().as_str());
         let area = match resource {
             Resource::ObjectsOf(_) => Some(Area::Below(name, "")),
@@ -103,7 +104,8 @@ impl<'a> Decision<'a> {
     /// Whether the policy of a bucket lets the caller write to this key of a repository.
     pub(super) fn may_bypass(&self, bucket: &str, key: &str, facts: &Facts<'_>) -> bool {
         let action = ActionName::find(action::BypassRepository.name()).expect("it is in the table");
-        let context = Context { caller: self.caller, owner: self.owner, facts };
+        let values = KeyValues { facts, directory: self.directory };
+        let context = self.context(&values);
         let request = Request { action, target: Target::Object(bucket, key), context };
         let said = self.policies.bucket.map(|policy| policy.evaluate(&request));
         matches!(said, Some(policy::Decision::Allow(_)))
@@ -125,11 +127,26 @@ impl<'a> Decision<'a> {
 
     /// The first folders of a bucket that the policies name for the caller.
     pub(super) fn folders(&self, name: &str, facts: &Facts<'_>) -> Vec<String> {
-        let context = Context { caller: self.caller, owner: self.owner, facts };
+        let values = KeyValues { facts, directory: self.directory };
+        let context = self.context(&values);
+        self.statements().flat_map(|it| it.folders(name, &context)).take(FOLDERS_MAX).collect()
+    }
+
+    /// The listing prefixes that conditions of the policies name for the caller.
+    pub(super) fn prefixes(&self, facts: &Facts<'_>) -> Vec<String> {
+        let values = KeyValues { facts, directory: self.directory };
+        let context = self.context(&values);
+        self.statements().flat_map(|statement| statement.prefixes(&context)).collect()
+    }
+
+    fn statements(&self) -> impl Iterator<Item = &'a Statement> {
         let Policies { identity, key, bucket } = self.policies;
         let all = key.into_iter().chain(identity.iter().map(Borrow::borrow)).chain(bucket);
-        let statements = all.flat_map(Policy::statements);
-        statements.flat_map(|it| it.folders(name, &context)).take(FOLDERS_MAX).collect()
+        all.flat_map(Policy::statements)
+    }
+
+    fn context<'b>(&'b self, values: &'b KeyValues<'_>) -> Context<'b> {
+        Context { caller: self.caller, owner: self.owner, facts: values }
     }
 
     /// A policy of the caller, by its position.
@@ -166,13 +183,6 @@ impl<'a> Decision<'a> {
     }
 }
 
-/// The source of a copy as a bucket, a slash and a key, however a client has written it.
-fn copy_source(header: &str) -> String {
-    let source = header.split_once('?').map_or(header, |(source, _)| source);
-    let source = percent_encoding::percent_decode_str(source).decode_utf8_lossy();
-    source.strip_prefix('/').unwrap_or(&source).to_owned()
-}
-
 fn account(account: &Account) -> AccountRef<'_> {
     AccountRef { number: account.number(), canonical: account.id.as_bytes() }
 }
@@ -192,42 +202,5 @@ fn caller<'a>(principal: &'a Principal, users: &'a BTreeMap<UserId, Arc<User>>) 
             // The user may be gone.
             Some(id) => users.get(id).map_or(Caller::Anonymous, |one| user(one)),
         },
-    }
-}
-
-/// What conditions may ask of a request.
-pub(super) struct Facts<'a> {
-    pub(super) sent: &'a Sent,
-    pub(super) headers: &'a dyn Headers,
-    pub(super) details: Details<'a>,
-    pub(super) version: Option<String>,
-}
-
-impl policy::Facts for Facts<'_> {
-    fn value(&self, key: Key, _tag: &str) -> Value<'_> {
-        let Client { address, tls, .. } = self.sent.client;
-        let short = |value: &&str| value.len() <= HEADER_MAX;
-        let header = |name| Value::optional(self.headers.header(name).filter(short));
-        match key {
-            Key::CurrentTime => {
-                Value::Time(i64::try_from(self.sent.time.as_secs()).unwrap_or(i64::MAX))
-            }
-            Key::SourceIp if address == Client::UNKNOWN.address => Value::Absent,
-            Key::SourceIp => Value::Address(address),
-            Key::SecureTransport => Value::Flag(tls),
-            Key::UserAgent => header("user-agent"),
-            Key::Referer => header("referer"),
-            Key::Header("x-amz-copy-source") => {
-                let source = self.headers.header("x-amz-copy-source").filter(short);
-                source.map_or(Value::Absent, |source| Value::Text(copy_source(source).into()))
-            }
-            Key::Header(name) => header(name),
-            Key::Prefix => Value::optional(self.details.prefix),
-            Key::Delimiter => Value::optional(self.details.delimiter),
-            Key::MaxKeys => self.details.max_keys.map_or(Value::Absent, Value::Number),
-            Key::LocationConstraint => Value::optional(self.details.location),
-            Key::VersionId => Value::optional(self.version.as_deref()),
-            _ => Value::Absent,
-        }
     }
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use coffer_storage_engine::bucket::BucketRef;
 
-use super::decision::{Decision, Facts};
+use super::decision::Decision;
+use super::facts::Facts;
 use super::{Authorized, Headers, Principal};
 use crate::action::{self, Action};
 use crate::client::Sent;
@@ -53,7 +54,17 @@ impl Access {
         action: &str,
         resource: Resource<'_>,
     ) -> Explanation {
-        let facts = || Facts { sent, headers, details: Details::default(), version: None };
+        let creates_object = (action == action::PutObject.name()).then_some(true);
+        let mut details = Details { creates_object, ..Details::default() };
+        // For a listing, what follows the bucket is the prefix.
+        let resource = match resource {
+            Resource::Object(bucket, prefix, _) if action.starts_with("s3:ListBucket") => {
+                details.prefix = Some(prefix.as_str());
+                Resource::Bucket(bucket)
+            }
+            other => other,
+        };
+        let facts = || Facts { sent, headers, details, version: None };
         let allowed = self.decide(principal, action, resource, facts()).is_ok();
         let directory = self.glance();
         let rules = directory.rules_of(resource);

@@ -6,7 +6,8 @@
 
 use coffer_storage_engine::bucket::BucketRef;
 
-use super::decision::{Decision, Facts};
+use super::decision::Decision;
+use super::facts::Facts;
 use super::{Authorized, Denied, Headers, of_owner};
 use crate::action::{self, Action};
 use crate::client::Sent;
@@ -108,7 +109,13 @@ impl Access {
         let mut hit = all.filter(|it| it.overlaps(bucket.name(), prefix));
         hit.try_for_each(|it| {
             let narrower = if prefix.len() > it.prefix.len() { prefix } else { &it.prefix };
-            bypass(&directory, &empty.principal, (&empty.sent, &()), (bucket, it), narrower)
+            bypass(
+                &directory,
+                &empty.principal,
+                (&empty.sent, empty.headers()),
+                (bucket, it),
+                narrower,
+            )
         })
     }
 
@@ -140,6 +147,7 @@ impl Access {
             action: action::DeleteAccessKey,
             principal,
             sent,
+            headers: None,
             input: key,
         })
     }

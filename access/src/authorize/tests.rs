@@ -221,7 +221,7 @@ fn conditions_see_the_request() {
         }"#;
     let access = with_policy(near, Some(PublicAccessBlock::ALL));
     let list = |prefix: &str, address: [u8; 4]| {
-        let client = Client { address: address.into(), port: None, tls: false };
+        let client = Client { address: address.into(), ..Client::UNKNOWN };
         let list = ListObjects {
             bucket: bucket_of_ada(),
             prefix: prefix.to_owned(),
@@ -264,26 +264,4 @@ fn a_key_is_worth_what_its_maker_is() {
         access.authorize(who, FROM, put, bucket_of_ada()).is_ok()
     };
     assert!(change(&ada) && !change(&made));
-}
-
-#[test]
-fn the_source_of_a_copy_is_compared_however_it_is_written() {
-    struct Copy(&'static str);
-    impl Headers for Copy {
-        fn header(&self, name: &str) -> Option<&str> {
-            (name == "x-amz-copy-source").then_some(self.0)
-        }
-    }
-    let deny = r#""Effect": "Deny", "Principal": "*", "Action": "s3:GetObject",
-        "Resource": "arn:aws:s3:::photos/*",
-        "Condition": {"StringLike": {"s3:x-amz-copy-source": "photos/bob/*"}}"#;
-    let access = with_policy(deny, Some(PublicAccessBlock::ALL));
-    let may = |source| {
-        let from = (&SENT, &Copy(source) as &dyn Headers);
-        access.authorize(&holder(ADA), from, action::GetObject, object_of_ada()).is_ok()
-    };
-    for source in ["photos/bob/a", "/photos/bob/a", "photos%2Fbob/a", "/photos/bob/a?versionId=1"] {
-        assert!(!may(source), "{source}");
-    }
-    assert!(may("photos/eve/bob/a"));
 }

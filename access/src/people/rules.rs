@@ -23,8 +23,9 @@ pub enum RulesError {
     Policy(#[from] PolicyError),
     /// The policy is public, and the bucket blocks such policies.
     #[error(
-        "the policy would make the bucket public, which its block of public access prevents: \
-         change that first, or name who may do what"
+        "the policy would make the bucket public, which its block of public access prevents. \
+         Name who may do what, or lift the block first: run `aws s3api delete-public-access-block \
+         --bucket BUCKET`, or select \"Accept a policy that makes it public\" in the console"
     )]
     Public,
     /// The policy is not the one that the caller has read.

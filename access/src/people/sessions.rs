@@ -116,7 +116,7 @@ impl<S: DocumentStore> Inner<S> {
         stay: bool,
         visit: Visit,
     ) -> Result<SignedIn, SignInError> {
-        let Visit { sent, agent, cookies } = visit;
+        let Visit { sent, agent, cookies, .. } = visit;
         let client = sent.client;
         let secret = token::draw(&*self.world.rand);
         let id = token::id_of(secret.expose()).expect("it was drawn as one");

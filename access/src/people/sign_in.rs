@@ -17,6 +17,8 @@ pub struct Visit {
     pub agent: String,
     /// Its `Cookie` header. A session in it ends when another one begins.
     pub cookies: String,
+    /// What conditions of policies see of its headers.
+    pub headers: crate::ApiHeaders,
 }
 
 /// Who signed in.

@@ -281,7 +281,12 @@ impl<S: DocumentStore> Inner<S> {
         action: B,
         input: U,
     ) -> Result<(), PeopleError> {
-        self.access.authorize(change.principal(), (change.sent(), &()), action, input)?;
+        self.access.authorize(
+            change.principal(),
+            (change.sent(), change.headers()),
+            action,
+            input,
+        )?;
         Ok(())
     }
 

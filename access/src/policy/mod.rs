@@ -7,7 +7,8 @@
 //!  policies of the user, of the access key, of the bucket ─► decide ─► Verdict
 //! ```
 //! The text is refused if it has a word that the language does not have: a misspelt condition would
-//! otherwise never hold, and a misspelt `Deny` never deny. `cases/` has decisions as data, each
+//! otherwise never hold, and a misspelt `Deny` never deny. Only unknown actions that cannot
+//! widen a user's access are accepted, with a [`Warning`]. `cases/` has decisions as data, each
 //! with the page of AWS's documentation that it follows.
 //!
 //! There are no roles and no sessions. Nothing here knows where policies are stored, or to whom
@@ -28,6 +29,7 @@ pub mod ready;
 mod request;
 mod resource;
 mod statement;
+mod warning;
 mod written;
 
 #[cfg(test)]
@@ -42,9 +44,11 @@ pub use reach::may_any;
 pub use request::{AccountNumber, AccountRef, Caller, Context, Facts, Request, Target, Value};
 pub use resource::Area;
 pub use statement::Statement;
+pub use warning::Warning;
 pub use written::WrittenPolicy;
 
 use json::Node;
+use warning::Warnings;
 
 /// The longest policy, in bytes.
 pub const BYTES_MAX: usize = 20 * 1024;
@@ -62,6 +66,7 @@ pub enum Kind<'a> {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Policy {
     statements: Vec<Statement>,
+    warnings: Vec<Warning>,
 }
 
 /// What one policy says about a request.
@@ -80,8 +85,14 @@ const ELEMENTS: [&str; 3] = ["Version", "Id", "Statement"];
 impl Policy {
     /// Compiles a policy.
     pub fn parse(text: &str, kind: Kind<'_>) -> Result<Self, PolicyError> {
+        let text = without_bom(text);
         if text.len() > BYTES_MAX {
             return Err(PolicyError::at(text, 0, Problem::TooLong(text.len())));
+        }
+        // UTF-16 that was read as UTF-8 has a NUL beside each ASCII character.
+        if let Some(offset) = text.find('\0') {
+            let why = "the policy has NUL bytes, so it is probably UTF-16: save it as UTF-8";
+            return Err(PolicyError::at(text, offset, Problem::refused(why)));
         }
         let policy = Node::parse(text)?;
         let (mut variables, mut statement) = (false, None);
@@ -100,8 +111,9 @@ impl Policy {
         }
         let list = statement.ok_or_else(|| policy.error(Problem::Missing("Statement")))?;
         let mut statements: Vec<Statement> = Vec::new();
+        let mut warnings = Warnings::default();
         for (index, node) in list.items()?.into_iter().enumerate() {
-            let statement = Statement::parse(node, index, kind, variables)?;
+            let statement = Statement::parse(node, index, kind, variables, &mut warnings)?;
             // S3 does not mind, IAM does.
             if let (Kind::Identity, Some(sid)) = (kind, statement.sid())
                 && statements.iter().any(|other| other.sid() == Some(sid))
@@ -111,7 +123,12 @@ impl Policy {
             }
             statements.push(statement);
         }
-        Ok(Self { statements })
+        Ok(Self { statements, warnings: warnings.finish() })
+    }
+
+    /// What may not work as its author expects.
+    pub fn warnings(&self) -> &[Warning] {
+        &self.warnings
     }
 
     /// What it says about a request. A statement that denies wins over all that allow.
@@ -153,6 +170,12 @@ impl Policy {
     pub fn statements(&self) -> &[Statement] {
         &self.statements
     }
+}
+
+/// The text without the byte order mark that some editors write. It is not stored either, because
+/// JSON parsers that read the policy back would reject it.
+pub(crate) fn without_bom(text: &str) -> &str {
+    text.trim_start_matches('\u{feff}')
 }
 
 /// Whether a version of the language has variables. Without `Version`, a policy is an old one.

@@ -9,8 +9,10 @@ use std::borrow::Cow;
 
 use super::error::Problem;
 use super::glob::{MANY, ONE, Text, glob};
+use super::json::Node;
 use super::names::{Key, find_key};
 use super::request::Context;
+use super::warning::Warnings;
 
 /// Which characters of a text have a meaning.
 #[derive(Clone, Copy)]
@@ -107,6 +109,24 @@ impl Pattern {
         };
         let filled = Self(self.0.iter().map(widen).collect()).filled(context)?.into_owned();
         Some((Cow::Owned(filled), true))
+    }
+
+    /// The text before the first wildcard, with the values of its variables.
+    pub(super) fn fixed_start(&self, context: &Context<'_>) -> Option<String> {
+        let filled = self.filled(context)?;
+        let fixed = filled.split(|byte| [MANY, ONE].contains(byte)).next()?;
+        str::from_utf8(fixed).ok().map(str::to_owned)
+    }
+
+    /// Warns if it has a variable that never has a value, because it then matches nothing.
+    pub(super) fn warn_about_variables(&self, node: Node<'_>, warnings: &mut Warnings) {
+        let caveat = self.0.iter().find_map(|part| match part {
+            Part::Variable { key, default: None, .. } => key.caveat(),
+            _ => None,
+        });
+        if let Some(caveat) = caveat {
+            warnings.add(node, format!("a variable in this value {caveat}"));
+        }
     }
 
     /// The pattern with every variable replaced by `*`.

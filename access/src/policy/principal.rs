@@ -8,6 +8,7 @@ use super::effect::Effect;
 use super::error::{PolicyError, Problem};
 use super::json::Node;
 use super::request::{AccountNumber, Caller, Context};
+use super::warning::Warnings;
 
 /// Somebody whom a bucket policy names.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +45,10 @@ impl Principal {
                  arn:aws:iam::123456789012:root, arn:aws:iam::123456789012:user/NAME, or * for all"
             ))
         })
+    }
+
+    fn is_account(&self) -> bool {
+        matches!(self, Self::Account(_) | Self::Canonical(_))
     }
 
     /// Whether this is who sent the request, for a statement with this effect.
@@ -157,8 +162,24 @@ impl Principals {
     }
 
     pub(super) fn include(&self, context: &Context<'_>, effect: Effect) -> bool {
-        // Who is excepted is excepted, whatever the effect.
-        let effect = if self.except { Effect::Deny } else { effect };
-        self.named.iter().any(|principal| principal.is(context, effect)) != self.except
+        if !self.except {
+            return self.named.iter().any(|principal| principal.is(context, effect));
+        }
+        // AWS checks the account and the user separately, so a user escapes a Deny only by name. An
+        // account that is excluded from an Allow takes its users with it.
+        let by_name_only = effect == Effect::Deny && matches!(context.caller, Caller::User { .. });
+        !self.named.iter().any(|principal| {
+            !(by_name_only && principal.is_account()) && principal.is(context, Effect::Deny)
+        })
+    }
+
+    /// Warns about a Deny whose `NotPrincipal` names only accounts, which looks as if it exempted
+    /// their users.
+    pub(super) fn warn(&self, node: Node<'_>, effect: Effect, warnings: &mut Warnings) {
+        if self.except && effect == Effect::Deny && self.named.iter().all(Principal::is_account) {
+            let message = "an account in NotPrincipal exempts only the account's own keys, not its \
+                           users: name each user who should be exempt";
+            warnings.add(node, message.to_owned());
+        }
     }
 }

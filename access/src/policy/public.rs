@@ -10,6 +10,7 @@ use super::condition::{Condition, Test, Values};
 use super::glob::{Text, glob};
 use super::names::Key;
 use super::pattern::Pattern;
+use super::request::ANONYMOUS;
 use super::statement::Statement;
 
 impl Policy {
@@ -22,9 +23,6 @@ impl Policy {
         self.statements().iter().any(Statement::is_public)
     }
 }
-
-/// The value of `aws:userid` for requests without a signature.
-const ANONYMOUS: &str = "anonymous";
 
 /// More networks than these could be all there are.
 const NETWORKS_MAX: usize = 64;
@@ -46,8 +44,8 @@ impl Condition {
     pub(super) fn names_a_known_group(&self) -> bool {
         let names_groups = match self.key {
             // Requests without a signature have a value, too.
-            Key::UserId => !self.may_be(ANONYMOUS),
-            Key::SourceIp | Key::PrincipalArn | Key::PrincipalAccount => true,
+            Key::UserId | Key::PrincipalAccount => !self.may_be(ANONYMOUS),
+            Key::SourceIp | Key::PrincipalArn => true,
             Key::Header(name) => name == "x-amz-server-side-encryption-aws-kms-key-id",
             Key::Absent(name) => GROUPS.contains(&name),
             _ => false,

@@ -6,6 +6,9 @@ use std::net::IpAddr;
 
 use super::names::{ActionName, Key};
 
+/// The value of `aws:userid` and `aws:PrincipalAccount` for requests without a signature.
+pub(super) const ANONYMOUS: &str = "anonymous";
+
 /// The 12 digits that name an account in policies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AccountNumber(u64);
@@ -167,19 +170,22 @@ impl Context<'_> {
         let number = |account: AccountRef<'_>| Value::Text(account.number.to_string().into());
         match (key, self.caller) {
             (Key::Absent(_), _)
-            | (Key::Username | Key::PrincipalArn, Caller::Anonymous)
+            | (Key::Username | Key::PrincipalArn | Key::PrincipalIsAwsService, Caller::Anonymous)
             | (Key::Username, Caller::Root(_)) => Value::Absent,
             (Key::EpochTime, _) => match self.facts.value(Key::CurrentTime, "") {
                 Value::Time(seconds) => Value::Text(seconds.to_string().into()),
                 other => other,
             },
             (Key::ResourceAccount, _) => self.owner.map_or(Value::Absent, number),
-            (Key::PrincipalAccount, caller) => caller.account().map_or(Value::Absent, number),
+            (Key::ViaAwsService | Key::PrincipalIsAwsService, _) => Value::Flag(false),
+            (Key::PrincipalAccount | Key::UserId, Caller::Anonymous) => {
+                Value::optional(Some(ANONYMOUS))
+            }
+            (Key::PrincipalAccount, Caller::Root(account) | Caller::User { account, .. })
+            | (Key::UserId, Caller::Root(account)) => number(account),
             (Key::PrincipalType, Caller::Anonymous) => Value::optional(Some("Anonymous")),
             (Key::PrincipalType, Caller::Root(_)) => Value::optional(Some("Account")),
             (Key::PrincipalType, Caller::User { .. }) => Value::optional(Some("User")),
-            (Key::UserId, Caller::Anonymous) => Value::optional(Some("anonymous")),
-            (Key::UserId, Caller::Root(account)) => number(account),
             (Key::UserId, Caller::User { id, .. }) => Value::optional(Some(id)),
             (Key::Username, Caller::User { name, .. }) => Value::optional(Some(name)),
             (Key::PrincipalArn, Caller::Root(account)) => {

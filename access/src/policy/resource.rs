@@ -8,7 +8,7 @@
 //! buckets and objects or none: that is decided when a policy is compiled.
 
 use super::error::Problem;
-use super::glob::{MANY, ONE, Text, covers_below, glob, may_match_below};
+use super::glob::{Text, covers_below, glob, may_match_below};
 use super::names::{ActionSet, On};
 use super::pattern::{Pattern, Syntax};
 use super::request::{Context, Request, Target};
@@ -52,7 +52,7 @@ pub(super) struct Resource {
     packages: bool,
     /// Whether it can name users, groups and policies, and of which accounts.
     identities: Option<Vec<u8>>,
-    name: Pattern,
+    pub(super) name: Pattern,
 }
 
 impl Resource {
@@ -137,9 +137,8 @@ impl Resource {
 
     /// The folder of this bucket that it begins with: `home/anna/` for `photos/home/${aws:username}/*`.
     pub(super) fn folder(&self, bucket: &str, context: &Context<'_>) -> Option<String> {
-        let filled = self.name.filled(context).filter(|_| self.s3)?;
-        let fixed = filled.split(|byte| [MANY, ONE].contains(byte)).next()?;
-        let key = str::from_utf8(fixed).ok()?.strip_prefix(bucket)?.strip_prefix('/')?;
+        let fixed = self.name.fixed_start(context).filter(|_| self.s3)?;
+        let key = fixed.strip_prefix(bucket)?.strip_prefix('/')?;
         Some(key[..=key.rfind('/')?].to_owned())
     }
 

@@ -8,6 +8,7 @@ use super::names::{ActionName, ActionSet};
 use super::principal::Principals;
 use super::request::{Context, Request};
 use super::resource::{Area, Resource};
+use super::warning::Warnings;
 use super::{Kind, Principal};
 
 /// A compiled statement.
@@ -96,11 +97,17 @@ impl Statement {
         self.resources.iter().filter_map(|resource| resource.folder(bucket, context)).collect()
     }
 
+    /// The listing prefixes that its conditions name.
+    pub(crate) fn prefixes(&self, context: &Context<'_>) -> Vec<String> {
+        self.conditions.iter().flat_map(|condition| condition.prefixes(context)).collect()
+    }
+
     pub(super) fn parse(
         node: Node<'_>,
         index: usize,
         kind: Kind<'_>,
         variables: bool,
+        warnings: &mut Warnings,
     ) -> Result<Self, PolicyError> {
         let fields = node.fields()?;
         for field in &fields {
@@ -114,18 +121,35 @@ impl Statement {
         let (action, except_actions) = either(node, find("Action"), find("NotAction"), "Action")?;
         let (resource, except_resources) =
             either(node, find("Resource"), find("NotResource"), "Resource")?;
-        let condition = find("Condition").map(|field| Condition::parse_all(field.value, variables));
-        Ok(Self {
+        let effect = effect_of(effect.value)?;
+        let mut statement = Self {
             index,
             line: node.line(),
             sid: find("Sid").map_or(Ok(None), |field| sid(field.value, kind))?,
-            effect: effect_of(effect.value)?,
+            effect,
             principals: principals(node, find("Principal"), find("NotPrincipal"), kind)?,
-            actions: actions(action, except_actions)?,
-            resources: resources(resource, except_resources, kind, variables)?,
+            actions: ActionSet::default(),
+            resources: Vec::new(),
             except_resources,
-            conditions: condition.transpose()?.unwrap_or_default(),
-        })
+            conditions: Vec::new(),
+        };
+        if let (Some(principals), Some(field)) = (&statement.principals, find("NotPrincipal")) {
+            principals.warn(field.key, effect, warnings);
+        }
+        // Ignoring an unknown action narrows access in Allow with Action and in Deny with
+        // NotAction. In the other two combinations, a typo would widen it.
+        let ignores_unknown = kind == Kind::Identity && (effect == Effect::Allow) != except_actions;
+        let named = actions(action, ignores_unknown, warnings)?;
+        statement.actions = if except_actions { named.inverted() } else { named };
+        // A statement that is only about other services has their resources and condition keys.
+        if named.is_empty() && !except_actions {
+            return Ok(statement);
+        }
+        statement.resources = resources(resource, except_resources, kind, variables, warnings)?;
+        if let Some(field) = find("Condition") {
+            statement.conditions = Condition::parse_all(field.value, variables, warnings)?;
+        }
+        Ok(statement)
     }
 
     /// Whether it applies to a request.
@@ -236,13 +260,26 @@ fn principals(
     Principals::parse(named, except).map(Some)
 }
 
-fn actions(node: Node<'_>, except: bool) -> Result<ActionSet, PolicyError> {
+/// The actions that `Action` or `NotAction` names.
+fn actions(
+    node: Node<'_>,
+    ignores_unknown: bool,
+    warnings: &mut Warnings,
+) -> Result<ActionSet, PolicyError> {
     let mut actions = ActionSet::default();
     for item in node.items()? {
-        let named = ActionSet::parse(&item.string()?).map_err(|problem| item.error(problem))?;
-        actions = actions.or(named);
+        let name = item.string()?;
+        // AWS, too, rejects an action without a service.
+        let has_service = name.contains(':');
+        match ActionSet::parse(&name) {
+            Ok(named) => actions = actions.or(named),
+            Err(problem) if ignores_unknown && has_service => {
+                warnings.add(item, format!("ignored {problem}"));
+            }
+            Err(problem) => return Err(item.error(problem)),
+        }
     }
-    Ok(if except { actions.inverted() } else { actions })
+    Ok(actions)
 }
 
 fn resources(
@@ -250,6 +287,7 @@ fn resources(
     except: bool,
     kind: Kind<'_>,
     variables: bool,
+    warnings: &mut Warnings,
 ) -> Result<Vec<Resource>, PolicyError> {
     let mut resources = Vec::new();
     for item in node.items()? {
@@ -262,6 +300,7 @@ fn resources(
             let why = format!("{text:?} is neither this bucket nor anything in it");
             return Err(item.error(Problem::Refused(why)));
         }
+        resource.name.warn_about_variables(item, warnings);
         resources.push(resource);
     }
     Ok(resources)

@@ -2,7 +2,7 @@
 
 use std::borrow::Borrow;
 
-use super::{Kind, Policy, PolicyError};
+use super::{Kind, Policy, PolicyError, Warning, without_bom};
 
 /// A policy and its text. Two of them are equal if their texts are.
 #[derive(Debug)]
@@ -14,7 +14,13 @@ pub struct WrittenPolicy {
 impl WrittenPolicy {
     /// Compiles it.
     pub fn parse(text: &str) -> Result<Self, PolicyError> {
+        let text = without_bom(text);
         Ok(Self { text: text.into(), compiled: Policy::parse(text, Kind::Identity)? })
+    }
+
+    /// What may not work as its author expects.
+    pub fn warnings(&self) -> &[Warning] {
+        self.compiled.warnings()
     }
 
     /// The text, as it was written.

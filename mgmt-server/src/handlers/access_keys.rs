@@ -12,6 +12,7 @@ use coffer_mgmt_api::{
 use coffer_types::AccessKeyId;
 
 use super::PAGE;
+use super::policies::texts;
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
@@ -39,11 +40,13 @@ impl Handled for CreateAccessKey {
         let Self { user, about, ends, policy, replaces } = asked.what.clone();
         let user = user.or_else(|| api.people.own_name(&asked.principal));
         let terms = KeyTerms { active: true, about: about.into(), ends, policy: limit(policy)? };
+        let warnings = warnings(terms.policy.as_deref());
         let key = NewKey { account: asked.account()?, user, terms, replaces };
         let made = api.people.create_access_key(asked.may(action::CreateAccessKey, key)?).await?;
         Ok(Reply::new(NewAccessKey {
             access_key: AccessKeyId::parse(&made.access_key).expect("`People` makes valid ids"),
             secret_key: Hidden::new(made.secret.expose()),
+            warnings,
         }))
     }
 }
@@ -73,6 +76,10 @@ fn limit(policy: Option<String>) -> Result<Option<Arc<WrittenPolicy>>, Failure> 
     Ok(compiled.map(Arc::new))
 }
 
+fn warnings(policy: Option<&WrittenPolicy>) -> Vec<String> {
+    policy.map(|policy| texts(policy.warnings())).unwrap_or_default()
+}
+
 /// Converts a key to the API's type.
 fn shown(info: KeyInfo) -> AccessKey {
     let KeyInfo { key, user, used } = info;
@@ -91,6 +98,7 @@ fn shown(info: KeyInfo) -> AccessKey {
         used,
         active,
         ends,
+        warnings: warnings(policy.as_deref()),
         policy: policy.map(|policy| policy.text().to_owned()),
     }
 }

@@ -4,6 +4,7 @@ use coffer_access::action::{self, BucketSetting};
 use coffer_mgmt_api::{Bucket, BucketAccess, Content, Endpoint, GetBucket, Reach, Versioning};
 use coffer_storage_engine::bucket::{self, BucketError, BucketInfo, BucketRef};
 
+use super::policies::texts;
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
@@ -34,7 +35,7 @@ pub(super) fn shown<E: Endpoint>(
     let folder = content.is_none().then(|| {
         api.access.listable_folder(
             &asked.principal,
-            (&asked.visit.sent, &asked.agent()),
+            (&asked.visit.sent, asked.headers()),
             &bucket.into(),
         )
     });
@@ -53,8 +54,10 @@ pub(super) fn shown<E: Endpoint>(
             (true, false) => Reach::Private,
             (false, false) => Reach::Shared,
         };
+        let mut warnings = rules.policy.as_ref().map(|it| texts(it.warnings())).unwrap_or_default();
         if asked.allowed(BucketSetting::GetBucketPolicy, status.input()).is_err() {
             named.clear();
+            warnings.clear();
         }
         let short = |name: String| {
             let own = asked.principal.account().map(|account| format!("{}/", account.number()));
@@ -62,7 +65,13 @@ pub(super) fn shown<E: Endpoint>(
         };
         let shared_with = named.into_iter().map(short).collect();
         let blocks_public = rules.block.is_some_and(|block| block.policy);
-        BucketAccess { reach, shared_with, has_policy: rules.policy.is_some(), blocks_public }
+        BucketAccess {
+            reach,
+            shared_with,
+            has_policy: rules.policy.is_some(),
+            blocks_public,
+            warnings,
+        }
     });
     Ok(Bucket {
         name: bucket.name.clone(),

@@ -1,6 +1,6 @@
 //! `GET /api/v1/buckets`: the buckets of the account in which the sender may do anything.
 
-use coffer_access::{Headers, action};
+use coffer_access::action;
 use coffer_mgmt_api::{Buckets, ListBuckets};
 use coffer_storage_engine::bucket;
 
@@ -17,7 +17,7 @@ impl Handled for ListBuckets {
         let page = match asked.allowed(action::ListAllMyBuckets, list.clone()) {
             Ok(all) => api.store.list_buckets(&all)?,
             Err(_) => {
-                let from = (&asked.visit.sent, &asked.agent() as &dyn Headers);
+                let from = (&asked.visit.sent, asked.headers());
                 api.store.usable_buckets(&asked.principal, from, list)?
             }
         };

@@ -53,7 +53,7 @@ mod tests {
             ("2001:db8::7", false, true),
             ("192.0.2.7", true, false),
         ] {
-            let client = Client { address: address.parse().expect("one"), port: None, tls };
+            let client = Client { address: address.parse().expect("one"), tls, ..Client::UNKNOWN };
             assert_eq!(can_be_overheard(&client), overheard, "{address}");
         }
     }

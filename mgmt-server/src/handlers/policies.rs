@@ -1,6 +1,6 @@
 //! `/api/v1/policies`: the policies that can be attached, and what is wrong with a text.
 
-use coffer_access::policy::{ActionName, WrittenPolicy};
+use coffer_access::policy::{self, ActionName, Kind, Warning};
 use coffer_access::{PeopleError, PeopleOf, PolicyInfo, PolicyOf, action};
 use coffer_mgmt_api::{
     Actions, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DeletePolicy, GetPolicy,
@@ -17,6 +17,7 @@ impl Handled for ListPolicies {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Policies>, Failure> {
         let list = asked.may(action::ListPolicies, PeopleOf(asked.account()?))?;
         let line = |policy: PolicyInfo| PolicyLine {
+            warnings: texts(policy.written.warnings()),
             name: policy.name,
             about: policy.about.map(str::to_owned),
             users: policy.users.len() as u64,
@@ -61,13 +62,16 @@ impl Handled for DeletePolicy {
 
 impl Handled for CheckPolicy {
     async fn handle(_api: &Api, asked: Asked<Self>) -> Result<Reply<CheckedPolicy>, Failure> {
-        let refused = WrittenPolicy::parse(&asked.what.text).err();
-        let mistake = refused.map(|refused| Mistake {
+        let Self { text, bucket } = &asked.what;
+        let kind = bucket.as_ref().map_or(Kind::Identity, |name| Kind::Bucket(name.as_str()));
+        let parsed = policy::Policy::parse(text, kind);
+        let warnings = parsed.as_ref().map(|policy| texts(policy.warnings())).unwrap_or_default();
+        let mistake = parsed.err().map(|refused| Mistake {
             line: refused.line as u64,
             column: refused.column as u64,
             problem: refused.problem.to_string(),
         });
-        Ok(Reply::new(CheckedPolicy { mistake }))
+        Ok(Reply::new(CheckedPolicy { mistake, warnings }))
     }
 }
 
@@ -97,5 +101,10 @@ fn shown(policy: PolicyInfo) -> Policy {
     let PolicyInfo { name, about, changed, written, mut users, groups } = policy;
     users.truncate(PAGE);
     let (about, text) = (about.map(str::to_owned), written.text().to_owned());
-    Policy { name, about, text, changed, users, groups }
+    Policy { name, about, text, changed, users, groups, warnings: texts(written.warnings()) }
+}
+
+/// Converts the warnings of a policy to the API's form.
+pub(super) fn texts(warnings: &[Warning]) -> Vec<String> {
+    warnings.iter().map(ToString::to_string).collect()
 }

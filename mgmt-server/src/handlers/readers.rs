@@ -8,7 +8,7 @@ use coffer_mgmt_api::{ListReaders, Reader, Readers};
 use coffer_storage_engine::bucket::BucketRef;
 use futures::StreamExt;
 
-use super::try_access::shown;
+use super::try_access::{shown, simulated};
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
@@ -25,13 +25,9 @@ impl Handled for ListReaders {
             return Err(Denied::NotOwner.into());
         }
         let reads = |who: &Principal| {
-            let (object, agent) = (Resource::Object(&bucket, &asked.what.key, None), asked.agent());
-            let told = api.access.explain(
-                who,
-                (&asked.visit.sent, &agent),
-                action::GetObject.name(),
-                object,
-            );
+            let object = Resource::Object(&bucket, &asked.what.key, None);
+            let (sent, headers) = simulated(&asked.visit, *who != Principal::Anonymous);
+            let told = api.access.explain(who, (&sent, &headers), action::GetObject.name(), object);
             told.allowed.then(|| Reader { name: name_of(who), statement: told.decided.map(shown) })
         };
         let is_published = api.access.has_public_repository(&bucket, Some(asked.what.key.as_str()));

@@ -1,11 +1,11 @@
 //! `POST /api/v1/buckets/{bucket}/restore`: makes an old version of an object the newest again.
 
-use coffer_access::action;
+use coffer_access::{Resource, action};
 use coffer_mgmt_api::{RestoreVersion, Version};
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::copy::{CopySource, CopyTarget};
 use coffer_storage_engine::object::get::GetObject;
-use coffer_storage_engine::object::{ReadCondition, VersionId, WriteCondition};
+use coffer_storage_engine::object::{ObjectError, ReadCondition, VersionId, WriteCondition};
 
 use super::versions;
 use crate::api::Api;
@@ -14,9 +14,18 @@ use crate::route::{Asked, Handled, Reply};
 
 impl Handled for RestoreVersion {
     /// Copies the version, with everything that it has, over the newest one.
-    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Version>, Failure> {
+    async fn handle(api: &Api, mut asked: Asked<Self>) -> Result<Reply<Version>, Failure> {
         let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
         let (key, version) = (asked.what.key.clone(), versions::parse(&asked.what.version)?);
+        asked.visit.headers.copy_source = Some(format!("{}/{}", asked.at, key.as_str()).into());
+        let failure = |error: ObjectError| {
+            let object = Resource::Object(&bucket, &key, Some(version));
+            let from = (&asked.visit.sent, asked.headers());
+            match api.access.may_reveal(&asked.principal, from, object, &error) {
+                Ok(()) => Failure::from(error),
+                Err(denied) => denied.into(),
+            }
+        };
         let old = GetObject {
             bucket: bucket.clone(),
             key: key.clone(),
@@ -25,7 +34,11 @@ impl Handled for RestoreVersion {
             part: None,
             condition: ReadCondition::default(),
         };
-        let old = api.store.head_object(asked.may_also(action::GetObject, old)?).await?;
+        let old = api
+            .store
+            .head_object(asked.may_also(action::GetObject, old)?)
+            .await
+            .map_err(failure)?;
         let source = CopySource {
             bucket: bucket.clone(),
             key: key.clone(),
@@ -33,8 +46,8 @@ impl Handled for RestoreVersion {
             condition: ReadCondition::default(),
         };
         let target = CopyTarget {
-            bucket,
-            key,
+            bucket: bucket.clone(),
+            key: key.clone(),
             metadata: None,
             own_headers: Vec::new(),
             class: old.class,
@@ -42,7 +55,11 @@ impl Handled for RestoreVersion {
             condition: WriteCondition::default(),
         };
         let source = asked.may_also(action::GetObject, source)?;
-        let done = api.store.copy_object(source, asked.may(action::PutObject, target)?).await?;
+        let done = api
+            .store
+            .copy_object(source, asked.may(action::PutObject, target)?)
+            .await
+            .map_err(failure)?;
         Ok(Reply::new(Version {
             id: done.version.unwrap_or(VersionId::Null).to_string(),
             latest: true,

@@ -4,7 +4,8 @@
 use coffer_access::action::Action;
 use coffer_access::policy::ActionName;
 use coffer_access::{
-    Decided, Explanation, Headers, Identity, PeopleOf, Place, Principal, Resource, action,
+    ApiHeaders, Decided, Explanation, Headers, Identity, PeopleOf, Place, Principal, Resource,
+    Sent, Visit, action,
 };
 use coffer_mgmt_api::{DecidingStatement, PolicyPlace, TriedAccess, TryAccess};
 use coffer_storage_engine::bucket::BucketRef;
@@ -29,7 +30,11 @@ impl Handled for TryAccess {
             name => api.people.principal_named(&tries, name)?,
         };
         let action = ActionName::find(action.trim()).ok_or_else(|| Failure::no_action(action))?;
-        let from = (&asked.visit.sent, &asked.agent() as &dyn Headers);
+        // Package tools do not sign their requests.
+        let is_signed =
+            who != Principal::Anonymous && !action::ON_PACKAGES.contains(&action.as_str());
+        let (sent, headers) = simulated(&asked.visit, is_signed);
+        let from = (&sent, &headers as &dyn Headers);
         let explain = |resource| api.access.explain(&who, from, action.as_str(), resource);
         let Explanation { allowed, decided } = if action.as_str().starts_with("iam:") {
             let named = Named::parse(resource).map_err(|why| Failure::no_resource(&why))?;
@@ -59,6 +64,12 @@ impl Handled for TryAccess {
         };
         Ok(Reply::new(TriedAccess { allowed, statement: decided.map(shown) }))
     }
+}
+
+/// A simulated request: from the caller's client at this time, but as a program would send it, not
+/// in the caller's console session.
+pub(super) fn simulated(visit: &Visit, is_signed: bool) -> (Sent, ApiHeaders) {
+    (Sent { session: None, ..visit.sent.clone() }, visit.headers.simulated(is_signed))
 }
 
 /// A bucket, or a bucket and a key, as policies name them or without what they begin with.

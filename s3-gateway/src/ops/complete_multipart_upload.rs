@@ -49,6 +49,9 @@ pub(crate) async fn complete_multipart_upload(
     };
     let complete = asked.may(action::PutObject, complete)?;
     let done = api.store.complete_upload(complete).await;
+    if let Err(error) = &done {
+        asked.may_reveal(&bucket, &key, None, error)?;
+    }
     let done = done
         .map_err(|error| refused(error, kind, &tags))
         .map_err(parts::about_upload(&input.upload_id))?;

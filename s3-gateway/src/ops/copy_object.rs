@@ -1,6 +1,7 @@
 //! `CopyObject`: <https://docs.aws.amazon.com/AmazonS3/latest/API/API_CopyObject.html>.
 
 use coffer_access::action;
+use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::copy::{CopyDone, CopyTarget, NewMetadata};
 use coffer_types::ObjectKey;
 use hyper::header::HeaderMap;
@@ -20,7 +21,7 @@ pub(crate) async fn copy_object(
     api: &Api,
     request: S3Request<CopyObjectInput>,
 ) -> Result<S3Response<CopyObjectOutput>, Failure> {
-    let asked = api.asked(&request)?;
+    let mut asked = api.asked(&request)?;
     let input = request.input;
     let key = ObjectKey::parse(input.key)?;
     let bucket = api.bucket(&input.bucket)?;
@@ -37,6 +38,7 @@ pub(crate) async fn copy_object(
         }),
     };
     let source = Source::find(api, input.copy_source)?;
+    asked.headers.copy_source = Some(source.in_policies());
     let redirect = convert::redirect_location(&request.headers)?;
     // Naming a storage class counts as a change, even if the object already has that class.
     let changes = metadata.is_some() || input.storage_class.is_some() || redirect.is_some();
@@ -45,7 +47,7 @@ pub(crate) async fn copy_object(
     }
     let target = CopyTarget {
         bucket: (&bucket).into(),
-        key,
+        key: key.clone(),
         metadata,
         // "This value is unique to each object and is not copied."
         own_headers: vec![(convert::REDIRECT_LOCATION_NAME, redirect)],
@@ -55,7 +57,13 @@ pub(crate) async fn copy_object(
     };
     let target = asked.may(action::PutObject, target)?;
     let from = source.authorize(&asked, &request.headers)?;
-    let done = api.store.copy_object(from, target).await?;
+    let done = api.store.copy_object(from, target).await.or_else(|error| {
+        source.may_reveal(&asked, &error)?;
+        Err(match error {
+            ObjectError::Source(_) => error.into(),
+            _ => asked.object_failure(&bucket, &key, None, error),
+        })
+    })?;
 
     let mut document = Document::new("CopyObjectResult", 512);
     write(&mut document, &done);

@@ -25,7 +25,7 @@ pub(crate) async fn delete_object(
     let names_tag = input.if_match.is_some();
     let delete = DeleteObject {
         bucket: (&bucket).into(),
-        key,
+        key: key.clone(),
         version,
         condition: WriteCondition {
             if_match: input.if_match.map(convert::tag_condition),
@@ -44,7 +44,7 @@ pub(crate) async fn delete_object(
         Err(ObjectError::NothingToMatch) if !names_tag => {
             DeleteDone { version: None, delete_marker: false }
         }
-        done => done?,
+        done => done.map_err(|error| asked.object_failure(&bucket, &key, version, error))?,
     };
     let mut headers = HeaderMap::new();
     if let Some(version) = done.version {

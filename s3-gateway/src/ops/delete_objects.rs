@@ -79,7 +79,7 @@ async fn delete_one(
     let names_tag = object.e_tag.is_some();
     let delete = DeleteObject {
         bucket: bucket.into(),
-        key,
+        key: key.clone(),
         version,
         condition: WriteCondition {
             if_match: object.e_tag.map(convert::tag_of),
@@ -94,7 +94,7 @@ async fn delete_one(
         Err(ObjectError::NothingToMatch) if !names_tag => {
             Ok(DeleteDone { version: None, delete_marker: false })
         }
-        done => Ok(done?),
+        done => done.map_err(|error| asked.object_failure(bucket, &key, version, error)),
     }
 }
 

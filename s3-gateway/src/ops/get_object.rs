@@ -23,7 +23,9 @@ pub(crate) async fn get_object(
     mut read: ReadRequest,
 ) -> Result<S3Response<Body>, Failure> {
     let get = asked.may(action::GetObject, read.take_get(bucket))?;
-    let ObjectRead { info, range, body } = api.store.get_object(get).await?;
+    let found = api.store.get_object(get).await;
+    let ObjectRead { info, range, body } =
+        found.map_err(|error| asked.object_failure(bucket, &read.key, read.version, error))?;
     read.settle_range(&info);
 
     let size = info.size;

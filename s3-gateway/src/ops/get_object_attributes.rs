@@ -32,7 +32,7 @@ pub(crate) async fn get_object_attributes(
     let bucket = api.bucket(&input.bucket)?;
     let get = GetObject {
         bucket: (&bucket).into(),
-        key,
+        key: key.clone(),
         version,
         range: None,
         part: None,
@@ -40,7 +40,9 @@ pub(crate) async fn get_object_attributes(
     };
     asked.may(action::GetObjectAttributes, &get)?;
     let get = asked.may(action::GetObject, get)?;
-    let (info, page) = api.store.object_parts(get, paging.after, paging.wanted()).await?;
+    let found = api.store.object_parts(get, paging.after, paging.wanted()).await;
+    let (info, page) =
+        found.map_err(|error| asked.object_failure(&bucket, &key, version, error))?;
 
     let mut document = Document::new("GetObjectAttributesResponse", 1_024);
     for attribute in Attribute::ALL {

@@ -16,7 +16,11 @@ pub(crate) async fn head_object(
     mut read: ReadRequest,
 ) -> Result<S3Response<Body>, Failure> {
     let get = asked.may(action::GetObject, read.take_get(bucket))?;
-    let info = api.store.head_object(get).await?;
+    let info = api
+        .store
+        .head_object(get)
+        .await
+        .map_err(|error| asked.object_failure(bucket, &read.key, read.version, error))?;
     read.settle_range(&info);
 
     let mut headers = read.describe(&info, bucket);

@@ -30,7 +30,7 @@ pub(crate) async fn put_object(
     let input = request.input;
     let put = PutObject {
         bucket: (&bucket).into(),
-        key,
+        key: key.clone(),
         length: Some(announced.length),
         headers: convert::stored_headers(&request.headers)?,
         user_metadata: convert::user_metadata(input.metadata)?,
@@ -39,7 +39,8 @@ pub(crate) async fn put_object(
     };
     let put = asked.may(action::PutObject, put)?;
     let upload = pin!(announced.upload(input.body, request.trailing_headers));
-    let done = api.store.put_object(put, &asked.headers, upload).await?;
+    let done = api.store.put_object(put, &asked.headers, upload).await;
+    let done = done.map_err(|error| asked.object_failure(&bucket, &key, None, error))?;
     Ok(S3Response::with_headers(PutObjectOutput::default(), answer(&bucket, &done)))
 }
 

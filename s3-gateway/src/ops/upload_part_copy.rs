@@ -19,7 +19,7 @@ pub(crate) async fn upload_part_copy(
     api: &Api,
     request: S3Request<UploadPartCopyInput>,
 ) -> Result<S3Response<UploadPartCopyOutput>, Failure> {
-    let asked = api.asked(&request)?;
+    let mut asked = api.asked(&request)?;
     let input = request.input;
     let key = ObjectKey::parse(input.key)?;
     let bucket = api.bucket(&input.bucket)?;
@@ -29,10 +29,14 @@ pub(crate) async fn upload_part_copy(
         upload: parts::upload_ref(&bucket, &key, &input.upload_id)?,
         range: range.map(CopyRange::bytes),
     };
-    let copy = asked.may(action::PutObject, copy)?;
     let source = Source::find(api, input.copy_source)?;
+    asked.headers.copy_source = Some(source.in_policies());
+    let copy = asked.may(action::PutObject, copy)?;
     let from = source.authorize(&asked, &request.headers)?;
     let done = api.store.copy_part(from, copy).await;
+    if let Err(error) = &done {
+        source.may_reveal(&asked, error)?;
+    }
     let done = done
         .map_err(|error| refused(error, range))
         .map_err(parts::about_upload(&input.upload_id))?;

@@ -107,7 +107,8 @@ async fn subject_exists(
         part: None,
         condition: ReadCondition::default(),
     };
-    let found = api.store.find_object(asked.may(action, get)?).await.map_err(Failure::from);
+    let found = api.store.find_object(asked.may(action, get)?).await;
+    let found = found.map_err(|error| asked.object_failure(bucket, &key, version, error));
     let found = found.map_err(|failure| failure.about_key(key.as_str()))?;
     if let Some(version) = convert::shown_version(bucket.versioning, found) {
         headers.insert(wire::VERSION_ID, wire::version_header(version));

@@ -2,14 +2,15 @@
 //! Without arguments it prints the table of endpoints.
 //!
 //! The answer is printed as the server sent it. A problem is printed in the same way, for programs,
-//! and in a sentence on standard error, for people.
+//! and in a sentence on standard error, for people. Warnings about policies are repeated there too.
 
 use std::fmt::Write as _;
-use std::io::{self, Read};
+use std::io::{self, Read, Write as _};
 
 use clap::Args;
 use coffer_mgmt_api::{BODY_MAX, ENDPOINTS, Line, Needs};
 use hyper::Uri;
+use serde_json::Value;
 
 use super::{RemoteArgs, runtime};
 use crate::dial::CallError;
@@ -50,7 +51,14 @@ pub(crate) fn api(args: &ApiArgs) -> Result<(), Failure> {
     let client = args.remote.client()?;
     match runtime()?.block_on(client.send(method, path, body)) {
         Ok(answer) if answer.is_empty() => Ok(()),
-        Ok(answer) => print(&format!("{}\n", String::from_utf8_lossy(&answer))),
+        Ok(answer) => {
+            print(&format!("{}\n", String::from_utf8_lossy(&answer)))?;
+            for warning in warnings(&serde_json::from_slice(&answer).unwrap_or_default(), None) {
+                // The request succeeded, so a closed standard error must not fail the command.
+                let _ = writeln!(io::stderr(), "warning: {warning}");
+            }
+            Ok(())
+        }
         Err(error) => {
             if let CallError::Problem(problem) = &error {
                 let json = serde_json::to_string(problem);
@@ -58,6 +66,24 @@ pub(crate) fn api(args: &ApiArgs) -> Result<(), Failure> {
             }
             Err(error.into())
         }
+    }
+}
+
+/// The `warnings` anywhere in a response, each after the name of the policy, access key or bucket
+/// that it is about.
+fn warnings(value: &Value, subject: Option<&str>) -> Vec<String> {
+    match value {
+        Value::Array(items) => items.iter().flat_map(|item| warnings(item, subject)).collect(),
+        Value::Object(fields) => {
+            let own = ["name", "id", "accessKey"].iter().find_map(|name| value[name].as_str());
+            let subject = own.or(subject);
+            let prefix = subject.map(|subject| format!("{subject}: ")).unwrap_or_default();
+            let here = value["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str);
+            let here =
+                here.map(|warning| format!("{prefix}{warning}").replace(char::is_control, " "));
+            here.chain(fields.values().flat_map(|field| warnings(field, subject))).collect()
+        }
+        _ => Vec::new(),
     }
 }
 

@@ -96,3 +96,20 @@ fn a_target_with_a_host_gets_the_one_that_the_client_sent() {
     assert_eq!(request.uri(), "/a?b");
     assert_eq!(request.headers()["host"], "outside");
 }
+
+#[test]
+fn the_tls_version_of_a_proxy_is_not_that_of_its_client() {
+    let proxies = vec![Network::parse("10.0.0.0/8").expect("a network")];
+    let senders = Senders { tls: true, proxies };
+    let version = |peer: &str, headers: &[(&str, &str)]| {
+        let mut request = Request::get("/").extension(TlsVersion::V1_3);
+        for (name, value) in headers {
+            request = request.header(*name, *value);
+        }
+        let mut request = request.body(()).expect("a request");
+        senders.client(&mut request, peer.parse().expect("an address")).tls_version
+    };
+    assert_eq!(version("192.0.2.1:5000", &SAID), Some(TlsVersion::V1_3));
+    assert_eq!(version("10.0.0.2:5000", &[]), Some(TlsVersion::V1_3));
+    assert_eq!(version("10.0.0.2:5000", &SAID), None);
+}

@@ -218,13 +218,18 @@ pub(crate) fn people_of(principal: &Principal) -> PeopleOf {
 
 /// Where all requests come from.
 pub(crate) fn sent() -> Sent {
-    let client = Client { address: [192, 0, 2, 7].into(), port: None, tls: false };
+    let client = Client { address: [192, 0, 2, 7].into(), ..Client::UNKNOWN };
     Sent { id: RequestId(7), client, time: Timestamp::default(), session: None }
 }
 
 /// A browser with these cookies.
 pub(crate) fn visit(cookies: &str) -> Visit {
-    Visit { sent: sent(), agent: "Firefox".to_owned(), cookies: cookies.to_owned() }
+    Visit {
+        sent: sent(),
+        agent: "Firefox".to_owned(),
+        cookies: cookies.to_owned(),
+        headers: crate::ApiHeaders::default(),
+    }
 }
 
 /// What a browser sends after it got this cookie.

@@ -14,6 +14,7 @@ use super::error::{PolicyError, Problem};
 use super::json::Node;
 use super::names::{Key, find_key};
 use super::request::{Context, Value};
+use super::warning::Warnings;
 
 /// How the values that a request has for one key are combined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +42,11 @@ pub(super) struct Condition {
 
 impl Condition {
     /// The conditions of a `Condition` element.
-    pub(super) fn parse_all(node: Node<'_>, variables: bool) -> Result<Vec<Self>, PolicyError> {
+    pub(super) fn parse_all(
+        node: Node<'_>,
+        variables: bool,
+        warnings: &mut Warnings,
+    ) -> Result<Vec<Self>, PolicyError> {
         let mut conditions = Vec::new();
         for block in node.fields()? {
             let operator = Operator::parse(&block.name).map_err(|why| block.key.error(why))?;
@@ -54,6 +59,13 @@ impl Condition {
                     return Err(field.key.error(Problem::Twice(field.name)));
                 }
                 let test = Test::parse(operator.compare, field.value, variables)?;
+                if let Some(caveat) = key.caveat() {
+                    let name = &field.name;
+                    warnings.add(field.key, format!("the condition key {name:?} {caveat}"));
+                }
+                for pattern in test.patterns() {
+                    pattern.warn_about_variables(field.value, warnings);
+                }
                 let Operator { values, if_exists, negated, .. } = operator;
                 conditions.push(Self { key, tag, values, if_exists, negated, test });
             }
@@ -91,6 +103,12 @@ impl Condition {
             // Several values for an operator that expects one: one match is a match.
             Values::One => items.any(|item| self.test.matches(&item, context)) != self.negated,
         }
+    }
+
+    /// The listing prefixes that it names, up to their first wildcard.
+    pub(super) fn prefixes(&self, context: &Context<'_>) -> Vec<String> {
+        let patterns = self.test.patterns().filter(|_| self.key == Key::Prefix);
+        patterns.filter_map(|pattern| pattern.fixed_start(context)).collect()
     }
 
     /// Whether it is known if it holds before it is known what exactly a request asks for.

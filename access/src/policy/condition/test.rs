@@ -103,13 +103,17 @@ impl Test {
 
     /// Whether all variables in it are known before it is known what exactly a request asks for.
     pub(super) fn is_known_early(&self) -> bool {
-        match self {
-            Self::Text(wanted) | Self::TextInAnyCase(wanted) => {
-                wanted.iter().all(Pattern::is_known_early)
-            }
-            Self::Arn(wanted) => wanted.iter().flatten().all(Pattern::is_known_early),
-            _ => true,
-        }
+        self.patterns().all(Pattern::is_known_early)
+    }
+
+    /// The wanted values that can have wildcards or variables.
+    pub(super) fn patterns(&self) -> impl Iterator<Item = &Pattern> {
+        let lists = match self {
+            Self::Text(wanted) | Self::TextInAnyCase(wanted) => std::slice::from_ref(wanted),
+            Self::Arn(wanted) => wanted,
+            _ => &[],
+        };
+        lists.iter().flatten()
     }
 }
 

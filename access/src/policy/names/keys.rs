@@ -1,7 +1,8 @@
 //! The condition keys. Their names are compared without case, as AWS does.
 //!
-//! Keys that Amazon S3 has, but that no request to this store has a value for, are accepted because
-//! tools write them. They are [`Key::Absent`]: a condition sees that the request lacks them.
+//! Each key has the value that it has on AWS; `docs/policies.md` lists them. [`Key::Absent`] is only
+//! for keys that AWS also omits from a comparable request: one by an IAM user outside any
+//! organization or VPC, to a bucket without tags, access points or object lock.
 
 use crate::policy::error::Problem;
 
@@ -32,6 +33,16 @@ pub enum Key {
     Username,
     /// `aws:ResourceAccount`, `s3:ResourceAccount`: follows from the owner of the resource.
     ResourceAccount,
+    /// `aws:RequestedRegion`: the region of this server.
+    RequestedRegion,
+    /// `aws:ViaAWSService`: always false.
+    ViaAwsService,
+    /// `aws:PrincipalIsAWSService`: false, unless the request is anonymous.
+    PrincipalIsAwsService,
+    /// `aws:MultiFactorAuthPresent`: false in a console session; access keys have no value.
+    MultiFactorAuthPresent,
+    /// `aws:TokenIssueTime`: when the console session started.
+    TokenIssueTime,
     /// `s3:prefix` of a listing.
     Prefix,
     /// `s3:delimiter` of a listing.
@@ -40,9 +51,9 @@ pub enum Key {
     MaxKeys,
     /// `s3:VersionId`
     VersionId,
-    /// `s3:authType`: `REST-HEADER`, `REST-QUERY-STRING` or `POST`.
+    /// `s3:authType`: `REST-HEADER` or `REST-QUERY-STRING`.
     AuthType,
-    /// `s3:signatureversion`: `AWS4-HMAC-SHA256`.
+    /// `s3:signatureversion`: `AWS4-HMAC-SHA256`, or `AWS` for version 2.
     SignatureVersion,
     /// `s3:signatureAge`, in milliseconds.
     SignatureAge,
@@ -50,6 +61,8 @@ pub enum Key {
     TlsVersion,
     /// `s3:LocationConstraint` of a new bucket.
     LocationConstraint,
+    /// `s3:ObjectCreationOperation`: whether a write creates an object, or only prepares an upload.
+    ObjectCreationOperation,
     /// `s3:x-amz-…`, `s3:if-match`, `s3:if-none-match`: the request's header of this name.
     Header(&'static str),
     /// `s3:ExistingObjectTag/…`: a tag of the object.
@@ -80,8 +93,41 @@ impl Key {
                 | Self::UserId
                 | Self::Username
                 | Self::ResourceAccount
+                | Self::RequestedRegion
+                | Self::ViaAwsService
+                | Self::PrincipalIsAwsService
+                | Self::MultiFactorAuthPresent
+                | Self::TokenIssueTime
+                | Self::AuthType
+                | Self::SignatureVersion
+                | Self::SignatureAge
+                | Self::TlsVersion
                 | Self::Absent(_)
         )
+    }
+
+    /// What the author of a policy should know about this key, as the end of a sentence.
+    pub(in crate::policy) fn caveat(self) -> Option<&'static str> {
+        match self {
+            Self::MultiFactorAuthPresent => Some(
+                "is never true, because this server has no multi-factor authentication: it is \
+                 false in the console and absent for access keys",
+            ),
+            Self::ExistingObjectTag | Self::RequestObjectTag | Self::RequestObjectTagKeys => {
+                Some("never has a value, because this server does not support tags")
+            }
+            Self::Header(name)
+                if name.starts_with("x-amz-grant-")
+                    || name.starts_with("x-amz-server-side-encryption") =>
+            {
+                Some("never has a value, because this server rejects requests with that header")
+            }
+            Self::Absent(_) => Some(
+                "never has a value on this server: conditions on it are false, except negated \
+                 ones and those with IfExists or ForAllValues, which are true",
+            ),
+            _ => None,
+        }
     }
 }
 
@@ -99,6 +145,11 @@ const KEYS: &[(&str, Key)] = &[
     ("aws:userid", Key::UserId),
     ("aws:username", Key::Username),
     ("aws:ResourceAccount", Key::ResourceAccount),
+    ("aws:RequestedRegion", Key::RequestedRegion),
+    ("aws:ViaAWSService", Key::ViaAwsService),
+    ("aws:PrincipalIsAWSService", Key::PrincipalIsAwsService),
+    ("aws:MultiFactorAuthPresent", Key::MultiFactorAuthPresent),
+    ("aws:TokenIssueTime", Key::TokenIssueTime),
     ("s3:ResourceAccount", Key::ResourceAccount),
     ("s3:prefix", Key::Prefix),
     ("s3:delimiter", Key::Delimiter),
@@ -109,6 +160,7 @@ const KEYS: &[(&str, Key)] = &[
     ("s3:signatureAge", Key::SignatureAge),
     ("s3:TlsVersion", Key::TlsVersion),
     ("s3:LocationConstraint", Key::LocationConstraint),
+    ("s3:ObjectCreationOperation", Key::ObjectCreationOperation),
     ("s3:ExistingObjectTag/", Key::ExistingObjectTag),
     ("s3:RequestObjectTag/", Key::RequestObjectTag),
     ("s3:RequestObjectTagKeys", Key::RequestObjectTagKeys),
@@ -143,15 +195,12 @@ const ABSENT: &[&str] = &[
     "aws:CalledViaLast",
     "aws:FederatedProvider",
     "aws:MultiFactorAuthAge",
-    "aws:MultiFactorAuthPresent",
-    "aws:PrincipalIsAWSService",
     "aws:PrincipalOrgID",
     "aws:PrincipalOrgPaths",
     "aws:PrincipalServiceName",
     "aws:PrincipalServiceNamesList",
     "aws:PrincipalTag/",
     "aws:RequestTag/",
-    "aws:RequestedRegion",
     "aws:ResourceOrgID",
     "aws:ResourceOrgPaths",
     "aws:ResourceTag/",
@@ -164,15 +213,12 @@ const ABSENT: &[&str] = &[
     "aws:SourceVpc",
     "aws:SourceVpce",
     "aws:TagKeys",
-    "aws:TokenIssueTime",
-    "aws:ViaAWSService",
     "aws:VpcSourceIp",
     "s3:AccessPointNetworkOrigin",
     "s3:BucketTag/",
     "s3:DataAccessPointAccount",
     "s3:DataAccessPointArn",
     "s3:InventoryAccessibleOptionalFields",
-    "s3:ObjectCreationOperation",
     "s3:object-lock-legal-hold",
     "s3:object-lock-mode",
     "s3:object-lock-remaining-retention-days",
@@ -203,6 +249,19 @@ fn all() -> impl Iterator<Item = (&'static str, Key)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_manual_lists_every_key() {
+        let manual = include_str!("../../../../docs/policies.md");
+        let missing: Vec<_> = all()
+            .map(|(name, _)| name)
+            .filter(|name| {
+                let tag = if name.ends_with('/') { "TAG" } else { "" };
+                !manual.contains(&format!("`{name}{tag}`"))
+            })
+            .collect();
+        assert_eq!(missing, [""; 0]);
+    }
 
     #[test]
     fn keys_are_found_without_case_and_families_need_a_tag() {

@@ -37,10 +37,10 @@ fn elements_and_actions_are_checked() {
             r#"unknown element "Resorce"; did you mean "Resource"?"#,
         ),
         (
-            r#""Action": ¶"s3:GetObjekt", "Resource": "*""#,
+            r#""NotAction": ¶"s3:GetObjekt", "Resource": "*""#,
             r#"unknown action "s3:GetObjekt"; did you mean "s3:GetObject"?"#,
         ),
-        (r#""Action": ["s3:*", ¶"ec2:*"], "Resource": "*""#, r#"unknown action "ec2:*""#),
+        (r#""NotAction": ["s3:*", ¶"ec2:*"], "Resource": "*""#, r#"unknown action "ec2:*""#),
         (r#""Action": "*", "Resource": "*", ¶"Action": "*""#, r#""Action" is written twice"#),
         (r#""Action": "*", "Resource": "*", ¶"\u0041ction": "*""#, r#""Action" is written twice"#),
         (

@@ -6,4 +6,5 @@ mod library;
 mod random;
 mod reach;
 mod second;
+mod warnings;
 mod world;

@@ -1,0 +1,181 @@
+//! The values of the condition keys that depend on the request. `docs/policies.md` lists them.
+
+use std::sync::{Once, OnceLock};
+
+use coffer_storage_engine::object::TagCondition;
+use coffer_types::Timestamp;
+
+use super::headers::{AuthType, Headers};
+use crate::client::{Client, Sent, TlsVersion};
+use crate::directory::{Access, Directory};
+use crate::policy::{self, Key, Value};
+use crate::resource::Details;
+
+/// What conditions need to know about this server.
+#[derive(Debug)]
+pub(crate) struct Deployment {
+    region: OnceLock<Box<str>>,
+    unknown_tls_version: Once,
+}
+
+impl Default for Deployment {
+    fn default() -> Self {
+        Self { region: OnceLock::new(), unknown_tls_version: Once::new() }
+    }
+}
+
+impl Access {
+    /// Sets the value of `aws:RequestedRegion`, once at startup. The region in a signature is not
+    /// used, because the client chooses it.
+    pub fn set_region(&self, region: &str) {
+        self.glance().deployment.region.get_or_init(|| region.into());
+    }
+}
+
+/// What conditions may ask of a request.
+pub(super) struct Facts<'a> {
+    pub(super) sent: &'a Sent,
+    pub(super) headers: &'a dyn Headers,
+    pub(super) details: Details<'a>,
+    pub(super) version: Option<String>,
+}
+
+/// The facts of a request, together with those of the server.
+pub(super) struct KeyValues<'a> {
+    pub(super) facts: &'a Facts<'a>,
+    pub(super) directory: &'a Directory,
+}
+
+impl policy::Facts for KeyValues<'_> {
+    fn value(&self, key: Key, _tag: &str) -> Value<'_> {
+        let Facts { sent, headers, details, version } = self.facts;
+        let text = |text| Value::optional(Some(text));
+        match key {
+            Key::CurrentTime => time(sent.time),
+            Key::SourceIp if sent.client.address == Client::UNKNOWN.address => Value::Absent,
+            Key::SourceIp => Value::Address(sent.client.address),
+            Key::SecureTransport => Value::Flag(sent.client.tls),
+            Key::TlsVersion => self.tls_version(),
+            Key::RequestedRegion => {
+                Value::optional(self.directory.deployment.region.get().map(|region| &**region))
+            }
+            Key::UserAgent => text(headers.header("user-agent").unwrap_or_default()),
+            Key::Referer => self.header("referer"),
+            Key::Header(name) => self.header(name),
+            Key::AuthType => headers.signature().map_or(Value::Absent, |signature| {
+                text(match signature.auth_type {
+                    AuthType::Header => "REST-HEADER",
+                    AuthType::Query => "REST-QUERY-STRING",
+                })
+            }),
+            Key::SignatureVersion => headers.signature().map_or(Value::Absent, |signature| {
+                text(if signature.is_v4 { "AWS4-HMAC-SHA256" } else { "AWS" })
+            }),
+            Key::SignatureAge => headers
+                .signature()
+                .map_or(Value::Absent, |signature| Value::Number(signature.age(sent.time))),
+            // On AWS, the console has temporary credentials, and only those have these two keys.
+            Key::MultiFactorAuthPresent => {
+                sent.session.as_ref().map_or(Value::Absent, |_| Value::Flag(false))
+            }
+            Key::TokenIssueTime => {
+                let session = sent.session.as_ref().and_then(|id| self.directory.sessions.get(id));
+                session.map_or(Value::Absent, |session| time(session.began))
+            }
+            Key::Prefix => Value::optional(details.prefix),
+            Key::Delimiter => Value::optional(details.delimiter),
+            Key::MaxKeys => details.max_keys.map_or(Value::Absent, Value::Number),
+            Key::LocationConstraint => Value::optional(details.location),
+            Key::ObjectCreationOperation => {
+                details.creates_object.map_or(Value::Absent, Value::Flag)
+            }
+            Key::VersionId => Value::optional(version.as_deref()),
+            // No wildcard, so that a new key cannot be left without a value by accident. Nothing
+            // has tags, and the others follow from the caller, so they do not get here.
+            Key::ExistingObjectTag
+            | Key::RequestObjectTag
+            | Key::RequestObjectTagKeys
+            | Key::Absent(_)
+            | Key::EpochTime
+            | Key::PrincipalAccount
+            | Key::PrincipalArn
+            | Key::PrincipalType
+            | Key::PrincipalIsAwsService
+            | Key::ViaAwsService
+            | Key::UserId
+            | Key::Username
+            | Key::ResourceAccount => Value::Absent,
+        }
+    }
+}
+
+impl KeyValues<'_> {
+    /// A header in the form in which it takes effect, so that no other spelling evades a policy.
+    fn header(&self, name: &str) -> Value<'_> {
+        let condition = self.facts.details.condition;
+        let value = self.facts.headers.header(name).filter(|value| !value.is_empty());
+        match (name, value) {
+            // A header that the operation ignores must not satisfy a policy that requires a
+            // precondition, so these two come from the precondition that is enforced.
+            ("if-match", _) => match condition.and_then(|condition| condition.if_match.as_ref()) {
+                None => Value::Absent,
+                Some(TagCondition::Any) => Value::optional(Some("*")),
+                Some(TagCondition::OneOf(tags)) => {
+                    let quoted: Vec<_> = tags.iter().map(|tag| format!("\"{tag}\"")).collect();
+                    Value::Text(quoted.join(", ").into())
+                }
+            },
+            // AWS accepts only `*`, and policies rely on its presence to prevent overwrites.
+            ("if-none-match", _) => {
+                let unwanted = condition.and_then(|condition| condition.if_none_match.as_ref());
+                Value::optional(matches!(unwanted, Some(TagCondition::Any)).then_some("*"))
+            }
+            // The gateway accepts these values in any case.
+            ("x-amz-storage-class", Some(class)) => Value::Text(class.to_ascii_uppercase().into()),
+            ("x-amz-acl", Some(acl)) => Value::Text(acl.to_ascii_lowercase().into()),
+            ("x-amz-object-ownership", Some(ownership))
+                if ownership.eq_ignore_ascii_case("BucketOwnerEnforced") =>
+            {
+                Value::optional(Some("BucketOwnerEnforced"))
+            }
+            _ => Value::optional(value),
+        }
+    }
+
+    fn tls_version(&self) -> Value<'_> {
+        let client = self.facts.sent.client;
+        match client.tls_version {
+            Some(TlsVersion::V1_2) => Value::Number(1.2),
+            Some(TlsVersion::V1_3) => Value::Number(1.3),
+            None => {
+                if client.tls {
+                    self.directory.deployment.unknown_tls_version.call_once(|| {
+                        tracing::warn!(
+                            "a policy uses s3:TlsVersion, which has no value behind a proxy that \
+                             terminates TLS: set the minimum version in the proxy"
+                        );
+                    });
+                }
+                Value::Absent
+            }
+        }
+    }
+}
+
+fn time(time: Timestamp) -> Value<'static> {
+    Value::Time(i64::try_from(time.as_secs()).unwrap_or(i64::MAX))
+}
+
+/// The details of a listing as the client sent them. The input of the call has defaults in place of
+/// missing parameters, but policies distinguish a missing parameter from an empty one.
+pub(super) fn as_sent<'a>(details: Details<'a>, headers: &dyn Headers) -> Details<'a> {
+    let Some(sent) = details.prefix.and_then(|_| headers.listing_parameters()) else {
+        return details;
+    };
+    Details {
+        prefix: details.prefix.filter(|prefix| sent.has_prefix || !prefix.is_empty()),
+        delimiter: details.delimiter.or(sent.has_delimiter.then_some("")),
+        max_keys: sent.max_keys,
+        ..details
+    }
+}
