@@ -254,12 +254,17 @@ impl Store {
     pub(crate) async fn propose_with(
         &self,
         group: GroupId,
-        command: Command,
+        mut command: Command,
         small: Vec<SmallShard>,
     ) -> Result<Outcome, MetadataError> {
         if self.is_closing() {
             return Err(MetadataError::Unavailable);
         }
+        let _pins = if self.drives().is_many() {
+            Some(self.extents().reinforce(group, &mut command, &small).await?)
+        } else {
+            None
+        };
         if self.is_urgent {
             let proposed = self.local().log.propose_urgent(group, command, small, self.asker);
             return Ok(proposed.await?.outcome);

@@ -58,6 +58,7 @@ pub(super) async fn clear_others(store: &Store) {
     let slots = || members.keepers().iter().map(|pool| pool.slot()).collect::<Vec<_>>();
     let (keepers, stamp) = (slots(), members.stamp());
     if !members.roster.is_many()
+        || (members.is_draining() && !store.extents().is_metadata_verified())
         || !have_all(store)
         || (slots(), store.drives().members().stamp()) != (keepers.clone(), stamp)
     {

@@ -183,6 +183,15 @@ fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError
     Ok(Some(running))
 }
 
+/// Reads all copies of indexes, dumps and log, and has damaged ones replaced. Blocks.
+pub(super) fn verify_metadata(store: &Store) -> Result<(), JobError> {
+    for group in all_groups() {
+        store.index(group).mirror().scrub(|| !store.is_closing())?;
+        store.drives().serving().iter().try_for_each(|it| verify_dumps(store, it.pool(), group))?;
+    }
+    verify_log(store)
+}
+
 /// Reads the index of a group, and its dumps.
 fn verify_index(store: &Store, group: GroupId) -> Result<(), JobError> {
     store.index(group).mirror().scrub(|| !store.is_closing())?;

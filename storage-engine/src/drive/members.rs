@@ -61,6 +61,11 @@ impl Members {
         self.roster.slots().filter(|slot| !self.serves(*slot))
     }
 
+    /// Whether a drive that is in service is being drained.
+    pub(crate) fn is_draining(&self) -> bool {
+        self.in_service().any(|pool| self.roster.is_draining(pool.slot()))
+    }
+
     /// The drives that get new data. One that is being drained does only if it is needed.
     pub(crate) fn targets(&self) -> impl Iterator<Item = &Pool> + Clone {
         let stays = |pool: &&Pool| !self.roster.is_draining(pool.slot());
@@ -76,7 +81,15 @@ impl Members {
     /// The parity that a roster is meant to have.
     pub(crate) fn parity_for(&self, roster: &Roster) -> u8 {
         let staying = roster.slots().filter(|slot| !roster.is_draining(*slot));
-        placement::parity(staying.count(), self.asked_parity).max(roster.parity)
+        let usual = placement::parity(staying.count(), self.asked_parity);
+        let most = if roster.is_parity_held { self.asked_parity.max(1) } else { u8::MAX };
+        usual.min(most).max(roster.parity)
+    }
+
+    /// The parity that the store would have if it had the space, if that is more than it has.
+    pub(crate) fn withheld_parity(&self, roster: &Roster) -> Option<u8> {
+        let unheld = || self.parity_for(&Roster { is_parity_held: false, ..roster.clone() });
+        roster.is_parity_held.then(unheld).filter(|parity| *parity > self.parity_for(roster))
     }
 
     /// The parity of what is written now.
@@ -121,6 +134,26 @@ impl Members {
         }
     }
 
+    /// How many more drives may fail before writes stop.
+    pub(crate) fn write_tolerance(&self) -> usize {
+        let serving = self.roster.counted().filter(|slot| self.serves(*slot)).count();
+        if self.read_only.is_some() { 0 } else { serving.saturating_sub(self.needed()) }
+    }
+
+    /// Whether every acknowledged change is on a drive that is in service.
+    pub(crate) fn have_all_changes(&self) -> bool {
+        self.away().filter(|slot| self.roster.counts(*slot)).count() <= self.roster.parity.into()
+    }
+
+    /// Fails if no drive can join. One can even if too few are left to write, as long as those have
+    /// all changes: see [`super::set::DriveSet::go_on_degraded`].
+    pub(crate) fn may_grow(&self) -> Result<(), DriveError> {
+        if self.roster.is_many() && self.read_only.is_none() && self.have_all_changes() {
+            return Ok(());
+        }
+        self.may_write()
+    }
+
     fn needed(&self) -> usize {
         let parity = usize::from(self.roster.parity);
         let all_but = self.roster.counted().count().saturating_sub(parity);
@@ -140,10 +173,14 @@ impl Members {
             return Ok(());
         }
         let (all, away) = (self.roster.slots().count(), self.away().count());
+        let remedy = if self.have_all_changes() {
+            "add others with `coffer drive add PATH`, or restart with --accept-degraded"
+        } else {
+            "restore a backup, or restart with --accept-degraded --accept-loss to keep what is left"
+        };
         Err(DriveError::TooFew(format!(
             "{away} of {all} drives are out of service, too many to write safely: bring them back, \
-             or, if they are lost, restart with --accept-degraded and add others; `coffer status` \
-             names them"
+             or, if they are lost, {remedy}; `coffer status` names them"
         )))
     }
 

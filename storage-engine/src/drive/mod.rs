@@ -2,6 +2,7 @@
 
 mod buffers;
 pub(crate) mod bulk;
+pub(crate) mod capacity;
 pub(crate) mod compaction;
 pub(crate) mod drives;
 pub mod health;
@@ -9,6 +10,7 @@ pub mod layout;
 mod local;
 pub(crate) mod log;
 pub(crate) mod members;
+pub mod mount_table;
 mod os_file;
 pub mod placement;
 pub mod pool;

@@ -24,8 +24,9 @@ use bytes::Bytes;
 use rustix::fs::{Access, Advice, Dir, FallocateFlags, FileType, FlockOperation, Mode, OFlags};
 use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
+use super::mount_table;
 use crate::limits::PAGE_LEN;
-use crate::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Space, write_zeros};
+use crate::ports::{Device, File, FileLock, FileSystem, FolderId, OpenMode, Space, write_zeros};
 
 /// Mode of files: the owner reads and writes.
 const FILE_MODE: Mode = Mode::RUSR.union(Mode::WUSR);
@@ -164,6 +165,21 @@ impl FileSystem for OsFileSystem {
         std::path::absolute(path).map_or_else(|_| path.to_owned(), |it| it.components().collect())
     }
 
+    fn device(&self, path: &Path) -> Option<Device> {
+        let path = std::fs::canonicalize(path).ok()?;
+        let mounts = std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
+        let Some(mount) = mount_table::containing(&mounts, &path) else {
+            let number = self.folder_id(&path).ok()?.device;
+            return Some(Device { file_system: number, disk: number });
+        };
+        // Subvolumes of btrfs each have a device number of their own, but the mount table has one
+        // for the whole file system. That is no block device, so the disk is found by its name.
+        let file_system = rustix::fs::makedev(mount.major, mount.minor);
+        let source = mount.source.starts_with("/dev").then(|| rustix::fs::stat(&mount.source).ok());
+        let block = source.flatten().map(|stat| stat.st_rdev).filter(|number| *number != 0);
+        Some(Device { file_system, disk: whole_disk(block.unwrap_or(file_system)) })
+    }
+
     fn folder_id(&self, path: &Path) -> io::Result<FolderId> {
         let failed = |errno| failure("look up", path, errno);
         let stat = rustix::fs::stat(path).map_err(failed)?;
@@ -202,6 +218,23 @@ impl FileSystem for OsFileSystem {
             Err(Errno::WOULDBLOCK) => Ok(None),
             Err(errno) => Err(failed(errno)),
         }
+    }
+}
+
+/// The disk below a partition, or below a volume (LVM, dm-crypt) that is on a single device.
+fn whole_disk(device: u64) -> u64 {
+    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
+    let entry = PathBuf::from(format!("/sys/dev/block/{major}:{minor}"));
+    let below = if entry.join("partition").exists() {
+        Some(entry.join(".."))
+    } else {
+        let mut devices = std::fs::read_dir(entry.join("slaves")).into_iter().flatten().flatten();
+        devices.next().filter(|_| devices.next().is_none()).map(|only| only.path())
+    };
+    let number = below.and_then(|entry| std::fs::read_to_string(entry.join("dev")).ok());
+    match number.and_then(|text| mount_table::device_number(text.trim())) {
+        Some((major, minor)) => whole_disk(rustix::fs::makedev(major, minor)),
+        None => device,
     }
 }
 

@@ -112,6 +112,14 @@ impl DriveSet {
         {
             self.commit(&mut turn, roster, None).await?;
         }
+        // The drive was not a member during that commit, or during any since it was opened. It needs
+        // the current roster before it gets log, because it may be the only drive that the next start finds.
+        let roster = self.members().roster.clone();
+        let written =
+            pool.run("roster", move |pool| pool.timed(|| pool.write_roster(&roster))).await;
+        let written =
+            written.ok_or_else(|| DriveError::NotNow("the drive has failed".to_owned()))?;
+        written.map_err(|error| DriveError::NotNow(error.to_string()))?;
         before();
         pool.pass_generation(self.generation.load(Ordering::Relaxed));
         self.update(true, |members| drop(members.pools.insert(pool.slot(), Arc::clone(pool))));
@@ -196,6 +204,20 @@ impl DriveSet {
                 committed?;
             }
         }
+    }
+
+    /// Stops counting the drives that are away, if too few are left to write. This process had a
+    /// quorum and the drives in service have all changes, so the missing drives are too few to have
+    /// been written to by another one.
+    pub(crate) async fn go_on_degraded(&self) -> Result<(), DriveError> {
+        let (mut turn, members) = (self.turn.lock().await, self.members.load_full());
+        members.may_grow()?;
+        if members.may_write().is_ok() {
+            return Ok(());
+        }
+        let mut roster = members.roster.clone();
+        roster.go_on_with(self.durable(), |slot| members.serves(slot));
+        self.commit(&mut turn, roster, None).await
     }
 
     /// Changes the roster. `edit` may refuse; nothing else changes it meanwhile.

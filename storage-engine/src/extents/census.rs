@@ -70,6 +70,8 @@ pub(crate) struct Census {
     pub(crate) lacks_room: bool,
     /// Whether some extent can be read only with shards that are damaged, or on failed drives.
     pub(crate) needs_rescue: bool,
+    /// The members for which all copies of the metadata were last read.
+    pub(crate) metadata_verified: Option<Stamp>,
     pub(crate) moving: Option<Moving>,
     /// Bytes that the mover has written since the start.
     pub(crate) moved: u64,

@@ -90,6 +90,13 @@ impl Extent {
         })
     }
 
+    /// From a command that names it.
+    pub(super) fn of_new(group: GroupId, new: &NewExtent) -> Option<Self> {
+        let geometry = Geometry::of_row(new.geometry, new.code, new.drives.len())?;
+        let layout = Layout { geometry, drives: new.drives.clone() };
+        Some(Self { group, id: new.id, len: new.len, crc64: new.crc64, layout })
+    }
+
     pub(crate) fn whole(&self) -> ExtentRun {
         ExtentRun { extent: self.id, offset: 0, len: self.len }
     }

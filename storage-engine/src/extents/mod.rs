@@ -9,6 +9,7 @@ mod layout;
 mod leases;
 mod pieces;
 mod read;
+mod reinforce;
 mod stripes;
 mod write;
 
@@ -187,6 +188,11 @@ impl Extents {
             && self.census().stamp == Some(self.drives.members().stamp())
     }
 
+    /// Whether all copies of the metadata were read since the drives last changed.
+    pub(crate) fn is_metadata_verified(&self) -> bool {
+        self.census().metadata_verified == Some(self.drives.members().stamp())
+    }
+
     /// Something is not as it was counted.
     pub(crate) fn count_again(&self) {
         self.needs_count.store(true, Ordering::SeqCst);
@@ -206,9 +212,14 @@ impl Extents {
 
     /// An extent has got its row.
     pub(crate) fn committed(&self, extent: ExtentId) {
-        if extent.counter < self.doubtful_before.load(Ordering::SeqCst) {
+        if self.is_doubtful(extent) {
             self.count_again();
         }
+    }
+
+    /// Whether the drives have changed since an extent of this start was begun.
+    fn is_doubtful(&self, extent: ExtentId) -> bool {
+        extent.counter < self.doubtful_before.load(Ordering::SeqCst)
     }
 
     fn note_request(&self) {

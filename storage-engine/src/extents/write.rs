@@ -7,6 +7,7 @@ use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
 use crc_fast::{CrcAlgorithm, Digest};
 
+use super::reinforce::DrivePins;
 use super::{Extent, Extents, Layout, Stripes};
 use crate::format::roster::Slot;
 use crate::metadata::command::NewExtent;
@@ -28,6 +29,7 @@ pub(crate) struct ExtentWriter {
 pub(crate) struct Written {
     extents: Arc<Extents>,
     ids: Vec<ExtentId>,
+    pins: DrivePins,
 }
 
 impl Written {
@@ -50,8 +52,11 @@ impl Extents {
     /// A writer of extents that a command of this group will name.
     pub(crate) fn writer(self: &Arc<Self>, group: GroupId) -> ExtentWriter {
         self.note_request();
-        let written = Written { extents: Arc::clone(self), ids: Vec::new() };
-        ExtentWriter { group, open: None, closed: Vec::new(), written }
+        ExtentWriter { group, open: None, closed: Vec::new(), written: self.written(Vec::new()) }
+    }
+
+    pub(super) fn written(self: &Arc<Self>, ids: Vec<ExtentId>) -> Written {
+        Written { extents: Arc::clone(self), ids, pins: DrivePins::default() }
     }
 
     /// Reads an extent from wherever it is, and queues the shards of its layout that are not
@@ -98,12 +103,12 @@ impl Extents {
 
     /// Makes all shards of a new extent durable. Those whose drives have failed or filled up are
     /// computed from the others, for other drives: what is acknowledged has its full parity.
-    async fn complete(
+    pub(super) async fn complete(
         self: &Arc<Self>,
         extent: &mut Extent,
         mut stripes: Stripes,
+        mut whole: Vec<(Slot, u16)>,
     ) -> Result<(), DriveError> {
-        let mut whole = Vec::new();
         // A drive that has failed may be closed by now, so there is one more round than drives.
         for others in (0..=self.drives.members().pools().count()).rev() {
             whole.extend(stripes.flush().await);
@@ -145,7 +150,7 @@ impl ExtentWriter {
         payload: Vec<Bytes>,
         is_end: bool,
     ) -> Result<(), DriveError> {
-        let Written { extents, ids } = &mut self.written;
+        let Written { extents, ids, .. } = &mut self.written;
         let (mut extent, mut stripes, mut crc) = match self.open.take() {
             Some(open) => open,
             None => {
@@ -183,12 +188,14 @@ impl ExtentWriter {
     }
 
     /// Makes what was appended durable, and returns the extents in order.
-    pub(crate) async fn flush(self) -> Result<(Vec<NewExtent>, Written), DriveError> {
+    pub(crate) async fn flush(mut self) -> Result<(Vec<NewExtent>, Written), DriveError> {
         debug_assert!(self.open.is_none(), "the last bytes end their extent");
         let mut all = Vec::with_capacity(self.closed.len());
         for (mut extent, stripes) in self.closed {
             if let Some(stripes) = stripes {
-                Box::pin(self.written.extents.complete(&mut extent, stripes)).await?;
+                let Written { extents, pins, .. } = &mut self.written;
+                extents.pin(&extent, pins);
+                Box::pin(extents.complete(&mut extent, stripes, Vec::new())).await?;
             }
             all.push(extent.into_new());
         }

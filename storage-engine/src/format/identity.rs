@@ -3,7 +3,7 @@
 //! | offset | bytes | field |
 //! |---|---|---|
 //! | 0 | 4 | magic `CDRV` |
-//! | 4 | 1 | version: 1; in a store of several drives 3, and formerly 2 |
+//! | 4 | 1 | version: 1; in a store of several drives 3 or 4, and formerly 2 |
 //! | 5 | 1 | state: 1 forming, 2 formed |
 //! | 6 | 1 | mount point: 1 if the folder was the root of a mounted file system |
 //! | 7 | 1 | parity of the roster |
@@ -20,7 +20,7 @@
 //! | 106 | 2 | number of removed drives, r |
 //! | 108 | 16 d | drive ids |
 //! | .. | 16 r | removed drive ids |
-//! | .. | .. | versions 2 and 3: see [`super::roster`] |
+//! | .. | .. | versions 2 to 4: see [`super::roster`] |
 //! | .. | 8 | CRC-64/NVME of all before |
 //!
 //! Every version ends with that checksum, so a reader checks it first and can tell a newer version
@@ -38,6 +38,7 @@ const MAGIC: [u8; 4] = *b"CDRV";
 const VERSION: u8 = 1;
 const VERSION_MANY: u8 = 2;
 const VERSION_STARTS: u8 = 3;
+const VERSION_FLAGS: u8 = 4;
 /// The most drives of a roster: a bound for parsers, far above what one node has.
 const ROSTER_MAX: usize = 4096;
 
@@ -94,6 +95,7 @@ impl Identity {
         out.push(match self.roster.is_many() {
             false => VERSION,
             true if self.roster.starts.is_empty() => VERSION_MANY,
+            true if self.roster.is_parity_held => VERSION_FLAGS,
             true => VERSION_STARTS,
         });
         out.push(match self.state {
@@ -134,7 +136,7 @@ impl Identity {
         let mut fields = Fields::new(unseal(bytes)?);
         fields.take(4)?;
         let version = fields.u8()?;
-        if !(VERSION..=VERSION_STARTS).contains(&version) {
+        if !(VERSION..=VERSION_FLAGS).contains(&version) {
             return Err(FormatError::Version(version));
         }
         let state = match fields.u8()? {
@@ -172,6 +174,9 @@ impl Identity {
         }
         if version >= VERSION_STARTS {
             roster.parse_starts(&mut fields)?;
+        }
+        if version >= VERSION_FLAGS {
+            roster.parse_flags(&mut fields)?;
         }
         fields.end()?;
         Ok(Self {
@@ -235,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn golden_v2_and_v3() {
+    fn golden_v2_to_v4() {
         let mut identity = sample();
         let seat = Seat {
             path: "/a".into(),
@@ -255,7 +260,11 @@ mod tests {
         identity.roster.starts.add(Start { term: 5, mark: 6, sequence: 7 });
         let bytes = identity.encode();
         let golden = format!("{golden}3201050000000000000006000000000000000700000000000000");
-        assert_eq!((bytes[4], hex(&bytes[140..bytes.len() - 8])), (3, golden));
+        assert_eq!((bytes[4], hex(&bytes[140..bytes.len() - 8])), (3, golden.clone()));
+        assert_eq!(Identity::parse(&bytes), Ok(identity.clone()));
+        identity.roster.is_parity_held = true;
+        let bytes = identity.encode();
+        assert_eq!((bytes[4], hex(&bytes[140..bytes.len() - 8])), (4, format!("{golden}01")));
         assert_eq!(Identity::parse(&bytes), Ok(identity));
     }
 

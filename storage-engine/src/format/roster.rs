@@ -12,11 +12,15 @@
 //!
 //! Version 3 appends the pace of the mover (1 byte; all bits set if none was chosen), and the
 //! [last starts](super::starts).
+//!
+//! Version 4 appends flags (1 byte: 1 the parity is held). It is written only while one is set.
 
 use coffer_types::DriveId;
 
 use super::starts::{Start, Starts};
 use super::{Fields, FormatError};
+
+const PARITY_HELD: u8 = 1;
 
 /// The place of a drive in the roster. Rows name drives by it, so the list only grows.
 pub type Slot = u16;
@@ -81,6 +85,8 @@ pub struct Roster {
     pub pace: Option<u8>,
     /// Tells the drives of this store from those of a copy that was served.
     pub starts: Starts,
+    /// The store was too full for a second parity shard when it grew to four drives, and keeps one.
+    pub is_parity_held: bool,
 }
 
 impl Roster {
@@ -186,7 +192,15 @@ impl Roster {
         if !self.starts.is_empty() {
             out.push(self.pace.unwrap_or(u8::MAX));
             self.starts.encode(out);
+            if self.is_parity_held {
+                out.push(PARITY_HELD);
+            }
         }
+    }
+
+    pub(super) fn parse_flags(&mut self, fields: &mut Fields<'_>) -> Result<(), FormatError> {
+        self.is_parity_held = fields.u8()? == PARITY_HELD;
+        if self.is_parity_held { Ok(()) } else { Err(FormatError::Field("roster flags")) }
     }
 
     pub(super) fn parse_starts(&mut self, fields: &mut Fields<'_>) -> Result<(), FormatError> {

@@ -38,6 +38,15 @@ pub struct FolderId {
     pub number: u64,
 }
 
+/// The storage that a directory is on. The numbers are only good for comparing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Device {
+    /// Directories on the same file system share their free space.
+    pub file_system: u64,
+    /// Directories on the same disk fail together.
+    pub disk: u64,
+}
+
 /// A file system. Names are durable only after [`FileSystem::sync_dir`] of their folder, contents
 /// and lengths only after [`File::sync_data`]. An implementation may lose anything else in a power
 /// cut.
@@ -77,6 +86,11 @@ pub trait FileSystem: Send + Sync + Debug + 'static {
     /// The id of the folder that the path leads to. While a folder is locked, no other folder can
     /// get its id, even if the locked one is deleted.
     fn folder_id(&self, path: &Path) -> io::Result<FolderId>;
+
+    /// The storage that a directory is on; `None` if that is not known.
+    fn device(&self, _path: &Path) -> Option<Device> {
+        None
+    }
 
     /// The same path, independent of the working folder. It need not exist.
     fn absolute(&self, path: &Path) -> PathBuf {

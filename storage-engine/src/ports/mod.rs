@@ -17,7 +17,7 @@ pub use drive::{
     ShardRange, SmallShard, WriteClass,
 };
 pub(crate) use file_system::write_zeros;
-pub use file_system::{File, FileLock, FileSystem, FolderId, OpenMode, Space};
+pub use file_system::{Device, File, FileLock, FileSystem, FolderId, OpenMode, Space};
 pub use runtime::{BlockingTask, Runtime, Task};
 pub use target::Target;
 

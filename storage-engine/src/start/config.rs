@@ -24,7 +24,7 @@ pub enum Sizes {
         /// Segment length of a drive that is formatted now; `None` derives it from the drive's
         /// size.
         segment_len: Option<u64>,
-        /// How many segment files stay open; those in use are never closed.
+        /// How many segment files stay open on all drives together; those in use are never closed.
         open_segments: usize,
         /// The memory that the process may use, if that is limited.
         memory: Option<usize>,

@@ -30,8 +30,14 @@ pub(super) fn has_parted(roster: &Roster, own: &Identity) -> bool {
 /// includes a store that was copied while it ran: both have the same starts up to there. Blocks.
 pub(super) fn goes_beyond(roster: &Roster, pool: &SegmentPool) -> Result<bool, String> {
     let left_at = roster.seat(pool.slot()).and_then(|seat| seat.left_at);
-    let seen = pool.identity().roster.epoch.term;
+    let own_epoch = pool.identity().roster.epoch;
+    let seen = own_epoch.term;
     if left_at.is_none() && seen >= roster.epoch.term {
+        return Ok(false);
+    }
+    // A drive gets the roster that says where it was left only after it has passed this check, so
+    // any later log on it is the store's own.
+    if own_epoch == roster.epoch {
         return Ok(false);
     }
     // It may have had no copy of the log, but a stop tells every drive where that ends.

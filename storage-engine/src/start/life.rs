@@ -13,11 +13,12 @@ use crate::background::{self, presence};
 use crate::drive::layout::member::{Content, MemberFolder};
 use crate::drive::members::Members;
 use crate::drive::pool::SegmentPool;
-use crate::drive::{DriveRefused, LocalDrive, placement};
+use crate::drive::{DriveRefused, LocalDrive, capacity, placement};
 use crate::error::OpenError;
 use crate::format::identity::Identity;
 use crate::format::roster::{Roster, Seat, Slot};
 use crate::ports::DriveError;
+use crate::status;
 use crate::store::Store;
 use crate::tasks::{apart, blocking};
 
@@ -241,8 +242,11 @@ async fn join(
     folder: MemberFolder<'_>,
 ) -> Result<Arc<LocalDrive>, DriveChangeError> {
     let (slot, replaced) = seat_for(store, folder)?;
+    store.drives().set().go_on_degraded().await?;
     let drive = open(store, folder, slot, true).await?;
+    let stored = status::object_bytes(store);
     let joined = store.drives().set().change(|members, roster| {
+        let parity_before = members.parity_for(roster);
         roster.drives.push(drive.pool().drive());
         roster.seats.resize(roster.drives.len(), Seat::default());
         members.pools().for_each(|pool| sit(store.world(), roster, pool));
@@ -251,6 +255,13 @@ async fn join(
         }
         // Otherwise one more drive could stop the store before any has a copy.
         roster.seats[usize::from(slot)].is_behind = roster.parity == 0;
+        // Whoever adds a drive to a full store wants space, which a higher parity would take away.
+        let parity = members.parity_for(roster);
+        if parity > parity_before.max(1) {
+            let mut staying = store.drives().all();
+            staying.retain(|it| !it.pool().has_failed() && !roster.is_draining(it.slot()));
+            roster.is_parity_held = !capacity::affords_parity(&staying, stored, parity);
+        }
         Ok::<_, DriveError>(())
     });
     if let Err(error) = joined.await {
@@ -267,7 +278,7 @@ fn seat_for(
 ) -> Result<(Slot, Option<Slot>), DriveChangeError> {
     let (members, root) = (store.drives().members(), folder.root);
     let roster = &members.roster;
-    members.may_write()?;
+    members.may_grow()?;
     let fs = &store.world().file_system;
     let is_drive = |id| {
         members.in_service().any(|it| fs.folder_id(it.paths().root()).is_ok_and(|own| own == id))
@@ -278,7 +289,7 @@ fn seat_for(
     let is_mount = fs.is_mount_point(root).map_err(DriveRefused::io("access", root))?;
     let was_here = |slot: &Slot| root == Path::new(&roster.names([*slot]));
     let fits = |slot: &Slot| is_mount || roster.seat(*slot).is_none_or(|seat| !seat.is_mount);
-    if (0..).take(roster.seats.len()).filter(was_here).last().is_some_and(|slot| !fits(&slot)) {
+    if !is_mount && was_mount_point(roster, root) {
         return refuse(
             root,
             "was a mount point and is none now, so it is not used: mount its drive",
@@ -289,6 +300,15 @@ fn seat_for(
         Ok(slot) if slot < SLOTS_MAX => Ok((slot, missing.max_by_key(was_here))),
         _ => refuse(root, "cannot join: the store has had too many drives"),
     }
+}
+
+/// Whether the last drive at this absolute path was mounted there.
+pub(super) fn was_mount_point(roster: &Roster, root: &Path) -> bool {
+    roster
+        .seats
+        .iter()
+        .rfind(|seat| root == Path::new(&seat.path))
+        .is_some_and(|seat| seat.is_mount)
 }
 
 /// Notes in a roster where a drive is.
@@ -446,8 +466,8 @@ fn mark_draining(
         );
     }
     let drives = store.drives().serving();
-    let left: Vec<_> = drives.iter().filter(|it| stays(&it.slot())).collect();
-    let rooms: Vec<_> = left.iter().map(|it| it.pool().room() + it.shards().live_bytes()).collect();
+    let left: Vec<_> = drives.iter().filter(|it| stays(&it.slot())).cloned().collect();
+    let rooms = capacity::sizes(&left);
     let data = u64::from(placement::data_shards(drives.len(), members.parity()));
     let stored = store.extents().live_bytes() / (data + u64::from(members.parity())) * data;
     let shares = placement::shares(stored, &rooms, parity_after);
@@ -464,7 +484,7 @@ fn mark_draining(
     let gain = |(it, share): (&Arc<LocalDrive>, u64)| {
         (roster.names([it.slot()]), share.saturating_sub(it.shards().live_bytes()))
     };
-    let gains: Vec<_> = left.into_iter().zip(shares).map(gain).collect();
+    let gains: Vec<_> = left.iter().zip(shares).map(gain).collect();
     // What a missing drive had is known only from what the others lack.
     let lacked = || gains.iter().map(|(_, bytes)| bytes).sum();
     let bytes = store.drives().get(slot).map_or_else(lacked, |it| it.shards().live_bytes());

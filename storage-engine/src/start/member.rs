@@ -48,7 +48,8 @@ impl LoadMember<'_> {
         let world = World { file_system: Arc::new(folder), ..self.world.clone() };
         make_folders(&world, &drive.paths)?;
         let pool = SegmentPool::open(&world, &drive, limits, health);
-        let pool = Arc::new(pool.map_err(|error| refused(&error))?.seated(slot, drive.lock));
+        let pool = pool.map_err(|error| refused(&error))?.seated(slot, drive.lock);
+        let pool = Arc::new(pool.on_device(self.world.file_system.device(drive.paths.root())));
         pool.reserve_bytes(limits.reserve_bytes());
         let (shards, loss) =
             OpenShards { pool: &pool, limits, rebuild, accept_loss, only_checks }.run(report)?;

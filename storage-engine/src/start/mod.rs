@@ -48,6 +48,7 @@ use crate::documents;
 use crate::drive::drives::{Absence, Drives};
 use crate::drive::layout::{self, OpenDrive, open_drive};
 use crate::drive::log::{self, LogEnd, LogSegments, OpenLog, StartedLog};
+use crate::drive::members::Members;
 use crate::drive::set::DriveSet;
 use crate::drive::{DriveRefused, LocalDrive};
 use crate::encryption::Sealer;
@@ -153,7 +154,7 @@ pub(crate) async fn open(
     if !loaded.losses.is_empty() {
         loaded = blocking(&world, move || accepted::settle(loaded)).await??;
     }
-    let joining = std::mem::take(&mut loaded.joining);
+    let joining = loaded.joining.clone();
     let (store, mut report) = apart(&world, serve(loaded, config, tasks)).await??;
     match finish_buckets(&store, report.accepted_loss).await {
         Ok(unnamed) => report.unnamed_buckets = unnamed,
@@ -260,10 +261,14 @@ struct Found {
 fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
     let &Load { ref world, ref config, rebuild_shards: rebuild, only_checks, expects, .. } = load;
     let of_new = limits(world, config)?;
-    let fit = |Identity { segment_len, .. }: &Identity| {
+    let fit = |Identity { segment_len, roster, .. }: &Identity| {
         let limits = match config.sizes.clone() {
             Sizes::Given(given) => Limits { segment_len: *segment_len, ..given },
-            Sizes::ByDrive { .. } => of_new.clone().with_segments_of(*segment_len),
+            // The store may have more drives than were named.
+            Sizes::ByDrive { memory, .. } => {
+                within_memory(of_new.clone(), memory, roster.slots().count())
+                    .with_segments_of(*segment_len)
+            }
         };
         let index_check_max = if only_checks { u64::MAX } else { limits.index_check_max };
         limits.check().map(|()| Limits { index_check_max, ..limits }).map_err(|it| refused(&it))
@@ -271,12 +276,17 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
     let most = if expects == Expects::Restore { 1 } else { usize::MAX };
     let named = &config.drives[..config.drives.len().min(most)];
     let mut folders = Folders::look(world, &of_new, named)?;
-    if let Some(identity) = folders.newest().filter(|newest| newest.roster.is_many()) {
+    if let Some(mut identity) = folders.newest().filter(|newest| newest.roster.is_many()) {
         let (limits, joining) = (fit(&identity)?, folders.joining(&identity.roster, report));
         let how = LoadMember { world, limits: &limits, rebuild, only_checks };
         let drives = folders.load(&identity, config, how, report)?;
         let loss = assemble::check_quorum(&identity.roster, &drives, config, only_checks)?;
         report.damage.extend(loss.iter().map(ToString::to_string));
+        if identity.roster.counted().all(|slot| drives.absences.contains_key(&slot)) {
+            // Only drives that were still catching up are left. They may not have received the
+            // indexes that made the old log obsolete, so they still need their own copy of it.
+            identity.roster.log_floor = 0;
+        }
         return Ok(Found {
             identity,
             drives,
@@ -337,11 +347,14 @@ fn limits(world: &World, config: &EngineConfig) -> Result<Limits, OpenError> {
     };
     let sizes = config.drives.iter().map(|root| size(world, root));
     let smallest = sizes.min_by_key(|size| *size.as_ref().unwrap_or(&u64::MAX)).unwrap_or(Ok(0))?;
-    let (drives, memory) = (config.drives.len().max(1), memory.unwrap_or(usize::MAX));
-    // Each further drive has an index and a queue of its own.
-    let limits = Limits::for_drive(smallest).within_memory(memory / (drives + 3) * 4);
+    let limits = within_memory(Limits::for_drive(smallest), memory, config.drives.len());
     let segment_len = segment_len.unwrap_or(limits.segment_len);
-    Ok(Limits { segment_len, open_segments: open_segments.div_ceil(drives), ..limits })
+    Ok(Limits { segment_len, open_segments, ..limits })
+}
+
+/// Each further drive has an index and a queue of its own, so each gets less of the memory.
+fn within_memory(limits: Limits, memory: Option<usize>, drives: usize) -> Limits {
+    limits.within_memory(memory.unwrap_or(usize::MAX) / (drives.max(1) + 3) * 4)
 }
 
 /// The size of the file system that a folder is on, or would be created on.
@@ -457,11 +470,16 @@ async fn begin_term(loaded: &Loaded, term: u64, config: &EngineConfig) {
         // The log of those that are there may state more than is left.
         roster.starts = Starts::default();
     } else if roster.is_many() && (members.is_left_alone() || members.may_write().is_err()) {
-        if !config.protection.accept_degraded {
-            return set.only_read(
-                &"too few drives are there to write safely; bring the others back or, if they are \
-                  lost for good, start once with --accept-degraded",
-            );
+        if !config.protection.accept_degraded && !is_replacing_drives(loaded, &members) {
+            let or_replace = if is_majority(&members) {
+                "start with an empty directory in place of each, or "
+            } else {
+                ""
+            };
+            return set.only_read(&format!(
+                "too few drives are there to write safely; bring the others back or, if they are \
+                 lost for good, {or_replace}start once with --accept-degraded"
+            ));
         }
         roster.go_on_with(loaded.end.sequence, |slot| members.serves(slot));
     }
@@ -469,6 +487,25 @@ async fn begin_term(loaded: &Loaded, term: u64, config: &EngineConfig) {
     if let Err(error) = set.begin(start, roster).await {
         set.only_read(&error);
     }
+}
+
+/// Whether more than half of the drives that count are there, so that the others cannot have gone
+/// on without them.
+fn is_majority(members: &Members) -> bool {
+    let counted = members.roster.counted();
+    2 * counted.clone().filter(|slot| members.serves(*slot)).count() > counted.count()
+}
+
+/// Whether the operator has named a new drive for a store that lacks a minority of its drives. An
+/// empty directory where a drive used to be mounted is not one.
+fn is_replacing_drives(loaded: &Loaded, members: &Members) -> bool {
+    let fs = &loaded.world.file_system;
+    let is_new_drive = |root: &PathBuf| {
+        fs.is_mount_point(root).is_ok_and(|is_mount| {
+            is_mount || !life::was_mount_point(&members.roster, &fs.absolute(root))
+        })
+    };
+    is_majority(members) && loaded.joining.iter().any(is_new_drive)
 }
 
 async fn start_log(open: OpenLog<LogApplier>) -> Result<Arc<LocalLog>, OpenError> {

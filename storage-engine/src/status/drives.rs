@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use crate::background::keepers;
 use crate::drive::health::Fault;
-use crate::drive::placement;
+use crate::drive::{capacity, placement};
 use crate::extents::{Moved, Moving, Redundancy};
 use crate::format::roster::Slot;
-use crate::ports::Drive;
+use crate::ports::{Device, Drive};
 use crate::store::Store;
 
 /// Damaged fragments of one drive are counted up to here.
@@ -55,6 +55,8 @@ pub struct DriveReport {
     pub latency: Duration,
     /// Whether that is far longer than on the other drives. Writes wait for it.
     pub is_slow: bool,
+    /// The storage that it is on, if that is known.
+    pub device: Option<Device>,
 }
 
 /// How well the drives protect what is stored.
@@ -65,6 +67,10 @@ pub struct Safety {
     pub parity: u8,
     /// Whether it can: every drive is in service, and everything has all its shards and copies.
     pub is_safe: bool,
+    /// How many more drives may fail before writes stop. It can be less than `parity`.
+    pub write_tolerance: usize,
+    /// The parity that so many drives usually have, if the store is too full for it.
+    pub withheld_parity: Option<u8>,
     /// Whether `redundancy` holds for the drives as they are now.
     pub is_counted: bool,
     /// The last count; `None` with one drive.
@@ -75,6 +81,10 @@ pub struct Safety {
     pub is_unchecked: bool,
     /// Whether too few drives are in service to write.
     pub lacks_drives: bool,
+    /// Whether so many are out of service that acknowledged changes may be missing.
+    pub lacks_changes: bool,
+    /// Whether a new drive would be accepted.
+    pub accepts_drives: bool,
     /// The share of its time that the mover works while clients are served, in percent.
     pub pace: u8,
     /// Its last passes since the start, the newest first.
@@ -119,6 +129,7 @@ pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
             damaged: drive.shards().damaged(DAMAGED_MAX).map_or(1, |list| list.len() as u64)
                 + headless,
             latency: drive.pool().latency().max(drive.pool().health().silence(now)),
+            device: drive.pool().device(),
             ..report
         }
     };
@@ -149,16 +160,23 @@ pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
             && drives.iter().all(is_sound)
             && census.redundancy.is_full()
             && (!is_many || is_spread()),
+        write_tolerance: members.write_tolerance(),
+        withheld_parity: members.withheld_parity(&members.roster),
         is_counted,
         redundancy: is_many.then_some(census.redundancy),
         lacks_room: census.lacks_room,
         is_unchecked: store.is_unchecked(),
         lacks_drives: is_many && !members.can_spare(&[]),
+        lacks_changes: is_many && !members.have_all_changes(),
+        accepts_drives: members.may_grow().is_ok(),
         pace: members.pace(),
         history: census.history,
         moving: census.moving,
         moved: census.moved,
-        usable: placement::usable(members.targets().map(|pool| pool.room()).collect(), parity),
+        usable: placement::usable(
+            capacity::free_space(members.targets().map(|pool| &**pool)),
+            parity,
+        ),
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod drives;
 
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use coffer_types::GroupId;
@@ -31,7 +32,7 @@ pub struct EngineStatus {
     pub drives: Vec<DriveReport>,
     /// How well the drives protect what is stored.
     pub safety: Safety,
-    /// Total bytes of the drives' file systems.
+    /// Total bytes of the drives' file systems, each counted once.
     pub drive_total: u64,
     /// Bytes available on them.
     pub drive_available: u64,
@@ -90,9 +91,12 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
     status.damage.extend(store.failed_reads().sentences(|version| find::exists(store, version)));
     status.drives = drives::reports(store);
     status.safety = drives::safety(store, &status.drives);
+    let mut file_systems = BTreeSet::new();
     for drive in &status.drives {
-        status.drive_total += drive.total;
-        status.drive_available += drive.available;
+        if drive.device.is_none_or(|device| file_systems.insert(device.file_system)) {
+            status.drive_total += drive.total;
+            status.drive_available += drive.available;
+        }
         status.drive_reusable += drive.reusable;
         status.live_bytes += drive.live;
     }
@@ -160,6 +164,12 @@ pub(crate) fn failure(store: &Store) -> Option<EngineFailure> {
         let restart_mends = is_mirrored || len <= store.limits().index_check_max;
         let why = "an index is damaged: stop the server, and run `coffer rebuild-index`".to_owned();
         return Some(EngineFailure { why, restart_mends });
+    }
+    let members = local.drives.members();
+    if members.roster.is_many() && !members.have_all_changes() {
+        // This ends without a restart when enough drives are back.
+        let why = members.may_write().err().map(|error| error.to_string()).unwrap_or_default();
+        return Some(EngineFailure { why, restart_mends: false });
     }
     let health = first.pool().health();
     // Several drives come and go without a restart.

@@ -12,13 +12,14 @@
 mod plan;
 mod roster;
 mod tally;
+mod verify;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use coffer_types::{ExtentId, GroupId};
 
-use self::plan::{Balance, Plan, Shards, Situation, Urgency};
+use self::plan::{Balance, Move, Plan, Shards, Situation, Urgency};
 use self::tally::{Level, Tallies};
 use super::{JobError, damaged, keepers};
 use crate::drive::members::Stamp;
@@ -90,6 +91,7 @@ impl Mover {
             store.extents().doubt_unfinished();
         }
         self.look_at_damage()?;
+        verify::metadata_for_drain(store).await?;
         let is_paused = store.drives().members().pace() == 0;
         let is_resumed = std::mem::replace(&mut self.was_paused, is_paused) && !is_paused;
         let is_due = self.retry_at.is_some_and(|at| is_resumed || at <= self.now());
@@ -238,9 +240,10 @@ impl Mover {
         damaged::name_only(store, &count.unreadable)?;
         count.census.redundancy = count.tallies.sum();
         let mut census = store.extents().census();
-        let Census { moving, moved, history, .. } = std::mem::take(&mut *census);
+        let Census { metadata_verified, moving, moved, history, .. } = std::mem::take(&mut *census);
+        let stamp = Some(self.stamp);
         *census =
-            Census { stamp: Some(self.stamp), moving, moved, history, ..count.census.clone() };
+            Census { stamp, metadata_verified, moving, moved, history, ..count.census.clone() };
         drop(census);
         Ok(count)
     }
@@ -311,9 +314,9 @@ impl Mover {
             for extent in page {
                 let shards = situation.shards(extent);
                 if situation.urgency(&shards) == urgency
-                    && let Plan::Move(layout) = walk.plan(&situation, extent, &shards)
+                    && let Plan::Move(to) = walk.plan(&situation, extent, &shards)
                 {
-                    moves.push((extent, layout, shards));
+                    moves.push(Move { extent, to, shards });
                 }
             }
             if moves.is_empty() {
@@ -335,12 +338,13 @@ impl Mover {
     /// Moves extents of one group. Returns the bytes that it has written.
     async fn move_some(
         &self,
-        moves: Vec<(&Extent, Layout, Shards)>,
+        mut moves: Vec<Move<'_>>,
         situation: &Situation,
     ) -> Result<u64, JobError> {
         let (store, mut queued, mut swaps, mut written) = (&self.store, Vec::new(), Vec::new(), 0);
-        for (old, layout, shards) in &moves {
-            let new = Extent { layout: layout.clone(), ..(*old).clone() };
+        verify::kept_shards(store, &mut moves).await?;
+        for Move { extent: old, to, shards } in &moves {
+            let new = Extent { layout: to.clone(), ..(*old).clone() };
             let stripes = store.extents().rewrite(&new, &shards.whole).await;
             if store.limits().planted.is(PlantedBug::FreedBeforeSwap) {
                 self.release(&new, &situation.shards(&new).strays);
@@ -348,7 +352,7 @@ impl Mover {
             }
             queued.push((stripes.ok(), new));
         }
-        for ((old, _, shards), (stripes, new)) in moves.iter().zip(queued) {
+        for (Move { extent: old, shards, .. }, (stripes, new)) in moves.iter().zip(queued) {
             let mut whole = shards.whole.clone();
             if let Some(mut stripes) = stripes {
                 whole.extend(stripes.flush().await);
@@ -363,11 +367,11 @@ impl Mover {
             });
         }
         // Of two places of a shard, a start keeps the one that the drive index has.
-        if moves.iter().any(|(old, layout, shards)| shards.are_replaced(&old.layout, layout)) {
+        if moves.iter().any(|it| it.shards.are_replaced(&it.extent.layout, &it.to)) {
             store.extents().checkpoint().await?;
         }
-        store.propose(moves[0].0.group, Command::MoveExtents(swaps)).await?;
-        for (old, ..) in moves {
+        store.propose(moves[0].extent.group, Command::MoveExtents(swaps)).await?;
+        for Move { extent: old, .. } in moves {
             let Some(now) = self.row(old)? else { continue };
             let shards = situation.shards(&now);
             if shards.whole.len() == now.layout.drives.len() {
@@ -415,6 +419,10 @@ impl Walk {
     fn plan(&mut self, situation: &Situation, extent: &Extent, shards: &Shards) -> Plan {
         match situation.plan(extent, shards) {
             Plan::Stay => self.balance.shift(extent).map_or(Plan::Stay, Plan::Move),
+            // Moving shards to emptier drives frees the space that the better layout needs.
+            Plan::NoRoom if shards.whole.len() == extent.layout.drives.len() => {
+                self.balance.shift(extent).map_or(Plan::NoRoom, Plan::Move)
+            }
             plan => plan,
         }
     }

@@ -36,6 +36,20 @@ impl Shards {
     }
 }
 
+/// An extent that is about to get another layout.
+pub(super) struct Move<'a> {
+    pub(super) extent: &'a Extent,
+    pub(super) to: Layout,
+    pub(super) shards: Shards,
+}
+
+impl Move<'_> {
+    /// Whether it releases more shards than it writes, and so relies on those that it keeps.
+    pub(super) fn drops_shards(&self) -> bool {
+        self.shards.whole.len() + self.shards.strays.len() > self.to.drives.len()
+    }
+}
+
 pub(super) enum Plan {
     Stay,
     /// Write the shards of this layout that are not whole, and release all others.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::plan::is_awaited;
 use crate::background::keepers;
 use crate::drive::members::Members;
+use crate::drive::{capacity, placement};
 use crate::format::roster::{Roster, Slot};
 use crate::store::Store;
 
@@ -15,6 +16,7 @@ pub(super) fn update(store: &Store, members: &Members, roster: &mut Roster) {
     for pool in members.targets() {
         new.seats[usize::from(pool.slot())].is_behind = false;
     }
+    new.is_parity_held &= !may_release_parity(store, members);
     let parity = members.parity();
     new.parity = new.parity.max(parity);
     for slot in members.roster.slots() {
@@ -27,12 +29,34 @@ pub(super) fn update(store: &Store, members: &Members, roster: &mut Roster) {
     }
 }
 
+/// Whether the store now has the space for the parity that was held back, or no longer wants it.
+fn may_release_parity(store: &Store, members: &Members) -> bool {
+    let Some(parity) = members.withheld_parity(&members.roster) else { return true };
+    if members.away().next().is_some()
+        || members.is_draining()
+        || !store.extents().census().redundancy.is_full()
+    {
+        return false;
+    }
+    // No extent has fewer parity bytes than the widest geometry, so this is an upper bound.
+    let drives = store.drives().serving();
+    let data = u64::from(placement::data_shards(drives.len(), members.parity()));
+    let stored = store.extents().live_bytes() / (data + u64::from(members.parity())) * data;
+    capacity::affords_parity(&drives, stored, parity)
+}
+
 fn may_leave(store: &Store, members: &Members, roster: &Roster, slot: Slot) -> bool {
     let is_written = store.drives().get(slot).is_some_and(|it| Arc::strong_count(&it.writers) > 1);
     // A backup may still need extents that have no row any more.
     let is_held = store.hold().as_ref().is_some_and(|hold| hold.released().is_none());
     let is_target = members.targets().any(|pool| pool.slot() == slot);
-    if is_written || is_held || is_target || store.extents().census().named.contains(&slot) {
+    let is_unverified = members.serves(slot) && !store.extents().is_metadata_verified();
+    if is_written
+        || is_held
+        || is_target
+        || is_unverified
+        || store.extents().census().named.contains(&slot)
+    {
         return false;
     }
     // Only a person may decide that fewer drives can be lost from now on.

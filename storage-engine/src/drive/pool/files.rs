@@ -13,12 +13,23 @@ struct Cached {
     /// Each file, and the value of `asked` when it was last requested.
     files: BTreeMap<u32, (Arc<dyn File>, u64)>,
     asked: u64,
+    /// How many drives share the budget of open files.
+    drives: usize,
 }
 
 impl Cached {
     fn oldest_unused(&self) -> Option<u32> {
         let unused = self.files.iter().filter(|(_, (file, _))| Arc::strong_count(file) == 1);
         unused.min_by_key(|(_, (_, last))| *last).map(|(id, _)| *id)
+    }
+
+    /// Closes unused files until this drive is below its share of the budget.
+    fn evict(&mut self, budget: usize) {
+        while self.files.len() >= budget.div_ceil(self.drives.max(1))
+            && let Some(oldest) = self.oldest_unused()
+        {
+            self.files.remove(&oldest);
+        }
     }
 }
 
@@ -51,13 +62,17 @@ impl OpenFiles {
             return Ok(file.clone());
         }
         let file = self.file_system.open(&self.paths.segment(id), OpenMode::ReadWrite)?;
-        while cached.files.len() >= self.open_max
-            && let Some(oldest) = cached.oldest_unused()
-        {
-            cached.files.remove(&oldest);
-        }
+        cached.evict(self.open_max);
         cached.files.insert(id, (file.clone(), asked));
         Ok(file)
+    }
+
+    /// Limits this drive to its share of a budget that so many drives have together.
+    pub(super) fn share_among(&self, drives: usize) {
+        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        if std::mem::replace(&mut cached.drives, drives) < drives {
+            cached.evict(self.open_max);
+        }
     }
 
     /// Closes the file of a segment that will be deleted, or has to be opened again.

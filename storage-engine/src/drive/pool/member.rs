@@ -11,13 +11,14 @@ use super::SegmentPool;
 use crate::drive::layout;
 use crate::format::identity::Identity;
 use crate::format::roster::{Roster, Slot};
-use crate::ports::{File, FileLock, Space, World};
+use crate::ports::{Device, File, FileLock, Space, World};
 use crate::sync::lock;
 
 #[derive(Debug)]
 pub(super) struct Membership {
     slot: Slot,
     is_mount: bool,
+    device: Option<Device>,
     is_one_of_many: AtomicBool,
     /// Locked while `drive.id` is written.
     identity: Mutex<Identity>,
@@ -36,6 +37,7 @@ impl Membership {
         Self {
             slot: 0,
             is_mount: identity.mount_point,
+            device: None,
             is_one_of_many: identity.roster.is_many().into(),
             identity: Mutex::new(identity.clone()),
             lock: Mutex::default(),
@@ -51,6 +53,17 @@ impl SegmentPool {
     pub(crate) fn seated(mut self, slot: Slot, lock: Arc<dyn FileLock>) -> Self {
         (self.membership.slot, self.membership.lock) = (slot, Mutex::new(Some(lock)));
         self
+    }
+
+    /// Records which device the drive is on.
+    pub(crate) fn on_device(mut self, device: Option<Device>) -> Self {
+        self.membership.device = device;
+        self
+    }
+
+    /// `None` if the system does not say.
+    pub(crate) fn device(&self) -> Option<Device> {
+        self.membership.device
     }
 
     pub(crate) fn slot(&self) -> Slot {
@@ -90,6 +103,7 @@ impl SegmentPool {
             identity.roster = roster.clone();
         }
         self.membership.is_one_of_many.store(roster.is_many(), Ordering::Relaxed);
+        self.files.share_among(identity.roster.slots().count());
         let keep = || layout::keep(&*self.world.file_system, &self.paths, &identity);
         let is_full = |error: &io::Error| error.kind() == io::ErrorKind::StorageFull;
         keep().or_else(

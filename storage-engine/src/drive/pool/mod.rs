@@ -192,6 +192,7 @@ impl SegmentPool {
             space: SpaceAccount::new(segment_len),
         };
         let files = OpenFiles::new(world.file_system.clone(), paths.clone(), limits.open_segments);
+        files.share_among(opened.identity.roster.slots().count());
         for name in fs.list_dir(&folder).map_err(DriveRefused::io("list", &folder))? {
             let path = folder.join(&name);
             if !layout::is_segment(&name) {
