@@ -78,6 +78,15 @@ pub struct Drives {
     pub parity: u8,
     /// Whether it can do so now.
     pub safe: bool,
+    /// How many more may fail before writes stop. It can be less than `parity`.
+    #[serde(default)]
+    pub write_tolerance: u16,
+    /// The parity that so many drives usually have, if the store is too full for it.
+    #[serde(default)]
+    pub withheld_parity: Option<u8>,
+    /// Groups of drives, by slot, that are on the same disk and would fail together.
+    #[serde(default)]
+    pub shared_devices: Vec<Vec<u16>>,
     /// Bytes of large objects that still fit with that parity.
     pub usable: u64,
     /// `None` with one drive.
@@ -88,6 +97,12 @@ pub struct Drives {
     pub unchecked: bool,
     /// Whether too few are in service to write.
     pub lacks_drives: bool,
+    /// Whether so many are out of service that acknowledged changes may be missing.
+    #[serde(default)]
+    pub lacks_changes: bool,
+    /// Whether a drive can be added without a restart.
+    #[serde(default)]
+    pub accepts_drives: bool,
     /// What is being healed, drained or balanced.
     pub moving: Option<Moving>,
     /// See [`SetPace`].

@@ -263,6 +263,8 @@ texts! {
     bring_back = "Bring back";
     package_key = "Key for this package";
     package_key_why = "It may read and publish this package as far as you may, and nothing else.";
+    read_key = "Read-only key";
+    read_key_why = "It may read every package of this repository that you may read, and nothing else.";
     token = "Token for package tools";
 
     // What needs a person.
@@ -490,6 +492,11 @@ texts! {
     show_drives = "Show drives";
     protection = "Protection";
     may_be_lost(count) = "Everything survives the loss of any {count} of these drives.";
+    writes_stopped = "Writes have stopped: too few drives are in service.";
+    writes_would_stop = "Writes stop if one more drive fails.";
+    writes_continue(count) = "Drives that may fail without stopping writes: {count}.";
+    parity_withheld(usual) = "The store is too full for parity {usual}. It rises once the store would be at most half full with it.";
+    shared_device = "Some drives are on the same disk, and would fail together.";
     room_for(size) = "Room for more with full parity: {size}.";
     drive_away_why = "Bring it back, or add an empty folder in its place.";
     lacks_room = "No drive has room for what has to move: add one.";

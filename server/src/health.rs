@@ -11,8 +11,8 @@
 //! but then the process still reports that it is alive, because a restart would create a new store
 //! in that place. The health response says why the drive failed.
 //!
-//! With several drives the store is degraded, and never failed, while some are away or anything lacks
-//! shards or copies.
+//! With several drives the store is degraded while some are away or anything lacks shards or copies.
+//! It has failed, but is alive, for as long as more are away than its parity covers.
 //!
 //! The probes for `live` and `ready` read no file, and wait for no lock that is held during file
 //! access, so a slow drive does not look like a dead process.
@@ -26,7 +26,7 @@ use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
 use coffer_types::Timestamp;
 use hyper::{Response, StatusCode};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use crate::answer;
 use crate::body::ResponseBody;
@@ -90,7 +90,7 @@ pub(crate) struct Health {
     /// Number of damages that were found at startup or since then.
     pub(crate) damaged: usize,
     /// Those damages in words. They may name keys, so only somebody who is signed in gets them.
-    #[serde(skip)]
+    #[serde(serialize_with = "without_names")]
     pub(crate) damage: Vec<String>,
     /// What the start did.
     pub(crate) start: Option<StartHealth>,
@@ -100,6 +100,11 @@ pub(crate) struct Health {
     pub(crate) protection: Option<Drives>,
     /// How backups stand.
     pub(crate) backup: Option<BackupHealth>,
+}
+
+/// One entry for each damage, so that scripts can count them. The real texts may name keys.
+fn without_names<S: Serializer>(damage: &[String], out: S) -> Result<S::Ok, S::Error> {
+    out.collect_seq(damage.iter().map(|_| "damage was found: `coffer status` describes it"))
 }
 
 /// How backups stand.

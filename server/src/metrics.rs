@@ -291,6 +291,16 @@ impl Put<'_, '_> {
             all.parity.into(),
         )?;
         self.gauge("safe", "1 while it can", all.safe.into())?;
+        self.gauge(
+            "write_tolerance",
+            "How many more drives may fail before writes stop",
+            all.write_tolerance.into(),
+        )?;
+        self.gauge(
+            "drives_on_shared_devices",
+            "Drives that are on the same disk as another drive",
+            all.shared_devices.iter().flatten().count() as u64,
+        )?;
         self.gauge("pace_percent", "How fast shards are moved; 0 while paused", all.pace.into())?;
         self.gauge("usable_bytes", "What still fits with that parity", all.usable)?;
         let figures: [(_, _, Figure); _] = [

@@ -162,7 +162,8 @@ fn needs(health: &Health) -> Vec<Need> {
         let found = health.damage.iter().take(DAMAGES_MAX).cloned().collect();
         needs.push(Need::Damaged { found, count: health.damage.len() as u64 });
     }
-    let exposure = |all| exposure(all, health.write_refusal.is_some());
+    let exposure =
+        |all| exposure(all, health.write_refusal.is_some()).or_else(|| shared_devices(all));
     needs.extend(health.protection.as_ref().and_then(exposure).map(|why| Need::Drives { why }));
     if let Some(percent) = health.store.as_ref().and_then(nearly_full) {
         needs.push(Need::DriveFull { percent });
@@ -182,7 +183,12 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
     let count = all.redundancy.filter(|_| !all.safe || all.lacks_room)?;
     let away = all.drives.iter().filter(|drive| !drive.state.serves() && !drive.leaving);
     let away = away.map(|drive| drive.path.as_str()).collect::<Vec<_>>().join(", ");
-    let todo = if !away.is_empty() && all.lacks_drives {
+    let todo = if !away.is_empty() && all.lacks_changes {
+        format!(
+            "out of service: {away}. Bring each back. If they are lost, restore a backup, or \
+             restart with --accept-degraded --accept-loss to continue with what is left"
+        )
+    } else if !away.is_empty() && !all.accepts_drives {
         format!(
             "out of service: {away}. Bring each back. If they are lost, restart with \
              --accept-degraded, and replace them with `coffer drive add PATH`"
@@ -206,6 +212,19 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
         0 => todo,
         last => format!("{} would be lost with one more drive; {todo}", crate::page::bytes(last)),
     })
+}
+
+/// A warning if parity does not protect against the failure of a disk as it seems to.
+pub(crate) fn shared_devices(all: &Drives) -> Option<String> {
+    let names = |slots: &Vec<u16>| slots.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
+    let groups: Vec<_> = all.shared_devices.iter().map(names).collect();
+    let largest = all.shared_devices.iter().map(Vec::len).max()?;
+    let effect = if largest > all.parity.into() { "loses data" } else { "takes several drives" };
+    Some(format!(
+        "drives share a device ({}), so the failure of one disk {effect}: put each drive on a disk \
+         of its own",
+        groups.join("; ")
+    ))
 }
 
 /// How full the drive is, in percent, if that is too much.

@@ -182,7 +182,8 @@ impl Launch {
             drive: self.drive.clone(),
             log,
             readers,
-            announced: Vec::new(),
+            // The drives of a test are directories on one disk.
+            announced: vec!["drives share a device".to_owned()],
             ended: None,
         }
     }

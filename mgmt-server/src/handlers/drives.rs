@@ -1,5 +1,6 @@
 //! `/api/v1/drives`: for the root account alone, like everything about the server as a whole.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use coffer_access::{Server, action};
@@ -65,6 +66,9 @@ pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drive
         drives: drives.iter().map(drive).collect(),
         parity: safety.parity,
         safe: safety.is_safe,
+        write_tolerance: safety.write_tolerance.try_into().unwrap_or(u16::MAX),
+        withheld_parity: safety.withheld_parity,
+        shared_devices: shared_devices(drives),
         usable: safety.usable,
         redundancy: safety.redundancy.map(|all| Redundancy {
             counted: safety.is_counted,
@@ -76,6 +80,8 @@ pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drive
         lacks_room: safety.lacks_room,
         unchecked: safety.is_unchecked,
         lacks_drives: safety.lacks_drives,
+        lacks_changes: safety.lacks_changes,
+        accepts_drives: safety.accepts_drives,
         pace: safety.pace,
         history: safety.history.iter().map(moved).collect(),
         moving: safety.moving.map(|engine::Moving { done, expected, elapsed }| {
@@ -85,6 +91,17 @@ pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drive
             Moving { done, expected: expected.max(done), bytes_per_second, seconds_left }
         }),
     }
+}
+
+/// The slots of the drives on each disk that has more than one.
+fn shared_devices(drives: &[DriveReport]) -> Vec<Vec<u16>> {
+    let mut by_disk = BTreeMap::<u64, Vec<u16>>::new();
+    for drive in drives.iter().filter(|drive| !drive.is_leaving) {
+        if let Some(device) = drive.device {
+            by_disk.entry(device.disk).or_default().push(drive.slot);
+        }
+    }
+    by_disk.into_values().filter(|slots| slots.len() > 1).collect()
 }
 
 fn moved(&engine::Moved { ended, progress }: &engine::Moved) -> Moved {

@@ -11,7 +11,11 @@ use super::job::{LOOK_EVERY, Line};
 use super::status::{StatusArgs, table};
 use crate::failure::Failure;
 use crate::output::{json, print};
+use crate::overview;
 use crate::page::bytes;
+
+const NAME_ALL_DRIVES: &str = "list every drive in the server's settings, so that a start finds \
+                               the store whichever disk is lost";
 
 #[derive(Subcommand)]
 pub(crate) enum DriveCommand {
@@ -70,7 +74,15 @@ impl DriveCommand {
             }
         };
         let drives = args.server.call(&ListDrives {})?;
-        print(&if args.json { json(&drives) } else { table(&facts(&drives)) })
+        if args.json {
+            return print(&json(&drives));
+        }
+        let mut facts = facts(&drives);
+        facts.extend(overview::shared_devices(&drives).map(|warning| ("Warning", warning)));
+        if matches!(self, Self::Add { .. }) {
+            facts.push(("Next", NAME_ALL_DRIVES.to_owned()));
+        }
+        print(&table(&facts))
     }
 }
 

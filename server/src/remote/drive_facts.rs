@@ -14,14 +14,35 @@ pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
         let (parity, when) = (all.parity, if all.safe { "" } else { " once all is well, not now" });
         facts.push((
             "Parity",
-            format!("any {parity} of them may be lost{when}; room for {}", bytes(all.usable)),
+            format!(
+                "any {parity} of them may be lost without data loss{when}; usable space: {}",
+                bytes(all.usable)
+            ),
         ));
+        facts.push(("Writes", write_tolerance(all)));
+        facts.extend(all.withheld_parity.map(|usual| ("Note", withheld_parity(parity, usual))));
         facts.push(("At risk", at_risk(count)));
         facts.push(("Pace", if all.pace == 0 { PAUSED.into() } else { format!("{} %", all.pace) }));
     }
     facts.extend(all.unchecked.then(|| ("Index", "still being checked after the start".into())));
     facts.extend(all.moving.map(|moving| ("Moving", progress(moving))));
     facts
+}
+
+fn write_tolerance(all: &Drives) -> String {
+    match all.write_tolerance {
+        _ if all.lacks_drives || !all.accepts_drives => "stopped: too few drives".to_owned(),
+        0 => "stop if one more drive fails".to_owned(),
+        1 => "continue if 1 drive fails".to_owned(),
+        count => format!("continue if {count} drives fail"),
+    }
+}
+
+fn withheld_parity(parity: u8, usual: u8) -> String {
+    format!(
+        "parity stays at {parity} until the store would be at most half full with {usual}; set \
+         `parity = {usual}` to raise it anyway"
+    )
 }
 
 fn drive(drive: &DriveInfo) -> String {

@@ -51,6 +51,7 @@ fn protection(all: &Drives, page: Page) -> AnyView {
     let add = page.session.may::<AddDrive>();
     let add = add.then(|| page.opener(text::add_drive(), text::add_drive(), Form::Add));
     let mut inside = vec![parts::note(mood, what, room.into_any(), ().into_any())];
+    inside.extend(all.redundancy.is_some().then(|| limits(all)).into_iter().flatten());
     if all.redundancy.is_some_and(|count| !count.counted) {
         inside.push(parts::note(
             Mood::Plain,
@@ -61,6 +62,19 @@ fn protection(all: &Drives, page: Page) -> AnyView {
     }
     inside.extend(all.redundancy.map(levels));
     parts::card("c12", text::protection(), add.into_any(), inside.into_any())
+}
+
+/// What the parity alone does not say.
+fn limits(all: &Drives) -> Vec<AnyView> {
+    let writes = match all.write_tolerance {
+        _ if all.lacks_drives || !all.accepts_drives => (Mood::Warning, text::writes_stopped()),
+        0 => (Mood::Warning, text::writes_would_stop()),
+        count => (Mood::Plain, text::writes_continue(count)),
+    };
+    let withheld = all.withheld_parity.map(|usual| (Mood::Plain, text::parity_withheld(usual)));
+    let shared = (!all.shared_devices.is_empty()).then(|| (Mood::Warning, text::shared_device()));
+    let notes = [Some(writes), withheld, shared].into_iter().flatten();
+    notes.map(|(mood, what)| parts::note(mood, what, ().into_any(), ().into_any())).collect()
 }
 
 fn mover(all: &Drives, page: Page) -> AnyView {
