@@ -20,6 +20,7 @@ mod listener;
 mod management;
 mod memory;
 mod metrics;
+mod new_store;
 mod offline;
 mod open_files;
 mod outlet;

@@ -5,6 +5,7 @@
 //!                                        People └─► ManagementApi ─► management port
 //! ```
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -63,11 +64,11 @@ pub(crate) struct Store {
 }
 
 /// Opens the drive, makes sure that the accounts exist, and creates the gateway.
-pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
+pub(crate) async fn open(settings: &Settings, drives: Vec<PathBuf>) -> Result<Store, Failure> {
     let begun = Instant::now();
-    let (engine, report) = Engine::open(engine_config(settings), system_world())
-        .await
-        .map_err(|error| Failure::of_start(&error))?;
+    let config = EngineConfig { drives, ..engine_config(settings) };
+    let (engine, report) =
+        Engine::open(config, system_world()).await.map_err(|error| Failure::of_start(&error))?;
     engine.start_scrubbing(settings.scrub_every);
     // Without a start, nothing could be deleted from a full drive.
     let (access, root_key) = accounts(settings, &engine.urgent(), &report).await?;
