@@ -29,8 +29,8 @@ USER 65532:65532
 # Docker kills 10 s after it has asked to stop; the rest of that time is for closing the store.
 ENV PATH=/usr/local/bin \
     COFFER_DRIVES=/data \
-    COFFER_S3_LISTEN=0.0.0.0:9000 \
-    COFFER_MANAGEMENT_LISTEN=0.0.0.0:9001 \
+    COFFER_S3_LISTEN=[::]:9000 \
+    COFFER_MANAGEMENT_LISTEN=[::]:9001 \
     COFFER_LIMITS_SHUTDOWN_GRACE=8s
 VOLUME /data
 EXPOSE 9000 9001

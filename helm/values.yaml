@@ -43,6 +43,9 @@ persistence:
   storageClass: ""
   # A claim of yours for the first drive, instead of a new one.
   existingClaim: ""
+  # Paths of further drives on `extraVolumes`. Name every drive here, also one that `coffer drive add`
+  # has added, so that the pod finds the store when the first volume is replaced.
+  extraDrives: []
 
 # Settings by their keys in docs/settings.md, as in `s3.region: eu-1` or `trusted_proxies: [10.0.0.0/8]`.
 # Behind an ingress, set s3.url, management.url and trusted_proxies.

@@ -37,9 +37,11 @@ data{{ range until (int .Values.persistence.drives) | rest }},data-{{ add1 . }}{
   {{- if hasKey $all . }}{{ fail (printf "settings: the chart sets %s itself; see its other values" .) }}{{ end -}}
 {{- end -}}
 {{- /* The image names /data. */ -}}
-{{- if gt (int .Values.persistence.drives) 1 -}}
-  {{- $_ := set $all "drives" (include "coffer.drives" . | replace "," ",/" | printf "/%s") -}}
-{{- end -}}
+{{- $drives := include "coffer.drives" . | replace "," ",/" | printf "/%s" | splitList "," -}}
+{{- $drives = concat $drives (.Values.persistence.extraDrives | default list) -}}
+{{- if gt (len $drives) 1 }}{{ $_ := set $all "drives" $drives }}{{ end -}}
+{{- /* Both IPv4 and IPv6, whichever the cluster has. */ -}}
+{{- $_ := merge $all (dict "s3.listen" "[::]:9000" "management.listen" "[::]:9001") -}}
 {{- $_ := set $all "root_key_file" "/run/secrets/root/key" -}}
 {{- $_ := set $all "limits.shutdown_grace" (printf "%ds" (int .Values.shutdownGraceSeconds)) -}}
 {{- if .Values.storeKey.existingSecret }}{{ $_ := set $all "store_key_file" "/run/secrets/store/key" }}{{ end -}}

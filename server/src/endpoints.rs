@@ -17,7 +17,7 @@
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read, Write};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -124,8 +124,8 @@ fn told(set: Option<&Endpoint>, address: SocketAddr, tls: bool) -> String {
 /// reached over the loopback.
 fn url(address: SocketAddr, tls: bool) -> String {
     let ip = match address.ip() {
-        IpAddr::V4(ip) if ip.is_unspecified() => IpAddr::V4(Ipv4Addr::LOCALHOST),
-        IpAddr::V6(ip) if ip.is_unspecified() => IpAddr::V6(Ipv6Addr::LOCALHOST),
+        // A listener on [::] also accepts IPv4, and containers often have no ::1.
+        ip if ip.is_unspecified() => IpAddr::V4(Ipv4Addr::LOCALHOST),
         ip => ip,
     };
     let scheme = if tls { "https" } else { "http" };
@@ -195,7 +195,7 @@ mod tests {
         for (address, tls, expected) in [
             ("127.0.0.1:9000", false, "http://127.0.0.1:9000"),
             ("0.0.0.0:9000", true, "https://127.0.0.1:9000"),
-            ("[::]:80", false, "http://[::1]:80"),
+            ("[::]:80", false, "http://127.0.0.1:80"),
             ("192.0.2.7:443", true, "https://192.0.2.7:443"),
         ] {
             assert_eq!(url(address.parse().expect("an address"), tls), expected);

@@ -106,6 +106,13 @@ class Chart(Case):
                 mounts = [it["mountPath"] for it in container["volumeMounts"] if it["name"] in ("data", *claims)]
                 self.assertEqual(",".join(mounts), named or "/data")
 
+    def test_it_listens_on_ipv6_and_names_extra_drives(self):
+        flags = ["--set", "persistence.extraDrives={/mnt/b}", "--set", "settings.create_store=false"]
+        [container] = rendered("default", "StatefulSet", *flags)[0]["spec"]["template"]["spec"]["containers"]
+        env = {variable["name"]: variable["value"] for variable in container["env"]}
+        self.assertEqual((env["COFFER_S3_LISTEN"], env["COFFER_MANAGEMENT_LISTEN"]), ("[::]:9000", "[::]:9001"))
+        self.assertEqual((env["COFFER_DRIVES"], env["COFFER_CREATE_STORE"]), ("/data,/mnt/b", "false"))
+
     def test_a_rollback_does_not_touch_the_root_key(self):
         self.assertNotIn("kind: Secret", helm("template", "default", "--no-hooks"))
 

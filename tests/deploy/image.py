@@ -70,7 +70,7 @@ class Image(Case):
         print(f"ready after {time.monotonic() - begun:.2f} s", end=" ", flush=True)
         until(lambda: inspect(name)["State"]["Health"]["Status"] == "healthy")
         log = docker("logs", name)
-        self.assertIn("listens on 0.0.0.0:9000 and 0.0.0.0:9001 without TLS", log)
+        self.assertIn("listens on [::]:9000 and [::]:9001 without TLS", log)
         self.assertNotRegex(log, "WARN|ERROR|/signin#")
         self.assertIn("/signin#", run("sh", "-c", re.search("run `(.*)` for a link", log)[1]))
 
