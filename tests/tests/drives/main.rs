@@ -1,7 +1,9 @@
 //! Stores of several drives under aws-cli, which tries each request once. `DRIVES_TEST_FILES` sets
 //! the size of the corpus.
 
+mod capacity;
 mod refusals;
+mod transitions;
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -24,12 +26,15 @@ const SIX: &str = "d1 d2 d3 d4 d5 d6";
 struct Site {
     server: Server,
     folder: tempfile::TempDir,
+    /// Further lines of the configuration file.
+    settings: String,
 }
 
-fn start(folder: &tempfile::TempDir, line: &str) -> Server {
+fn start(folder: &tempfile::TempDir, line: &str, settings: &str) -> Server {
     let mut words = line.split(' ').map(str::to_owned);
     let first = folder.path().join(words.next().expect("a drive"));
-    let launch = Launch::on(&first).within(folder.path()).configured("segment_size = \"4 MiB\"");
+    let settings = format!("segment_size = \"4 MiB\"\n{settings}");
+    let launch = Launch::on(&first).within(folder.path()).configured(&settings);
     let mut server = Launch { more: words.collect(), ..launch }.start();
     // Whatever has work on a drive may be the first to miss it.
     for text in ["a drive is out of service", "will be retried", "prepared in advance"] {
@@ -40,14 +45,21 @@ fn start(folder: &tempfile::TempDir, line: &str) -> Server {
 
 impl Site {
     fn on(drives: &str) -> Self {
-        let folder = tempfile::tempdir().expect("a folder");
-        let server = start(&folder, drives);
+        Self::with(drives, "")
+    }
+
+    fn with(drives: &str, settings: &str) -> Self {
+        Self::within(tempfile::tempdir().expect("a folder"), drives, settings)
+    }
+
+    fn within(folder: tempfile::TempDir, drives: &str, settings: &str) -> Self {
+        let server = start(&folder, drives, settings);
         server.create_bucket("bucket");
-        Self { server, folder }
+        Self { server, folder, settings: settings.to_owned() }
     }
 
     fn serve(&mut self, line: &str) {
-        self.server = start(&self.folder, line);
+        self.server = start(&self.folder, line, &self.settings);
     }
 
     fn at(&self, name: &str) -> PathBuf {

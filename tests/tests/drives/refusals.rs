@@ -3,7 +3,7 @@
 use super::Site;
 
 #[track_caller]
-fn refuses(site: &Site, drives: &str, words: &str) {
+pub(super) fn refuses(site: &Site, drives: &str, words: &str) {
     site.run(
         &format!("serve {drives} --listen 127.0.0.1:0 --management-listen 127.0.0.2:0"),
         1,
@@ -147,12 +147,12 @@ fn two_of_four_only_read() {
     assert_eq!(site.ask("PUT", "key", &vec![7; 300_000]).status, 200);
     site.destroy("a b");
     site.until_away(&["/a", "/b"]);
-    for _ in 0..2 {
+    for advice in ["replace it with `coffer drive add PATH`", "restart with --accept-degraded"] {
         site.server.announce("drives");
         let refused = site.ask("PUT", "key", b"new");
         assert!(refused.status == 503 && refused.text().contains("Too few drives"), "{refused:?}");
         let status = site.output("status").text;
-        assert!(status.contains("restart with --accept-degraded"), "{status}");
+        assert!(status.contains(advice), "{status}");
         assert_eq!(site.ask("GET", "key", b"").body.len(), 300_000);
         site.server.stop();
         site.serve("c d");

@@ -1,0 +1,105 @@
+//! Space and open files of a store with several drives.
+
+use std::fs;
+use std::process::Command;
+
+use coffer_tests::{Launch, pattern};
+use serde_json::json;
+
+use super::Site;
+
+/// Small file systems in memory, mounted in a directory until this is dropped.
+struct Volumes(Vec<std::path::PathBuf>);
+
+impl Volumes {
+    /// `None` if this user may not mount.
+    fn mount(folder: &tempfile::TempDir, sizes: &[(&str, u32)]) -> Option<Self> {
+        let mut mounted = Self(Vec::new());
+        for (name, mebibytes) in sizes {
+            let path = folder.path().join(name);
+            fs::create_dir(&path).expect("ours");
+            let mut mount = Command::new("mount");
+            mount.args(["-t", "tmpfs", "-o", &format!("size={mebibytes}m"), "none"]).arg(&path);
+            if !mount.output().is_ok_and(|output| output.status.success()) {
+                eprintln!("SKIPPED: this user cannot mount file systems");
+                return None;
+            }
+            mounted.0.push(path);
+        }
+        Some(mounted)
+    }
+}
+
+impl Drop for Volumes {
+    fn drop(&mut self) {
+        // Lazily, because the server may still run.
+        let _ = Command::new("umount").arg("--lazy").args(&self.0).output();
+    }
+}
+
+#[test]
+fn large_drives_added_to_full_ones_give_space() {
+    for settings in ["", "parity = 2"] {
+        let folder = tempfile::tempdir().expect("a directory");
+        let sizes = [("a", 80), ("b", 80), ("c", 80), ("d", 400), ("e", 400)];
+        let Some(_volumes) = Volumes::mount(&folder, &sizes) else { return };
+        let mut site = Site::within(folder, "a b c", "");
+        site.server.announce("full");
+        let content = pattern(1, 1 << 20);
+        let put = |site: &Site, key: String| site.ask("PUT", &key, &content).status == 200;
+        let stored = (0..300).take_while(|number| put(&site, format!("old{number}"))).count();
+        assert!((50..200).contains(&stored), "{stored}");
+        site.run("drive add d", 0, "");
+        site.run("drive add e", 0, "parity stays at 1");
+        site.server.stop();
+        settings.clone_into(&mut site.settings);
+        site.serve("a b c d e");
+        site.server.announce("full");
+        let status = site.until_healthy(5);
+        assert_eq!(status["sharedDevices"], json!([]));
+        let (parity, more) = if settings.is_empty() { (1, 150) } else { (2, 10) };
+        assert_eq!(status["parity"], parity);
+        for number in 0..more {
+            site.until(|_| put(&site, format!("new{number}")));
+        }
+        assert!(site.ask("GET", "old0", b"").body == content, "other bytes");
+
+        site.run("empty bucket --yes", 0, "");
+        site.until(|status| status["parity"] == 2 && status["healthy"] == true);
+    }
+}
+
+#[test]
+fn drives_on_one_device_are_reported_and_their_space_is_counted_once() {
+    let site = Site::on("a b c");
+    let status = site.until_healthy(3);
+    assert_eq!(status["sharedDevices"], json!([[0, 1, 2]]));
+    site.run("status", 0, "drives share a device (0, 1, 2), so the failure of one disk loses data");
+    assert!(site.server.log().contains("drives share a device"));
+    let figure = |value: &serde_json::Value| value.as_u64().expect("a number");
+    let drive = &status["drives"][0];
+    assert_eq!(site.server.figure("coffer_drive_total_bytes"), figure(&drive["total"]));
+    // Two data shards and one parity shard; other programs use the disk, too.
+    assert!(figure(&status["usable"]) < figure(&drive["available"]) / 4 * 3, "{status}");
+}
+
+#[test]
+fn added_drives_share_the_budget_of_open_files() {
+    let mut site = Site::on("d0");
+    site.server.stop();
+    let launch = Launch { open_files: Some(128), ..Launch::on(&site.at("d0")) };
+    site.server = launch.configured("limits.connections = 8").start();
+    for number in 1..4 {
+        site.shell(&format!("mkdir d{number}"));
+        site.run(&format!("drive add d{number}"), 0, "");
+    }
+    let content = pattern(1, 4 << 20);
+    for number in 0..40 {
+        assert_eq!(site.ask("PUT", &number.to_string(), &content).status, 200);
+    }
+    let open = fs::read_dir(format!("/proc/{}/fd", site.server.pid())).expect("our child");
+    let targets = open.flatten().filter_map(|entry| fs::read_link(entry.path()).ok());
+    let segments = targets.filter(|path| path.extension().is_some_and(|it| it == "seg")).count();
+    // A quarter of the limit, and one on each drive that is being prepared.
+    assert!(segments <= 32 + 4, "{segments} segments are open");
+}
