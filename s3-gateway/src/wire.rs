@@ -3,7 +3,7 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use coffer_storage_engine::object::{ChecksumKind, ETag, VersionId, VersionInfo};
-use coffer_types::{ChecksumAlgorithm, Timestamp};
+use coffer_types::{BucketName, ChecksumAlgorithm, Timestamp};
 use hyper::header::{ETAG, HeaderMap, HeaderName, HeaderValue, LAST_MODIFIED};
 
 /// `x-amz-version-id`.
@@ -14,6 +14,11 @@ pub(crate) const DELETE_MARKER: HeaderName = HeaderName::from_static("x-amz-dele
 /// Formats something whose text is always a valid header value.
 fn header_value(text: impl Into<String>) -> HeaderValue {
     HeaderValue::try_from(text.into()).expect("digits, letters and quotes are valid in headers")
+}
+
+/// The ARN of a bucket, as policies name it.
+pub(crate) fn bucket_arn(bucket: &BucketName) -> String {
+    format!("arn:aws:s3:::{bucket}")
 }
 
 /// A version id as a header.

@@ -10,6 +10,7 @@ use crate::asked::Api;
 use crate::config::DEFAULT_REGION;
 use crate::error::{Code, Failure};
 use crate::location;
+use crate::wire;
 use crate::workarounds::document;
 
 pub(crate) async fn create_bucket(
@@ -49,7 +50,7 @@ pub(crate) async fn create_bucket(
         Err(error) => return Err(error.into()),
     }
     let location = Some(format!("/{name}"));
-    Ok(S3Response::new(CreateBucketOutput { location, ..CreateBucketOutput::default() }))
+    Ok(S3Response::new(CreateBucketOutput { bucket_arn: Some(wire::bucket_arn(&name)), location }))
 }
 
 /// Only the location of a configuration is supported.

@@ -7,6 +7,7 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::error::Failure;
+use crate::wire;
 
 // The library awaits every operation.
 #[allow(clippy::unused_async)]
@@ -18,5 +19,10 @@ pub(crate) async fn head_bucket(
     let bucket = api.bucket(&request.input.bucket)?;
     asked.may(action::ListBucket, BucketRef::from(&bucket))?;
     let bucket_region = Some(api.region_of(&bucket).to_owned());
-    Ok(S3Response::new(HeadBucketOutput { bucket_region, ..HeadBucketOutput::default() }))
+    let bucket_arn = Some(wire::bucket_arn(&bucket.name));
+    Ok(S3Response::new(HeadBucketOutput {
+        bucket_arn,
+        bucket_region,
+        ..HeadBucketOutput::default()
+    }))
 }

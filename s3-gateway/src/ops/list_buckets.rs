@@ -55,6 +55,7 @@ pub(crate) async fn list_buckets(
         if shows_region {
             document.plain("BucketRegion", api.region_of(bucket));
         }
+        document.fixed("BucketArn", &wire::bucket_arn(&bucket.name));
         document.close("Bucket");
     }
     document.close("Buckets");

@@ -56,12 +56,7 @@ fn write(
     };
     names.write(document, "KeyMarker", key);
     document.text("UploadIdMarker", &upload.map(|upload| upload.to_string()).unwrap_or_default());
-    if let Some((key, upload)) = &page.next {
-        names.write(document, "NextKeyMarker", key);
-        if let Some(upload) = upload {
-            document.plain("NextUploadIdMarker", upload);
-        }
-    }
+    write_next_markers(document, names, page);
     names.write(document, "Prefix", &view.prefix);
     if !view.delimiter.is_empty() {
         names.write(document, "Delimiter", &view.delimiter);
@@ -75,6 +70,21 @@ fn write(
         }
     }
     listing::write_common_prefixes(document, names, &page.entries);
+}
+
+/// S3 writes both markers on every page. On the last one they name its last upload, or are empty.
+fn write_next_markers(document: &mut Document, names: Names, page: &UploadPage) {
+    let next = page.next.as_ref().map(|(key, upload)| (key.as_str(), *upload));
+    let last = || {
+        page.entries.iter().rev().find_map(|entry| {
+            let ListEntry::Item(upload) = entry else { return None };
+            Some((upload.key.as_str(), Some(upload.upload)))
+        })
+    };
+    let (key, upload) = next.or_else(last).unwrap_or_default();
+    names.write(document, "NextKeyMarker", key);
+    let upload = upload.map(|upload| upload.to_string()).unwrap_or_default();
+    document.text("NextUploadIdMarker", &upload);
 }
 
 /// Who began an upload is not stored. It is the owner of the bucket, because nobody else is allowed

@@ -6,7 +6,7 @@
 use coffer_access::action;
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::get::GetObject;
-use coffer_storage_engine::object::{ChecksumKind, ReadCondition, VersionInfo};
+use coffer_storage_engine::object::{ReadCondition, VersionInfo};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 
 use super::ReadRequest;
@@ -30,8 +30,7 @@ impl ReadRequest {
     }
 
     /// Adds what only the read of a part returns: the number of parts, and the checksum of this
-    /// one. The checksum is only added if that of the object is composite; otherwise the object's
-    /// checksum covers all of its bytes.
+    /// one.
     pub(crate) async fn add_part(
         &self,
         headers: &mut HeaderMap,
@@ -43,7 +42,7 @@ impl ReadRequest {
             return Ok(());
         };
         headers.insert(PARTS_COUNT, HeaderValue::from(info.parts.count()));
-        if !self.checksums || info.checksum_kind != ChecksumKind::Composite {
+        if !self.checksums {
             return Ok(());
         }
         let get = GetObject {

@@ -61,6 +61,7 @@ async fn parts_of_composites_are_told_in_pages() {
     assert_eq!(all.elements("PartNumber"), ["1", "2"]);
     assert_eq!(all.elements("Size"), [PART_MIN.to_string(), "3".to_owned()]);
     let whole = done.element("ChecksumSHA256").expect("a checksum");
+    let whole = whole.strip_suffix("-2").expect("only the completion counts the parts");
     assert_eq!(all.elements("ChecksumSHA256"), [whole, sums[0].as_str(), sums[1].as_str()]);
     assert_eq!(all.element("ChecksumType"), Some("COMPOSITE"));
     assert_eq!(all.element("IsTruncated"), Some("false"));

@@ -112,7 +112,8 @@ async fn without_an_algorithm_the_full_object_has_a_crc64() {
     };
     assert_eq!(read("").send().await.header("x-amz-checksum-crc64nvme"), sum);
     let part = read("1").send().await;
-    assert_eq!(part.header("x-amz-checksum-crc64nvme"), "", "it belongs to all of the bytes");
+    let of_part = base64(&Crc64Nvme::checksum(&letters(0, PART_MIN)));
+    assert_eq!(part.header("x-amz-checksum-crc64nvme"), of_part);
 }
 
 #[tokio::test]
@@ -140,4 +141,8 @@ async fn checksums_of_the_full_object_are_compared() {
     assert_eq!(done.status, 200, "{}", done.text());
     assert_eq!(done.element("ChecksumCRC32"), Some(sum.as_str()));
     assert_eq!(done.element("ChecksumType"), Some("FULL_OBJECT"));
+    let part = stand.main.get("/photos/a").query("partNumber", "2");
+    let part = part.header("x-amz-checksum-mode", "ENABLED").send().await;
+    assert_eq!(part.header("x-amz-checksum-crc32"), base64(&Crc32::checksum(&bodies[1])));
+    assert_eq!(part.header("x-amz-checksum-type"), "FULL_OBJECT");
 }

@@ -88,7 +88,8 @@ async fn open_uploads_are_listed_in_pages() {
     assert_eq!(all.elements("ID").len(), 8, "initiator and owner of each");
     assert_eq!(all.element("MaxUploads"), Some("1000"));
     assert_eq!(all.element("IsTruncated"), Some("false"));
-    assert_eq!(all.element("NextKeyMarker"), None);
+    assert_eq!(all.element("NextKeyMarker"), Some("b c"));
+    assert_eq!(all.element("NextUploadIdMarker"), all.elements("UploadId").last().copied());
 
     let mut query: Vec<(String, String)> = Vec::new();
     let mut seen = Vec::new();
