@@ -11,6 +11,7 @@ use crate::asked::Api;
 use crate::ops;
 use crate::request::RequestState;
 use crate::settings;
+use crate::workarounds::reread;
 
 /// The operations that the protocol library parses. Reads of objects go through
 /// [`crate::route::ReadRoute`].
@@ -29,10 +30,13 @@ macro_rules! operations {
             $(
                 async fn $operation(
                     &self,
-                    request: S3Request<$input>,
+                    mut request: S3Request<$input>,
                 ) -> S3Result<S3Response<$output>> {
                     let state = RequestState::of(&request.extensions);
                     state.begin();
+                    if state.verified().is_some() {
+                        reread::restore(&mut request);
+                    }
                     let done = ops::$operation::$operation(&self.0, request).await;
                     done.map_err(|failure| failure.into_s3(&state))
                 }
@@ -40,10 +44,13 @@ macro_rules! operations {
             $(
                 async fn $setting(
                     &self,
-                    request: S3Request<$setting_input>,
+                    mut request: S3Request<$setting_input>,
                 ) -> S3Result<S3Response<$setting_output>> {
                     let state = RequestState::of(&request.extensions);
                     state.begin();
+                    if state.verified().is_some() {
+                        reread::restore(&mut request);
+                    }
                     let headers = settings::answer(&self.0, request).await;
                     let headers = headers.map_err(|failure| failure.into_s3(&state))?;
                     Ok(S3Response::with_headers(Default::default(), headers))

@@ -10,8 +10,9 @@ use crate::copying::CopyRange;
 use crate::host::Hosts;
 use crate::ops::get_object_attributes;
 use crate::read::{ReadRequest, Target};
+use crate::workarounds::lenient_xml::Schema;
 use crate::workarounds::signature::{self, Signed};
-use crate::workarounds::{chunks, document, mend};
+use crate::workarounds::{chunks, document, mend, normalize};
 use crate::{convert, listing, operation, request, unbuilt};
 
 /// Headers that are parsed here. The first byte of the input selects one.
@@ -62,6 +63,10 @@ pub fn parsers(bytes: &[u8]) {
     let _ = signature::check_date(&headers);
     let _ = signature::check_anonymous(Some(&text));
     mend::merge_metadata(&mut headers);
+    normalize::headers(&mut headers);
+    if let Some(schema) = operation::OPERATIONS.iter().find_map(Schema::of) {
+        let _ = schema.rewrite(bytes.to_vec().into());
+    }
     if let Some(put_object) = operation::position("PutObject") {
         let _ = unbuilt::check(put_object, &headers, Some(&text), false);
     }

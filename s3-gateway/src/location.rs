@@ -42,13 +42,21 @@ pub(crate) fn asked(
                 ours.as_str()
             ),
         )),
-        None if region_of(asked).parse::<Region>().is_err() => Err(Failure::new(
+        None if !is_region_name(asked) => Err(Failure::new(
             Code::InvalidLocationConstraint,
             "The specified location-constraint is not valid",
         )
         .element("LocationConstraint", asked)),
         Some(_) | None => Ok(Some(asked.to_owned())),
     }
+}
+
+/// Whether a constraint can be stored as a region. Other stores have regions such as `RegionOne` or
+/// `eu_west`, and their clients send them. The name is later written unescaped into headers and
+/// documents.
+fn is_region_name(constraint: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.:".contains(&byte);
+    constraint.len() <= 64 && constraint.bytes().all(is_allowed)
 }
 
 /// Whether a constraint means the region `us-east-1`, for which no constraint is returned.
@@ -100,6 +108,7 @@ mod tests {
         let kept = |location: &str| Ok(Some(location.to_owned()));
         assert_eq!(ask("eu-west-2", ""), kept("eu-west-2"));
         assert_eq!(ask("EU", ""), kept("EU"));
+        assert_eq!(ask("Region_One", ""), kept("Region_One"));
         assert_eq!(ask("", ""), Ok(None));
         assert_eq!(ask("a location", ""), Err(Code::InvalidLocationConstraint));
         assert_eq!(ask(&"a".repeat(65), ""), Err(Code::InvalidLocationConstraint));

@@ -8,6 +8,7 @@ use coffer_access::{Access, Client, People, Store};
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{RequestId, telemetry};
 use hyper::header::{CONNECTION, CONTENT_TYPE, HOST, HeaderMap, HeaderValue, ORIGIN};
+use hyper::http::request::Parts;
 use hyper::{Method, Request, Response, StatusCode, Uri};
 use s3s::config::{S3Config, StaticConfigProvider};
 use s3s::service::{S3Service, S3ServiceBuilder};
@@ -23,6 +24,7 @@ use crate::config::{GatewayConfig, Region};
 use crate::error::{Code, Failure};
 use crate::host::Hosts;
 use crate::operation::{OPERATIONS, OperationName};
+use crate::read::Target;
 use crate::request::{RequestState, Visitor};
 use crate::route::ReadRoute;
 use crate::workarounds::chunks::CHUNK_MAX;
@@ -30,8 +32,9 @@ use crate::workarounds::lent::Lent;
 use crate::workarounds::mend::{self, ToldLength};
 use crate::workarounds::presigned::{self, Version};
 use crate::workarounds::refusals::{self, Refused};
-use crate::workarounds::reread::Route;
+use crate::workarounds::reread::{Probing, Rewrite, Route};
 use crate::workarounds::signature::{self, Payload, Signed};
+use crate::workarounds::{lenient_xml, normalize, resign};
 use coffer_front::budget::{Budget, DOCUMENT_MAX, OBJECT_MAX};
 
 /// The most bytes of all headers together.
@@ -103,8 +106,7 @@ impl S3Gateway {
     /// Whether the `Host` header names a bucket (virtual-host style), so that the path names only
     /// the key.
     pub fn host_names_bucket(&self, headers: &HeaderMap) -> bool {
-        let host = headers.get(HOST).and_then(|host| host.to_str().ok());
-        host.is_some_and(|host| self.shared.hosts.bucket(host).is_some())
+        self.shared.host_bucket(headers).is_some()
     }
 
     async fn answer<B>(&self, request: Request<B>, state: &Arc<RequestState>) -> Response<Body>
@@ -186,9 +188,14 @@ impl Shared {
         B::Error: Into<StdError>,
     {
         let (mut parts, body) = request.into_parts();
-        let query = parts.uri.query();
-        if let Some((version, query)) = query.and_then(|it| Some((Version::of(it)?, it))) {
+        self.reject_form_upload(&parts)?;
+        let version = parts.uri.query().and_then(Version::of);
+        if let Some((version, query)) = version.zip(parts.uri.query()) {
             presigned::count_in(version, query, &mut parts.headers)?;
+        }
+        let is_irregular = normalize::is_needed(&parts.method, &parts.uri, &parts.headers);
+        if is_irregular {
+            signed.drop_empty_unsigned(parts.uri.query(), &mut parts.headers);
         }
         if parts.method == Method::PUT {
             signed.compare_hash(parts.uri.query(), &mut parts.headers);
@@ -197,6 +204,19 @@ impl Shared {
         mend::merge_metadata(&mut parts.headers);
         parts.extensions.insert(Arc::clone(state));
         parts.extensions.insert(ToldLength::of(&parts.headers));
+        let is_resigned = is_irregular || resign::is_needed(&parts.uri, &parts.headers);
+        if is_resigned {
+            let context = resign::Context {
+                access: &self.api.access,
+                host_bucket: self.host_bucket(&parts.headers),
+                any_region: self.region.is_none(),
+            };
+            resign::apply(&mut parts, &context);
+        }
+        let document = !body.is_end_stream() && self.may_have_document(&parts);
+        if is_resigned || document || version.is_some() {
+            parts.extensions.insert(Rewrite { document });
+        }
         let body = if body.is_end_stream() {
             Body::empty()
         } else {
@@ -211,6 +231,37 @@ impl Shared {
             }
         };
         Ok((Request::from_parts(parts, body), completed))
+    }
+
+    fn host_bucket(&self, headers: &HeaderMap) -> Option<String> {
+        self.hosts.bucket(headers.get(HOST)?.to_str().ok()?)
+    }
+
+    /// Whether the body may be an XML document that is sent whole.
+    fn may_have_document(&self, request: &Parts) -> bool {
+        let path = request.uri.path().strip_prefix('/').unwrap_or_default();
+        let names_object = path.split_once('/').is_some_and(|(_, key)| !key.is_empty())
+            || (!path.is_empty() && self.host_bucket(&request.headers).is_some());
+        lenient_xml::is_possible(&request.method, names_object, request.uri.query())
+            && !signature::is_chunked(&request.headers)
+    }
+
+    /// Rejects `PostObject`: a form that is posted to a bucket, with no other operation in the query.
+    fn reject_form_upload(&self, request: &Parts) -> Result<(), Failure> {
+        let is_form = request.method == Method::POST
+            && request.headers.get(CONTENT_TYPE).is_some_and(normalize::is_form);
+        if !is_form {
+            return Ok(());
+        }
+        let mut query = form_urlencoded::parse(request.uri.query().unwrap_or_default().as_bytes());
+        let object = Target::parse(request.uri.path(), self.host_bucket(&request.headers));
+        if object.is_some() || query.any(|(name, _)| name == "delete") {
+            return Ok(());
+        }
+        Err(Failure::new(
+            Code::NotImplemented,
+            "Uploads by HTML forms (PostObject) are not implemented here: use PutObject.",
+        ))
     }
 
     /// The ids of one start do not repeat, and those of the next start look different.
@@ -232,11 +283,12 @@ fn verifying(
     uncovered: &[&str],
 ) -> S3Service {
     let mut protocol = protocol(config);
-    let verified = library(protocol.clone(), api, hosts).build();
+    let mut verified = library(protocol.clone(), api, hosts);
+    verified.set_access(Probing(Gate(Arc::clone(api))));
     protocol.unsigned_amz_header_allowlist = uncovered.iter().map(ToString::to_string).collect();
     let mut verifying = library(protocol, api, hosts);
     let reads = ReadRoute { api: Arc::clone(api), hosts: hosts.clone() };
-    verifying.set_route(Route { reads, verified });
+    verifying.set_route(Route { reads, verified: verified.build() });
     verifying.build()
 }
 
@@ -308,18 +360,7 @@ fn admit(
         return Err(no_cors(headers));
     }
     mend::check_length(headers)?;
-    signed.check_chunks(uri.query())?;
-    let form = |value: &HeaderValue| {
-        let prefix = value.as_bytes().get(..19);
-        prefix.is_some_and(|prefix| prefix.eq_ignore_ascii_case(b"multipart/form-data"))
-    };
-    if *about.method == Method::POST && headers.get(CONTENT_TYPE).is_some_and(form) {
-        return Err(Failure::new(
-            Code::NotImplemented,
-            "Uploads by HTML forms (PostObject) are not implemented here: use PutObject.",
-        ));
-    }
-    Ok(())
+    signed.check_chunks(uri.query())
 }
 
 /// The response to the request that browsers send before one from another origin. No bucket allows

@@ -1,7 +1,7 @@
 //! Converts values of the protocol to those of the engine: versions, headers, conditions.
 //! [`crate::wire`] writes values for responses.
 
-use std::time::UNIX_EPOCH;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use coffer_storage_engine::bucket::{BucketInfo, Versioning};
 use coffer_storage_engine::object::{ETag, StoredHeader, TagCondition, VersionId, WriteCondition};
@@ -10,6 +10,7 @@ use hyper::header::{
     CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_ENCODING, CONTENT_LANGUAGE, CONTENT_TYPE, EXPIRES,
     HeaderMap, HeaderName, HeaderValue,
 };
+use jiff::fmt::rfc2822::DateTimeParser;
 use s3s::dto;
 
 use crate::error::{Code, Failure};
@@ -67,11 +68,19 @@ pub(crate) fn version_of(text: Option<&str>) -> Result<Option<VersionId>, Failur
     Ok(text.map(str::parse).transpose()?)
 }
 
-/// A date of HTTP; `None` when it does not parse.
+/// A date of HTTP; `None` when it does not parse. Clients that format dates with a mail library send
+/// those of RFC 2822, with a zone such as `-0000` or a day of one digit.
 pub(crate) fn parse_http_date(text: &str) -> Option<Timestamp> {
-    let time = httpdate::parse_http_date(text).ok()?;
+    static MAIL: DateTimeParser = DateTimeParser::new().relaxed_weekday(true);
+    let of_mail = || MAIL.parse_timestamp(text).ok().map(SystemTime::from);
+    let time = httpdate::parse_http_date(text).ok().or_else(of_mail)?;
     let since = time.duration_since(UNIX_EPOCH).ok()?;
     u64::try_from(since.as_millis()).ok().map(Timestamp::from_millis)
+}
+
+/// Whether a header of an upload is stored with the object.
+pub(crate) fn is_stored(name: &HeaderName) -> bool {
+    STORED.contains(name)
 }
 
 /// The headers of an upload that are stored. `aws-chunked` is left out, because it describes how
@@ -82,11 +91,14 @@ pub(crate) fn stored_headers(headers: &HeaderMap) -> Result<Vec<StoredHeader>, F
         let Some(value) = headers.get(name) else {
             continue;
         };
-        let text = utf8(name, value)?;
-        let value = if *name == CONTENT_ENCODING { without_aws_chunked(text) } else { text.into() };
         if *name == REDIRECT_LOCATION {
-            check_redirect(&value)?;
+            check_redirect(value.as_bytes())?;
         }
+        let value = if *name == CONTENT_ENCODING {
+            stored_text(&without_aws_chunked(value.as_bytes()))
+        } else {
+            stored_text(value.as_bytes())
+        };
         if !value.is_empty() {
             stored.push(StoredHeader { name: name.as_str().to_owned(), value });
         }
@@ -99,22 +111,37 @@ pub(crate) fn redirect_location(headers: &HeaderMap) -> Result<Option<String>, F
     let Some(value) = headers.get(REDIRECT_LOCATION) else {
         return Ok(None);
     };
-    let location = utf8(&REDIRECT_LOCATION, value)?;
-    check_redirect(location)?;
-    Ok(Some(location.to_owned()))
+    check_redirect(value.as_bytes())?;
+    Ok(Some(stored_text(value.as_bytes())))
 }
 
-fn utf8<'a>(name: &HeaderName, value: &'a HeaderValue) -> Result<&'a str, Failure> {
-    std::str::from_utf8(value.as_bytes()).map_err(|_| {
-        let message = format!("The value of the header {name} is not UTF-8.");
-        Failure::new(Code::InvalidArgument, message)
-    })
+/// Begins a stored value that was not UTF-8; each character after it stands for one byte. No header
+/// can contain this character, so a value that was UTF-8 is never mistaken for one.
+const RAW_BYTES: char = '\0';
+
+/// A header value as the text that the engine stores.
+fn stored_text(value: &[u8]) -> String {
+    match str::from_utf8(value) {
+        Ok(text) => text.to_owned(),
+        Err(_) => std::iter::once(RAW_BYTES).chain(value.iter().copied().map(char::from)).collect(),
+    }
+}
+
+/// The header value that [`stored_text`] was made from.
+fn stored_value(text: &str) -> Option<HeaderValue> {
+    let Some(raw) = text.strip_prefix(RAW_BYTES) else {
+        return HeaderValue::from_str(text).ok();
+    };
+    let bytes: Result<Vec<u8>, _> = raw.chars().map(u8::try_from).collect();
+    HeaderValue::from_bytes(&bytes.ok()?).ok()
 }
 
 /// "The value must be prefixed by /, http://, or https://. The length of the value is limited to
 /// 2 KB": "How to configure a redirect" and `PutObject`. The code is measured (aws/aws-cli#1130).
-fn check_redirect(location: &str) -> Result<(), Failure> {
-    let starts = ["/", "http://", "https://"].into_iter().any(|start| location.starts_with(start));
+fn check_redirect(location: &[u8]) -> Result<(), Failure> {
+    let starts = ["/", "http://", "https://"]
+        .into_iter()
+        .any(|start| location.starts_with(start.as_bytes()));
     if starts && location.len() <= REDIRECT_LOCATION_MAX {
         return Ok(());
     }
@@ -126,10 +153,10 @@ fn check_redirect(location: &str) -> Result<(), Failure> {
     Err(Failure::new(Code::InvalidRedirectLocation, message))
 }
 
-fn without_aws_chunked(encodings: &str) -> String {
-    let kept = encodings.split(',').map(str::trim);
-    let kept: Vec<_> = kept.filter(|coding| !coding.eq_ignore_ascii_case("aws-chunked")).collect();
-    kept.join(",")
+fn without_aws_chunked(encodings: &[u8]) -> Vec<u8> {
+    let kept = encodings.split(|byte| *byte == b',').map(<[u8]>::trim_ascii);
+    let kept: Vec<_> = kept.filter(|coding| !coding.eq_ignore_ascii_case(b"aws-chunked")).collect();
+    kept.join(&b',')
 }
 
 /// User metadata as the engine keeps it: in order of names, within the limit.
@@ -150,7 +177,7 @@ pub(crate) fn user_metadata(metadata: Option<dto::Metadata>) -> Result<Vec<Store
 pub(crate) fn add_stored(headers: &mut HeaderMap, stored: &[StoredHeader]) {
     for StoredHeader { name, value } in stored {
         let name = STORED.iter().find(|known| known.as_str() == name);
-        if let (Some(name), Ok(value)) = (name, HeaderValue::from_str(value)) {
+        if let (Some(name), Some(value)) = (name, stored_value(value)) {
             headers.insert(name, value);
         }
     }

@@ -60,7 +60,9 @@ fn stored_headers_leave_out_how_the_body_travelled() {
     headers.insert(CONTENT_ENCODING, HeaderValue::from_static("aws-chunked"));
     assert_eq!(stored_headers(&headers).expect("valid").len(), 1);
     headers.insert(CONTENT_TYPE, HeaderValue::from_bytes(b"\xff").expect("opaque"));
-    assert!(stored_headers(&headers).is_err());
+    let mut returned = HeaderMap::new();
+    add_stored(&mut returned, &stored_headers(&headers).expect("any bytes"));
+    assert_eq!(returned[CONTENT_TYPE].as_bytes(), b"\xff");
 
     let mut answer = HeaderMap::new();
     add_stored(&mut answer, &[]);

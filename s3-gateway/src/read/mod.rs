@@ -28,6 +28,7 @@ use crate::convert;
 use crate::error::{Code, Failure};
 use crate::storage_class;
 use crate::wire;
+use crate::workarounds::mend;
 
 /// What a read requests.
 #[derive(Debug)]
@@ -71,20 +72,24 @@ impl ReadRequest {
             part: None,
             overrides: Vec::new(),
         };
-        for (name, value) in query.into_iter().flat_map(|q| form_urlencoded::parse(q.as_bytes())) {
-            read.take_parameter(&name, &value)?;
+        for parameter in query.into_iter().flat_map(|query| query.split('&')) {
+            read.take_parameter(parameter)?;
         }
         Ok(read)
     }
 
-    fn take_parameter(&mut self, name: &str, value: &str) -> Result<(), Failure> {
-        let overridden = match name {
+    fn take_parameter(&mut self, parameter: &str) -> Result<(), Failure> {
+        let Some((name, value)) = form_urlencoded::parse(parameter.as_bytes()).next() else {
+            return Ok(());
+        };
+        let overridden = match &*name {
             "versionId" => {
                 self.version = Some(value.parse()?);
                 return Ok(());
             }
+            _ if value.is_empty() => return Ok(()),
             "partNumber" => {
-                self.part = Some(parse_part(value, self.range)?);
+                self.part = Some(parse_part(&value, self.range)?);
                 return Ok(());
             }
             "response-cache-control" => CACHE_CONTROL,
@@ -95,9 +100,11 @@ impl ReadRequest {
             "response-expires" => EXPIRES,
             _ => return Ok(()),
         };
-        let header = HeaderValue::from_str(value).map_err(|_| {
+        // Decoded again, because a header may have bytes that are not UTF-8.
+        let bytes = mend::decode(parameter.split_once('=').unwrap_or_default().1);
+        let header = HeaderValue::from_bytes(&bytes).map_err(|_| {
             let message = format!("The value of response-{overridden} cannot be sent in a header.");
-            Failure::argument("response-*", value, message)
+            Failure::argument("response-*", &value, message)
         })?;
         self.overrides.push((overridden, header));
         Ok(())

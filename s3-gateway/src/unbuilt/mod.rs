@@ -299,7 +299,7 @@ fn check_query(operation: &Operation, query: &str, covers_query: bool) -> Result
     let parameters = query.split('&').filter(|parameter| !parameter.is_empty());
     for parameter in parameters {
         let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
-        if name.eq_ignore_ascii_case("x-amz-security-token") {
+        if name.eq_ignore_ascii_case("x-amz-security-token") && !value.is_empty() {
             return Err(no_tokens());
         }
         let changes = CHANGING.iter().any(|verb| operation.name.starts_with(verb));

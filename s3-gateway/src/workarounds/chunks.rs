@@ -40,6 +40,7 @@ const TRAILER_COUNT_MAX: usize = 100;
 const EMPTY_SHA256: &str = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 /// Checks the signatures of one body, each of which covers the one before.
+#[derive(Clone)]
 pub(crate) struct Chain {
     time: String,
     scope: String,
@@ -52,6 +53,10 @@ impl Chain {
     /// verified. `None` if the library does not read the body as chunks.
     pub(crate) fn of<T>(request: &S3Request<T>) -> Option<Self> {
         request.trailing_headers.as_ref()?;
+        // A request that was signed again, or is read again, no longer has the client's signature.
+        if let Some(chain) = request.extensions.get::<Self>() {
+            return Some(chain.clone());
+        }
         let secret = &request.credentials.as_ref()?.secret_key;
         let authorization = request.headers.get(AUTHORIZATION)?.to_str().ok()?;
         let authorization = AuthorizationV4::parse(authorization).ok()?;
@@ -61,7 +66,13 @@ impl Chain {
         Some(Self::new(secret.expose(), &date, (region, service), authorization.signature))
     }
 
-    fn new(secret: &str, date: &AmzDate, (region, service): (&str, &str), seed: &str) -> Self {
+    /// The chain that begins with the signature `seed`.
+    pub(super) fn new(
+        secret: &str,
+        date: &AmzDate,
+        (region, service): (&str, &str),
+        seed: &str,
+    ) -> Self {
         Self {
             time: date.fmt_iso8601().to_string(),
             scope: format!("{}/{region}/{service}/aws4_request", date.fmt_date()),

@@ -73,13 +73,15 @@ fn holds_unread_markup(pieces: &[bytes::Bytes]) -> bool {
     marked(b"<![") || marked(b"<!DOCTYPE")
 }
 
-/// The names of all elements of a document that was verified, as they are written.
+/// The names of the elements below the root of a document, without namespace prefixes.
+/// [`super::lenient_xml`] has checked the root.
 pub(crate) fn elements(document: &[u8]) -> impl Iterator<Item = &[u8]> {
     let tags = document.split(|byte| *byte == b'<').skip(1);
     let opening = tags.filter(|tag| !matches!(tag.first(), Some(b'/' | b'?')));
-    opening.map(|tag| {
+    opening.skip(1).map(|tag| {
         let end = tag.iter().position(|byte| b" \t\r\n/>".contains(byte));
-        &tag[..end.unwrap_or(tag.len())]
+        let name = &tag[..end.unwrap_or(tag.len())];
+        name.iter().position(|byte| *byte == b':').map_or(name, |colon| &name[colon + 1..])
     })
 }
 
@@ -154,7 +156,7 @@ mod tests {
     fn elements_are_named_however_they_are_written() {
         let text = "<?xml version='1.0'?>\n<A x=\"1\"><B\n/><b:C>text</b:C><D/></A><!-- <E> -->";
         let names: Vec<_> = elements(text.as_bytes()).collect();
-        assert_eq!(names, [&b"A"[..], b"B", b"b:C", b"D", b"!--", b"E"]);
+        assert_eq!(names, [&b"B"[..], b"C", b"D", b"!--", b"E"]);
         assert_eq!(elements(b"").count(), 0);
     }
 }

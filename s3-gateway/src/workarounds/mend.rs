@@ -22,7 +22,8 @@ pub(crate) fn merge_metadata(headers: &mut HeaderMap) {
 }
 
 /// The decoded length of a body that is sent in chunks.
-const DECODED_LENGTH: HeaderName = HeaderName::from_static("x-amz-decoded-content-length");
+pub(super) const DECODED_LENGTH: HeaderName =
+    HeaderName::from_static("x-amz-decoded-content-length");
 
 /// Whether the client announced how long its body is. The protocol library adds a length if it can
 /// find one itself, so this is determined before it reads the request.
@@ -32,7 +33,8 @@ pub(crate) struct ToldLength(pub(crate) bool);
 impl ToldLength {
     /// Looks for either header that announces a length.
     pub(crate) fn of(headers: &HeaderMap) -> Self {
-        Self(headers.contains_key(CONTENT_LENGTH) || headers.contains_key(DECODED_LENGTH))
+        let has_decoded = || headers.get(DECODED_LENGTH).is_some_and(|length| !length.is_empty());
+        Self(headers.contains_key(CONTENT_LENGTH) || has_decoded())
     }
 }
 
@@ -54,7 +56,13 @@ pub(crate) fn check_length(headers: &HeaderMap) -> Result<(), Failure> {
 /// Refuses a URL that is not correctly encoded: the library would read a percent sign that encodes
 /// nothing as a character.
 pub(crate) fn check_encoding(uri: &Uri) -> Result<(), Failure> {
-    if is_encoded(uri.path()) && uri.query().is_none_or(is_encoded) {
+    // These parameters become headers of the response, which may hold any bytes.
+    let is_override = |parameter: &str| parameter.starts_with("response-");
+    let is_valid = |parameter: &str| {
+        if is_override(parameter) { has_whole_escapes(parameter) } else { is_encoded(parameter) }
+    };
+    let is_valid_query = |query: &str| is_encoded(query) || query.split('&').all(is_valid);
+    if is_encoded(uri.path()) && uri.query().is_none_or(is_valid_query) {
         return Ok(());
     }
     Err(Failure::of(Code::InvalidUri))
@@ -81,12 +89,19 @@ pub(crate) fn check_values(uri: &Uri) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Whether every percent sign begins an encoded byte (RFC 3986, section 2.1), and the text is
-/// UTF-8.
+/// Decodes a part of a query to bytes, which need not be UTF-8.
+pub(crate) fn decode(encoded: &str) -> Vec<u8> {
+    percent_decode_str(&encoded.replace('+', " ")).collect()
+}
+
+/// Whether the text is correctly encoded UTF-8.
 fn is_encoded(text: &str) -> bool {
-    if !text.contains('%') {
-        return true;
-    }
+    !text.contains('%')
+        || (has_whole_escapes(text) && percent_decode_str(text).decode_utf8().is_ok())
+}
+
+/// Whether every percent sign begins an encoded byte (RFC 3986, section 2.1).
+fn has_whole_escapes(text: &str) -> bool {
     let mut bytes = text.bytes();
     while let Some(byte) = bytes.next() {
         let digit = |byte: Option<u8>| byte.is_some_and(|byte| byte.is_ascii_hexdigit());
@@ -94,5 +109,5 @@ fn is_encoded(text: &str) -> bool {
             return false;
         }
     }
-    percent_decode_str(text).decode_utf8().is_ok()
+    true
 }

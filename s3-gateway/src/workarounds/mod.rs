@@ -16,9 +16,14 @@
 //!   `a_percent_sign_encodes_something`.
 //! - It fails to answer if an unknown `x-id`, or what should be a number, has a control character.
 //!   [`mend`] refuses it: `an_operation_is_named_by_text`, `a_number_has_no_control_character`.
+//! - It takes a POST with the content type of a form for `PostObject`, whatever its path and query.
+//!   [`masked`] hides the value: `routing_ignores_the_content_type`.
 //!
 //! Signatures:
 //!
+//! - It cannot verify some valid signatures. [`resign`] compares them and signs again:
+//!   `any_region_is_accepted_until_one_is_configured`, `signatures_cover_the_bytes_that_were_sent`,
+//!   and for version 2 `tests/exchanges/requests/dates.http`.//!
 //! - It treats an empty `Authorization` as a wrong one. [`signature`] removes the header:
 //!   `an_empty_signature_is_none`.
 //! - It requires `x-amz-date` where S3 also accepts `Date`. [`signature`] adds it:
@@ -35,8 +40,12 @@
 //!
 //! Reading:
 //!
-//! - It fails on an empty `part-number-marker`. [`reread`] leaves the parameter out:
-//!   `an_empty_marker_of_parts_is_none`.
+//! - It fails on empty numeric parameters, non-ASCII bytes in headers and unreadable dates, and keeps
+//!   a plus in a copy source. [`normalize`] rewrites these for [`reread`]:
+//!   `an_empty_marker_of_parts_is_none`, and the tests in `lenient.rs`.
+//! - It requires the exact name of a root element, and rejects namespace prefixes and references to
+//!   control characters. [`lenient_xml`] rewrites documents:
+//!   `documents_may_have_any_root_name_and_namespace`.
 //! - It refuses ranges, tags and dates that HTTP says to ignore. [`reread`] takes reads of objects
 //!   over before they are parsed: `ranges_that_do_not_parse_are_ignored`.
 //! - It keeps a signed chunk in memory until it is verified, however slowly it arrives. [`chunks`]
@@ -64,9 +73,13 @@
 
 pub(crate) mod chunks;
 pub(crate) mod document;
+pub(crate) mod lenient_xml;
 pub(crate) mod lent;
+pub(crate) mod masked;
 pub(crate) mod mend;
+pub(crate) mod normalize;
 pub(crate) mod presigned;
 pub(crate) mod refusals;
 pub(crate) mod reread;
+pub(crate) mod resign;
 pub(crate) mod signature;

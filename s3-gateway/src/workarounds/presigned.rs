@@ -63,8 +63,8 @@ const SIGNING: [&str; 7] = [
 impl Version {
     /// The one that the protocol library will verify.
     pub(crate) fn of(query: &str) -> Option<Self> {
-        // What nearly every request lacks, first.
-        if !query.contains("Signature=") {
+        // What nearly every request lacks, first. The library also decodes names.
+        if !query.contains("Signature") && !query.contains('%') {
             return None;
         }
         let has = |wanted| form_urlencoded::parse(query.as_bytes()).any(|(name, _)| name == wanted);
@@ -101,7 +101,7 @@ fn parameters(query: &str) -> impl Iterator<Item = Parameter<'_>> {
 }
 
 /// The names of the headers that a signature of version 4 covers, in lower case.
-fn signed_headers(query: &str) -> Vec<String> {
+pub(super) fn signed_headers(query: &str) -> Vec<String> {
     let names = parameters(query).find(|parameter| parameter.name == "x-amz-signedheaders");
     let names = names.map(|names| names.value.to_ascii_lowercase()).unwrap_or_default();
     names.split(';').map(str::to_owned).collect()

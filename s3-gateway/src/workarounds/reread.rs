@@ -4,17 +4,28 @@
 //! The library parses a request directly after it has verified it. Nothing can be changed in
 //! between, except in requests that it passes on to a route. So this route takes requests whose
 //! text has to be changed: presigned ones that carry headers in their query ([`super::presigned`]),
-//! and those with a parameter that the library refuses and S3 does not. Reads of objects go to our
-//! own parser.
+//! those with a header or parameter that the library rejects and S3 does not
+//! ([`super::normalize`]), and those with an XML document ([`super::lenient_xml`]). Reads of objects
+//! go to our own parser.
 
-use hyper::header::{AUTHORIZATION, HeaderMap};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use coffer_front::budget::DOCUMENT_MAX;
+use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, HeaderMap};
 use hyper::http::Extensions;
+use hyper::http::request::Parts;
 use hyper::{Method, Request, Uri};
+use s3s::access::{S3Access, S3AccessContext};
 use s3s::route::S3Route;
 use s3s::service::S3Service;
 use s3s::{Body, S3Error, S3ErrorCode, S3Request, S3Response, S3Result};
 
+use super::chunks::Chain;
+use super::lenient_xml::Schema;
 use super::presigned::{self, Version};
+use super::{masked, normalize};
+use crate::operation::OPERATIONS;
 use crate::request::{RequestState, Verified};
 use crate::unbuilt;
 
@@ -39,7 +50,8 @@ pub(crate) trait Reads: Send + Sync + 'static {
 /// The route for reads of objects, and for requests that are read again.
 pub(crate) struct Route<R> {
     pub(crate) reads: R,
-    /// The library for the second reading, in which requests have no signature any more.
+    /// The library for the second reading, in which requests have no signature any more. Its access
+    /// check must be [`Probing`].
     pub(crate) verified: S3Service,
 }
 
@@ -47,27 +59,109 @@ pub(crate) struct Route<R> {
 #[derive(Clone, Copy)]
 struct IsRead;
 
-/// Whether a parameter is an empty marker. S3 treats it as missing; the library requires a number.
-fn is_empty_marker(parameter: &str) -> bool {
-    matches!(parameter, "part-number-marker=" | "part-number-marker")
+/// In the extensions of a request that has to be rewritten after its signature was verified.
+#[derive(Clone, Copy)]
+pub(crate) struct Rewrite {
+    /// Whether the body may be an XML document.
+    pub(crate) document: bool,
+}
+
+/// In the extensions of a request that is only routed and checked, not carried out.
+#[derive(Clone, Default)]
+struct Probe {
+    passed: Arc<AtomicBool>,
+}
+
+/// An access check that stops a [`Probe`] once it has passed.
+pub(crate) struct Probing<A>(pub(crate) A);
+
+#[async_trait::async_trait]
+impl<A: S3Access> S3Access for Probing<A> {
+    async fn check(&self, cx: &mut S3AccessContext<'_>) -> S3Result<()> {
+        self.0.check(cx).await?;
+        let Some(probe) = cx.extensions_mut().get::<Probe>() else {
+            return Ok(());
+        };
+        probe.passed.store(true, Ordering::Relaxed);
+        // Only an error stops the library. Nobody sees this one.
+        Err(S3Error::new(S3ErrorCode::AccessDenied))
+    }
+}
+
+/// Gives an operation what the second reading did not pass on: the masked headers, and the trailers
+/// of a body that the first reading decodes.
+pub(crate) fn restore<T>(request: &mut S3Request<T>) {
+    masked::restore(&mut request.headers, &mut request.extensions);
+    request.trailing_headers = request.extensions.remove();
 }
 
 impl<R> Route<R> {
-    async fn read_again(&self, request: S3Request<Body>) -> S3Result<S3Response<Body>> {
-        let mut again = Request::new(request.input);
-        *again.method_mut() = request.method;
-        *again.uri_mut() = request.uri;
-        *again.headers_mut() = request.headers;
-        *again.extensions_mut() = request.extensions;
-        again.headers_mut().remove(AUTHORIZATION);
-        let answer = self.verified.call(again).await.map_err(|error| {
+    async fn read_again(&self, head: Parts, body: Body) -> S3Result<S3Response<Body>> {
+        let response = self.verified.call(Request::from_parts(head, body)).await;
+        let response = response.map_err(|error| {
             S3Error::with_source(S3ErrorCode::InternalError, error.into_std_error())
         })?;
-        let (parts, body) = answer.into_parts();
-        let mut answer = S3Response::with_status(body, parts.status);
-        (answer.headers, answer.extensions) = (parts.headers, parts.extensions);
-        Ok(answer)
+        let (parts, body) = response.into_parts();
+        let mut response = S3Response::with_status(body, parts.status);
+        (response.headers, response.extensions) = (parts.headers, parts.extensions);
+        Ok(response)
     }
+
+    /// Like [`Self::read_again`], but rewrites the body if the operation takes an XML document.
+    async fn read_with_document(
+        &self,
+        head: Parts,
+        mut body: Body,
+        state: &RequestState,
+    ) -> S3Result<S3Response<Body>> {
+        // A probe without the body comes first. It tells which operation this is, and no body is
+        // read for a request that the access check rejects.
+        let (probe, mut probed) = (Probe::default(), head.clone());
+        probed.extensions.insert(probe.clone());
+        let rejection = self.read_again(probed, Body::empty()).await?;
+        if !probe.passed.load(Ordering::Relaxed) {
+            return Ok(rejection);
+        }
+        if let Some(schema) = state.operation().and_then(|at| Schema::of(&OPERATIONS[at])) {
+            // Reading verifies the signed hash. As for the library's own reads, `refusals` replaces
+            // the internal error by its cause.
+            let sent = body.store_all_limited(DOCUMENT_MAX).await;
+            let sent =
+                sent.map_err(|error| S3Error::with_source(S3ErrorCode::InternalError, error))?;
+            check_length(&head.headers, sent.len())?;
+            body = schema.rewrite(sent).map_err(|failure| failure.into_s3(state))?.into();
+        }
+        self.read_again(head, body).await
+    }
+}
+
+/// The library skips this check for a body that is already in memory.
+fn check_length(headers: &HeaderMap, received: usize) -> S3Result<()> {
+    let announced = headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok());
+    match announced.map(str::parse::<usize>) {
+        _ if received == 0 => Ok(()),
+        Some(Ok(announced)) if announced == received => Ok(()),
+        Some(_) => Err(S3ErrorCode::IncompleteBody.into()),
+        None => Err(S3ErrorCode::MissingContentLength.into()),
+    }
+}
+
+/// Splits a verified request into the head for the second reading and the body.
+fn without_signature(mut request: S3Request<Body>) -> (Parts, Body) {
+    if let Some(chain) = Chain::of(&request) {
+        request.extensions.insert(chain);
+    }
+    if let Some(trailers) = request.trailing_headers {
+        request.extensions.insert(trailers);
+    }
+    request.headers.remove(AUTHORIZATION);
+    normalize::mask_stored(&request.method, &mut request.headers, &mut request.extensions);
+    let (mut head, ()) = Request::new(()).into_parts();
+    head.method = request.method;
+    head.uri = normalize::query(&request.uri);
+    head.headers = request.headers;
+    head.extensions = request.extensions;
+    (head, request.input)
 }
 
 #[async_trait::async_trait]
@@ -83,10 +177,7 @@ impl<R: Reads> S3Route for Route<R> {
             extensions.insert(IsRead);
             return true;
         }
-        uri.query().is_some_and(|query| {
-            let is_listing = *method == Method::GET;
-            Version::of(query).is_some() || (is_listing && query.split('&').any(is_empty_marker))
-        })
+        extensions.get::<Rewrite>().is_some()
     }
 
     /// The operation decides, as for all other requests.
@@ -95,30 +186,34 @@ impl<R: Reads> S3Route for Route<R> {
     }
 
     async fn call(&self, mut request: S3Request<Body>) -> S3Result<S3Response<Body>> {
-        let is_read = request.extensions.get::<IsRead>().is_some();
-        let version = request.uri.query().and_then(Version::of);
-        if is_read && version.is_none() {
+        let Some(rewrite) = request.extensions.get::<Rewrite>().copied() else {
             return self.reads.call(request).await;
-        }
+        };
         let state = RequestState::of(&request.extensions);
+        masked::restore(&mut request.headers, &mut request.extensions);
         // Checked now, because the second reading does not see the signature.
         let query = request.uri.query().unwrap_or_default();
         unbuilt::check_version_2(&request.headers, query)
             .map_err(|failure| failure.into_s3(&state))?;
+        let version = Version::of(query);
         if let Some(version) = version {
             let settled = presigned::settle(version, &request.uri, &mut request.headers);
             request.uri = settled.map_err(|failure| failure.into_s3(&state))?;
         }
-        if is_read {
+        normalize::headers(&mut request.headers);
+        if request.extensions.get::<IsRead>().is_some() {
             return self.reads.call(request).await;
         }
-        let query = request.uri.query().unwrap_or_default();
-        let kept: Vec<_> = query.split('&').filter(|it| !is_empty_marker(it)).collect();
-        request.uri = presigned::with_query(&request.uri, &kept);
         state.set_verified(Verified {
-            access_key: request.credentials.take().map(|credentials| credentials.access_key),
+            access_key: request.credentials.as_ref().map(|signer| signer.access_key.clone()),
             covers_query: version == Some(Version::Four),
         });
-        self.read_again(request).await
+        let (head, body) = without_signature(request);
+        // In boxes, so that the future of an ordinary read stays small.
+        if rewrite.document {
+            Box::pin(self.read_with_document(head, body, &state)).await
+        } else {
+            Box::pin(self.read_again(head, body)).await
+        }
     }
 }

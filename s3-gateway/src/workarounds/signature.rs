@@ -5,11 +5,14 @@
 //! return. Codes: "Error responses" of the S3 API reference,
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html>.
 
+use coffer_types::Timestamp;
 use hyper::header::{AUTHORIZATION, DATE, HeaderMap, HeaderName, HeaderValue};
-use s3s::dto::{Timestamp, TimestampFormat};
+use s3s::dto::{self, TimestampFormat};
+use s3s_sigv4::AuthorizationV4;
 
-use super::presigned::Version;
-use crate::config::{DEFAULT_REGION, Region};
+use super::normalize;
+use super::presigned::{self, Version};
+use crate::config::Region;
 use crate::convert;
 use crate::error::{Code, Failure};
 use crate::wire;
@@ -97,6 +100,30 @@ impl Signed {
             added = true;
         }
         added
+    }
+
+    /// Removes the empty optional headers that a signature of version 4 does not cover. Some signers
+    /// skip empty headers, and the library rejects every unsigned `x-amz-` header.
+    pub(crate) fn drop_empty_unsigned(&self, query: Option<&str>, headers: &mut HeaderMap) {
+        let in_header = || {
+            let header =
+                AuthorizationV4::parse(self.authorization.as_ref()?.to_str().ok()?).ok()?;
+            Some(header.signed_headers.iter().map(|name| name.to_ascii_lowercase()).collect())
+        };
+        let signed: Option<Vec<String>> = match query.and_then(Version::of) {
+            Some(Version::Two) => None,
+            Some(Version::Four) => query.map(presigned::signed_headers),
+            None => in_header(),
+        };
+        let Some(signed) = signed else { return };
+        let is_dropped = |name: &&HeaderName| {
+            headers.get_all(*name).iter().all(|value| normalize::counts_as_missing(name, value))
+                && !signed.iter().any(|signed| signed == name.as_str())
+        };
+        let dropped: Vec<HeaderName> = headers.keys().filter(is_dropped).cloned().collect();
+        for name in dropped {
+            headers.remove(name);
+        }
     }
 
     /// Whether there is a signature, in the headers or in the query.
@@ -278,15 +305,10 @@ impl Place {
             let why = format!("incorrect service \"{service}\". This endpoint belongs to \"s3\".");
             return Err(self.refuse(&why));
         }
-        let right = match home {
-            Some(home) => home.as_str() == region,
-            None => region.is_empty() || region.parse::<Region>().is_ok(),
-        };
-        if right {
+        let Some(home) = home.map(Region::as_str).filter(|home| *home != region) else {
             return Ok(());
-        }
+        };
         // Clients that guess the region learn the right one from this answer.
-        let home = home.map_or(DEFAULT_REGION, Region::as_str);
         let header = HeaderValue::try_from(home).expect("letters, digits, hyphens");
         Err(self
             .refuse(&format!("the region '{region}' is wrong; expecting '{home}'"))
@@ -356,9 +378,9 @@ fn is_dated(headers: &HeaderMap) -> bool {
         (authorization.starts_with(b"AWS "), authorization.starts_with(b"AWS4-"));
     match date {
         _ if again.is_some() => false,
-        Some(date) => !(version_2 || version_4) || is_compact_time(date.as_bytes()),
-        None if version_2 => headers.get(DATE).is_some_and(is_http_date),
-        None if version_4 => {
+        Some(date) if version_2 => as_date_of_amazon(date).is_some(),
+        Some(date) => !version_4 || is_compact_time(date.as_bytes()),
+        None if version_2 || version_4 => {
             headers.get(DATE).is_some_and(|date| as_date_of_amazon(date).is_some())
         }
         None => true,
@@ -370,17 +392,39 @@ fn as_date_of_amazon(date: &HeaderValue) -> Option<HeaderValue> {
     if is_compact_time(date.as_bytes()) {
         return Some(date.clone());
     }
-    let time = convert::parse_http_date(date.to_str().ok()?)?;
+    let time = read_http_date(date)?;
     let mut text = String::new();
     wire::push_iso8601(&mut text, time);
     // `2006-02-03T16:45:09.000Z`: without its punctuation, and without the fraction.
     HeaderValue::try_from(text.replace(['-', ':'], "").replace(".000", "")).ok()
 }
 
-/// Whether the library can read this as the time of a signature of version 2.
-fn is_http_date(date: &HeaderValue) -> bool {
-    let read = |date| Timestamp::parse(TimestampFormat::HttpDate, date).is_ok();
-    date.to_str().is_ok_and(read)
+/// The time in a header; `None` if it is not an HTTP date.
+pub(super) fn read_http_date(date: &HeaderValue) -> Option<Timestamp> {
+    convert::parse_http_date(date.to_str().ok()?)
+}
+
+/// Whether the library can read the time of a signature of version 2.
+pub(super) fn has_plain_v2_date(headers: &HeaderMap) -> bool {
+    let is_plain = |date| dto::Timestamp::parse(TimestampFormat::HttpDate, date).is_ok();
+    match headers.get(DATE_OF_AMAZON) {
+        Some(date) => is_compact_time(date.as_bytes()),
+        None => headers.get(DATE).is_some_and(|date| date.to_str().is_ok_and(is_plain)),
+    }
+}
+
+/// Writes the time of a signature of version 2 into `x-amz-date`, in the form that the library
+/// reads.
+pub(super) fn make_v2_date_plain(headers: &mut HeaderMap) {
+    let date = headers.get(DATE_OF_AMAZON).or_else(|| headers.get(DATE));
+    if let Some(plain) = date.and_then(as_date_of_amazon) {
+        headers.insert(DATE_OF_AMAZON, plain);
+    }
+}
+
+/// Whether the body is sent in `aws-chunked` encoding.
+pub(crate) fn is_chunked(headers: &HeaderMap) -> bool {
+    headers.get(CONTENT_SHA256).is_some_and(|hash| hash.as_bytes().starts_with(b"STREAMING-"))
 }
 
 /// Whether this looks like `20060203T164509Z`.

@@ -54,6 +54,8 @@ pub(super) struct Draft {
     body: Bytes,
     payload: Payload,
     signed: bool,
+    /// Whether header values are signed and sent in Latin-1 instead of UTF-8.
+    latin1: bool,
     /// The header that has the date.
     dated_by: &'static str,
     /// The length to announce instead of the body's.
@@ -135,6 +137,7 @@ impl Client {
             body: Bytes::new(),
             payload: Payload::Hashed,
             signed: true,
+            latin1: false,
             dated_by: "x-amz-date",
             announced: None,
             id: None,
@@ -168,6 +171,25 @@ impl Draft {
     pub(super) fn query(mut self, name: &str, value: &str) -> Self {
         self.query.push((encode(name, false), encode(value, false)));
         self
+    }
+
+    /// With a value that is already encoded.
+    pub(super) fn raw_query(mut self, name: &str, encoded: &str) -> Self {
+        self.query.push((name.to_owned(), encoded.to_owned()));
+        self
+    }
+
+    pub(super) fn latin1(mut self) -> Self {
+        self.latin1 = true;
+        self
+    }
+
+    fn bytes_of(&self, text: &str) -> Vec<u8> {
+        if self.latin1 {
+            text.chars().map(|character| u8::try_from(character).expect("Latin-1")).collect()
+        } else {
+            text.into()
+        }
     }
 
     /// Without a parameter, which may have been signed.
@@ -312,7 +334,9 @@ impl Draft {
         };
         if let Payload::Signed(..) | Payload::Trailer(..) = &self.payload {
             add("x-amz-decoded-content-length", &self.body.len().to_string());
-            add("content-encoding", "aws-chunked");
+            if self.headers.iter().all(|(name, _)| name != "content-encoding") {
+                add("content-encoding", "aws-chunked");
+            }
         }
         if let Payload::Signed(_, Some((name, _))) | Payload::Trailer(_, name, _) = &self.payload
             && !name.is_empty()
@@ -344,7 +368,7 @@ impl Draft {
         }
         let mut request = Request::builder().method(&self.method).uri(self.target());
         for (name, value) in &headers {
-            request = request.header(name, value.as_bytes());
+            request = request.header(name, self.bytes_of(value));
         }
         let mut request = request.body(()).expect("valid");
         if let Some(change) = self.change {
@@ -445,7 +469,7 @@ impl Scope {
         }
         let names: Vec<_> = headers.iter().map(|(name, _)| name.as_str()).collect();
         write!(canonical, "\n{}\n{hash}", names.join(";")).expect("fits");
-        let hashed = hex(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref());
+        let hashed = hex(digest::digest(&digest::SHA256, &draft.bytes_of(&canonical)).as_ref());
         self.sign(&format!("AWS4-HMAC-SHA256\n{}\n{}\n{hashed}", self.time, self.text))
     }
 

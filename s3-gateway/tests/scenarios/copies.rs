@@ -65,7 +65,7 @@ async fn sources_are_named_in_several_ways() {
         "/photos/a/%C3%BC%2B%3F%26x",
         "photos/a/%C3%BC%2B%3F%26x",
         "photos%2Fa%2F%c3%bc%2b%3f%26x",
-        "%2Fphotos/a/%C3%BC+%3F&x",
+        "%2Fphotos/a/%C3%BC%2B%3F&x",
     ] {
         assert_copied(&named(source).await, &tag);
     }

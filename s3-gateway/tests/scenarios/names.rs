@@ -41,13 +41,7 @@ async fn keys_that_xml_cannot_hold_are_listed_and_deleted() {
     }
     for key in HARD {
         let told = delete_by_references(&stand, key).await;
-        // XML 1.0 has no references for these; DeleteObject can name them.
-        if key.chars().any(|c| c < ' ' && !"\t\n\r".contains(c)) {
-            assert_eq!(told.error(), (400, "MalformedXML"), "{key:?}");
-            assert_eq!(stand.main.delete(&format!("/photos/{key}")).send().await.status, 204);
-        } else {
-            assert_eq!((told.status, told.elements("Deleted").len()), (200, 1), "{key:?}");
-        }
+        assert_eq!((told.status, told.elements("Deleted").len()), (200, 1), "{key:?}");
     }
     let listed = stand.main.get("/photos").query("list-type", "2").send().await;
     assert_eq!(listed.element("KeyCount"), Some("0"), "{}", listed.text());

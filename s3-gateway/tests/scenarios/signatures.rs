@@ -86,7 +86,7 @@ async fn what_signs_a_request_can_be_read_and_is_for_this_service() {
         (|headers| replace(headers, "SignedHeaders=", "Headers="), malformed),
         (|headers| replace(headers, ",Signature=", ",Signature= x "), malformed),
         (|headers| replace(headers, "/s3/", "/ec2/"), malformed),
-        (|headers| replace(headers, "/us-east-1/", "/US/"), malformed),
+        (|headers| replace(headers, "/us-east-1/", "/"), malformed),
         (
             |headers| drop(headers.insert("authorization", "AWS x".parse().expect("valid"))),
             malformed,

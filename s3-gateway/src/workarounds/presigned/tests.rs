@@ -31,6 +31,7 @@ const V2: &str = "AWSAccessKeyId=k&Expires=9&Signature=1";
 fn the_version_is_the_one_that_is_verified() {
     assert_eq!(Version::of(V4), Some(Version::Four));
     assert_eq!(Version::of(V2), Some(Version::Two));
+    assert_eq!(Version::of("X-Amz-%53ignature=1"), Some(Version::Four));
     assert_eq!(Version::of(&format!("{V4}&{V2}")), Some(Version::Two));
     for query in ["", "prefix=Signature", "prefix=Signature=1", "NoSignature=1"] {
         assert_eq!(Version::of(query), None, "{query}");
