@@ -37,6 +37,11 @@ impl<'a> Shown<'a> {
         Self::of_object(&info.checksums, info.checksum_kind, info.parts.count())
     }
 
+    /// The checksums of a version, without the `-N` after a composite one.
+    pub(crate) fn without_part_count(info: &'a VersionInfo) -> Self {
+        Self { parts: None, ..Self::of_version(info) }
+    }
+
     /// The checksums of a part. `of` is the kind to show with them, if any: that of the object's
     /// checksums.
     pub(crate) fn of_part(checksums: &'a [ChecksumValue], of: Option<ChecksumKind>) -> Self {
