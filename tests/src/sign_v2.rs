@@ -32,13 +32,23 @@ const SUBRESOURCES: [&str; 18] = [
 ];
 
 impl Signer {
-    /// The head of a request that is signed with version 2 in its headers.
+    /// The head of a request that is signed with version 2 in its headers. It gets a `Date` unless
+    /// it has one, or an `x-amz-date`.
     pub fn head_v2(&self, request: &Request) -> Vec<u8> {
-        let date = http_date(self.epoch());
-        let signature = self.signature_v2(request, &date);
+        let given = |name: &str| request.headers.iter().find(|(have, _)| have == name);
         let mut headers = request.headers.clone();
         headers.push(("host".to_owned(), self.host.clone()));
-        headers.push(("date".to_owned(), date));
+        let date = match (given("x-amz-date"), given("date")) {
+            // It is signed among the `x-amz-` headers instead.
+            (Some(_), _) => String::new(),
+            (None, Some((_, date))) => date.clone(),
+            (None, None) => {
+                let now = http_date(self.epoch());
+                headers.push(("date".to_owned(), now.clone()));
+                now
+            }
+        };
+        let signature = self.signature_v2(request, &date);
         let credential = format!("AWS {}:{signature}", self.keys.access);
         headers.push(("authorization".to_owned(), credential));
         plain_head(request, &request.query, &headers)

@@ -135,6 +135,7 @@ impl Names {
         }
         match name {
             "crc32" => Some(crc32_header(body)),
+            "mail-date" => Some(http_date(now()).replace("GMT", "-0000")),
             "last-modified" => self.last_modified.clone(),
             _ => self.all().into_iter().find(|(have, _)| have == name).map(|(_, v)| v.to_owned()),
         }

@@ -30,7 +30,8 @@
 //! signed), `length N` or `length none`, `body repeat N TEXT`, `body raw TEXT` (with `\r` and
 //! `\n`). Requests have names for values that are not known in advance, as answers do:
 //! `{version.1}`, `{upload.1}`, `{token.1}`, `{owner}`, `{other}`, `{host}`, `{last-modified}`,
-//! `{date+60}`, `{time-60}`, `{crc32}` (of the body), `{repeat 9 x}`.
+//! `{date+60}`, `{time-60}`, `{mail-date}` (now, with the zone `-0000`), `{crc32}` (of the body),
+//! `{repeat 9 x}`.
 
 use std::fmt::Write as _;
 use std::fs;
