@@ -8,7 +8,9 @@ use coffer_access::LastBackup;
 use coffer_mgmt_api::{JobState, RestoreBucket};
 use coffer_runtime::system_world;
 use coffer_storage_engine::backup::{Backup, Progress, Which};
+use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::format::store_key::StoreKey;
+use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::{Engine, EngineConfig};
 use coffer_types::{BucketName, Timestamp};
 use zeroize::Zeroizing;
@@ -118,7 +120,11 @@ impl RestoreArgs {
     ) -> Result<(), Box<dyn std::error::Error>> {
         let (engine, _) = Engine::open(config, system_world()).await?;
         coffer_access::forget_secrets(&engine).await?;
-        last.store(&engine, &self.source.to_string()).await?;
+        match last.store(&engine, &self.source.to_string()).await {
+            // A store that fills its drives is whole without this note.
+            Err(DocumentError::Metadata(MetadataError::DriveFull)) => {}
+            stored => stored?,
+        }
         Ok(engine.close().await?)
     }
 }

@@ -1,6 +1,7 @@
 //! Why a backup, a verification or a restore has ended early: a sentence each, with what to do.
 
 use std::io;
+use std::path::PathBuf;
 
 use coffer_types::BucketName;
 
@@ -31,9 +32,19 @@ pub enum BackupError {
     /// Another copy of the store has made the last backup.
     #[error(
         "the last backup there is of another copy of this store, whose backups this one would \
-         prune: if this one was restored or moved in its place, run `coffer backup --take-over`"
+         prune: give this copy a target of its own or, if it replaces the other, run \
+         `coffer backup --take-over`"
     )]
     OtherCopy,
+    /// The drive from which the last backup was made is still at this path.
+    #[error(
+        "this store is a copy of the one at {0}, whose backups it would prune: give this copy a \
+         target of its own or, if it replaces the other, run `coffer backup --take-over`"
+    )]
+    Cloned(String),
+    /// A drive of a restore has no space left.
+    #[error("the drive {} is full: restore to larger drives, or to more of them", .0.display())]
+    DriveFull(PathBuf),
     /// A manifest that is to be kept cannot be read.
     #[error("{0} is damaged, so it is not known what it needs: put it back, or remove that file")]
     Unknown(String),

@@ -14,6 +14,7 @@
 mod chunks;
 mod create;
 mod error;
+mod fill;
 mod folder;
 mod objects;
 mod packs;

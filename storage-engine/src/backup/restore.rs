@@ -1,69 +1,96 @@
 //! Restores a whole store into empty folders: new drives get the extents as shards, and the rows as
 //! indexes and their dumps. The log begins with the first start.
+//!
+//! ```text
+//! rows ─► for each chunk of extents: shards, then their layouts into the rows ─► dumps ─► drive.id
+//! ```
+//!
+//! The rows come first so that the space they take is known. An interrupted restore of the same
+//! backup keeps the shards, and builds the indexes again.
 
-use bytes::Bytes;
-use coffer_types::GroupId;
-use futures::future::join_all;
+use std::cmp::Reverse;
+use std::path::{Path, PathBuf};
 
+use super::fill::{Filling, Layouts, free_space};
 use super::plan::Plan;
-use super::repository::{PACKS, PLACES, if_whole, path};
 use super::{Backup, BackupError, Progress, Stage, chunks};
+use crate::commit::group_name;
 use crate::drive::bulk::Bulk;
 use crate::drive::layout::Restoring;
 use crate::drive::shards::ShardIndex;
-use crate::extents::{self, Targets};
-use crate::format::backup::{Blob, Extent, Packed};
-use crate::format::batch::BatchBuilder;
-use crate::format::crc64;
+use crate::extents::Layout;
+use crate::format::backup::{Blob, Chunk};
 use crate::format::geometry::COPY;
 use crate::format::identity::Identity;
 use crate::index::{IndexWriter, Position, TableId, dump};
+use crate::limits::Limits;
 use crate::metadata::rows::{ExtentRow, Row};
+use crate::metadata::state_machine::Group;
 use crate::metadata::tables::{EXTENTS, TABLES};
 use crate::model::all_groups;
-use crate::ports::{DriveError, Fragment, ShardKey, World};
+use crate::ports::{FileSystem, OpenMode, ShardKey, World};
 use crate::start::{self, EngineConfig, Loaded, Member};
 use crate::tasks::Tasks;
 
+/// One pass over the drives of a restore.
+#[derive(Clone, Copy)]
+struct Attempt<'a> {
+    config: &'a EngineConfig,
+    world: &'a World,
+    progress: &'a Progress,
+    /// In the order of `config.drives`.
+    drives: &'a [Restoring],
+    /// Tells this restore from one whose shards are of no use to it.
+    job: &'a str,
+    is_resumed: bool,
+}
+
+/// Drives on which everything is durable but their identity.
+struct Filled {
+    loaded: Loaded,
+    lacking: u64,
+}
+
 impl Backup {
     /// Makes the drives of `config` hold this backup, with the parity that their number gives. They
-    /// refuse to serve until a restore has.
+    /// refuse to serve until a restore has. One that was interrupted is resumed.
     ///
     /// A key that is given has to be the backup's for its secrets to open; it is written to the
     /// drives if `writes_key`. With `accept_loss`, damaged packs give what they can. Returns the
     /// number of extents that the store lacks.
     pub async fn restore_drives(
         &self,
-        config: EngineConfig,
+        mut config: EngineConfig,
         writes_key: bool,
         world: &World,
         progress: &Progress,
     ) -> Result<u64, BackupError> {
-        let restoring = Restoring::begin_all(&*world.file_system, &config.drives);
-        let restoring = restoring.map_err(BackupError::store)?;
-        let ((tasks, world), accept_loss) = (Tasks::of(world), config.accept_loss);
-        let mut loaded = start::format_for_restore(&config, &world)?;
-        let plan = &mut Plan::new(targets(&loaded));
-        self.restore_rows(&mut loaded, plan, progress).await?;
-        let (limits, term) = (&loaded.limits, self.manifest.groups[0].term);
-        let start = |it: &Member| Bulk::start(it.pool.world(), limits, &it.pool, &it.shards, term);
-        let bulks: &Vec<_> = &loaded.members.iter().map(start).collect();
-        let filling = Filling { backup: self, loaded: &loaded, plan, bulks, accept_loss };
-        let filled = filling.fill(progress).await;
-        for bulk in bulks {
-            bulk.close().await;
-        }
-        tasks.end().await;
-        let lacking = filled?;
-        // With several drives, the mover finds them.
-        if let ([only], 1..) = (&loaded.members[..], lacking) {
-            self.list_missing(&only.shards).await?;
-        }
-        for Member { shards, .. } in &loaded.members {
-            shards.checkpoint_now().and(shards.close()).map_err(BackupError::store)?;
+        let fs = &*world.file_system;
+        let mut drives = Restoring::begin_all(fs, &config.drives).map_err(BackupError::store)?;
+        // The first drives get the indexes and dumps, which a store keeps on its largest.
+        drives.sort_by_cached_key(|drive| {
+            Reverse(fs.space(drive.root()).ok().and_then(|space| space.total.checked_ilog2()))
+        });
+        config.drives = drives.iter().map(|drive| PathBuf::from(drive.root())).collect();
+        let manifest = Blob::of(&self.manifest.encode()).name();
+        let job = &format!("{manifest} {} {}", drives.len(), config.protection.parity);
+        let fresh =
+            Attempt { config: &config, world, progress, drives: &drives, job, is_resumed: false };
+        let Filled { loaded, lacking } = match self.resume(fresh).await? {
+            Some(filled) => filled,
+            None => {
+                for drive in &drives {
+                    drive.clear(fs).map_err(BackupError::store)?;
+                }
+                self.fill_drives(fresh, fresh.format()?).await?
+            }
+        };
+        // From here on the drives get another identity, with which they cannot be resumed.
+        for drive in &drives {
+            drive.set_job(fs, "").map_err(BackupError::store)?;
         }
         let (store, key) = (self.manifest.store, writes_key.then_some(&loaded.key));
-        for (restoring, Member { pool, .. }) in restoring.into_iter().zip(&loaded.members) {
+        for (restoring, Member { pool, .. }) in drives.into_iter().zip(&loaded.members) {
             let (drive, mount_point) = (pool.drive(), pool.is_mount());
             let identity = Identity { drive, store, mount_point, ..loaded.identity.clone() };
             let finished =
@@ -71,6 +98,98 @@ impl Backup {
             finished.map_err(BackupError::store)?;
         }
         Ok(lacking)
+    }
+
+    /// Continues an interrupted restore; `None` if the drives have to be emptied instead.
+    async fn resume(&self, fresh: Attempt<'_>) -> Result<Option<Filled>, BackupError> {
+        let (attempt, fs) = (Attempt { is_resumed: true, ..fresh }, &*fresh.world.file_system);
+        if !attempt.drives.iter().all(|drive| drive.has_job(fs, attempt.job)) {
+            return Ok(None);
+        }
+        for drive in attempt.drives {
+            drive.clear_metadata(fs).map_err(BackupError::store)?;
+        }
+        // This fails with another store key, for example.
+        let Ok(formatted) = attempt.format() else { return Ok(None) };
+        match self.fill_drives(attempt, formatted).await {
+            // Each interruption leaves some dead space, which may be just what is missing.
+            Err(BackupError::DriveFull(_)) => Ok(None),
+            filled => filled.map(Some),
+        }
+    }
+
+    async fn fill_drives(
+        &self,
+        attempt: Attempt<'_>,
+        formatted: Formatted,
+    ) -> Result<Filled, BackupError> {
+        let Formatted { tasks, mut loaded } = formatted;
+        let written = self.write_all(attempt, &mut loaded).await;
+        tasks.end().await;
+        let lacking = written?;
+        let keepers = &loaded.members[..=loaded.identity.roster.parity.into()];
+        for group in loaded.states.groups_mut() {
+            // No log has these rows.
+            for Member { pool, .. } in keepers {
+                for _ in 0..dump::KEPT {
+                    let (fs, folder) = (&pool.world().file_system, pool.paths().dumps());
+                    dump::write(fs, &folder, &group.index.view()).map_err(BackupError::store)?;
+                }
+            }
+            group.index.close().map_err(BackupError::store)?;
+        }
+        // With several drives, the mover finds them.
+        if let ([only], 1..) = (&loaded.members[..], lacking) {
+            self.list_missing(&only.shards).await?;
+        }
+        for Member { shards, .. } in &loaded.members {
+            shards.checkpoint_now().and(shards.close()).map_err(BackupError::store)?;
+        }
+        Ok(Filled { loaded, lacking })
+    }
+
+    /// Writes rows and shards. Returns the number of extents that are lacking.
+    async fn write_all(
+        &self,
+        attempt: Attempt<'_>,
+        loaded: &mut Loaded,
+    ) -> Result<u64, BackupError> {
+        let index_bytes = self.restore_rows(loaded, attempt.progress).await?;
+        let Loaded { limits, members, states, identity, .. } = loaded;
+        let packed = self.manifest.chunks().flat_map(|chunk| &chunk.packed);
+        let bytes = packed.flat_map(|packed| &packed.packs).map(|pack| pack.len).sum();
+        attempt.progress.begin(Stage::Bytes, bytes);
+
+        let parity = identity.roster.parity;
+        let mut plan = Plan::new(limits, parity, &free_space(members, limits)?, bytes);
+        for slot in 0..=usize::from(parity) {
+            // Chunks have the format of dumps. The first start copies the indexes of slot 0.
+            plan.reserve(slot, self.row_bytes() * dump::KEPT as u64);
+            plan.reserve(slot, if slot == 0 { 0 } else { index_bytes });
+        }
+        let term = self.manifest.groups[0].term;
+        let start = |it: &Member| Bulk::start(it.pool.world(), limits, &it.pool, &it.shards, term);
+        let bulks: &Vec<_> = &members.iter().map(start).collect();
+        let mut filling = Filling {
+            repository: &self.repository,
+            limits,
+            members,
+            bulks,
+            plan,
+            progress: attempt.progress,
+            accept_loss: attempt.config.accept_loss,
+            is_resumed: attempt.is_resumed,
+            lacking: self.manifest.summary.lacking,
+        };
+        let filled = self.restore_extents(states.groups_mut().collect(), &mut filling).await;
+        for bulk in bulks {
+            bulk.close().await;
+        }
+        filled.map(|()| filling.lacking)
+    }
+
+    fn row_bytes(&self) -> u64 {
+        self.manifest.chunks().map(|chunk| chunk.rows.len).sum()
     }
 
     /// So that the restored store says from its first start on which objects it lacks.
@@ -90,20 +209,22 @@ impl Backup {
         Ok(())
     }
 
+    /// Builds the indexes, still with the layouts of the original store. Returns the space they take.
     async fn restore_rows(
         &self,
         loaded: &mut Loaded,
-        plan: &mut Plan,
         progress: &Progress,
-    ) -> Result<(), BackupError> {
-        progress.begin(Stage::Rows, self.manifest.chunks().map(|chunk| chunk.rows.len).sum());
+    ) -> Result<u64, BackupError> {
+        progress.begin(Stage::Rows, self.row_bytes());
+        let home = &loaded.members[0].pool;
+        let fs = &*home.world().file_system;
+        let available = || fs.space(home.paths().root()).map(|space| space.available);
+        let before = available().map_err(BackupError::store)?;
         // Ids of versions and uploads are positions. The original has gone on after the backup, and
         // an id that clients got from it must not come to mean something else.
         let skipped = (1 << 36) + (loaded.world.rand.next_u64() >> 28);
         let groups: Vec<_> = loaded.states.groups_mut().collect();
-        for ((group, rows), number) in
-            groups.into_iter().zip(&self.manifest.groups).zip(all_groups())
-        {
+        for (group, rows) in groups.into_iter().zip(&self.manifest.groups) {
             let position =
                 Position { term: rows.term, index: rows.index + skipped, ..Position::default() };
             group.writer.begin().commit(position);
@@ -113,152 +234,94 @@ impl Backup {
                 let table = self.repository.table(chunk).await?;
                 let mut transaction = group.writer.begin();
                 for (key, value) in table.rows() {
-                    let placed =
-                        (id == EXTENTS).then(|| place_row(plan, number, key, value)).transpose()?;
-                    transaction.put(id, key, placed.as_deref().unwrap_or(value));
+                    transaction.put(id, key, value);
                 }
                 transaction.commit(position);
-                if group.index.status().active.bytes >= loaded.limits.checkpoint_bytes {
-                    checkpoint(&mut group.writer)?;
-                }
+                checkpoint_if_due(group, &loaded.limits)?;
                 progress.advance(chunk.rows.len);
             }
             checkpoint(&mut group.writer)?;
-            // No log has these rows.
-            for Member { pool, .. } in &loaded.members[..=plan.parity().into()] {
-                for _ in 0..dump::KEPT {
-                    let (fs, folder) = (&pool.world().file_system, pool.paths().dumps());
-                    dump::write(fs, &folder, &group.index.view()).map_err(BackupError::store)?;
-                }
-            }
-            group.index.close().map_err(BackupError::store)?;
         }
+        // Both figures can be too high: the files are sparse, and others may write to the drive.
+        let used = before.saturating_sub(available().map_err(BackupError::store)?);
+        let len = |group| file_len(fs, &home.paths().index(&group_name(group)));
+        Ok(used.min(all_groups().map(len).sum()))
+    }
+
+    async fn restore_extents(
+        &self,
+        groups: Vec<&mut Group>,
+        filling: &mut Filling<'_>,
+    ) -> Result<(), BackupError> {
+        for (group, rows) in groups.into_iter().zip(&self.manifest.groups) {
+            for chunk in &rows.chunks {
+                let Some(packed) = &chunk.packed else { continue };
+                let layouts = filling.chunk(packed).await?;
+                self.set_layouts(group, chunk, layouts, &filling.plan).await?;
+                checkpoint_if_due(group, filling.limits)?;
+            }
+            checkpoint(&mut group.writer)?;
+        }
+        Ok(())
+    }
+
+    /// Makes the rows of a chunk of extents name the drives of this store.
+    async fn set_layouts(
+        &self,
+        group: &mut Group,
+        chunk: &Chunk,
+        mut written: Layouts,
+        plan: &Plan<'_>,
+    ) -> Result<(), BackupError> {
+        let table = self.repository.table(chunk).await?;
+        let position = group.index.view().position();
+        let mut transaction = group.writer.begin();
+        for (key, value) in table.rows() {
+            let extent = chunks::extent(key, value)?;
+            // An extent that the backup lacks needs a valid layout, too.
+            let Layout { geometry, drives } =
+                written.remove(&extent.id).unwrap_or_else(|| plan.layout(extent));
+            let (geometry, code) = geometry.to_row();
+            let row = ExtentRow { geometry, code, drives, ..ExtentRow::decode(value)? }.encode();
+            if row != value {
+                transaction.put(EXTENTS, key, &row);
+            }
+        }
+        transaction.commit(position);
         Ok(())
     }
 }
 
-fn targets(Loaded { members, identity, limits, .. }: &Loaded) -> Targets {
-    let rooms = members.iter().map(|member| (member.pool.slot(), member.pool.room())).collect();
-    Targets::new(identity.roster.parity, identity.roster.slots().collect(), rooms, limits)
+/// The open drives of an attempt, and the tasks that will write to them.
+struct Formatted {
+    tasks: Tasks,
+    loaded: Loaded,
 }
 
-/// The row of an extent, wherever that was in the original store.
-fn place_row(
-    plan: &mut Plan,
-    group: GroupId,
-    key: &[u8],
-    row: &[u8],
-) -> Result<Vec<u8>, BackupError> {
-    let extents::Layout { geometry, drives } = plan.add(group, chunks::extent(key, row)?);
-    let (row, (geometry, code)) =
-        (ExtentRow::decode(row).map_err(BackupError::store)?, geometry.to_row());
-    Ok(ExtentRow { geometry, code, drives, ..row }.encode())
+impl Attempt<'_> {
+    /// Formats the drives, or opens those of an interrupted restore.
+    fn format(self) -> Result<Formatted, BackupError> {
+        let (tasks, world) = Tasks::of(self.world);
+        let loaded = start::format_for_restore(self.config, &world, self.is_resumed)?;
+        for drive in self.drives.iter().filter(|_| !self.is_resumed) {
+            drive.set_job(&*world.file_system, self.job).map_err(BackupError::store)?;
+        }
+        Ok(Formatted { tasks, loaded })
+    }
+}
+
+fn file_len(fs: &dyn FileSystem, path: &Path) -> u64 {
+    fs.open(path, OpenMode::Read).and_then(|file| file.len()).unwrap_or(0)
+}
+
+fn checkpoint_if_due(group: &mut Group, limits: &Limits) -> Result<(), BackupError> {
+    if group.index.status().active.bytes < limits.checkpoint_bytes {
+        return Ok(());
+    }
+    checkpoint(&mut group.writer)
 }
 
 fn checkpoint(writer: &mut IndexWriter) -> Result<(), BackupError> {
     let begun = writer.freeze().map_err(BackupError::store)?;
     begun.map_or(Ok(()), |checkpoint| checkpoint.run().map(drop).map_err(BackupError::store))
-}
-
-/// Drives that get the extents of a backup.
-struct Filling<'a> {
-    backup: &'a Backup,
-    loaded: &'a Loaded,
-    plan: &'a Plan,
-    /// By slot.
-    bulks: &'a [Bulk],
-    accept_loss: bool,
-}
-
-impl Filling<'_> {
-    /// Returns the number of extents that are lacking.
-    async fn fill(&self, progress: &Progress) -> Result<u64, BackupError> {
-        let Backup { manifest, repository, .. } = self.backup;
-        let all: Vec<&Packed> = manifest.chunks().flat_map(|chunk| &chunk.packed).collect();
-        progress.begin(Stage::Bytes, all.iter().flat_map(|it| &it.packs).map(|it| it.len).sum());
-        let mut lacking = manifest.summary.lacking;
-        for packed in all {
-            let places = repository.places((PLACES, packed.places)).await?;
-            for (pack, extents) in &places.packs {
-                let whole = self.read(*pack, extents).await?;
-                lacking += (extents.len() - whole.len()) as u64;
-                self.write(places.group, whole).await?;
-                progress.advance(pack.len);
-            }
-        }
-        Ok(lacking)
-    }
-
-    /// The extents of a pack that are whole.
-    async fn read(
-        &self,
-        pack: Blob,
-        extents: &[(Extent, u64)],
-    ) -> Result<Vec<(Extent, Bytes)>, BackupError> {
-        let (repository, name) = (&self.backup.repository, path((PACKS, pack)));
-        let file = if_whole(repository.read((PACKS, pack)).await)?;
-        let mut whole = Vec::with_capacity(extents.len());
-        for &(extent, at) in extents {
-            let within = |offset| usize::try_from(offset).expect("within a file that is in memory");
-            let bytes = match &file {
-                Some(file) => Some(file.slice(within(at)..within(at + extent.len))),
-                None if self.accept_loss => {
-                    if_whole(repository.unverified(&name, at..at + extent.len).await)?
-                }
-                None => None,
-            };
-            match bytes.filter(|bytes| crc64(bytes) == extent.crc64) {
-                Some(bytes) => whole.push((extent, bytes)),
-                None if self.accept_loss => {}
-                None => return Err(BackupError::DamagedPack(name)),
-            }
-        }
-        Ok(whole)
-    }
-
-    /// Small extents share a batch, which would otherwise take a page more for each.
-    async fn write(
-        &self,
-        group: GroupId,
-        extents: Vec<(Extent, Bytes)>,
-    ) -> Result<(), BackupError> {
-        let limits = &self.loaded.limits;
-        let mut drives: Vec<(Vec<Vec<Fragment>>, usize)> =
-            self.bulks.iter().map(|_| (Vec::new(), 0)).collect();
-        for (extent @ Extent { id, len, crc64 }, bytes) in extents {
-            let placed =
-                extents::Extent { group, id, len, crc64, layout: self.plan.layout(group, extent) };
-            for (slot, fragment) in placed.fragments(bytes, limits.fragment_max) {
-                let (batches, cost) = &mut drives[usize::from(slot)];
-                let own = BatchBuilder::cost(fragment.len());
-                *cost += own;
-                match batches.last_mut() {
-                    Some(batch) if *cost <= limits.copy_batch_max() => batch.push(fragment),
-                    _ => {
-                        *cost = own;
-                        batches.push(vec![fragment]);
-                    }
-                }
-            }
-        }
-        let write = async |((batches, _), bulk): ((Vec<_>, _), &Bulk)| {
-            let mut receipts = Vec::new();
-            for batch in batches {
-                receipts.push(bulk.append_all(batch).await?);
-            }
-            bulk.flush(receipts).await
-        };
-        let written = join_all(drives.into_iter().zip(self.bulks).map(write)).await;
-        for (written, Member { pool, .. }) in written.into_iter().zip(&self.loaded.members) {
-            written.map_err(|error| match error {
-                DriveError::Full => BackupError::Store(format!(
-                    "the drive {} is full: restore to larger drives, or to more of them",
-                    pool.paths().root().display()
-                )),
-                error => BackupError::store(error),
-            })?;
-        }
-        let checkpoint = |it: &Member| it.shards.checkpoint_now().map_err(BackupError::store);
-        self.loaded.members.iter().try_for_each(checkpoint)
-    }
 }

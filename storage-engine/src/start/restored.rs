@@ -9,17 +9,20 @@ use crate::error::OpenError;
 use crate::format::roster::Seat;
 use crate::ports::World;
 
-/// Formats the folders, which have the mark of a restore. Their roster is only in the result. Blocks.
+/// Formats the folders, which have the mark of a restore, or opens those of one that `is_resumed`.
+/// Their roster is only in the result. Blocks.
 pub(crate) fn format_for_restore(
     config: &EngineConfig,
     world: &World,
+    is_resumed: bool,
 ) -> Result<Loaded, OpenError> {
     let mut loaded =
         load(Load { expects: Expects::Restore, ..Load::of(world.clone(), config.clone()) })?;
     let Loaded { limits, identity, key, members, .. } = &mut loaded;
     for (slot, root) in (0..).zip(&config.drives).skip(1) {
         let folder = MemberFolder { world, root, limits };
-        let drive = folder.check_room().and_then(|()| folder.open(identity, key, true));
+        let has_room = if is_resumed { Ok(()) } else { folder.check_room() };
+        let drive = has_room.and_then(|()| folder.open(identity, key, !is_resumed));
         let how = LoadMember { world, limits, rebuild: false, only_checks: false };
         let drive = drive.map_err(|error| refused(&error))?;
         members.push(how.scanned(drive, slot, &mut StartReport::default())?);
