@@ -12,7 +12,7 @@ use crate::page::bytes;
 
 /// Problems and keys that a message names.
 const NAMED: usize = 10;
-const LACKS: &str = "It lacks objects that were damaged in the store";
+const LACKS: &str = "It lacks objects that the store could not read";
 
 /// What the notes of a backup about settings begin with; the others are about people.
 pub(crate) const SETTING: &str = "setting ";
@@ -69,17 +69,41 @@ pub(crate) fn holds(number: u64, summary: &Summary) -> String {
     format!("Backup {number} of {time} (buckets: {buckets}, objects: {objects}, {size})")
 }
 
-pub(super) fn made(Made { number, summary, has_key, not_pruned }: &Made) -> Ended {
+pub(super) fn made(made: &Made) -> Ended {
+    let Made { number, summary, has_key, not_pruned, unavailable, protected, is_versioned } = made;
     let (backup, copied) = (holds(*number, summary), bytes(summary.written));
     let with = if *has_key { "with" } else { "without" };
     let mut text = vec![format!("{backup} is made, {with} the store key; {copied} were copied.")];
-    if summary.lacking > 0 {
-        text.push(format!(
-            "{LACKS}: the console or `coffer check` names them; delete or replace them."
-        ));
+    // Damage is reported once the drives are back: only then is it known which objects it concerns.
+    if *unavailable > 0 {
+        text.push(
+            "It lacks objects that cannot be read while drives are offline: bring back the drives \
+             that `coffer status` names, then back up again."
+                .to_owned(),
+        );
+    } else if summary.lacking > 0 {
+        text.push(
+            "It lacks objects that were damaged in the store: the console or `coffer check` names \
+             them; delete or replace them."
+                .to_owned(),
+        );
     }
     text.extend(not_pruned.iter().map(|why| format!("Older backups were not removed: {why}.")));
-    (if text.len() == 1 { JobState::Done } else { JobState::Damaged }, text.join(" "))
+    let state = if text.len() == 1 { JobState::Done } else { JobState::Damaged };
+    if *protected > 0 {
+        text.push(format!(
+            "Backups kept from before the store moved to this volume: {protected}. If no other \
+             copy of it is in use, `coffer backup --take-over` prunes them."
+        ));
+    }
+    if *is_versioned {
+        text.push(
+            "The bucket is versioned, so pruning frees space only if a lifecycle rule expires \
+             noncurrent versions."
+                .to_owned(),
+        );
+    }
+    (state, text.join(" "))
 }
 
 pub(crate) fn verified(verified: &Verified) -> Ended {

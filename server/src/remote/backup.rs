@@ -24,8 +24,8 @@ pub(crate) struct BackupArgs {
     /// Let the store key go along, under the passphrase in this file; once for a target is enough
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
-    /// Use the target although it was emptied, or this store was restored, moved or copied since its
-    /// last backup there
+    /// Use the target although it was emptied, or another copy of this store has made the last
+    /// backup there
     #[arg(long)]
     take_over: bool,
     #[command(flatten)]

@@ -7,6 +7,7 @@ use coffer_types::{ExtentId, GroupId};
 use zeroize::Zeroizing;
 
 use super::packs::Packer;
+use super::prune::Retention;
 use super::repository::ROWS;
 use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
@@ -44,6 +45,19 @@ pub struct Made {
     pub has_key: bool,
     /// Why older backups were not removed, if they were not.
     pub not_pruned: Option<BackupError>,
+    /// How many of the extents that it lacks are on drives that are away, and not known to be damaged.
+    pub unavailable: u64,
+    /// Old backups that were kept only because the store made them on another volume.
+    pub protected: usize,
+    /// See [`Target::is_versioned`](crate::ports::Target::is_versioned).
+    pub is_versioned: bool,
+}
+
+/// What is in the target before the commit.
+struct Copied {
+    /// Without its writer, its notes and the sealed key.
+    manifest: Manifest,
+    unavailable: u64,
 }
 
 impl Snapshot {
@@ -78,40 +92,52 @@ impl Snapshot {
         if options.continues && listed.is_empty() {
             return Err(BackupError::Emptied);
         }
-        if !options.takes_over && last.as_ref().is_some_and(|last| !writer.is_named(&last.writer)) {
-            return Err(BackupError::OtherCopy);
-        }
+        let link = match last.as_ref().filter(|_| !options.takes_over) {
+            Some(last) => writer.lineage.follow(&last.writer, listed[0].number)?,
+            None => None,
+        };
+        let retention =
+            Retention { keep: options.keep, protected: link.map_or(0, |link| link.protected) };
         writer.look().await?;
         if let Some(last) = &last {
             writer.sample(last).await?;
         }
         // So that a lower `keep` makes room in a full target. If it fails, so does the later one.
         if options.keep > 0 && listed.len() > options.keep {
-            let _ = prune::prune(writer, &listed, options.keep, false).await;
+            let _ = prune::prune(writer, &listed, retention, false).await;
             writer.look().await?;
             listed.truncate(options.keep);
         }
-        let mut manifest = self.copy(writer, last.as_ref(), progress).await?;
+        let Copied { mut manifest, unavailable } =
+            self.copy(writer, last.as_ref(), progress).await?;
         let sealed =
             options.passphrase.map(|passphrase| passphrase::seal(&self.store, &passphrase));
         manifest.sealed_key =
             sealed.or_else(|| last.filter(|it| it.key == manifest.key)?.sealed_key);
         manifest.summary.notes = options.notes;
+        manifest.writer = writer.lineage.advance(link).await?;
         let number = listed.first().map_or(1, |it| it.number + 1);
         listed.insert(0, writer.commit(number, &manifest).await?);
         progress.begin(Stage::Pruning, 0);
-        let not_pruned = prune::prune(writer, &listed, options.keep, true).await.err();
-        let has_key = manifest.sealed_key.is_some();
-        Ok(Made { number, summary: manifest.summary, has_key, not_pruned })
+        let pruned = prune::prune(writer, &listed, retention, true).await;
+        Ok(Made {
+            number,
+            has_key: manifest.sealed_key.is_some(),
+            summary: manifest.summary,
+            unavailable,
+            protected: *pruned.as_ref().unwrap_or(&0),
+            not_pruned: pruned.err(),
+            is_versioned: repository.target.is_versioned(),
+        })
     }
 
-    /// Copies rows and extents, and returns the manifest that names them.
+    /// Copies rows and extents.
     async fn copy(
         &self,
         writer: &mut Writer<'_>,
         last: Option<&Manifest>,
         progress: &Progress,
-    ) -> Result<Manifest, BackupError> {
+    ) -> Result<Copied, BackupError> {
         progress.begin(Stage::Rows, 0);
         let (mut summary, new_bytes) = (self.summary()?, self.bytes_since(last)?);
         let mut groups = Vec::new();
@@ -127,13 +153,16 @@ impl Snapshot {
                 summary.lacking += chunk.packed.as_ref().map_or(0, |packed| packed.lacking);
             }
         }
+        let unavailable = packer.unavailable;
         // If the hold has ended by now, nothing is missed.
         let _ = self.held(|hold| hold.copies_from(GroupId(u16::MAX), self.newer));
         summary.written = writer.written;
         let identity = self.store.identity();
         let (features, store, key) = (identity.incompatible, identity.store, identity.store_key.0);
-        let (sealed_key, writer, newer) = (None, writer.name.clone(), self.newer);
-        Ok(Manifest { features, store, key, sealed_key, writer, newer, summary, groups })
+        let (sealed_key, writer, newer) = (None, String::new(), self.newer);
+        let manifest =
+            Manifest { features, store, key, sealed_key, writer, newer, summary, groups };
+        Ok(Copied { manifest, unavailable })
     }
 
     async fn copy_rows(

@@ -16,6 +16,7 @@ mod create;
 mod error;
 mod fill;
 mod folder;
+mod lineage;
 mod objects;
 mod packs;
 mod passphrase;

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
@@ -12,7 +13,7 @@ use futures::TryStreamExt;
 use super::repository::{File, PACKS, PLACES, ROWS, UNFINISHED, files_of, if_whole, path};
 use super::writer::Writer;
 use super::{BackupError, Progress, Snapshot, chunks};
-use crate::extents::Opened;
+use crate::extents::{self, Opened};
 use crate::format::backup::{Blob, Chunk, Extent, Manifest, Packed, Places};
 use crate::format::crc64;
 use crate::limits::PAGE_LEN;
@@ -42,6 +43,8 @@ pub(super) struct Packer<'a, 'w> {
     unfinished: Vec<(GroupId, RangeInclusive<ExtentId>, File)>,
     /// The bytes of their packs.
     pub(super) unfinished_bytes: u64,
+    /// Extents that were left out because drives are away.
+    pub(super) unavailable: u64,
     buffer: BytesMut,
 }
 
@@ -62,7 +65,16 @@ impl<'a, 'w> Packer<'a, 'w> {
             unfinished_bytes += places.iter().map(|(extent, ..)| extent.len).sum::<u64>();
         }
         let buffer = BytesMut::new();
-        Ok(Self { snapshot, writer, last, progress, unfinished, unfinished_bytes, buffer })
+        Ok(Self {
+            snapshot,
+            writer,
+            last,
+            progress,
+            unfinished,
+            unfinished_bytes,
+            unavailable: 0,
+            buffer,
+        })
     }
 
     /// Makes sure that the target has the extents of a chunk; `None` for other tables.
@@ -176,6 +188,9 @@ impl<'a, 'w> Packer<'a, 'w> {
                 copied.push((at, offset as u64));
             } else {
                 self.buffer.truncate(offset);
+                let is_lacking = found[at].is_none();
+                self.unavailable +=
+                    u64::from(is_lacking && self.needs_absent_drive(group, extents[at]));
             }
             let runs = self.buffer.len() / HASH_RUN * HASH_RUN;
             hasher.update(&self.buffer[std::mem::replace(&mut hashed, runs)..runs]);
@@ -192,6 +207,23 @@ impl<'a, 'w> Packer<'a, 'w> {
         }
         let places = places(group, extents, found, copied.iter().map(|(at, _)| *at));
         self.writer.put(UNFINISHED, places.encode().into()).await.map(drop)
+    }
+
+    /// Whether a shard of an unreadable extent is on a drive that is away. Then nothing says that the
+    /// extent is damaged.
+    fn needs_absent_drive(&self, group: GroupId, extent: Extent) -> bool {
+        let store = &self.snapshot.store;
+        let members = Arc::clone(&store.drives().members());
+        // An extent that was deleted since the snapshot has no row, and may have been on any drive.
+        let slots = match extents::Extent::get(&store.view(group), group, extent.id) {
+            Ok(Some(row)) => row.layout.drives,
+            _ => members.roster.slots().collect(),
+        };
+        if members.away().any(|slot| slots.contains(&slot)) {
+            return true;
+        }
+        // A drive may have been unplugged since the store last checked it.
+        slots.iter().filter_map(|slot| members.pool(*slot)).any(|pool| pool.look().is_err())
     }
 
     /// The buffer of the last pack is used again. It begins on a page, for writes past the cache.

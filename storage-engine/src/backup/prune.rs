@@ -10,16 +10,26 @@ use super::repository::{
 use super::writer::Writer;
 use crate::format::backup::{Blob, Manifest};
 
+/// Which backups stay.
+#[derive(Clone, Copy)]
+pub(super) struct Retention {
+    /// The newest so many; 0 for all.
+    pub(super) keep: usize,
+    /// And all up to this number.
+    pub(super) protected: u64,
+}
+
 /// Keeps the newest `keep` backups, the newest that is whole, and the newest that was complete when
 /// it was made: even a damaged pack of it may have the last copy of what the later ones lack. What
 /// interrupted backups have left is kept, too, until one `has_finished`. The `known` ones count even
-/// if a listing that lags lacks them.
+/// if a listing that lags lacks them. Returns how many backups stay only because they are protected.
 pub(super) async fn prune(
     writer: &mut Writer<'_>,
     known: &[Listed],
-    keep: usize,
+    retention: Retention,
     has_finished: bool,
-) -> Result<(), BackupError> {
+) -> Result<usize, BackupError> {
+    let (keep, mut protected) = (retention.keep, 0);
     let repository = writer.repository;
     let all: BTreeSet<_> = [&repository.listed().await?, known].concat().into_iter().collect();
     let (mut needed, mut has_whole, mut has_complete) = (BTreeSet::new(), false, false);
@@ -37,6 +47,9 @@ pub(super) async fn prune(
             has_complete |= was_complete;
             has_whole |= is_whole;
             needed.extend(files.iter().map(|(_, blob)| blob.hash));
+        } else if listed.number <= retention.protected {
+            protected += 1;
+            needed.extend(files.iter().map(|(_, blob)| blob.hash));
         } else {
             writer.remove(&listed.path()).await?;
         }
@@ -52,7 +65,7 @@ pub(super) async fn prune(
     for folder in [BACKUPS, PLACES, ROWS, PACKS, DAMAGED] {
         sweep(writer, folder, &needed).await?;
     }
-    Ok(())
+    Ok(protected)
 }
 
 /// Removes the files of a folder that are not needed, and those that a crash left half written.

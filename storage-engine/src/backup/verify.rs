@@ -34,7 +34,7 @@ impl Repository {
                 continue;
             };
             if manifest.summary.lacking > 0 {
-                let why = format!("backup {number} lacks objects that were damaged in the store");
+                let why = format!("backup {number} lacks objects that the store could not read");
                 verified.note([number], why);
             }
             for file in manifest.chunks().flat_map(files_of) {

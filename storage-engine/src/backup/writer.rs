@@ -12,11 +12,11 @@ use bytes::Bytes;
 use coffer_types::Timestamp;
 
 use super::BackupError;
+use super::lineage::Lineage;
 use super::repository::{
     DAMAGED, File, LOCKS, Listed, PACKS, PLACES, ROWS, Repository, files_of, if_whole, path,
 };
 use crate::drive::layout::LITTER;
-use crate::drive::pool::SegmentPool;
 use crate::format::backup::{Blob, Manifest};
 use crate::store::Store;
 
@@ -32,8 +32,7 @@ const SAMPLE: u64 = 4 << 20;
 pub(super) struct Writer<'a> {
     pub(super) repository: &'a Repository,
     store: &'a Store,
-    /// The same after a restart, another in a copy of the drive.
-    pub(super) name: String,
+    pub(super) lineage: Lineage<'a>,
     /// When the lock was written.
     renewed: Option<Timestamp>,
     /// Files that are there, with the right length, and not known to be damaged.
@@ -41,12 +40,6 @@ pub(super) struct Writer<'a> {
     damaged: BTreeSet<[u8; 32]>,
     /// Bytes that it has added.
     pub(super) written: u64,
-}
-
-/// The id of a drive and the number of its folder, which a copy does not share.
-fn name_by(pool: &SegmentPool) -> Option<String> {
-    let folder = pool.world().file_system.folder_id(pool.paths().root()).ok()?;
-    Some(format!("{}-{}", pool.drive(), folder.number))
 }
 
 impl<'a> Writer<'a> {
@@ -57,20 +50,9 @@ impl<'a> Writer<'a> {
         may_begin: bool,
     ) -> Result<Self, BackupError> {
         claim(repository, store, may_begin).await?;
-        let name = store.drives().serving().iter().find_map(|drive| name_by(drive.pool()));
-        let name = name.unwrap_or_else(|| format!("{}-0", store.identity().drive));
+        let lineage = Lineage::begin(store).await?;
         let (present, damaged) = Default::default();
-        Ok(Self { repository, store, name, renewed: None, present, damaged, written: 0 })
-    }
-
-    /// Whether this copy of the store has had a name: by any of its drives, which come and go.
-    pub(super) fn is_named(&self, name: &str) -> bool {
-        let members = self.store.drives().members();
-        let is_by = |(slot, drive)| match members.pool(slot).and_then(|pool| name_by(pool)) {
-            Some(own) => own == name,
-            None => members.roster.is_many() && name.starts_with(&format!("{drive}-")),
-        };
-        name == self.name || (0..).zip(&members.roster.drives).any(is_by)
+        Ok(Self { repository, store, lineage, renewed: None, present, damaged, written: 0 })
     }
 
     /// Takes the lock, or renews it if that is due.
@@ -84,10 +66,15 @@ impl<'a> Writer<'a> {
         }
         target.put(&self.lock_path(), now.as_millis().to_string().into()).await?;
         for (name, len) in target.list(LOCKS).await? {
-            if name.strip_suffix(".lock").is_none_or(|writer| self.is_named(writer)) {
+            let Some(lock) = name.strip_suffix(".lock").filter(|lock| *lock != self.lineage.lock)
+            else {
+                continue;
+            };
+            let path = format!("{LOCKS}/{name}");
+            if self.lineage.has_left(lock) {
+                target.remove(&path).await?;
                 continue;
             }
-            let path = format!("{LOCKS}/{name}");
             let text = if_whole(self.repository.unverified(&path, 0..len).await)?;
             let then = text.and_then(|text| str::from_utf8(&text).ok()?.parse().ok());
             if then
@@ -108,7 +95,7 @@ impl<'a> Writer<'a> {
     }
 
     fn lock_path(&self) -> String {
-        format!("{LOCKS}/{}.lock", self.name)
+        format!("{LOCKS}/{}.lock", self.lineage.lock)
     }
 
     /// Writes a manifest, if all its files are there. This is the commit point.

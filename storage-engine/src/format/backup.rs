@@ -14,6 +14,8 @@
 //! HASH is the BLAKE3 of the file's content in hexadecimal. Manifests and places are four bytes of
 //! magic, a version byte, and postcard of the structures below: **the order of fields is on disk**.
 
+use std::fmt;
+
 use coffer_types::{ExtentId, GroupId, StoreId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -62,7 +64,7 @@ pub struct Manifest {
     pub key: [u8; 8],
     /// That key under a passphrase, if it goes along.
     pub sealed_key: Option<Vec<u8>>,
-    /// Which copy of the store has made it.
+    /// Which copy of the store has made it: a [`WriterId`].
     pub writer: String,
     /// The first id that no extent has. It also tells the process that made the backup.
     pub newer: ExtentId,
@@ -70,6 +72,44 @@ pub struct Manifest {
     pub summary: Summary,
     /// By group number.
     pub groups: Vec<Rows>,
+}
+
+/// The text in [`Manifest::writer`]: `NAME`, or `NAME CHAIN TOKEN PROTECTED` with hexadecimal numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct WriterId<'a> {
+    /// The id of a drive, a hyphen, and the inode number of its directory.
+    pub(crate) name: &'a str,
+    /// Earlier versions wrote none.
+    pub(crate) link: Option<Link>,
+}
+
+/// Ties a backup to the history of the store that made it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Link {
+    /// The same in all backups to a target, until it is taken over.
+    pub(crate) chain: u64,
+    /// A random number that the store recorded before it wrote the manifest.
+    pub(crate) token: u64,
+    /// Backups up to this number are not pruned: the store was on another volume then.
+    pub(crate) protected: u64,
+}
+
+impl<'a> WriterId<'a> {
+    pub(crate) fn parse(text: &'a str) -> Self {
+        let mut words = text.split(' ');
+        let name = words.next().unwrap_or_default();
+        let mut number = || u64::from_str_radix(words.next()?, 16).ok();
+        let mut link = || Some(Link { chain: number()?, token: number()?, protected: number()? });
+        Self { name, link: link() }
+    }
+}
+
+impl fmt::Display for WriterId<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name)?;
+        let Some(Link { chain, token, protected }) = self.link else { return Ok(()) };
+        write!(f, " {chain:x} {token:x} {protected:x}")
+    }
 }
 
 /// A backup in figures.
@@ -85,7 +125,7 @@ pub struct Summary {
     pub bytes: u64,
     /// Bytes that it added to the target.
     pub written: u64,
-    /// Extents that it lacks, because they are damaged in the store.
+    /// Extents that it lacks, because they were damaged in the store, or on drives that were away.
     pub lacking: u64,
     /// What the caller wants to be readable without the store key.
     pub notes: Vec<String>,
@@ -201,5 +241,19 @@ fn parse<T: DeserializeOwned>(magic: [u8; 4], bytes: &[u8]) -> Result<T, FormatE
         (VERSION, Ok((value, []))) => Ok(value),
         (VERSION, _) => Err(FormatError::Field("content")),
         (newer, _) => Err(FormatError::Version(newer)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_writer_is_read_with_and_without_its_link() {
+        let link = Link { chain: 0xab, token: 0xcd, protected: 16 };
+        for (text, link) in [("drive-2", None), ("drive-2 ab cd 10", Some(link))] {
+            let writer = WriterId { name: "drive-2", link };
+            assert_eq!((WriterId::parse(text), writer.to_string().as_str()), (writer, text));
+        }
     }
 }

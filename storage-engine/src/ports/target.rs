@@ -22,4 +22,9 @@ pub trait Target: Send + Sync {
 
     /// Removes a file, if it exists. When this returns, that is durable.
     fn remove<'a>(&'a self, name: &'a str) -> BoxFuture<'a, io::Result<()>>;
+
+    /// Whether writes have shown that it keeps old versions, so that removing a file frees no space.
+    fn is_versioned(&self) -> bool {
+        false
+    }
 }

@@ -235,6 +235,23 @@ fn a_backup_that_was_cut_short_goes_on_where_it_was() {
 }
 
 #[test]
+fn a_store_that_crashed_knows_its_own_lock_from_that_of_a_clone() {
+    let mut it = Relayed::stalled("");
+    it.site.server.kill();
+    it.site.serve("data");
+    it.ends(Way::Open, "");
+    let listing = it.far.ok("GET", "/far?list-type=2&prefix=locks%2F", b"");
+    let lock = listing.element("Key").expect("the lock of the crashed backup");
+    // A block-level clone has the same drive and inode, and draws another token.
+    let (name, _token) = lock.split_once('.').expect("a name");
+    let of_clone = format!("/far/{name}.0123456789abcdef.lock");
+    it.far.ok("PUT", &of_clone, &it.far.ok("GET", &format!("/far/{lock}"), b"").body);
+    it.site.run("backup s3://far", 1, "is writing to the target");
+    it.far.ok("DELETE", &of_clone, b"");
+    it.site.run("backup s3://far", 0, "Backup 1 of");
+}
+
+#[test]
 fn a_target_that_hangs_holds_up_neither_a_cancel_nor_a_stop() {
     let mut it = Relayed::stalled("");
     it.site.run("backup cancel", 0, "");

@@ -2,7 +2,9 @@
 
 mod bad_targets;
 mod bucket;
+mod copies;
 mod damage;
+mod drives;
 mod whole;
 
 use std::fs;
@@ -63,6 +65,13 @@ impl Site {
         let output = run_for_output(&mut self.command(line), PATIENCE);
         assert!(output.code == Some(code) && output.text.contains(words), "{line}: {output:?}");
         output.text
+    }
+
+    #[track_caller]
+    fn shell(&self, line: &str) {
+        let mut command = Command::new("sh");
+        let output = run_for_output(command.args(["-c", line]).current_dir(&self.folder), PATIENCE);
+        assert_eq!(output.code, Some(0), "{line}: {output:?}");
     }
 
     fn json(&self, line: &str) -> Value {
