@@ -6,17 +6,18 @@ use super::pool::SegmentPool;
 use super::{LocalDrive, placement};
 
 /// The free space of each drive, with that of a shared file system divided among its drives.
-pub(crate) fn free_space<'a>(pools: impl Iterator<Item = &'a SegmentPool> + Clone) -> Vec<u64> {
+pub(crate) fn free_space<'a>(pools: impl Iterator<Item = &'a SegmentPool>) -> Vec<u64> {
+    let pools: Vec<_> = pools.collect();
     let file_system = |pool: &SegmentPool| pool.device().map(|device| device.file_system);
     let own_share = |pool: &SegmentPool| {
-        let is_neighbour = |other: &&SegmentPool| file_system(other) == file_system(pool);
-        let sharing = file_system(pool).map_or(1, |_| pools.clone().filter(is_neighbour).count());
+        let is_neighbour = |other: &&&SegmentPool| file_system(other) == file_system(pool);
+        let sharing = file_system(pool).map_or(1, |_| pools.iter().filter(is_neighbour).count());
         // Free segments belong to the drive alone.
         let free = pool.room();
         let shared = pool.space().available.min(free);
         free - shared + shared / sharing as u64
     };
-    pools.clone().map(own_share).collect()
+    pools.iter().copied().map(own_share).collect()
 }
 
 /// The space that each drive has for shards, used or free.

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -45,7 +45,8 @@ pub(crate) enum Opened {
 struct Sources {
     geometry: Geometry,
     shard_len: u64,
-    shards: Vec<(usize, Arc<LocalDrive>)>,
+    /// Weak, so that a slow download does not keep a drive that has failed from being opened again.
+    shards: Vec<(usize, Weak<LocalDrive>)>,
 }
 
 impl Extents {
@@ -93,7 +94,8 @@ impl Extents {
             row.map_or_else(|| (0, Layout::only()), |it| (it.shard_len(), it.layout));
         let shards = layout.shards().filter_map(|(slot, shard)| {
             let serves = |it: &Arc<LocalDrive>| !it.pool().has_failed() || !self.drives.is_many();
-            Some((Geometry::of_shard(shard).1, self.drives.get(slot).filter(serves)?))
+            let drive = self.drives.get(slot).filter(serves)?;
+            Some((Geometry::of_shard(shard).1, Arc::downgrade(&drive)))
         });
         let sources = Sources { geometry: layout.geometry, shard_len, shards: shards.collect() };
         RunReader { extents: Arc::clone(self), left: run, sources, way: Way::Straight(None) }
@@ -114,7 +116,8 @@ impl Extents {
         }
         let sources = |((geometry, shard_len), mut shards): (_, Vec<(usize, Arc<LocalDrive>)>)| {
             shards.sort_by_cached_key(|(index, drive)| (drive.pool().has_failed(), *index));
-            Sources { geometry, shard_len, shards }
+            let shards = shards.iter().map(|(index, drive)| (*index, Arc::downgrade(drive)));
+            Sources { geometry, shard_len, shards: shards.collect() }
         };
         found.into_iter().map(sources).collect()
     }
@@ -188,7 +191,8 @@ impl RunReader {
         let Way::Straight(open) = &mut self.way else { return None };
         loop {
             if let Some((at, stream)) = open {
-                match wait(&self.sources.shards[*at].1, true, stream.next()).await {
+                let drive = self.sources.shards[*at].1.upgrade()?;
+                match wait(&drive, true, stream.next()).await {
                     Some(Some(piece)) => return Some(piece),
                     Some(None) => {}
                     None => {
@@ -198,7 +202,7 @@ impl RunReader {
                 }
             }
             let (at, range) = self.sources.holder(self.left)?;
-            *open = Some((at, self.sources.shards[at].1.stream(vec![range])));
+            *open = Some((at, self.sources.shards[at].1.upgrade()?.stream(vec![range])));
         }
     }
 
@@ -271,7 +275,9 @@ impl Sources {
             let most = UNIT_MAX as u64;
             Stripe { start: offset, shard_offset: offset, unit: len.min(most - offset % most) }
         };
-        let (mut units, mut untried, mut failed) = (Units::new(), self.shards.clone(), Vec::new());
+        let open = self.shards.iter().filter_map(|(index, drive)| Some((*index, drive.upgrade()?)));
+        let (mut units, mut untried, mut failed) =
+            (Units::new(), open.collect::<Vec<_>>(), Vec::new());
         while units.len() < needed {
             untried.retain(|(index, _)| !units.contains_key(index));
             let lacking = needed - units.len();
@@ -298,7 +304,8 @@ impl Sources {
                 }
             }
         }
-        self.shards.sort_by_key(|(_, drive)| failed.contains(&drive.slot()));
+        self.shards
+            .sort_by_key(|(_, drive)| drive.upgrade().is_none_or(|it| failed.contains(&it.slot())));
         Some((stripe, units))
     }
 }

@@ -1,6 +1,6 @@
 //! Cuts the bytes of one extent into fragments of its shards, and queues them on their drives.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
@@ -33,10 +33,34 @@ pub(crate) struct Stripes {
 
 struct Shard {
     index: usize,
-    drive: Arc<LocalDrive>,
+    slot: Slot,
+    /// Weak, because a drive that has failed cannot be opened again while anything holds it, and a
+    /// client can keep an upload open for as long as it likes.
+    drive: Weak<LocalDrive>,
     lane: LaneNumber,
     receipts: Vec<Receipt>,
     _writer: Arc<()>,
+}
+
+impl Shard {
+    fn drive(&self) -> Result<Arc<LocalDrive>, DriveError> {
+        self.drive.upgrade().ok_or_else(drive_has_left)
+    }
+
+    async fn append(&mut self, fragment: Fragment) -> Result<(), DriveError> {
+        let drive = self.drive()?;
+        self.receipts.push(drive.wait(drive.append(self.lane, fragment)).await?);
+        Ok(())
+    }
+
+    async fn flush(&mut self) -> Result<(), DriveError> {
+        let drive = self.drive()?;
+        drive.wait(drive.flush(std::mem::take(&mut self.receipts))).await
+    }
+}
+
+fn drive_has_left() -> DriveError {
+    DriveError::NotNow("a drive has left".to_owned())
 }
 
 impl Stripes {
@@ -47,7 +71,15 @@ impl Stripes {
         let shards = wanted.filter_map(|(index, (slot, _))| {
             let drive = extents.drives.get(slot)?;
             let (lane, receipts) = (drive.choose_lane(), Vec::new());
-            Some(Shard { index, lane, receipts, _writer: Arc::clone(&drive.writers), drive })
+            let writer = Arc::clone(&drive.writers);
+            Some(Shard {
+                index,
+                slot,
+                drive: Arc::downgrade(&drive),
+                lane,
+                receipts,
+                _writer: writer,
+            })
         });
         let step = step(geometry, extents.limits.fragment_max);
         let (waiting, shards) = (Pieces::default(), shards.collect());
@@ -76,7 +108,7 @@ impl Stripes {
     }
 
     pub(super) fn error(&self) -> DriveError {
-        self.error.clone().unwrap_or_else(|| DriveError::NotNow("a drive has left".to_owned()))
+        self.error.clone().unwrap_or_else(drive_has_left)
     }
 
     /// Queues the next bytes, of which there have to be some.
@@ -112,11 +144,8 @@ impl Stripes {
                 fragment: self.fragments,
             };
             let fragment = Fragment { key, group, shard_offset, last, payload, checksums };
-            match shard.drive.wait(shard.drive.append(shard.lane, fragment)).await {
-                Ok(receipt) => {
-                    shard.receipts.push(receipt);
-                    self.shards.push(shard);
-                }
+            match shard.append(fragment).await {
+                Ok(()) => self.shards.push(shard),
                 Err(error) => _ = self.error.get_or_insert(error),
             }
         }
@@ -127,14 +156,11 @@ impl Stripes {
     /// Makes the shards durable, on all drives at once. Returns those that are.
     pub(crate) async fn flush(&mut self) -> Vec<(Slot, u16)> {
         self.encoder = Encoder::default();
-        let flushes = self
-            .shards
-            .iter_mut()
-            .map(|Shard { drive, receipts, .. }| drive.wait(drive.flush(std::mem::take(receipts))));
+        let flushes = self.shards.iter_mut().map(Shard::flush);
         let (flushed, mut durable) = (join_all(flushes.collect::<Vec<_>>()).await, Vec::new());
         for (shard, flushed) in self.shards.iter().zip(flushed) {
             match flushed {
-                Ok(()) => durable.push((shard.drive.slot(), self.geometry.shard(shard.index))),
+                Ok(()) => durable.push((shard.slot, self.geometry.shard(shard.index))),
                 Err(error) => _ = self.error.get_or_insert(error),
             }
         }

@@ -37,36 +37,50 @@ impl Drop for Volumes {
     }
 }
 
+/// Fills three small drives, and adds two large ones.
+fn grown_when_full() -> Option<(Site, Volumes)> {
+    let folder = tempfile::tempdir().expect("a directory");
+    let volumes =
+        Volumes::mount(&folder, &[("a", 80), ("b", 80), ("c", 80), ("d", 400), ("e", 400)])?;
+    let mut site = Site::within(folder, "a b c", "");
+    site.server.announce("full");
+    let stored = (0..300).take_while(|number| accepts(&site, &format!("old{number}"))).count();
+    assert!((50..200).contains(&stored), "{stored}");
+    site.run("drive add d", 0, "");
+    site.run("drive add e", 0, "parity stays at 1");
+    Some((site, volumes))
+}
+
+fn accepts(site: &Site, key: &str) -> bool {
+    site.ask("PUT", key, &vec![7; 1 << 20]).status == 200
+}
+
 #[test]
 fn large_drives_added_to_full_ones_give_space() {
-    for settings in ["", "parity = 2"] {
-        let folder = tempfile::tempdir().expect("a directory");
-        let sizes = [("a", 80), ("b", 80), ("c", 80), ("d", 400), ("e", 400)];
-        let Some(_volumes) = Volumes::mount(&folder, &sizes) else { return };
-        let mut site = Site::within(folder, "a b c", "");
-        site.server.announce("full");
-        let content = pattern(1, 1 << 20);
-        let put = |site: &Site, key: String| site.ask("PUT", &key, &content).status == 200;
-        let stored = (0..300).take_while(|number| put(&site, format!("old{number}"))).count();
-        assert!((50..200).contains(&stored), "{stored}");
-        site.run("drive add d", 0, "");
-        site.run("drive add e", 0, "parity stays at 1");
-        site.server.stop();
-        settings.clone_into(&mut site.settings);
-        site.serve("a b c d e");
-        site.server.announce("full");
-        let status = site.until_healthy(5);
-        assert_eq!(status["sharedDevices"], json!([]));
-        let (parity, more) = if settings.is_empty() { (1, 150) } else { (2, 10) };
-        assert_eq!(status["parity"], parity);
-        for number in 0..more {
-            site.until(|_| put(&site, format!("new{number}")));
-        }
-        assert!(site.ask("GET", "old0", b"").body == content, "other bytes");
-
-        site.run("empty bucket --yes", 0, "");
-        site.until(|status| status["parity"] == 2 && status["healthy"] == true);
+    let Some((mut site, _volumes)) = grown_when_full() else { return };
+    // More than would fit with parity 2.
+    for number in 0..150 {
+        assert!(accepts(&site, &format!("new{number}")), "{number}");
     }
+    site.server.stop();
+    site.serve("a b c d e");
+    site.server.announce("full");
+    let status = site.until_healthy(5);
+    assert_eq!((&status["parity"], &status["sharedDevices"]), (&json!(1), &json!([])));
+    site.run("empty bucket --yes", 0, "");
+    site.until(|status| status["parity"] == 2 && status["healthy"] == true);
+}
+
+#[test]
+fn a_full_store_reaches_the_parity_that_is_asked_for_by_moving_shards_first() {
+    let Some((mut site, _volumes)) = grown_when_full() else { return };
+    site.server.stop();
+    "parity = 2".clone_into(&mut site.settings);
+    site.serve("a b c d e");
+    site.server.announce("full");
+    assert_eq!(site.until_healthy(5)["parity"], 2);
+    site.until(|_| accepts(&site, "new"));
+    assert!(site.ask("GET", "old0", b"").body == vec![7; 1 << 20], "other bytes");
 }
 
 #[test]

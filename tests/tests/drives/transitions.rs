@@ -97,6 +97,20 @@ fn an_upload_that_began_without_a_drive_is_acknowledged_with_both_copies() {
 }
 
 #[test]
+fn an_open_upload_does_not_keep_a_drive_from_returning() {
+    let site = Site::with("a b", "limits.idle_timeout = \"10 min\"\nlimits.upload_rate = \"1 B\"");
+    site.until_healthy(2);
+    let upload = SlowUpload::begin(&site, "b");
+    site.shell("mv b away");
+    site.until_away(&["/b"]);
+    site.shell("mv away b");
+    site.until_healthy(2);
+    let content = upload.finish();
+    assert!(site.find("b", &content[7_000_000..7_000_064]).is_some());
+    site.has("slow", &content);
+}
+
+#[test]
 fn an_upload_that_began_on_one_drive_gets_the_parity_of_four() {
     let mut site = Site::on("a");
     let upload = SlowUpload::begin(&site, "a");
