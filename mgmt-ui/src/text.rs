@@ -383,6 +383,7 @@ texts! {
     account_number(number) = "The ID of this account is {number}.";
     of_this_account = "Made in this account";
     at_line(line, column) = "Line {line}, column {column}:";
+    warning = "Warning";
     insert_action = "Insert an action";
     insert_action_why = "Choose one, and it is written where the cursor is.";
     copy_as_new = "Copy as a new policy";

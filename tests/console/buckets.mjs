@@ -140,7 +140,7 @@ walk("a bucket is opened to everybody, and closed again", async (open) => {
   const text = await policy.inputValue();
   await policy.fill(text.replace("GetObject", "GetObjet"));
   await dialog.getByRole("button", { name: "Save" }).click();
-  await dialog.getByText("did you mean").waitFor();
+  await dialog.getByText("did you mean").first().waitFor();
   await look(page, "policy");
   await policy.fill(text);
   await dialog.getByRole("button", { name: "Save" }).click();

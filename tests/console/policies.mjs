@@ -20,7 +20,9 @@ walk("a policy is written, and the second of two people sees both versions", asy
   await dialog.getByRole("textbox", { name: "Name" }).fill("own-folder");
   const draft = dialog.getByRole("textbox", { name: "Policy" });
   const example = await draft.inputValue();
-  await draft.fill(example.replace('"s3:DeleteObject"', '"s3:DeleteObjet"'));
+  await draft.fill(example.replace('"s3:DeleteObject"', '"kms:Decrypt"'));
+  await dialog.getByText(/ignored unknown action "kms:Decrypt"/).waitFor();
+  await draft.fill(example.replace('"Allow"', '"Alow"'));
   await dialog.getByText("did you mean").waitFor();
   await dialog.getByText(/^Line \d+, column \d+:/).waitFor();
   await look(page, "mistake");

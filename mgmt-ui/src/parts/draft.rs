@@ -1,13 +1,14 @@
-//! A policy that somebody writes: its text, its first mistake, and the names of actions.
+//! A policy that somebody writes: its text, its first mistake or its warnings, and the names of actions.
 
 use coffer_mgmt_api::{CheckPolicy, ListActions, Mistake};
+use coffer_types::BucketName;
 use leptos::ev;
 use leptos::html;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use wasm_bindgen::JsCast;
 
-use super::{Field, Input, anew, field, words};
+use super::{Field, Input, Mood, anew, badge, field, words};
 use crate::{api, browser, text};
 
 /// How long nobody has to type before the text is checked, in milliseconds.
@@ -20,6 +21,8 @@ pub(crate) struct Draft {
     pub(crate) text: RwSignal<String>,
     /// What is wrong with it.
     pub(crate) mistake: RwSignal<Option<Mistake>>,
+    /// What may not work as its author expects.
+    warnings: RwSignal<Vec<String>>,
     /// The actions that can be inserted.
     actions: RwSignal<Vec<String>>,
 }
@@ -27,14 +30,20 @@ pub(crate) struct Draft {
 impl Draft {
     /// One that begins with this text.
     pub(crate) fn new(text: String, actions: RwSignal<Vec<String>>) -> Self {
-        Self { text: RwSignal::new(text), mistake: RwSignal::new(None), actions }
+        let (mistake, warnings) = (RwSignal::new(None), RwSignal::new(Vec::new()));
+        Self { text: RwSignal::new(text), mistake, warnings, actions }
     }
 
     /// Asks the server for the first mistake whenever somebody stops typing. An empty text has none.
     pub(crate) fn checked(self) -> Self {
+        self.checked_for(None)
+    }
+
+    /// The same for the policy of a bucket, if one is given.
+    pub(crate) fn checked_for(self, bucket: Option<BucketName>) -> Self {
         let turn = StoredValue::new(0_u32);
         Effect::new(move |_| {
-            let text = self.text.get();
+            let (text, bucket) = (self.text.get(), bucket.clone());
             turn.update_value(|turn| *turn += 1);
             let this = turn.try_get_value();
             spawn_local(async move {
@@ -46,10 +55,13 @@ impl Draft {
                 let checked = if text.trim().is_empty() {
                     None
                 } else {
-                    api::call(&(), &CheckPolicy { text }).await.ok()
+                    api::call(&(), &CheckPolicy { text, bucket }).await.ok()
                 };
                 if turn.try_get_value() == this {
-                    self.mistake.set(checked.and_then(|checked| checked.mistake));
+                    let found = checked.map(|checked| (checked.mistake, checked.warnings));
+                    let (mistake, warnings) = found.unwrap_or_default();
+                    self.mistake.set(mistake);
+                    self.warnings.set(warnings);
                 }
             });
         });
@@ -73,6 +85,7 @@ impl Draft {
                     prop:value=move || self.text.get()
                     on:input=move |event| self.text.set(event_target_value(&event))></textarea>
                 <p id="policy-about" class="wrong" aria-live="polite">{anew(mistake)}</p>
+                <div aria-live="polite">{anew(move || warnings(&self.warnings.get()))}</div>
             </div>
             {self.completion(element)}
         }
@@ -106,6 +119,14 @@ impl Draft {
         view! { <div on:change=move |_| take() on:keydown=typed>{field(action, input)}</div> }
             .into_any()
     }
+}
+
+/// The warnings of a policy, one paragraph each.
+pub(crate) fn warnings(all: &[String]) -> AnyView {
+    let one = |warning: &String| {
+        view! { <p>{badge(Mood::Warning, text::warning())}" "{words(warning)}</p> }.into_any()
+    };
+    all.iter().map(one).collect::<Vec<_>>().into_any()
 }
 
 /// Types a name into a text, in quotes unless there is one before the cursor. The browser can undo

@@ -28,7 +28,7 @@ pub(crate) use chart::{Chart, Series, Unit};
 pub(crate) use choose::{choose, picks};
 pub(crate) use copy::{aws, connect, lines, tries};
 pub(crate) use dialog::{Dialog, ask, dialog};
-pub(crate) use draft::{Draft, actions};
+pub(crate) use draft::{Draft, actions, warnings};
 pub(crate) use filter::{filter, filter_among};
 pub(crate) use form::{Field, Input, checkbox, field, known_name, submit, tell};
 pub(crate) use loaded::{age, coming, gone, kept, loaded};

@@ -32,7 +32,7 @@ pub(super) fn state(
     edits: Edits,
     failed: RwSignal<Option<Failed>>,
 ) -> AnyView {
-    let BucketAccess { reach, shared_with, blocks_public, has_policy } = access;
+    let BucketAccess { reach, shared_with, blocks_public, has_policy, warnings } = access;
     let with = (reach == Reach::Shared && !shared_with.is_empty())
         .then(|| text::with(crate::policy::principals(shared_with)));
     let change = move |_| {
@@ -55,6 +55,7 @@ pub(super) fn state(
             {buckets::reach(reach)}
             {with}
             {change}
+            {parts::warnings(&warnings)}
         </dd>
     }
     .into_any()
@@ -68,7 +69,7 @@ pub(super) fn editor(bucket: BucketName, edits: Edits) -> AnyView {
 }
 
 fn edit(bucket: BucketName, before: Stored, blocked: bool, edits: Edits) -> AnyView {
-    let draft = Draft::new(before.text.clone(), parts::actions());
+    let draft = Draft::new(before.text.clone(), parts::actions()).checked_for(Some(bucket.clone()));
     let may_be_public = RwSignal::new(!blocked);
     // What somebody else has saved meanwhile.
     let theirs = RwSignal::new(None::<Stored>);

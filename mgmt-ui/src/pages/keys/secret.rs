@@ -37,11 +37,21 @@ impl Secret {
 
     /// The form for a key with this policy, which has to end. `close` takes it off the page.
     pub(crate) fn sheet(self, about: String, policy: String, close: Close) -> AnyView {
+        self.titled_sheet(text::package_key(), text::package_key_why(), about, policy, close)
+    }
+
+    /// The same with another title and explanation.
+    pub(crate) fn titled_sheet(
+        self,
+        title: String,
+        why: String,
+        about: String,
+        policy: String,
+        close: Close,
+    ) -> AnyView {
         let (ends, sending) = (Ends::soon(), Sending::new());
-        let inside =
-            vec![parts::alert(sending.failed), text::package_key_why().into_any(), ends.view()];
-        let sheet =
-            Sheet { title: text::package_key(), inside: inside.into_any(), does: text::create() };
+        let inside = vec![parts::alert(sending.failed), why.into_any(), ends.view()];
+        let sheet = Sheet { title, inside: inside.into_any(), does: text::create() };
         let done = Rc::clone(&close);
         let send = move || {
             let (about, policy) = (about.clone(), Some(policy.clone()));
@@ -72,7 +82,7 @@ impl Secret {
 pub(super) type Close = Rc<dyn Fn()>;
 
 fn card(made: &Made, secret: Secret) -> AnyView {
-    let Made { key: NewAccessKey { access_key, secret_key }, tries } = made;
+    let Made { key: NewAccessKey { access_key, secret_key, .. }, tries } = made;
     let (key, secret_key) = (access_key.as_str(), secret_key.expose());
     let token = tries.is_none().then(|| parts::lines(text::token(), format!("{key}:{secret_key}")));
     let tries = tries.as_deref().unwrap_or_default();

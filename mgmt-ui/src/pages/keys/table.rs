@@ -51,6 +51,8 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
     let has_ended = key.ends.is_some_and(|ends| ends <= now);
     let state = if has_ended {
         parts::badge(Mood::Plain, text::ended())
+    } else if key.active && !key.warnings.is_empty() {
+        parts::badge(Mood::Warning, text::warning())
     } else if key.active && key.policy.is_some() {
         parts::badge(Mood::Good, text::active_limited())
     } else {

@@ -4,6 +4,7 @@ use coffer_mgmt_api::{Policies, PolicyLine};
 use coffer_types::PolicyName;
 use leptos::prelude::*;
 
+use crate::parts::Mood;
 use crate::{format, icon, parts, text};
 
 /// The path of the page.
@@ -27,14 +28,15 @@ pub(crate) fn table(policies: Policies) -> AnyView {
 }
 
 fn row(policy: PolicyLine) -> AnyView {
-    let PolicyLine { name, about, users, groups } = policy;
+    let PolicyLine { name, about, users, groups, warnings } = policy;
+    let warning = (!warnings.is_empty()).then(|| parts::badge(Mood::Warning, text::warning()));
     let href = path_of(&name);
     let about = match about {
         Some(about) => parts::words(&about),
         None => text::of_this_account().into_any(),
     };
     parts::row(vec![
-        parts::named(href, icon::POLICY, name.to_string(), ().into_any()),
+        parts::named(href, icon::POLICY, name.to_string(), warning.into_any()),
         parts::cell("wrap dim wide", about),
         parts::cell("r", format::count(users).into_any()),
         parts::cell("r", format::count(groups).into_any()),

@@ -121,7 +121,7 @@ impl Form {
         let Done { bucket, key, .. } = self.done.get_untracked();
         let place = self.session.me.with_untracked(|me| me.as_ref().map(|me| me.server.clone()));
         let lines = key.zip(bucket).zip(place).map(|((key, bucket), place)| {
-            let NewAccessKey { access_key, secret_key } = key;
+            let NewAccessKey { access_key, secret_key, .. } = key;
             let tries = parts::tries(&format!("{bucket}/"), true, true);
             parts::connect(&place, access_key.as_str(), secret_key.expose(), &tries)
         });
