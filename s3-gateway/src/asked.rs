@@ -199,14 +199,6 @@ impl Asked {
         self.may_reveal(bucket, key, version, &error).err().unwrap_or_else(|| error.into())
     }
 
-    /// Hides a missing key from a sender who may not list the whole bucket.
-    pub(crate) fn without_listing(&self, bucket: &BucketInfo, failure: Failure) -> Failure {
-        let list = coffer_access::action::ListBucket;
-        let hidden = failure.code == Code::NoSuchKey
-            && self.if_allowed(list, BucketRef::from(bucket)).is_none();
-        if hidden { Failure::of(Code::AccessDenied) } else { failure }
-    }
-
     /// The account of the sender, if the request is signed.
     pub(crate) fn account_id(&self) -> Option<AccountId> {
         self.principal.account().map(|account| account.id)

@@ -51,7 +51,7 @@ impl ReadRoute {
         } else {
             get_object::get_object(&self.api, &asked, &bucket, read).await
         };
-        done.map_err(|failure| asked.without_listing(&bucket, failure)).map_err(asked_for)
+        done.map_err(asked_for)
     }
 }
 

@@ -67,6 +67,7 @@ impl S3Gateway {
         let (region, url) = (config.region.clone(), config.url.clone());
         let clock = Arc::clone(&config.clock);
         let api = Arc::new(Api { store, access, people, clock, region, url });
+        api.access.set_region(api.region());
         let s3 = verifying(&config, &api, &hosts, &[]);
         let completed = verifying(&config, &api, &hosts, &signature::ADDED);
         let shared = Shared {
@@ -201,6 +202,7 @@ impl Shared {
             signed.compare_hash(parts.uri.query(), &mut parts.headers);
         }
         let completed = signed.complete(&mut parts.headers);
+        state.set_signature(crate::asked::signature_of(&parts.headers, parts.uri.query()));
         mend::merge_metadata(&mut parts.headers);
         parts.extensions.insert(Arc::clone(state));
         parts.extensions.insert(ToldLength::of(&parts.headers));

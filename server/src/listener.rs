@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
+use coffer_access::TlsVersion;
 use hyper::body::{Body, Bytes, Incoming};
 use hyper::header::EXPECT;
 use hyper::server::conn::http1;
@@ -23,6 +24,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ProtocolVersion;
 
 use crate::body::BoxError;
 use crate::config::ListenerLimits;
@@ -169,10 +171,17 @@ impl<H: Handler> Connection<H> {
     async fn talk(self, stream: TcpStream, taken: Arc<Taken>) {
         let peer = self.peer;
         let Some(tls) = self.tls.clone() else {
-            return self.speak(stream, taken).await;
+            return self.speak(stream, taken, None).await;
         };
         match tokio::time::timeout(self.limits.header_timeout, tls.accept(stream)).await {
-            Ok(Ok(stream)) => self.speak(stream, taken).await,
+            Ok(Ok(stream)) => {
+                let version = match stream.get_ref().1.protocol_version() {
+                    Some(ProtocolVersion::TLSv1_2) => Some(TlsVersion::V1_2),
+                    Some(ProtocolVersion::TLSv1_3) => Some(TlsVersion::V1_3),
+                    _ => None,
+                };
+                self.speak(stream, taken, version).await;
+            }
             Ok(Err(error)) => tracing::debug!(%peer, %error, "the TLS handshake failed"),
             Err(_) => tracing::debug!(%peer, "the TLS handshake took too long"),
         }
@@ -182,12 +191,16 @@ impl<H: Handler> Connection<H> {
         mut self,
         stream: T,
         taken: Arc<Taken>,
+        tls_version: Option<TlsVersion>,
     ) {
         let peer = self.peer;
         let stream =
             TokioIo::new(TimedIo::new(stream, self.limits.idle_timeout, Arc::clone(&taken)));
         let (handler, seat) = (Arc::clone(&self.handler), Arc::clone(&taken));
-        let service = service_fn(move |request| {
+        let service = service_fn(move |mut request: Request<Incoming>| {
+            if let Some(version) = tls_version {
+                request.extensions_mut().insert(version);
+            }
             let (handler, running) = (Arc::clone(&handler), taken.request());
             if awaits_continue(&request) {
                 taken.owe_continue();
