@@ -27,6 +27,9 @@ pub struct Limits {
     pub segment_len: u64,
     /// Free segments kept ready for use.
     pub pool_target: usize,
+    /// Further free segments are deleted once they have not been needed for this long. It is also
+    /// the least time between two rounds of dumps that are written only to free space.
+    pub trim_after: Duration,
     /// How many segment files stay open; those in use are never closed. A drive can have more
     /// segments than a process may have open files.
     pub open_segments: usize,
@@ -126,6 +129,7 @@ impl Limits {
         let limits = Self {
             segment_len,
             pool_target: 3,
+            trim_after: Duration::from_secs(15),
             open_segments: 384,
             small_max: BLOCK_LEN,
             fragment_max: 1 << 20,
@@ -199,8 +203,8 @@ impl Limits {
         room.saturating_sub(self.log_batch_max + SEGMENT_HEADS).min(1 << 20)
     }
 
-    /// File system space that is reserved for the work that frees space: a checkpoint and a dump of
-    /// each index.
+    /// File system space that is reserved for checkpoints. What dumps need depends on the size of
+    /// the indexes, and is reserved in addition.
     pub(crate) fn reserve_bytes(&self) -> u64 {
         4 * self.checkpoint_bytes as u64
     }

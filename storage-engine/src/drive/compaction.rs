@@ -65,7 +65,9 @@ impl Compactor {
 
     /// One step; returns whether there may be more to do.
     pub(crate) async fn step(&mut self) -> Result<bool, DriveError> {
-        self.pool.keep_checkpoint_room();
+        if self.pool.trim() {
+            return Ok(true);
+        }
         let has_room = self.pool.has_room(Stream::Bulk, WriteClass::Normal);
         let need = if has_room { Need::Room } else { Need::Full };
         match space::plan(&self.segments(), &self.skip, &self.limits, need) {

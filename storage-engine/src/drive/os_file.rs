@@ -7,7 +7,9 @@
 //!   broken one, and both from a process with too many open files.
 //! - After a failed flush the kernel may have dropped the dirty pages and marked them clean, so a
 //!   second flush would succeed over lost bytes. An open file therefore remembers a failed flush
-//!   and refuses every later one.
+//!   and refuses every later one. If there was only no space, that ends when its cached pages are
+//!   dropped.
+//! - An exceeded quota has the same kind as a full device.
 //! - Only interrupted calls are retried here.
 
 #![allow(clippy::disallowed_methods, reason = "this is the shell that has the files")]
@@ -26,12 +28,22 @@ use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
 use super::mount_table;
 use crate::limits::PAGE_LEN;
-use crate::ports::{Device, File, FileLock, FileSystem, FolderId, OpenMode, Space, write_zeros};
+use crate::ports::{
+    Device, File, FileLock, FileSystem, FolderId, OpenMode, Overwrite, Space, is_full, write_zeros,
+};
 
 /// Mode of files: the owner reads and writes.
 const FILE_MODE: Mode = Mode::RUSR.union(Mode::WUSR);
 /// Mode of folders: the owner lists, enters and changes.
 const DIR_MODE: Mode = Mode::RWXU;
+/// Bytes that are unshared with one call. XFS wants that much free space even if nothing is shared.
+const UNSHARE_STEP: u64 = 1 << 20;
+
+/// The types of file systems that do not overwrite in place, as `statfs` reports them.
+const XFS: u32 = 0x5846_5342;
+const BTRFS: u32 = 0x9123_683e;
+const ZFS: u32 = 0x2fc1_2fc1;
+const BCACHEFS: u32 = 0xca45_1a4e;
 
 /// What was attempted, and why it failed.
 #[derive(Debug)]
@@ -57,6 +69,7 @@ fn failure(action: &'static str, path: &Path, cause: impl Into<io::Error>) -> io
     let kind = match Errno::from_io_error(&cause) {
         // `ErrorKind` has no kind of its own for these.
         Some(Errno::MFILE | Errno::NFILE) => io::ErrorKind::ResourceBusy,
+        Some(Errno::DQUOT) => io::ErrorKind::StorageFull,
         _ => cause.kind(),
     };
     io::Error::new(kind, Failure { action, path: path.to_owned(), cause })
@@ -89,7 +102,7 @@ impl FileSystem for OsFileSystem {
         };
         let fd = retry_on_intr(|| rustix::fs::open(path, flags | OFlags::CLOEXEC, FILE_MODE))
             .map_err(|errno| failure(action, path, errno))?;
-        Ok(Arc::new(OsFile { fd, path: path.to_owned(), sync_failed: AtomicBool::new(false) }))
+        Ok(Arc::new(OsFile::new(fd, path.to_owned())))
     }
 
     fn create_dir(&self, path: &Path) -> io::Result<()> {
@@ -253,9 +266,29 @@ struct OsFile {
     path: PathBuf,
     /// A flush of this file has failed: the bytes written before it may be gone.
     sync_failed: AtomicBool,
+    /// The same for lack of space, until the cached pages are dropped.
+    sync_lacked_space: AtomicBool,
 }
 
 impl OsFile {
+    fn new(fd: OwnedFd, path: PathBuf) -> Self {
+        Self { fd, path, sync_failed: false.into(), sync_lacked_space: false.into() }
+    }
+
+    /// Gives the file its own copy of the blocks that it shares with others.
+    fn unshare(&self, len: u64) -> io::Result<()> {
+        let mut at = 0;
+        while at < len {
+            let (flags, step) = (FallocateFlags::UNSHARE_RANGE, UNSHARE_STEP.min(len - at));
+            match retry_on_intr(|| rustix::fs::fallocate(&self.fd, flags, at, step)) {
+                Ok(()) => at += step,
+                Err(Errno::OPNOTSUPP | Errno::NOSYS | Errno::INVAL) => break,
+                Err(errno) => return Err(self.failed("take space for", errno)),
+            }
+        }
+        Ok(())
+    }
+
     fn failed(&self, action: &'static str, cause: impl Into<io::Error>) -> io::Error {
         failure(action, &self.path, cause)
     }
@@ -317,6 +350,7 @@ impl File for OsFile {
 
     fn fill_holes(&self) -> io::Result<()> {
         let len = self.len()?;
+        self.unshare(len)?;
         if len == 0 || self.occupies(len)? {
             return Ok(());
         }
@@ -324,6 +358,16 @@ impl File for OsFile {
             // Where space cannot be allocated, holes cannot be told from compressed contents either.
             Ok(()) | Err(Errno::OPNOTSUPP | Errno::NOSYS) => Ok(()),
             Err(errno) => Err(self.failed("take space for", errno)),
+        }
+    }
+
+    fn overwrite(&self) -> Overwrite {
+        // The width and the sign of the field differ between platforms.
+        let kind = rustix::fs::fstatfs(&self.fd).map(|stat| i128::from(stat.f_type) & 0xffff_ffff);
+        match kind.ok().and_then(|kind| u32::try_from(kind).ok()) {
+            Some(XFS) => Overwrite::UnlessShared,
+            Some(BTRFS | ZFS | BCACHEFS) => Overwrite::CopyOnWrite,
+            _ => Overwrite::InPlace,
         }
     }
 
@@ -383,9 +427,14 @@ impl File for OsFile {
         if self.sync_failed.load(Ordering::Acquire) {
             return Err(self.failed("sync", io::Error::other("an earlier sync of it failed")));
         }
+        if self.sync_lacked_space.load(Ordering::Acquire) {
+            return Err(self.failed("sync", Errno::NOSPC));
+        }
         retry_on_intr(|| rustix::fs::fdatasync(&self.fd)).map_err(|errno| {
-            self.sync_failed.store(true, Ordering::Release);
-            self.failed("sync", errno)
+            let error = self.failed("sync", errno);
+            let flag = if is_full(&error) { &self.sync_lacked_space } else { &self.sync_failed };
+            flag.store(true, Ordering::Release);
+            error
         })
     }
 
@@ -406,7 +455,9 @@ impl File for OsFile {
 
     fn drop_cache(&self) -> io::Result<()> {
         rustix::fs::fadvise(&self.fd, 0, None, Advice::DontNeed)
-            .map_err(|errno| self.failed("drop cached pages of", errno))
+            .map_err(|errno| self.failed("drop cached pages of", errno))?;
+        self.sync_lacked_space.store(false, Ordering::Release);
+        Ok(())
     }
 }
 
@@ -450,7 +501,7 @@ mod tests {
     fn create(folder: &Path) -> OsFile {
         let path = folder.join("file");
         let fd = rustix::fs::open(&path, OFlags::RDWR | OFlags::CREATE, FILE_MODE).expect("open");
-        OsFile { fd, path, sync_failed: AtomicBool::new(false) }
+        OsFile::new(fd, path)
     }
 
     #[test]
@@ -482,5 +533,24 @@ mod tests {
         file.sync_failed.store(true, Ordering::Release);
         let error = file.sync_data().expect_err("remembers");
         assert!(error.to_string().contains("an earlier sync of it failed"), "{error}");
+        file.drop_cache().expect("dropped");
+        file.sync_data().expect_err("still remembers");
+    }
+
+    #[test]
+    fn a_flush_without_space_is_remembered_until_the_cache_is_dropped() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = create(folder.path());
+        file.sync_lacked_space.store(true, Ordering::Release);
+        assert_eq!(file.sync_data().expect_err("remembers").kind(), io::ErrorKind::StorageFull);
+        file.drop_cache().expect("dropped");
+        file.sync_data().expect("usable again");
+    }
+
+    #[test]
+    fn an_exceeded_quota_is_a_full_drive() {
+        let error = failure("write", Path::new("file"), Errno::DQUOT);
+        assert_eq!(error.kind(), io::ErrorKind::StorageFull);
+        assert!(error.to_string().contains("uota"), "{error}");
     }
 }

@@ -21,6 +21,8 @@
 //!   problem, which says nothing about the bytes, is a fourth.
 
 use std::fmt::Debug;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
@@ -135,21 +137,47 @@ pub struct SmallShard {
 #[must_use = "what was appended is not durable before it is flushed"]
 pub struct Receipt {
     lane: LaneNumber,
-    written: oneshot::Receiver<Result<(), DriveError>>,
+    written: oneshot::Receiver<Result<Unflushed, DriveError>>,
 }
 
 impl Receipt {
     /// A receipt of a lane. The lane reports through the channel whether the fragment was written.
     /// If the sender is dropped, the drive is closing.
-    pub fn new(lane: LaneNumber, written: oneshot::Receiver<Result<(), DriveError>>) -> Self {
+    pub fn new(
+        lane: LaneNumber,
+        written: oneshot::Receiver<Result<Unflushed, DriveError>>,
+    ) -> Self {
         Self { lane, written }
     }
 
-    /// Waits until the lane has written the fragment, which is not durable yet. Returns the lane to
-    /// flush.
-    pub async fn written(self) -> Result<LaneNumber, DriveError> {
-        self.written.await.unwrap_or(Err(DriveError::Closing))?;
-        Ok(self.lane)
+    /// The lane to flush.
+    pub fn lane(&self) -> LaneNumber {
+        self.lane
+    }
+
+    /// Waits until the lane has written the fragment, which is not durable yet.
+    pub async fn written(self) -> Result<Unflushed, DriveError> {
+        self.written.await.unwrap_or(Err(DriveError::Closing))
+    }
+}
+
+/// The fragments that a lane has written between two flushes. Uploads share flushes, and a lane goes
+/// on after one has failed for lack of space. So a successful flush does not prove that earlier
+/// fragments are durable: this says whether they were lost before it.
+#[derive(Clone, Debug, Default)]
+pub struct Unflushed {
+    is_lost: Arc<AtomicBool>,
+}
+
+impl Unflushed {
+    /// Records that their flush has failed.
+    pub fn lose(self) {
+        self.is_lost.store(true, Ordering::Release);
+    }
+
+    /// Whether their flush has failed.
+    pub fn is_lost(&self) -> bool {
+        self.is_lost.load(Ordering::Acquire)
     }
 }
 

@@ -47,6 +47,22 @@ pub struct Device {
     pub disk: u64,
 }
 
+/// Whether writing over existing bytes of a file takes new space.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overwrite {
+    /// Never, as far as is known: ext4, tmpfs.
+    InPlace,
+    /// Only where a reflink copy shares the blocks: XFS.
+    UnlessShared,
+    /// Always: Btrfs, ZFS. At best, the first write to an allocated range takes none.
+    CopyOnWrite,
+}
+
+/// Whether an error only says that there is no space, on the device or within a quota.
+pub(crate) fn is_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
+
 /// A file system. Names are durable only after [`FileSystem::sync_dir`] of their folder, contents
 /// and lengths only after [`File::sync_data`]. An implementation may lose anything else in a power
 /// cut.
@@ -128,9 +144,15 @@ pub trait File: Send + Sync + Debug {
     }
 
     /// Makes sure that the whole file has space, so that no write inside it fails for lack of it.
-    /// A copy may have holes where the original had none. Contents and length stay as they are.
+    /// A copy may have holes where the original had none, and a reflink copy shares blocks with it.
+    /// Contents and length stay as they are. With [`Overwrite::CopyOnWrite`] this is not possible.
     fn fill_holes(&self) -> io::Result<()> {
         Ok(())
+    }
+
+    /// How its file system writes over existing bytes.
+    fn overwrite(&self) -> Overwrite {
+        Overwrite::InPlace
     }
 
     /// Fills the buffer from an offset; `UnexpectedEof` if the file is shorter.
@@ -150,7 +172,8 @@ pub trait File: Send + Sync + Debug {
 
     /// Makes written bytes durable, and the new length if they made the file longer. After an
     /// error, it is unknown which bytes since the last success are durable, and calling this again
-    /// does not help.
+    /// does not help. If there was only no space, the file can be used again after
+    /// [`Self::drop_cache`]: reads then show what the device has.
     fn sync_data(&self) -> io::Result<()>;
 
     /// Whether its path now leads to another file. Writes to this one go on succeeding.

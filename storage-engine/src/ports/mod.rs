@@ -14,10 +14,10 @@ mod target;
 
 pub use drive::{
     Drive, DriveError, DriveStatus, Fragment, HeldShard, LaneNumber, ReadError, Receipt,
-    ShardRange, SmallShard, WriteClass,
+    ShardRange, SmallShard, Unflushed, WriteClass,
 };
-pub(crate) use file_system::write_zeros;
-pub use file_system::{Device, File, FileLock, FileSystem, FolderId, OpenMode, Space};
+pub use file_system::{Device, File, FileLock, FileSystem, FolderId, OpenMode, Overwrite, Space};
+pub(crate) use file_system::{is_full, write_zeros};
 pub use runtime::{BlockingTask, Runtime, Task};
 pub use target::Target;
 

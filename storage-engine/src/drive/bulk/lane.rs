@@ -1,5 +1,10 @@
 //! One open bulk segment and its writer.
+//!
+//! If a write or a flush fails for lack of space, the lane abandons the segment, as a crash would:
+//! what was not flushed before gets no row, and its uploads are refused. The next fragment begins a
+//! new segment.
 
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -13,16 +18,18 @@ use crate::error::chain;
 use crate::format::batch::{BatchBuilder, BatchFields, SealedBatch};
 use crate::format::entries::SegmentFooter;
 use crate::format::record::{RecordHead, RecordKind};
-use crate::format::segment::{DATA_START, Stream};
+use crate::format::segment::{DATA_START, SegmentHeader, Stream};
 use crate::limits::Limits;
 use crate::planted::PlantedBug;
-use crate::ports::{DriveError, Fragment, World, WriteClass};
+use crate::ports::{DriveError, Fragment, Unflushed, World, WriteClass, is_full};
 
 /// How much may be written while an early flush runs, before the lane waits for that flush. This
 /// keeps the last flush short.
 const UNFLUSHED_MAX: u64 = 32 << 20;
 /// Room kept at the end of a segment for its footer.
 const FOOTER_ROOM: u64 = 4 << 10;
+/// What errors are reported for.
+const WHAT: &str = "a bulk segment";
 
 /// What a lane writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,9 +64,11 @@ pub(super) struct Lane {
     /// Written and not yet flushed, in the open segment.
     unflushed: Vec<(ShardKey, Location, Option<Place>)>,
     unflushed_bytes: u64,
+    /// Tells the writers of those fragments if they are lost.
+    outcome: Unflushed,
     /// Written bytes after which a helper flushes early.
     write_back: u64,
-    helper: Option<oneshot::Receiver<Result<(), String>>>,
+    helper: Option<oneshot::Receiver<io::Result<()>>>,
     builder: Option<BatchBuilder>,
 }
 
@@ -86,6 +95,7 @@ impl Lane {
             is_stuck: Arc::new(AtomicBool::new(true)),
             unflushed: Vec::new(),
             unflushed_bytes: 0,
+            outcome: Unflushed::default(),
             write_back: limits.write_back,
             helper: None,
             builder: None,
@@ -104,7 +114,7 @@ impl Lane {
             };
             match item {
                 Item::Append { fragments, permit, done } => {
-                    let appended = self.append(fragments).await;
+                    let appended = self.append(fragments).await.map(|()| self.outcome.clone());
                     drop(permit);
                     // The caller may be gone.
                     let _ = done.send(appended);
@@ -162,7 +172,10 @@ impl Lane {
         let written = write(open, builder, self.term);
         drop(asked);
         builder.let_go();
-        let sealed = written.map_err(|error| fail(&self.pool, &error))?;
+        let sealed = match written {
+            Ok(sealed) => sealed,
+            Err(error) => return Err(self.write_failed(&error)),
+        };
         let start = open.at - sealed.len as u64;
         let header = open.segment.header;
         for (number, Queued { fragment, from }) in fragments.into_iter().enumerate() {
@@ -208,11 +221,14 @@ impl Lane {
         let work = move || {
             let flushed = if pool.is_one_of_many() {
                 // The others must not wait for the lane to learn of it.
-                pool.timed(|| file.sync_data()).inspect_err(|error| drop(fail(&pool, error)))
+                pool.timed(|| file.sync_data()).inspect_err(|error| {
+                    if !is_full(error) {
+                        pool.health().fail_in(WHAT, error);
+                    }
+                })
             } else {
                 file.sync_data()
             };
-            let flushed = flushed.map_err(|error| error.to_string());
             // The lane may have ended with its queue.
             let _ = done.send(flushed);
         };
@@ -226,17 +242,20 @@ impl Lane {
 
     async fn join_helper(&mut self) -> Result<(), DriveError> {
         match self.helper.take() {
-            Some(helper) => self.judge(helper.await.ok()),
+            Some(helper) => {
+                let ended = helper.await.ok();
+                self.judge(ended)
+            }
             None => Ok(()),
         }
     }
 
     /// What the result of an early flush means; `None` if the store closed before the flush began.
-    fn judge(&self, ended: Option<Result<(), String>>) -> Result<(), DriveError> {
+    fn judge(&mut self, ended: Option<io::Result<()>>) -> Result<(), DriveError> {
         if self.pool.planted().is(PlantedBug::SwallowedFlushError) {
             return Ok(());
         }
-        ended.ok_or(DriveError::Closing)?.map_err(|error| self.fail(&error))
+        ended.ok_or(DriveError::Closing)?.map_err(|error| self.write_failed(&error))
     }
 
     /// Makes everything in the open segment durable, then findable.
@@ -250,7 +269,10 @@ impl Lane {
         }
         let open = self.open.as_mut().expect("what is unflushed lies in the open segment");
         let flushed = self.pool.timed(|| open.segment.file.sync_data());
-        flushed.map_err(|error| fail(&self.pool, &error))?;
+        if let Err(error) = flushed {
+            return Err(self.write_failed(&error));
+        }
+        self.outcome = Unflushed::default();
         open.durable = open.next_sequence - 1;
         let header = open.segment.header;
         let to = Scanned {
@@ -283,8 +305,22 @@ impl Lane {
         inserted.map_err(|error| self.fail(&chain(&error)))
     }
 
+    /// Handles the error of a write or a flush in the open segment.
+    fn write_failed(&mut self, error: &io::Error) -> DriveError {
+        let header = self.open.as_ref().expect("only the open segment is written").segment.header;
+        self.pool.write_failed(header.segment, WHAT, error);
+        if !is_full(error) {
+            return DriveError::Failed(error.to_string());
+        }
+        std::mem::take(&mut self.outcome).lose();
+        self.unflushed.clear();
+        (self.open, self.helper, self.unflushed_bytes) = (None, None, 0);
+        self.is_stuck.store(true, Ordering::Relaxed);
+        self.mark_closed(&header).err().unwrap_or(DriveError::Full)
+    }
+
     fn fail(&self, why: &str) -> DriveError {
-        self.pool.health().fail(format!("a bulk segment: {why}"));
+        self.pool.health().fail(format!("{WHAT}: {why}"));
         DriveError::Failed(why.to_owned())
     }
 
@@ -345,10 +381,18 @@ impl Lane {
         let head = RecordHead::new(RecordKind::SegmentFooter, GroupId::SYSTEM, self.term, 0);
         builder.push_parts(&head, &[&footer.encode()]);
         let written = write(&mut open, builder, self.term).map(|_| ());
-        written
-            .and_then(|()| open.segment.file.sync_data())
-            .map_err(|error| fail(&self.pool, &error))?;
         let header = open.segment.header;
+        if let Err(error) = written.and_then(|()| open.segment.file.sync_data()) {
+            self.pool.write_failed(header.segment, WHAT, &error);
+            // The fragments were flushed before, and can be read without a footer.
+            if !is_full(&error) {
+                return Err(DriveError::Failed(error.to_string()));
+            }
+        }
+        self.mark_closed(&header)
+    }
+
+    fn mark_closed(&self, header: &SegmentHeader) -> Result<(), DriveError> {
         let to = Scanned {
             segment: header.segment,
             generation: header.generation.counter,
@@ -357,11 +401,6 @@ impl Lane {
         };
         self.shards.insert(&to, &[]).map_err(|error| self.fail(&chain(&error)))
     }
-}
-
-fn fail(pool: &SegmentPool, error: &std::io::Error) -> DriveError {
-    pool.health().fail_in("a bulk segment", error);
-    DriveError::Failed(error.to_string())
 }
 
 fn record_head(fragment: &Fragment) -> RecordHead {
@@ -381,7 +420,7 @@ fn push(builder: &mut BatchBuilder, head: &RecordHead, fragment: &Fragment) {
     }
 }
 
-fn write(open: &mut Open, builder: &mut BatchBuilder, term: u64) -> std::io::Result<SealedBatch> {
+fn write(open: &mut Open, builder: &mut BatchBuilder, term: u64) -> io::Result<SealedBatch> {
     let sealed = builder.seal(&BatchFields {
         term,
         first_sequence: open.next_sequence,

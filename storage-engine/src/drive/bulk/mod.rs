@@ -28,7 +28,7 @@ use super::pool::SegmentPool;
 use super::shards::{Place, ShardIndex};
 use crate::format::segment::Stream;
 use crate::limits::Limits;
-use crate::ports::{DriveError, Fragment, LaneNumber, Receipt, World, WriteClass};
+use crate::ports::{DriveError, Fragment, LaneNumber, Receipt, Unflushed, World, WriteClass};
 
 /// Open segments for uploads.
 const LANES: usize = 2;
@@ -51,7 +51,7 @@ enum Item {
         fragments: Vec<Queued>,
         permit: OwnedSemaphorePermit,
         /// Reports to the caller whether its fragments were written.
-        done: oneshot::Sender<Result<(), DriveError>>,
+        done: oneshot::Sender<Result<Unflushed, DriveError>>,
     },
     Flush(oneshot::Sender<Result<(), DriveError>>),
     /// Drop the unflushed fragments of these extents, so that no later flush makes them visible.
@@ -140,9 +140,10 @@ impl Bulk {
 
     /// Makes everything that was appended under these receipts durable and findable.
     pub(crate) async fn flush(&self, receipts: Vec<Receipt>) -> Result<(), DriveError> {
-        let mut lanes = BTreeSet::new();
+        let (mut lanes, mut written) = (BTreeSet::new(), Vec::with_capacity(receipts.len()));
         for receipt in receipts {
-            lanes.insert(receipt.written().await?);
+            lanes.insert(receipt.lane());
+            written.push(receipt.written().await?);
         }
         let mut answers = Vec::with_capacity(lanes.len());
         for lane in lanes {
@@ -154,7 +155,7 @@ impl Bulk {
         for answer in answers {
             answer.await.unwrap_or(Err(DriveError::Closing))?;
         }
-        Ok(())
+        if written.iter().any(Unflushed::is_lost) { Err(DriveError::Full) } else { Ok(()) }
     }
 
     /// Drops the unflushed fragments of an upload. Nothing may be appended to these extents any

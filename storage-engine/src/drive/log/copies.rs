@@ -102,14 +102,14 @@ impl Copy {
     async fn flush_apart(&mut self, at: u64, flushes: bool) -> bool {
         let empty = BatchBuilder::new(Stream::Log, self.segment.header.segment_ref());
         let mut builder = std::mem::replace(&mut self.builder, empty);
-        let file = Arc::clone(&self.segment.file);
+        let (file, id) = (Arc::clone(&self.segment.file), self.segment.header.segment);
         let flushed = self.pool.run("log", move |pool| {
             let flushed = pool.timed(|| {
                 file.write_all_at(&mut builder.io_slices(), at)?;
                 builder.let_go();
                 if flushes { file.sync_data() } else { Ok(()) }
             });
-            flushed.map(|()| builder).map_err(|error| pool.health().fail_in("the log", &error))
+            flushed.map(|()| builder).map_err(|error| pool.write_failed(id, "the log", &error))
         });
         flushed.await.and_then(Result::ok).map(|builder| self.builder = builder).is_some()
     }
@@ -180,7 +180,8 @@ impl Copies {
         self.at - sealed.len as u64 + self.all[0].builder.payload_offset(sealed, record) as u64
     }
 
-    /// Makes the batch durable in every copy. `None` if a drive has failed: the segment must end.
+    /// Makes the batch durable in every copy. `None` if a drive has failed or has no space for it:
+    /// the segment must end.
     pub(super) async fn flush(&mut self, fields: &BatchFields) -> Option<SealedBatch> {
         let sealed = self.all.iter_mut().map(|copy| copy.builder.seal(fields));
         let (sealed, at) = (sealed.reduce(|first, _| first)?, self.at);
@@ -188,7 +189,8 @@ impl Copies {
         let planted = self.all[0].pool.planted();
         if self.all.len() == 1 && !planted.is(PlantedBug::SegmentOutlivesCopy) {
             let flushed = self.flush_here().await;
-            flushed.map_err(|error| self.all[0].pool.health().fail_in("the log", &error)).ok()?;
+            let (pool, id) = (&self.all[0].pool, self.header().segment);
+            flushed.map_err(|error| pool.write_failed(id, "the log", &error)).ok()?;
         } else {
             let flushes = |number| number == 0 || !planted.is(PlantedBug::AnswerBeforeAllCopies);
             let all = (0..).zip(&mut self.all).map(|(n, copy)| copy.flush_apart(at, flushes(n)));

@@ -17,6 +17,8 @@
 //! - A batch that was not acknowledged counts as a whole or not at all.
 //! - After a failed write or flush the drive takes no more writes until it is opened again. The
 //!   flush is never retried and then trusted.
+//! - If there was only no space, the drive stays in service but the segment ends. The next one begins
+//!   with a `Start` that disowns the batch, as after a crash, and takes it again.
 //!
 //! With several drives each segment has copies, and four more hold:
 //! - An answer needs the flush of every copy.

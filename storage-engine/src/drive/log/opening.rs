@@ -37,6 +37,9 @@ pub(crate) async fn start<A: Applier>(
     let run = async move {
         let begun = if is_doubtful || writer.has_plenty() { writer.begin().await } else { Ok(()) };
         match begun {
+            // Reads need no space, and the first command tries again.
+            Err(DriveError::Full) if !is_doubtful => {}
+            Err(DriveError::NotNow(_)) if !is_doubtful && !writer.has_plenty() => {}
             Err(why) if !set.is_many() => {
                 // First, so that the drive is free when the start has failed.
                 drop((writer, set));

@@ -14,7 +14,7 @@ use crate::drive::pool::SegmentPool;
 use crate::drive::set::DriveSet;
 use crate::format::roster::Slot;
 use crate::format::segment::{SegmentState, Stream};
-use crate::ports::DriveError;
+use crate::ports::{DriveError, is_full};
 
 /// The copies of a log segment: the number of its file on each of its drives.
 pub(crate) type Files = BTreeMap<Slot, u32>;
@@ -223,6 +223,11 @@ impl LogSegments {
         self.lock().range(..generation).filter_map(held).collect()
     }
 
+    /// The drive and the number of every file of the log.
+    pub(crate) fn files(&self) -> Vec<(Slot, u32)> {
+        self.lock().values().flat_map(|entry| entry.files.clone()).collect()
+    }
+
     /// Whether the log still needs a segment. If so, compaction leaves it alone.
     pub(crate) fn needs(&self, slot: Slot, segment: u32) -> bool {
         self.lock().values().any(|entry| entry.files.get(&slot) == Some(&segment))
@@ -273,6 +278,9 @@ impl LogSegments {
                 };
                 let marked = OptionFuture::from(pool.map(|pool| pool.run("retire", mark))).await;
                 match marked.flatten() {
+                    Some(Err(error)) if !is_many && is_full(&error) => {
+                        return Err(DriveError::Full);
+                    }
                     Some(Err(error)) if !is_many => {
                         return Err(DriveError::Failed(error.to_string()));
                     }

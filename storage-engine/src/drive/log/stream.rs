@@ -79,13 +79,15 @@ impl LogStream {
     }
 
     /// Makes a batch durable. `fill` adds at most so many records of this cost, and raises the
-    /// tails. If a drive fails, it is called again for a segment on other drives.
+    /// tails. If a drive fails or runs out of space, it is called again for another segment.
     pub(super) async fn append<T>(
         &mut self,
         (records, cost): (usize, usize),
         mut fill: impl FnMut(&mut Copies, &mut GroupTails) -> T,
     ) -> Result<Appended<'_, T>, DriveError> {
         self.make_room(records, cost).await?;
+        // Each attempt uses up a segment, which is held until a later one has begun.
+        let mut spare_attempts = self.segments.set().members().pools().count();
         loop {
             let (fields, mut tails) = (self.begin_batch(), self.tails.clone());
             let open = self.open.as_mut().expect("room was made");
@@ -110,14 +112,19 @@ impl LogStream {
                 let segment = self.open.as_ref().expect("it was just written");
                 return Ok(Appended { filled, sealed, segment, end });
             }
+            let lacked_space = !open.pools().any(|pool| pool.has_failed());
             self.is_broken = true;
             self.segments.has_unanswered.store(true, Ordering::Release);
             self.end_segment();
             // "Full" promises that nothing was written, but the next start may find this batch.
             let unknown = |why| match why {
-                DriveError::Full => DriveError::NotNow("the other drives are full".to_owned()),
+                DriveError::Full => DriveError::NotNow("no drive has room for the log".to_owned()),
                 other => other,
             };
+            if lacked_space {
+                spare_attempts =
+                    spare_attempts.checked_sub(1).ok_or_else(|| unknown(DriveError::Full))?;
+            }
             self.make_room(records, cost).await.map_err(unknown)?;
         }
     }

@@ -11,7 +11,7 @@ use super::SegmentPool;
 use crate::drive::layout;
 use crate::format::identity::Identity;
 use crate::format::roster::{Roster, Slot};
-use crate::ports::{Device, File, FileLock, Space, World};
+use crate::ports::{Device, File, FileLock, Space, World, is_full};
 use crate::sync::lock;
 
 #[derive(Debug)]
@@ -105,7 +105,6 @@ impl SegmentPool {
         self.membership.is_one_of_many.store(roster.is_many(), Ordering::Relaxed);
         self.files.share_among(identity.roster.slots().count());
         let keep = || layout::keep(&*self.world.file_system, &self.paths, &identity);
-        let is_full = |error: &io::Error| error.kind() == io::ErrorKind::StorageFull;
         keep().or_else(
             |error| if is_full(&error) && self.give_up_one() { keep() } else { Err(error) },
         )

@@ -1,4 +1,4 @@
-//! Segment files: `seg/<id>.seg`, allocated once, then recycled for ever.
+//! Segment files: `seg/<id>.seg`, allocated once, then recycled as long as they are needed.
 //!
 //! ```text
 //!            create              acquire               (writer closes)
@@ -10,8 +10,9 @@
 //!
 //! - A segment file is complete once it has its name: under a temporary name both header slots are
 //!   written and the space is allocated, then the file is synced and renamed, and the folder is
-//!   synced. A segment is deleted only if it is free and another program has filled the file system
-//!   (`SegmentPool::give_up_one`).
+//!   synced. Only free segments are deleted ([`trim`]).
+//! - **Lack of space never fails the drive**, not even inside a segment, where a copy-on-write file
+//!   system may report it. A segment whose header could not be written is deleted, not reused.
 //! - **The header alone does not tell what is free**: [`SegmentPool::release`] leaves the old
 //!   header in place, only [`SegmentPool::give_back`] marks a segment free there. So after a
 //!   restart an activated segment counts as used until its owner (log recovery, bulk scan,
@@ -29,8 +30,10 @@ mod ahead;
 mod files;
 mod headers;
 mod member;
+mod reserve;
 mod space;
 mod supply;
+mod trim;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IoSlice};
@@ -43,7 +46,8 @@ use coffer_types::DriveId;
 pub(crate) use self::ahead::Ahead;
 use self::files::OpenFiles;
 use self::member::Membership;
-use self::space::SpaceAccount;
+use self::space::{FreeBytes, SpaceAccount};
+use self::trim::Trim;
 use super::DriveRefused;
 use super::health::{Asked, DriveHealth};
 use super::layout::folder::{Folder, LookError};
@@ -53,8 +57,11 @@ use crate::format::segment::{DATA_START, SLOT_OFFSETS, SegmentHeader, SegmentSta
 use crate::format::{FormatError, Generation, SegmentRef};
 use crate::limits::{Limits, PAGE_LEN};
 use crate::planted::{Planted, PlantedBug};
-use crate::ports::{File, World, WriteClass};
+use crate::ports::{File, World, WriteClass, is_full};
 use crate::sync::lock;
+
+/// How many segments are tried for one writer, if they turn out to need space that is not there.
+const ATTEMPTS: usize = 3;
 
 /// Why no segment could be acquired.
 #[derive(Debug, thiserror::Error)]
@@ -84,6 +91,7 @@ impl AcquireError {
             io::ErrorKind::ResourceBusy | io::ErrorKind::OutOfMemory => {
                 Self::NotNow(error.to_string())
             }
+            _ if is_full(&error) => Self::Full,
             _ => Self::Io(error),
         }
     }
@@ -140,6 +148,8 @@ impl Segment {
 struct State {
     segments: BTreeMap<u32, Segment>,
     free: BTreeSet<u32>,
+    /// Free segments that are not reused, but deleted as soon as that is allowed.
+    unusable: BTreeSet<u32>,
     /// Segments that were handed to writers, which may have dropped them since.
     handed_out: Vec<(u32, Weak<()>)>,
     /// The newest generation counter of the drive.
@@ -149,6 +159,7 @@ struct State {
     /// The id that the next created segment gets.
     next_id: u32,
     space: SpaceAccount,
+    trim: Trim,
 }
 
 /// The segments of one drive.
@@ -185,11 +196,13 @@ impl SegmentPool {
         let mut state = State {
             segments: BTreeMap::new(),
             free: BTreeSet::new(),
+            unusable: BTreeSet::new(),
             handed_out: Vec::new(),
             counter: 0,
             leaped: false,
             next_id: 1,
             space: SpaceAccount::new(segment_len),
+            trim: Trim::new(limits, segment_len, world.clock.monotonic()),
         };
         let files = OpenFiles::new(world.file_system.clone(), paths.clone(), limits.open_segments);
         files.share_among(opened.identity.roster.slots().count());
@@ -204,10 +217,14 @@ impl SegmentPool {
                 fs.remove_file(&path).map_err(DriveRefused::io("remove", &path))?;
                 continue;
             };
-            let segment =
-                read_segment(&*files.get(id).map_err(DriveRefused::io("open", &path))?, drive, id);
-            state.insert(id, segment.map_err(|error| error.refuse(&path))?);
+            let file = files.get(id).map_err(DriveRefused::io("open", &path))?;
+            if state.segments.is_empty() {
+                state.space.set_overwrite(file.overwrite());
+            }
+            state.insert(id, read_segment(&*file, drive, id).map_err(|error| error.refuse(&path))?);
         }
+        state.account_free();
+        state.trim.start_period(world.clock.monotonic(), state.space.free());
         let pool = Self {
             world: world.clone(),
             paths: paths.clone(),
@@ -283,8 +300,16 @@ impl SegmentPool {
     /// Flushes a segment, drops its cached pages and reads its header again: the page cache may
     /// hold data of an earlier process that the device does not have. Blocks.
     pub fn reload(&self, id: u32) -> io::Result<SegmentInfo> {
+        match self.files.get(id)?.sync_data() {
+            // What the earlier process had not flushed is lost, as after a power cut. The second
+            // flush only proves that nothing is left in the cache that could not be dropped.
+            Err(error) if is_full(&error) => {
+                self.reset_file(id);
+                self.files.get(id)?.sync_data()?;
+            }
+            flushed => flushed?,
+        }
         let file = self.files.get(id)?;
-        file.sync_data()?;
         file.drop_cache()?;
         let segment = read_segment(&*file, self.drive, id).map_err(|error| error.into_io(id))?;
         let mut state = self.state();
@@ -321,8 +346,26 @@ impl SegmentPool {
             return Err(AcquireError::Io(io::Error::other(why.to_owned())));
         }
         self.look()?;
-        self.refresh_space().map_err(AcquireError::of)?;
-        let id = self.supply(stream, class)?;
+        for _ in 0..ATTEMPTS {
+            self.refresh_space().map_err(AcquireError::of)?;
+            let free = self.take_free(stream, class)?;
+            let supplied = self.supply(free, stream);
+            match supplied.and_then(|id| self.activate_as(id, stream, first_sequence, shared)) {
+                // The segment was deleted, which may have made room for another.
+                Err(AcquireError::Full) if free.is_some() => {}
+                acquired => return acquired,
+            }
+        }
+        Err(AcquireError::Full)
+    }
+
+    fn activate_as(
+        &self,
+        id: u32,
+        stream: Stream,
+        first_sequence: u64,
+        shared: Option<u64>,
+    ) -> Result<OpenSegment, AcquireError> {
         let own = self.next_generation();
         let generation = Generation { counter: shared.unwrap_or(own.counter), ..own };
         if self.state().counter_of(id) >= generation.counter {
@@ -331,9 +374,13 @@ impl SegmentPool {
         }
         let activated = self.activate(id, stream, first_sequence, generation);
         let activated = activated.map_err(AcquireError::of);
-        if let Err(AcquireError::NotNow(why)) = &activated {
-            self.health.hinder(why);
-            self.release(&[id]);
+        match &activated {
+            Err(AcquireError::NotNow(why)) => {
+                self.health.hinder(why);
+                self.release(&[id]);
+            }
+            Err(AcquireError::Full) => self.scrap(id),
+            _ => {}
         }
         activated
     }
@@ -342,14 +389,7 @@ impl SegmentPool {
     /// this drive takes no more writes. If the check itself fails, that is reported as a hindrance
     /// until a check succeeds. Blocks.
     pub(crate) fn look(&self) -> Result<(), AcquireError> {
-        let in_use = self.deleted_under_writer().or_else(|| self.newest());
-        let mut in_use: Vec<_> = in_use.into_iter().map(|id| self.paths.segment(id)).collect();
-        if self.is_one_of_many() {
-            // Opening the drive again makes them anew. The only drive would have to be restarted.
-            in_use.extend([self.paths.indexes(), self.paths.dumps()]);
-        }
-        let looked = self.folder.look(&in_use);
-        match looked.and_then(|()| self.check_written()) {
+        match self.look_for_files().and_then(|()| self.check_written()) {
             Ok(()) => {
                 if self.listen() {
                     self.health.recover();
@@ -371,6 +411,22 @@ impl SegmentPool {
                 }
                 self.health.lose(why.clone());
                 Err(AcquireError::Gone(why))
+            }
+        }
+    }
+
+    fn look_for_files(&self) -> Result<(), LookError> {
+        loop {
+            let segment = self.deleted_under_writer().or_else(|| self.newest());
+            let mut in_use: Vec<_> = segment.iter().map(|id| self.paths.segment(*id)).collect();
+            if self.is_one_of_many() {
+                // Opening the drive again makes them anew. The only drive would have to be restarted.
+                in_use.extend([self.paths.indexes(), self.paths.dumps()]);
+            }
+            match self.folder.look(&in_use) {
+                // The pool itself has deleted the segment meanwhile.
+                Err(_) if segment.is_some_and(|id| self.segment(id).is_none()) => {}
+                looked => return looked,
             }
         }
     }
@@ -488,7 +544,8 @@ impl SegmentPool {
         Ok(if is_in_b { [a, b] } else { [b, a] })
     }
 
-    /// An error here fails the drive: it is not known what the slots say now.
+    /// An error here fails the drive, unless there was only no space: it is not known what the slots
+    /// say now.
     fn write_slots(&self, header: &SegmentHeader, sync: bool) -> io::Result<Arc<dyn File>> {
         let id = header.segment;
         let page = header.encode();
@@ -500,9 +557,21 @@ impl SegmentPool {
             })
         });
         if let Err(error) = &written {
-            self.health.fail_in(&format!("the header of segment {id:08x}"), error);
+            self.write_failed(id, &format!("the header of segment {id:08x}"), error);
         }
         written.map(|()| file)
+    }
+
+    /// Handles the error of a write or a flush in a segment: the drive is either full or has failed.
+    /// In both cases nothing that was written to the segment since its last flush can be relied on.
+    /// Blocks.
+    pub(crate) fn write_failed(&self, id: u32, what: &str, error: &io::Error) {
+        if is_full(error) {
+            tracing::warn!(%error, "the file system has no space for {what}");
+            self.ran_out_of_space(id);
+        } else {
+            self.health.fail_in(what, error);
+        }
     }
 
     /// Puts segments into the pool: nothing in them is needed any more.
@@ -517,8 +586,21 @@ impl SegmentPool {
     }
 
     /// Returns a segment to the pool and marks it free in its header, so that the next start does
-    /// not search it. Blocks.
+    /// not search it. Where it would not be reused, it is deleted instead. Blocks.
     pub fn give_back(&self, segment: &OpenSegment) -> io::Result<()> {
+        let (id, state) = (segment.header.segment, self.state());
+        let is_deleted =
+            state.space.replaces_used() && state.counter_of(id) < state.newest_counter();
+        drop(state);
+        match if is_deleted { None } else { Some(self.mark_free(segment)) } {
+            Some(Ok(())) => self.release(&[id]),
+            Some(Err(error)) if !is_full(&error) => return Err(error),
+            _ => self.scrap(id),
+        }
+        Ok(())
+    }
+
+    fn mark_free(&self, segment: &OpenSegment) -> io::Result<()> {
         let header = SegmentHeader { stream: None, state: SegmentState::Free, ..segment.header };
         // Within one generation, a slot that says free does not outrank one that says active: a new
         // generation is needed.
@@ -526,52 +608,7 @@ impl SegmentPool {
         self.write_header(&header)?;
         let free = Segment { len: header.len, header: Ok(header), missing: 0 };
         self.state().segments.insert(header.segment, free);
-        self.release(&[header.segment]);
         Ok(())
-    }
-
-    /// Deletes a free segment, so that the file system has its space again; returns whether it did.
-    /// Before deletes can free space, a checkpoint has to be written outside of segments, and
-    /// another program may have used the space that was reserved for that. The segments that the
-    /// log and compaction need are kept. Blocks.
-    pub(crate) fn give_up_one(&self) -> bool {
-        self.give_up(space::NEEDED_SEGMENTS)
-    }
-
-    /// The same, even if no free segment is left then. Only for a checkpoint after which segments
-    /// return to the pool at once. Blocks.
-    pub(crate) fn give_up_even_the_last(&self) -> bool {
-        self.give_up(0)
-    }
-
-    /// Gives up a free segment as soon as the file system has no room for a checkpoint. Without one
-    /// nothing becomes free, and once the last free segment is in use it is too late. Blocks.
-    pub(crate) fn keep_checkpoint_room(&self) {
-        // An outdated figure does no harm: this is called again.
-        let _ = self.refresh_space();
-        let can_checkpoint = self.state().space.can_checkpoint();
-        if !can_checkpoint {
-            self.give_up_one();
-        }
-    }
-
-    fn give_up(&self, left: u64) -> bool {
-        let Some(id) = self.state().take_spare(left) else { return false };
-        self.files.forget(id);
-        let folder = self.paths.segments();
-        let fs = &self.world.file_system;
-        // The folder is synced, because the id may be used again: the old file must not return
-        // after a power cut.
-        let removed = fs.remove_file(&self.paths.segment(id)).and_then(|()| fs.sync_dir(&folder));
-        match &removed {
-            Ok(()) => tracing::warn!(
-                "another program has filled the file system: a free segment was removed, so that \
-                 deletes have the room they need"
-            ),
-            Err(error) => tracing::warn!(%error, "a free segment could not be removed"),
-        }
-        let _ = self.refresh_space();
-        removed.is_ok()
     }
 
     /// Records durably in the header of a closed log segment that only its shards count from now
@@ -583,7 +620,11 @@ impl SegmentPool {
             return Ok(());
         };
         let header = SegmentHeader { state: SegmentState::Retired, ..header };
-        self.write_slots(&header, true)?;
+        match self.write_slots(&header, true) {
+            // Free segments were deleted to make room.
+            Err(error) if is_full(&error) => self.write_slots(&header, true)?,
+            written => written?,
+        };
         if let Some(segment) = self.state().segments.get_mut(&id) {
             segment.header = Ok(header);
         }
@@ -595,40 +636,6 @@ impl SegmentPool {
     pub(crate) fn number_after(&self, id: u32) {
         let mut state = self.state();
         state.next_id = state.next_id.max(id.saturating_add(1));
-    }
-
-    /// Whether a write of this class is accepted now.
-    pub fn admits(&self, class: WriteClass) -> bool {
-        self.state().space.admits(class)
-    }
-
-    /// Whether there is enough space to prepare segments long before they are needed.
-    pub(crate) fn is_roomy(&self) -> bool {
-        self.state().space.is_roomy()
-    }
-
-    /// Whether uploads get no segment: nothing may be stored under the epoch of this start before
-    /// the log has recorded it.
-    pub(crate) fn hold_uploads(&self, wait: bool) {
-        self.state().space.hold_uploads(wait);
-    }
-
-    /// Whether a segment could be acquired now.
-    pub(crate) fn has_room(&self, stream: Stream, class: WriteClass) -> bool {
-        self.state().space.allows_acquisition(stream, class)
-    }
-
-    /// Sets how many bytes of the file system must stay free for dumps, indexes and checkpoints.
-    pub fn reserve_bytes(&self, bytes: u64) {
-        self.state().space.keep(bytes);
-    }
-
-    /// Updates the free space figure from the file system.
-    pub fn refresh_space(&self) -> io::Result<()> {
-        let space = self.world.file_system.space(self.paths.root())?;
-        self.state().space.available(space.available);
-        self.note_space(space);
-        Ok(())
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -645,24 +652,17 @@ impl State {
             }
         }
         self.insert_used(id, segment);
-        self.account_free();
     }
 
-    /// Removes the least recently used free segment from the pool, if this many others are left.
-    /// Never the one with the newest generation: the next start would
-    /// assign that generation number again.
-    fn take_spare(&mut self, left: u64) -> Option<u32> {
-        let counter = |id: &u32| self.counter_of(*id);
-        let newest = self.segments.keys().map(counter).max()?;
-        let oldest = self.free.iter().copied().min_by_key(counter)?;
-        let len = self.segments.get(&oldest)?.len;
-        if counter(&oldest) == newest || !self.space.can_spare(len, left) {
-            return None;
-        }
-        self.free.remove(&oldest);
-        self.segments.remove(&oldest);
-        self.account_free();
-        Some(oldest)
+    /// The free segments that may be reused.
+    fn usable(&self) -> impl Iterator<Item = u32> + Clone {
+        self.free.difference(&self.unusable).copied()
+    }
+
+    /// Whether a segment was never activated.
+    fn is_fresh(&self, id: u32) -> bool {
+        let header = self.segments.get(&id).and_then(|segment| segment.header.ok());
+        header.is_some_and(|header| header.generation.counter == 0)
     }
 
     fn counter_of(&self, id: u32) -> u64 {
@@ -676,8 +676,11 @@ impl State {
     }
 
     fn account_free(&mut self) {
-        let len = |id: &u32| self.segments.get(id).map_or(0, |segment| segment.len);
-        self.space.free(self.free.iter().map(len).sum());
+        let len = |id: u32| self.segments.get(&id).map_or(0, |segment| segment.len);
+        let all = self.usable().map(len).sum();
+        let fresh = self.usable().filter(|id| self.is_fresh(*id)).map(len).sum();
+        self.space.set_free(FreeBytes { all, fresh });
+        self.trim.note_free(all);
     }
 }
 

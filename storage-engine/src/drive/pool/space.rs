@@ -1,67 +1,215 @@
 //! Decides when a drive is full: pure arithmetic over the free space.
+//!
+//! Where files are overwritten in place, a free segment is as good as free space. Elsewhere it may
+//! be worth nothing: a snapshot can share its blocks, and then reusing it takes new space and
+//! deleting it returns none. There, uploads stop while the file system itself still has the whole
+//! reserve.
 
 use crate::format::segment::Stream;
-use crate::ports::WriteClass;
+use crate::ports::{Overwrite, WriteClass};
 
 /// Segments reserved for what must continue when the drive is full: two for the log, one for
 /// compaction.
-const RESERVED_SEGMENTS: u64 = 3;
+pub(super) const RESERVED_SEGMENTS: u64 = 3;
 /// How many of them are for the log.
 const RESERVED_FOR_LOG: u64 = 2;
+/// Further segments reserved on a copy-on-write file system, which may not set space aside for the
+/// unwritten rest of the open segments.
+const RESERVED_FOR_OPEN: u64 = 2;
 /// Free segments that the log and compaction need to continue.
 pub(super) const NEEDED_SEGMENTS: u64 = 2;
 
 /// This many times the reserve count as plenty of space.
 const ROOMY: u64 = 4;
 
+/// The bytes in free segments that can be used.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct FreeBytes {
+    pub(super) all: u64,
+    /// In those that were never activated.
+    pub(super) fresh: u64,
+}
+
 /// What is free, in bytes.
 #[derive(Debug)]
 pub(super) struct SpaceAccount {
     segment_len: u64,
-    /// In segments of the pool.
-    free: u64,
-    /// In the file system.
-    available: u64,
-    /// How much of that must stay free for dumps, indexes and checkpoints.
+    overwrite: Overwrite,
+    /// Whether writing inside an existing segment was seen to take space.
+    is_shared: bool,
+    free: FreeBytes,
+    /// What the file system reports as available.
+    reported: u64,
+    /// How much of that it has refused to give, as it does under a quota.
+    withheld: u64,
+    /// How much must stay free for checkpoints and small files.
     kept: u64,
+    /// How much must stay free for the next dumps.
+    for_dumps: u64,
+    /// How much of that the latest dump has taken.
+    dumped: u64,
+    is_dumping: bool,
     /// Whether uploads get no segment, because the log has none yet.
     uploads_wait: bool,
 }
 
 impl SpaceAccount {
     pub(super) fn new(segment_len: u64) -> Self {
-        Self { segment_len, free: 0, available: 0, kept: 0, uploads_wait: false }
+        Self {
+            segment_len,
+            overwrite: Overwrite::InPlace,
+            is_shared: false,
+            free: FreeBytes::default(),
+            reported: 0,
+            withheld: 0,
+            kept: 0,
+            for_dumps: 0,
+            dumped: 0,
+            is_dumping: false,
+            uploads_wait: false,
+        }
     }
 
-    pub(super) fn free(&mut self, bytes: u64) {
-        self.free = bytes;
+    pub(super) fn set_overwrite(&mut self, overwrite: Overwrite) {
+        self.overwrite = overwrite;
     }
 
-    pub(super) fn available(&mut self, bytes: u64) {
-        self.available = bytes;
+    pub(super) fn overwrite(&self) -> Overwrite {
+        self.overwrite
     }
 
-    /// The file system had less space than it reported.
+    /// Writing inside an existing segment has taken space, or failed for lack of it.
+    pub(super) fn note_shared(&mut self) {
+        self.is_shared = true;
+    }
+
+    pub(super) fn set_free(&mut self, free: FreeBytes) {
+        self.free = free;
+    }
+
+    pub(super) fn free(&self) -> u64 {
+        self.free.all
+    }
+
+    pub(super) fn set_reported(&mut self, bytes: u64) {
+        self.reported = bytes;
+        self.withheld = if bytes < self.least_probe() { 0 } else { self.withheld.min(bytes) };
+    }
+
+    /// The file system has refused space, whatever it reports. If it reports much, that stays in
+    /// doubt until a trial allocation succeeds; only space that is freed later counts.
     pub(super) fn nothing_available(&mut self) {
-        self.available = 0;
+        self.withheld = self.reported;
+    }
+
+    /// What a write can really get from the file system.
+    pub(super) fn available(&self) -> u64 {
+        self.reported - self.withheld
+    }
+
+    fn least_probe(&self) -> u64 {
+        2 * self.segment_len
+    }
+
+    /// The sizes of trial allocations that would show withheld space to be usable, largest first:
+    /// enough for uploads, and enough for the log.
+    pub(super) fn probes(&self) -> Vec<u64> {
+        let for_uploads = self.outside() + self.reserve() + self.segment_len;
+        let is_in_doubt = |bytes: &u64| self.available() < *bytes && *bytes <= self.reported;
+        [for_uploads, self.least_probe()].into_iter().filter(is_in_doubt).collect()
+    }
+
+    /// A trial allocation of one of [`Self::probes`] has succeeded.
+    pub(super) fn granted(&mut self, bytes: u64) {
+        let rest = self.withheld.min(self.reported.saturating_sub(bytes));
+        self.withheld = if bytes > self.least_probe() { 0 } else { rest };
     }
 
     pub(super) fn keep(&mut self, bytes: u64) {
         self.kept = bytes;
     }
 
+    pub(super) fn keep_for_dumps(&mut self, bytes: u64) {
+        self.for_dumps = bytes;
+        if !self.is_dumping {
+            self.dumped = 0;
+        }
+    }
+
+    pub(super) fn set_dumping(&mut self, is_dumping: bool) {
+        self.is_dumping = is_dumping;
+    }
+
+    pub(super) fn is_dumping(&self) -> bool {
+        self.is_dumping
+    }
+
+    /// The dump in progress has this size by now. Without this it would count twice, as used and as
+    /// reserved, and uploads could be refused for as long as it takes.
+    pub(super) fn note_dumped(&mut self, bytes: u64) {
+        self.dumped = self.dumped.max(bytes);
+    }
+
     pub(super) fn hold_uploads(&mut self, wait: bool) {
         self.uploads_wait = wait;
     }
 
-    /// How many segments can still be created without using the bytes that must stay free.
-    pub(super) fn creatable(&self) -> u64 {
-        self.available.saturating_sub(self.kept) / self.segment_len
+    fn dump_need(&self) -> u64 {
+        self.for_dumps.saturating_sub(self.dumped)
     }
 
-    /// The bytes of all free segments and of those that can still be created.
+    /// The bytes that must stay free in the file system for files other than segments.
+    fn outside(&self) -> u64 {
+        self.kept.saturating_add(self.dump_need())
+    }
+
+    fn reserve(&self) -> u64 {
+        let open = if self.overwrite == Overwrite::CopyOnWrite { RESERVED_FOR_OPEN } else { 0 };
+        (RESERVED_SEGMENTS + open) * self.segment_len
+    }
+
+    /// All bytes that uploads may not take.
+    pub(super) fn reserved(&self) -> u64 {
+        self.outside().saturating_add(self.reserve())
+    }
+
+    /// Whether a free segment is certain to need no further space.
+    fn is_in_place(&self) -> bool {
+        self.overwrite == Overwrite::InPlace && !self.is_shared
+    }
+
+    /// Whether a free segment that was used before must be expected to need its space again.
+    fn is_reuse_costly(&self) -> bool {
+        self.overwrite == Overwrite::CopyOnWrite || self.is_shared
+    }
+
+    /// Whether used segments are deleted and new ones created, instead of being reused.
+    pub(super) fn replaces_used(&self) -> bool {
+        self.overwrite == Overwrite::CopyOnWrite || (self.is_shared && !self.is_roomy())
+    }
+
+    /// The bytes of the whole segments that can be created while `left` bytes stay free.
+    fn creatable(&self, left: u64) -> u64 {
+        self.available().saturating_sub(left) / self.segment_len * self.segment_len
+    }
+
+    /// Whether a segment may be created for the pool, ahead of its use.
+    pub(super) fn may_grow(&self) -> bool {
+        let left = if self.is_in_place() { 0 } else { self.reserve() };
+        self.creatable(self.outside()) > left
+    }
+
+    /// Whether the file system has room for a new segment and for the headers that follow.
+    pub(super) fn fits_segment(&self) -> bool {
+        self.available() >= self.segment_len + self.segment_len / 4
+    }
+
+    /// The bytes in segments, existing or not, that uploads can count on, including the reserve.
     fn capacity(&self) -> u64 {
-        self.free.saturating_add(self.creatable().saturating_mul(self.segment_len))
+        let free = if self.is_in_place() { self.free.all } else { 0 };
+        // Free segments will be deleted to make up for this.
+        let lacking = self.dump_need().saturating_sub(self.available());
+        free.saturating_add(self.creatable(self.outside())).saturating_sub(lacking)
     }
 
     /// The bytes that uploads may still take.
@@ -69,18 +217,31 @@ impl SpaceAccount {
         self.capacity().saturating_sub(self.reserve())
     }
 
-    fn reserve(&self) -> u64 {
-        RESERVED_SEGMENTS * self.segment_len
-    }
-
-    /// Whether free segments of this many bytes can be given up, and this many segments are left.
-    pub(super) fn can_spare(&self, bytes: u64, left: u64) -> bool {
-        self.free >= bytes.saturating_add(left * self.segment_len)
+    fn checkpoint_min(&self) -> u64 {
+        self.kept.min(self.segment_len / 2)
     }
 
     /// Whether the file system has room for a checkpoint.
     pub(super) fn can_checkpoint(&self) -> bool {
-        self.available >= self.kept.min(self.segment_len / 2)
+        self.available() >= self.checkpoint_min()
+    }
+
+    /// Whether deleting `surplus` bytes of free segments would leave the whole reserve in the file
+    /// system. If not, another program has filled it, and would get what uploads could still reuse.
+    pub(super) fn is_worth_returning(&self, surplus: u64) -> bool {
+        !self.is_in_place() || self.available().saturating_add(surplus) >= self.outside()
+    }
+
+    /// How many bytes of `surplus` free segments the file system needs back at once.
+    pub(super) fn shortage(&self, surplus: u64) -> u64 {
+        let wanted = if !self.is_in_place() {
+            self.outside() + ROOMY * self.reserve()
+        } else if self.is_worth_returning(surplus) {
+            self.outside()
+        } else {
+            self.dump_need() + self.checkpoint_min()
+        };
+        wanted.saturating_sub(self.available())
     }
 
     /// Whether a write of this class is accepted.
@@ -96,24 +257,33 @@ impl SpaceAccount {
 
     /// Whether a segment may be taken for a stream.
     pub(super) fn allows_acquisition(&self, stream: Stream, class: WriteClass) -> bool {
-        if self.uploads_wait && (class, stream) == (WriteClass::Normal, Stream::Bulk) {
-            return false;
-        }
-        if class == WriteClass::Last {
+        let len = self.segment_len;
+        match (class, stream) {
+            (WriteClass::Normal, Stream::Bulk) if self.uploads_wait => false,
+            (WriteClass::Normal, _) => self.capacity() >= self.reserve() + len,
             // The bytes that are kept free in the file system are for this, too.
-            return self.free.max(self.available) >= self.segment_len;
-        }
-        let left = match (class, stream) {
-            (WriteClass::Normal, _) => self.reserve(),
-            // The log leaves the last one to compaction, or no space could ever be freed.
-            (WriteClass::Reserve, Stream::Log) => {
-                (RESERVED_SEGMENTS - RESERVED_FOR_LOG) * self.segment_len
+            (WriteClass::Last, _) => self.free.all.max(self.available()) >= len,
+            (WriteClass::Reserve, Stream::Log) if self.is_reuse_costly() => {
+                self.free.all >= len || self.fits_segment()
             }
-            // What compaction copies frees nothing before a checkpoint. If that has no room, the last
-            // segment is worth more as room for it.
-            (WriteClass::Reserve, Stream::Bulk) if !self.can_checkpoint() => self.segment_len,
-            (WriteClass::Reserve, Stream::Bulk) | (WriteClass::Last, _) => 0,
-        };
-        self.capacity() >= left.saturating_add(self.segment_len)
+            // Emptying a segment that a snapshot holds frees nothing, so compaction could use up
+            // everything. It leaves the room of checkpoints and a segment for the log.
+            (WriteClass::Reserve, Stream::Bulk) if self.is_reuse_costly() => {
+                self.free.fresh + self.available() >= self.outside() + 2 * len
+            }
+            (WriteClass::Reserve, _) => {
+                let left = match stream {
+                    // The log leaves the last one to compaction, or no space could ever be freed.
+                    Stream::Log => (RESERVED_SEGMENTS - RESERVED_FOR_LOG) * len,
+                    // What compaction copies frees nothing before a checkpoint. If that has no room,
+                    // the last segment is worth more as room for it.
+                    Stream::Bulk if !self.can_checkpoint() => len,
+                    Stream::Bulk => 0,
+                };
+                // The need of future dumps is an estimate, and deletes are what makes it smaller.
+                let outside = if self.is_dumping { self.outside() } else { self.kept };
+                self.free.all.saturating_add(self.creatable(outside)) >= left + len
+            }
+        }
     }
 }

@@ -6,6 +6,8 @@
 //! - The **log** flushes a few KiB at a time, and would pay for that update on almost every
 //!   flush. So its segments are zero-filled in advance.
 //! - A segment that was filled before counts as written, and suits both.
+//! - A copy-on-write file system gets no zeros and no used segments: only the first write to
+//!   allocated space can go without new space there.
 //!
 //! Example: the pool aims for three free segments, and a new store receives a large object:
 //!
@@ -23,7 +25,7 @@ use super::{AcquireError, Segment, SegmentPool, State};
 use crate::drive::layout::new_segment::create_file;
 use crate::format::segment::{DATA_START, SegmentHeader, Stream};
 use crate::planted::PlantedBug;
-use crate::ports::{WriteClass, write_zeros};
+use crate::ports::{Overwrite, WriteClass, is_full, write_zeros};
 
 /// Free segments to keep ready for the log, besides the next one, which its writer has reserved.
 const READY_FOR_LOG: usize = 1;
@@ -38,25 +40,41 @@ enum Lack {
 }
 
 impl SegmentPool {
-    /// A free segment that is fit for the stream, or a new one.
-    pub(super) fn supply(&self, stream: Stream, class: WriteClass) -> Result<u32, AcquireError> {
-        let id = match self.take_free(stream, class)? {
-            Some(id) => id,
-            None => self.create()?,
-        };
-        if let Err(error) = self.prepare(id, stream) {
-            self.release(&[id]);
-            return Err(error);
+    /// Makes a segment from [`Self::take_free`], or a new one, fit for the stream.
+    pub(super) fn supply(&self, free: Option<u32>, stream: Stream) -> Result<u32, AcquireError> {
+        let id = free.map_or_else(|| self.create(), Ok)?;
+        let secured = if free.is_some() { self.secure(id) } else { Ok(()) };
+        let prepared =
+            secured.and_then(|()| if stream == Stream::Log { self.fill(id) } else { Ok(()) });
+        if prepared.is_err() {
+            self.put_back(id, &prepared);
         }
-        Ok(id)
+        prepared.map(|()| id)
+    }
+
+    /// Returns a segment to the pool, unless it has turned out to lack its space.
+    fn put_back(&self, id: u32, prepared: &Result<(), AcquireError>) {
+        match prepared {
+            Err(AcquireError::Full) => self.scrap(id),
+            _ => self.release(&[id]),
+        }
     }
 
     /// Makes sure that no write to a free segment fails for lack of space. In a store that was copied,
-    /// segment files have holes where nothing was written.
-    fn prepare(&self, id: u32, stream: Stream) -> Result<(), AcquireError> {
-        let reserved = self.regrow(id).and_then(|()| self.files.get(id)?.fill_holes());
-        reserved.map_err(|error| self.refused(error))?;
-        if stream == Stream::Log { self.fill(id) } else { Ok(()) }
+    /// segment files have holes where nothing was written, or share their blocks with the copy.
+    fn secure(&self, id: u32) -> Result<(), AcquireError> {
+        let before = self.space().available;
+        let secured = self.regrow(id).and_then(|()| self.files.get(id)?.fill_holes());
+        secured.map_err(|error| self.refused(error))?;
+        // XFS does not say whether blocks were shared, but the space that this has taken shows it.
+        let may_be_shared = self.state().space.overwrite() == Overwrite::UnlessShared;
+        if may_be_shared && self.refresh_space().is_ok() {
+            let taken = before.saturating_sub(self.space().available);
+            if self.segment(id).is_some_and(|info| taken >= info.len / 2) {
+                self.state().space.note_shared();
+            }
+        }
+        Ok(())
     }
 
     /// Extends a free segment that was truncated so far that no batch might fit into it.
@@ -71,7 +89,11 @@ impl SegmentPool {
     }
 
     /// Takes a free segment out of the pool; `None` if there is none but one may be created.
-    fn take_free(&self, stream: Stream, class: WriteClass) -> Result<Option<u32>, AcquireError> {
+    pub(super) fn take_free(
+        &self,
+        stream: Stream,
+        class: WriteClass,
+    ) -> Result<Option<u32>, AcquireError> {
         let mut state = self.state();
         if !state.space.allows_acquisition(stream, class) {
             return Err(AcquireError::Full);
@@ -97,6 +119,12 @@ impl SegmentPool {
             }
             Ok(header)
         });
+        if created.as_ref().is_err_and(is_full) {
+            // The rename or the sync may have failed. Nothing would use the file before a restart.
+            let path = self.paths.segment(id);
+            let _ = fs.remove_file(&path.with_added_extension("tmp"));
+            let _ = fs.remove_file(&path);
+        }
         let header = created.map_err(|error| self.refused(error))?;
         self.state().insert_used(id, Segment { len: header.len, header: Ok(header), missing: 0 });
         // This only updates the free space figure: an error here does not affect the new segment.
@@ -106,7 +134,7 @@ impl SegmentPool {
 
     /// Writes zeros into a segment that was never written.
     fn fill(&self, id: u32) -> Result<(), AcquireError> {
-        let Some(header) = self.state().unwritten(id) else { return Ok(()) };
+        let Some(header) = self.state().lacks_zeros(id) else { return Ok(()) };
         let filled = self.files.get(id).and_then(|file| {
             write_zeros(&*file, DATA_START..header.len)?;
             file.sync_data()
@@ -120,14 +148,10 @@ impl SegmentPool {
 
     /// Converts an error from creating or zero-filling a segment.
     fn refused(&self, error: io::Error) -> AcquireError {
-        match error.kind() {
-            io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
-                // The file system has less space than it reported.
-                self.state().space.nothing_available();
-                AcquireError::Full
-            }
-            _ => AcquireError::of(error),
+        if is_full(&error) {
+            self.note_refusal();
         }
+        AcquireError::of(error)
     }
 
     /// Creates and zero-fills missing segments in the background. Only one such job runs at a time.
@@ -165,7 +189,7 @@ impl SegmentPool {
             Lack::Segment => self.create().map(|id| self.release(&[id])),
             Lack::Zeros(id) => {
                 let filled = self.fill(id);
-                self.release(&[id]);
+                self.put_back(id, &filled);
                 filled
             }
         }
@@ -179,10 +203,20 @@ impl State {
         self.segments.get(&id)?.header.ok().filter(|header| header.unwritten)
     }
 
-    /// Takes out the free segment that suits a stream best.
+    /// The header of a segment that has to be zero-filled for the log.
+    fn lacks_zeros(&self, id: u32) -> Option<SegmentHeader> {
+        self.unwritten(id).filter(|_| self.space.overwrite() != Overwrite::CopyOnWrite)
+    }
+
+    /// Takes out the free segment that suits a stream best; `None` if a new one is better.
     fn take_free(&mut self, stream: Stream) -> Option<u32> {
-        let suits = |id: &&u32| self.unwritten(**id).is_some() == (stream == Stream::Bulk);
-        let id = *self.free.iter().find(suits).or(self.free.first())?;
+        let id = if self.space.replaces_used() {
+            let last_resort = self.usable().next().filter(|_| !self.space.fits_segment());
+            self.usable().find(|id| self.is_fresh(*id)).or(last_resort)?
+        } else {
+            let suits = |id: &u32| self.unwritten(*id).is_some() == (stream == Stream::Bulk);
+            self.usable().find(suits).or_else(|| self.usable().next())?
+        };
         self.free.remove(&id);
         self.account_free();
         Some(id)
@@ -191,12 +225,14 @@ impl State {
     /// What to make next. Zeros only while there is plenty of space: a segment that is being filled
     /// is not free, so a nearly full drive would refuse writes until then.
     fn lack(&self, target: usize) -> Option<Lack> {
-        let unwritten = self.free.iter().filter(|id| self.unwritten(**id).is_some());
-        let (count, first) = (unwritten.clone().count(), unwritten.min());
-        let needs_zeros = self.free.len() - count < READY_FOR_LOG && self.space.is_roomy();
+        let replaces_used = self.space.replaces_used();
+        let ready = self.usable().filter(|id| !replaces_used || self.is_fresh(*id));
+        let unfilled = ready.clone().filter(|id| self.lacks_zeros(*id).is_some());
+        let (ready, count, first) = (ready.count(), unfilled.clone().count(), unfilled.min());
+        let needs_zeros = ready - count < READY_FOR_LOG && self.space.is_roomy();
         match first {
-            Some(id) if needs_zeros => Some(Lack::Zeros(*id)),
-            _ if self.free.len() < target && self.space.creatable() > 0 => Some(Lack::Segment),
+            Some(id) if needs_zeros => Some(Lack::Zeros(id)),
+            _ if ready < target && self.space.may_grow() => Some(Lack::Segment),
             _ => None,
         }
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Space};
+use crate::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Overwrite, Space};
 
 const SECTOR: usize = 512;
 /// The space that a file uses is counted in blocks of this many bytes, once they are written: only
@@ -52,6 +52,13 @@ struct State {
     locked: Vec<Locked>,
     mounted: bool,
     capacity: Option<u64>,
+    /// Bytes that are reported as available beyond the capacity, as under a quota.
+    beyond_quota: u64,
+    /// Bytes that a snapshot holds. Files count only the blocks that they have written since.
+    in_snapshot: u64,
+    overwrite: Option<Overwrite>,
+    /// Writes and flushes of segments that still succeed before one finds no space.
+    calls_with_space: Option<u32>,
     /// Flushes that still succeed before one fails.
     good_flushes: Option<u32>,
     good_folder_syncs: Option<u32>,
@@ -89,7 +96,18 @@ impl Locked {
 
 impl State {
     fn used(&self) -> u64 {
-        self.names.values().map(|file| (lock(file).blocks.len() * BLOCK) as u64).sum()
+        let own = self.names.values().map(|file| (lock(file).blocks.len() * BLOCK) as u64);
+        self.in_snapshot + own.sum::<u64>()
+    }
+
+    /// Whether this is the write or flush that is to find no space.
+    fn lacks_space(&mut self, path: &Path) -> bool {
+        if !path.parent().is_some_and(|folder| folder.ends_with("seg")) {
+            return false;
+        }
+        let lacks = self.calls_with_space == Some(0);
+        self.calls_with_space = self.calls_with_space.and_then(|left| left.checked_sub(1));
+        lacks
     }
 
     fn may_change(&self) -> io::Result<()> {
@@ -214,6 +232,8 @@ impl MemoryDisk {
             made: state.made,
             mounted: state.mounted,
             capacity: state.capacity,
+            in_snapshot: state.in_snapshot,
+            overwrite: state.overwrite,
             ..State::default()
         };
         Self { state: Arc::new(Mutex::new(new)), dead: Arc::default() }
@@ -253,6 +273,30 @@ impl MemoryDisk {
 
     pub(crate) fn set_capacity(&self, bytes: u64) {
         self.state().capacity = Some(bytes);
+    }
+
+    /// Limits the space without saying so: the file system seems to have much more.
+    pub(crate) fn set_quota(&self, bytes: u64) {
+        let mut state = self.state();
+        (state.capacity, state.beyond_quota) = (Some(bytes), (1 << 40) - bytes);
+    }
+
+    /// Takes a snapshot: from now on, overwriting a block takes new space, and deleting it frees none.
+    pub(crate) fn snapshot(&self, overwrite: Overwrite) {
+        let mut state = self.state();
+        (state.in_snapshot, state.overwrite) = (state.used(), Some(overwrite));
+        state.names.values().for_each(|file| lock(file).blocks.clear());
+    }
+
+    /// After this many more writes and flushes of segments, one fails for lack of space. A flush loses
+    /// what it should have flushed.
+    pub(crate) fn lack_space_after(&self, calls: u32) {
+        self.state().calls_with_space = Some(calls);
+    }
+
+    /// Whether that call is still to come. It is called off.
+    pub(crate) fn cancel_lack_of_space(&self) -> bool {
+        self.state().calls_with_space.take().is_some()
     }
 
     /// Bytes of all files.
@@ -430,7 +474,7 @@ impl FileSystem for MemoryDisk {
     fn space(&self, _: &Path) -> io::Result<Space> {
         self.alive()?;
         let state = self.state();
-        let total = state.capacity.unwrap_or(1 << 40);
+        let total = state.capacity.unwrap_or(1 << 40) + state.beyond_quota;
         Ok(Space { total, available: total.saturating_sub(state.used()) })
     }
 
@@ -483,6 +527,9 @@ impl File for MemoryFile {
             if state.good_writes == Some(0) {
                 return Err(io::Error::other("a planted write error"));
             }
+            if state.lacks_space(&self.path) {
+                return Err(io::ErrorKind::StorageFull.into());
+            }
             state.good_writes = state.good_writes.map(|left| left - 1);
             let written = lock(&self.contents).blocks.range(blocks.clone()).count();
             let grown = blocks.len() - written;
@@ -496,6 +543,20 @@ impl File for MemoryFile {
         contents.dirty.extend(from / SECTOR..to.div_ceil(SECTOR));
         contents.blocks.extend(blocks);
         Ok(())
+    }
+
+    fn fill_holes(&self) -> io::Result<()> {
+        if self.overwrite() == Overwrite::UnlessShared {
+            let blocks = lock(&self.contents).cached.len().div_ceil(BLOCK);
+            let shared = blocks - lock(&self.contents).blocks.len();
+            self.disk.state().admit((shared * BLOCK) as u64)?;
+            lock(&self.contents).blocks.extend(0..blocks);
+        }
+        Ok(())
+    }
+
+    fn overwrite(&self) -> Overwrite {
+        self.disk.state().overwrite.unwrap_or(Overwrite::InPlace)
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
@@ -528,9 +589,13 @@ impl File for MemoryFile {
             state.good_flushes = state.good_flushes.and_then(|left| left.checked_sub(1));
             failed
         };
+        let lacks_space = self.disk.state().lacks_space(&self.path);
         let mut contents = lock(&self.contents);
         let Contents { cached, device, dirty, .. } = &mut *contents;
         let dirty = std::mem::take(dirty);
+        if lacks_space {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
         if failed {
             // As Linux does: the pages are clean now, but the device never got them.
             return Err(io::Error::other("a planted flush error"));

@@ -38,6 +38,24 @@ fn nothing_is_visible_before_its_flush() {
     assert_eq!(drive.read_range(extent, 0..10_000).expect("reads"), content(extent, 10_000));
 }
 
+/// The first and the third upload share a lane. The flush that the third asks for loses both.
+#[test]
+fn a_flush_without_space_refuses_every_upload_that_it_loses() {
+    let mut drive = TestDrive::first(&tiny());
+    let [first, second, third] = [(); 3].map(|()| drive.upload(10_000).expect("queued"));
+    drive.world.runtime.run_for(Duration::from_secs(1));
+    drive.world.disk.lack_space_after(0);
+    assert_eq!(drive.finish(third, 10_000), Err(DriveError::Full));
+    assert_eq!(drive.finish(first, 10_000), Err(DriveError::Full));
+    drive.finish(second, 10_000).expect("the other lane has lost nothing");
+    assert_eq!(drive.pool.health().failure(), None);
+    for _ in 0..2 {
+        drive.put(10_000).expect("both lanes go on");
+    }
+    drive.check_nothing_else();
+    drive.cut(|_| Fate::Old).check_known();
+}
+
 #[test]
 fn a_broken_upload_leaves_nothing() {
     let mut drive = TestDrive::first(&tiny());
