@@ -9,6 +9,9 @@
 //! log is dumped, and also if earlier processes left more than a few log segments: each one that is
 //! killed leaves a segment, however little it wrote. Dumps that the scrub found damaged are
 //! replaced as soon as there is room. A segment that has lost a copy is let go at once.
+//! Further dumps are written for the sake of space ([`space`]).
+
+mod space;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -17,6 +20,7 @@ use std::time::Duration;
 use coffer_types::GroupId;
 use futures::future::select;
 
+use self::space::DumpSpace;
 use super::keepers;
 use crate::commit::KeptDumps;
 use crate::drive::log::HeldSegment;
@@ -25,6 +29,7 @@ use crate::drive::shards::Scanned;
 use crate::error::chain;
 use crate::format::dump::DumpError;
 use crate::format::segment::Stream;
+use crate::index::dump::KEPT;
 use crate::index::{IndexView, TakeDumpError};
 use crate::model::all_groups;
 use crate::planted::PlantedBug;
@@ -53,14 +58,8 @@ pub(crate) fn plan(
     held_max: u64,
     is_full: bool,
 ) -> Option<GroupId> {
-    // The bytes of log that wait for this group's next dump: those that its newest dump does not
-    // cover or, if the group has no newer commands, those that its older dump does not cover.
-    let waits = |(group, dumps): (&GroupId, &KeptDumps)| -> u64 {
-        let moved = applied.get(group).is_some_and(|applied| *applied > dumps.newest);
-        let covered = if moved { dumps.newest } else { dumps.older };
-        let needs =
-            |segment: &&HeldSegment| segment.last.get(group).is_some_and(|last| *last > covered);
-        held.iter().filter(needs).map(|segment| segment.bytes).sum()
+    let waits = |(group, dumps): (&GroupId, &KeptDumps)| {
+        waiting_log(held, *group, dumps, applied.get(group).copied().unwrap_or(0))
     };
     let pins = |(group, dumps): (&GroupId, &KeptDumps)| {
         held.iter().any(|segment| segment.last.get(group).is_some_and(|last| *last > dumps.older))
@@ -72,11 +71,21 @@ pub(crate) fn plan(
     kept.iter().filter(is_due).max_by_key(|entry| waits(*entry)).map(|it| *it.0)
 }
 
+/// The bytes of log that wait for a group's next dump: those that its newest dump does not cover or,
+/// if the group has no newer commands, those that its older dump does not cover.
+fn waiting_log(held: &[HeldSegment], group: GroupId, dumps: &KeptDumps, applied: u64) -> u64 {
+    let covered = if applied > dumps.newest { dumps.newest } else { dumps.older };
+    let needs =
+        |segment: &&HeldSegment| segment.last.get(&group).is_some_and(|last| *last > covered);
+    held.iter().filter(needs).map(|segment| segment.bytes).sum()
+}
+
 /// Dumps groups and retires log segments until the store closes.
 pub(crate) async fn run(store: Store) {
+    let mut space = DumpSpace::new(&store);
     while !store.is_closing() {
         store.checkpoint_taken_or_a_second().await;
-        if let Err(error) = turn(&store).await
+        if let Err(error) = turn_with(&store, &mut space).await
             && !store.is_closing()
             && (keepers::are_enough(&store) || !store.drives().is_many())
         {
@@ -86,7 +95,14 @@ pub(crate) async fn run(store: Store) {
 }
 
 pub(super) async fn turn(store: &Store) -> Result<(), String> {
-    while !store.is_closing() {
+    turn_with(store, &mut DumpSpace::new(store)).await
+}
+
+async fn turn_with(store: &Store, space: &mut DumpSpace) -> Result<(), String> {
+    let mut dumped = Ok(());
+    // Bounded, and ended by the first error: what the other dumps cover must still be retired.
+    for _ in (0..2 * KEPT * all_groups().count()).take_while(|_| !store.is_closing()) {
+        space.reserve(store);
         keepers::copy_indexes(store).await;
         if !keepers::are_enough(store) {
             return Ok(());
@@ -100,14 +116,19 @@ pub(super) async fn turn(store: &Store) -> Result<(), String> {
         let held_max = store.limits().held_log_max;
         let next = plan(&held, &kept, &applied, held_max, is_full)
             .or_else(|| plan(&left_over(store, &kept), &kept, &applied, held_max, true))
-            .or_else(|| plan(&store.local().log.segments.weak(), &kept, &applied, held_max, true));
+            .or_else(|| plan(&store.local().log.segments.weak(), &kept, &applied, held_max, true))
+            .or_else(|| space.plan(store, &held));
         let Some(group) = next else { break };
-        dump_group(store, group).await?;
+        dumped = dump_group(store, group, space).await;
+        if dumped.is_err() {
+            break;
+        }
     }
+    space.reserve(store);
     checkpoint_last(store).await;
     retire(store).await?;
     keepers::clear_others(store).await;
-    Ok(())
+    dumped
 }
 
 /// What earlier processes left of the log, if it is more than a few segments, and more than it costs
@@ -161,38 +182,81 @@ async fn retire(store: &Store) -> Result<(), String> {
 }
 
 /// Writes the same dump to each drive that keeps dumps.
-async fn dump_group(store: &Store, group: GroupId) -> Result<(), String> {
+async fn dump_group(store: &Store, group: GroupId, space: &mut DumpSpace) -> Result<(), String> {
+    let (begun, expected) = (DumpSpace::begin(store, group), space.expected(store, group));
     let (view, keepers) = (store.view(group), store.drives().members().keepers());
     for pool in keepers {
         let (own, view) = (store.clone(), view.clone());
-        let written = pool.run("dump", move |pool| write(&own, pool, group, &view)).await;
+        let written = pool.run("dump", move |pool| write(&own, pool, group, &view, expected)).await;
         if !(pool.has_failed() && pool.is_one_of_many()) {
             written.ok_or("the dump was dropped")?.map_err(|error| chain(&error))?;
         }
     }
+    space.finish(store, &begun);
     Ok(())
 }
 
-/// On a full drive a free segment is given up for the dumps, if log segments return to the pool
-/// after them. Blocks.
+/// Writes a dump of about `expected` bytes, and makes room for it if the drive is full. Blocks.
 fn write(
     store: &Store,
     pool: &SegmentPool,
     group: GroupId,
     view: &IndexView,
+    expected: u64,
 ) -> Result<(), TakeDumpError> {
-    let Err(error) = store.dump_book().write(pool, group, view) else {
-        store.dumps().fetch_add(1, Ordering::Relaxed);
-        return Ok(());
-    };
-    if let TakeDumpError::Io(cause) | TakeDumpError::Dump(DumpError::Io(cause)) = &error
-        && pool.is_one_of_many()
-    {
-        pool.judge("a dump", cause);
+    let mut written = store.dump_book().write(pool, group, view);
+    for remedy in [Remedy::SpareSegments, Remedy::OlderDump, Remedy::LastSegment] {
+        if written.as_ref().is_err_and(TakeDumpError::is_full)
+            && remedy.apply(store, pool, group, expected)
+        {
+            written = store.dump_book().write(pool, group, view);
+        }
     }
-    let is_worth_it =
-        store.local().log.held().len() > 1 && store.dump_book().are_small(pool.shortest());
-    if error.is_full() && is_worth_it && pool.give_up_even_the_last() { Ok(()) } else { Err(error) }
+    match &written {
+        Ok(()) => _ = store.dumps().fetch_add(1, Ordering::Relaxed),
+        Err(TakeDumpError::Io(cause) | TakeDumpError::Dump(DumpError::Io(cause)))
+            if pool.is_one_of_many() =>
+        {
+            pool.judge("a dump", cause);
+        }
+        Err(_) => {}
+    }
+    written
+}
+
+/// What is deleted to make room for a dump.
+#[derive(Clone, Copy)]
+enum Remedy {
+    /// Free segments that the log and compaction can do without.
+    SpareSegments,
+    /// The dump that the new one would replace afterwards.
+    OlderDump,
+    /// Any free segment, if log segments return to the pool after the dumps.
+    LastSegment,
+}
+
+impl Remedy {
+    /// Returns whether it has freed anything. Blocks.
+    fn apply(self, store: &Store, pool: &SegmentPool, group: GroupId, expected: u64) -> bool {
+        let book = store.dump_book();
+        match self {
+            Self::SpareSegments => {
+                let before = pool.returned_bytes();
+                pool.make_room(expected);
+                // At least one: the dump has not fitted, whatever was expected.
+                pool.returned_bytes() > before || pool.give_up_one()
+            }
+            Self::OlderDump => book.drop_older(pool, group).unwrap_or_else(|error| {
+                tracing::warn!(%error, "an old dump could not be deleted");
+                false
+            }),
+            Self::LastSegment => {
+                store.local().log.held().len() > 1
+                    && book.are_small(pool.shortest())
+                    && pool.give_up_even_the_last()
+            }
+        }
+    }
 }
 
 #[cfg(test)]
@@ -217,11 +281,11 @@ mod tests {
         assert_eq!(pick(none, none, 700, false), None);
         let large = KeptDumps { bytes: 400, ..none };
         assert_eq!(pick(large, none, 500, false), None, "a large dump waits for more log");
-        let recent = KeptDumps { older: 15, newest: 25, bytes: 0, owed: 0 };
-        let covered = KeptDumps { older: 5, newest: 5, bytes: 0, owed: 0 };
+        let recent = KeptDumps { older: 15, newest: 25, ..KeptDumps::default() };
+        let covered = KeptDumps { older: 5, newest: 5, ..KeptDumps::default() };
         assert_eq!(pick(recent, covered, 150, false), Some(A));
         assert_eq!(pick(recent, covered, 1_000, true), Some(A), "no room: whoever holds log");
-        let current = KeptDumps { older: 30, newest: 30, bytes: 0, owed: 0 };
+        let current = KeptDumps { older: 30, newest: 30, ..KeptDumps::default() };
         assert_eq!(pick(current, none, 1_000, true), Some(B));
         assert_eq!(pick(current, covered, 1_000, true), None);
     }
@@ -230,7 +294,7 @@ mod tests {
     fn a_group_that_stands_still_lets_go_of_the_log() {
         let held = [held(&[(A, 10), (B, 5)]), held(&[(A, 20), (B, 5)]), held(&[(A, 30), (B, 5)])];
         let applied = BTreeMap::from([(A, 30), (B, 5)]);
-        let busy = KeptDumps { older: 30, newest: 30, bytes: 0, owed: 0 };
+        let busy = KeptDumps { older: 30, newest: 30, ..KeptDumps::default() };
         let once = KeptDumps::default().add(5, 0);
         let pick = |b, max| plan(&held, &BTreeMap::from([(A, busy), (B, b)]), &applied, max, false);
         assert_eq!(pick(once, 700), None, "it does not hold much yet");

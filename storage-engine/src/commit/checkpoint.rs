@@ -4,8 +4,9 @@
 //! has grown so much since the last one that a start would read too much. One runs at a time, so
 //! that groups take turns on the drive.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use coffer_types::GroupId;
 use tokio::sync::Notify;
@@ -17,6 +18,7 @@ use crate::limits::Limits;
 use crate::metadata::state_machine::{BatchEnd, Group, StateMachines};
 use crate::ports::Runtime;
 use crate::switch::Switch;
+use crate::sync::lock;
 
 /// The state of checkpoints that other parts of the engine use.
 #[derive(Debug)]
@@ -26,6 +28,8 @@ pub(crate) struct CheckpointState {
     pub(crate) taken: Notify,
     /// Checkpoints since the start.
     pub(crate) count: AtomicU64,
+    /// The bytes of the overlays that each group has handed to checkpoints since the start.
+    frozen_bytes: Mutex<BTreeMap<GroupId, u64>>,
     /// Why all writes are refused: a checkpoint failed, or a command could not be applied.
     pub(crate) failure: OnceLock<String>,
     /// Whether proposals wait because an overlay is too large.
@@ -40,10 +44,18 @@ impl CheckpointState {
             busy: AtomicBool::new(false),
             taken: Notify::new(),
             count: AtomicU64::new(0),
+            frozen_bytes: Mutex::default(),
             failure: OnceLock::new(),
             crowded: Switch::default(),
             checked: Switch::default(),
         })
+    }
+
+    /// The bytes of the rows that a group has written or removed since the start. Its dump has grown
+    /// by no more than that.
+    pub(crate) fn changed_bytes(&self, group: GroupId, index: &Index) -> u64 {
+        let frozen = lock(&self.frozen_bytes).get(&group).copied().unwrap_or(0);
+        frozen + index.status().active.bytes as u64
     }
 
     /// Whether an index may still have rot from before the start. A checkpoint would give that a
@@ -124,8 +136,14 @@ impl Checkpoints {
         }
         let group = machines.groups_mut().find(|group| group.id == due);
         let group = group.expect("every group has a machine");
+        let before = group.index.status();
         match group.writer.freeze() {
             Ok(Some(checkpoint)) => {
+                // A checkpoint that is begun again has the same overlay.
+                if before.frozen.bytes == 0 {
+                    *lock(&self.state.frozen_bytes).entry(due).or_default() +=
+                        before.active.bytes as u64;
+                }
                 self.set_at(due);
                 self.start(group.index.clone(), Some(checkpoint));
             }

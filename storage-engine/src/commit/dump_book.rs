@@ -21,13 +21,16 @@ pub(crate) struct KeptDumps {
     pub(crate) newest: u64,
     /// Size of the newest in bytes.
     pub(crate) bytes: u64,
+    /// Size of the older one in bytes.
+    pub(crate) older_bytes: u64,
     /// How many have to be written until none is left that may be damaged.
     pub(crate) owed: usize,
 }
 
 impl KeptDumps {
     pub(crate) fn add(self, index: u64, bytes: u64) -> Self {
-        Self { older: self.newest, newest: index, bytes, owed: self.owed.saturating_sub(1) }
+        let owed = self.owed.saturating_sub(1);
+        Self { older: self.newest, newest: index, bytes, older_bytes: self.bytes, owed }
     }
 }
 
@@ -49,8 +52,10 @@ impl DumpBook {
                 let mut indexes = survey.intact.iter().map(|file| file.position.index);
                 let newest = indexes.next().unwrap_or(0);
                 let older = indexes.next().unwrap_or(0);
-                let bytes = survey.intact.first().map_or(Ok(0), |it| file_len(file_system, it))?;
-                kept.insert((pool.slot(), group), KeptDumps { older, newest, bytes, owed: 0 });
+                let len = |at| survey.intact.get(at).map_or(Ok(0), |it| file_len(file_system, it));
+                let dumps =
+                    KeptDumps { older, newest, bytes: len(0)?, older_bytes: len(1)?, owed: 0 };
+                kept.insert((pool.slot(), group), dumps);
             }
         }
         Ok(Self { log: Arc::clone(log), kept: Mutex::new(kept) })
@@ -73,6 +78,7 @@ impl DumpBook {
             older: a.older.min(b.older),
             newest: a.newest.min(b.newest),
             bytes: a.bytes.max(b.bytes),
+            older_bytes: a.older_bytes.max(b.older_bytes),
             owed: a.owed.max(b.owed),
         });
         let all = all.filter(|_| keepers.len() > members.roster.parity.into()).unwrap_or_default();
@@ -112,13 +118,38 @@ impl DumpBook {
         view: &IndexView,
     ) -> Result<(), TakeDumpError> {
         let file_system = &pool.world().file_system;
-        let file = dump::write(file_system, &pool.paths().dumps(), view)?;
+        let file = pool.dumping(|| dump::write(file_system, &pool.paths().dumps(), view))?;
         let (index, bytes) = (file.position.index, file_len(file_system, &file)?);
         tracing::debug!(group = group.0, index, bytes, "dumped");
         let mut kept = self.kept();
         let dumps = kept.entry((pool.slot(), group)).or_default();
         *dumps = dumps.add(index, bytes);
         Ok(())
+    }
+
+    /// Deletes the older dump of a group to make room for a new one; returns whether it did. The
+    /// newest is verified first: until the new one is written, a lost index can be rebuilt only from
+    /// that. Blocks.
+    pub(crate) fn drop_older(&self, pool: &SegmentPool, group: GroupId) -> std::io::Result<bool> {
+        let (file_system, folder) = (&pool.world().file_system, pool.paths().dumps());
+        let (name, known) = (group_name(group), self.on(pool.slot(), group));
+        if known.older_bytes == 0 || known.newest < self.log.retired(group) {
+            return Ok(false);
+        }
+        let found = dump::kept(file_system, &folder, &name)?;
+        let [newest, older @ ..] = &found.intact[..] else { return Ok(false) };
+        let is_verified = newest.position.index == known.newest
+            && dump::damaged(file_system, &folder, &name)?.iter().all(|it| it.0 != newest.path);
+        if !is_verified {
+            return Ok(false);
+        }
+        // First, so that no more of the log is recycled on the strength of two dumps.
+        self.kept().entry((pool.slot(), group)).and_modify(|dumps| {
+            (dumps.older, dumps.older_bytes) = (0, 0);
+        });
+        older.iter().try_for_each(|file| file_system.remove_file(&file.path))?;
+        file_system.sync_dir(&folder)?;
+        Ok(true)
     }
 }
 

@@ -1,6 +1,9 @@
 //! A full drive: it says what it refuses, and deleting objects frees space, even if another program
 //! has filled up the file system.
 
+mod copy_on_write;
+mod returned;
+
 use std::time::Duration;
 
 use coffer_types::{GroupId, WriterEpoch};
