@@ -106,7 +106,8 @@ impl Attribute {
             Self::Checksum if info.checksums.is_empty() => {}
             Self::Checksum => {
                 document.open("Checksum");
-                Shown::of_version(info).write(document);
+                // Unlike other responses, this one has no `-N` after a composite checksum.
+                Shown::without_part_count(info).write(document);
                 document.close("Checksum");
             }
             Self::ObjectParts if info.parts.is_empty() => {}
