@@ -50,8 +50,7 @@ impl Access {
         let decision = Decision::new(&directory, principal, bucket, directory.rules_of(bucket));
         let named = decision.prefixes(&facts(Details::default()));
         let folder = &key[..key.rfind('/').map_or(0, |slash| slash + 1)];
-        let named =
-            named.iter().filter_map(|prefix| key.starts_with(prefix).then(|| &key[..prefix.len()]));
+        let named = named.iter().map(String::as_str).filter(|prefix| key.starts_with(prefix));
         let prefixes: BTreeSet<&str> = named.chain([key, folder]).collect();
         let prefixes = prefixes.into_iter().map(Some).chain([None]);
         let mut listings = prefixes.flat_map(|prefix| listings_that_show(key, prefix));
