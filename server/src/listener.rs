@@ -5,6 +5,8 @@
 //! hyper and never reaches the handler; small packets are sent at once (`TCP_NODELAY`), and the
 //! head of a response is sent in one write with the part of the body that is ready.
 
+mod socket;
+
 use std::convert::Infallible;
 use std::future::{Future, poll_fn};
 use std::io;
@@ -35,6 +37,9 @@ use crate::timed_io::TimedIo;
 
 /// Maximum number of bytes buffered for one connection, in each direction.
 const BUFFER_MAX: usize = 256 << 10;
+/// Maximum number of header lines; hyper's default of 100 is too few for user metadata. The S3 API
+/// allows 16 KiB of headers, and a line of metadata has at least 16 bytes.
+const HEADER_COUNT_MAX: usize = 1_024;
 /// Pause after a failed accept: the usual cause, no free descriptor, does not pass at once.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
@@ -61,12 +66,14 @@ pub(crate) struct Listener {
 
 impl Listener {
     /// Binds to an address. Connections wait in the kernel until [`Self::serve`] runs.
+    // Async because the socket registers with the runtime, which must be running.
+    #[allow(clippy::unused_async)]
     pub(crate) async fn bind(
         address: SocketAddr,
         tls: Option<TlsAcceptor>,
         limits: ListenerLimits,
     ) -> io::Result<Self> {
-        let socket = TcpListener::bind(address).await?;
+        let socket = socket::listen(address)?;
         Ok(Self { socket, tls, limits })
     }
 
@@ -111,7 +118,7 @@ impl Listener {
 
     async fn accept(&self, seats: &Arc<Seats>) -> Option<(TcpStream, SocketAddr, Taken)> {
         match self.socket.accept().await {
-            Ok((stream, peer)) => Some((stream, peer, seats.take().await)),
+            Ok((stream, peer)) => Some((stream, socket::canonical(peer), seats.take().await)),
             Err(error) => {
                 tracing::warn!(%error, "a connection could not be accepted");
                 None
@@ -125,6 +132,7 @@ impl Listener {
         // message.
         http.timer(TokioTimer::new())
             .header_read_timeout(self.limits.header_timeout)
+            .max_headers(HEADER_COUNT_MAX)
             .max_header_size(self.limits.header_bytes * 2)
             .max_buf_size(BUFFER_MAX.max(self.limits.header_bytes * 2));
         http

@@ -38,6 +38,23 @@ fn what_is_no_http_gets_400_or_is_cut() {
 }
 
 #[test]
+fn metadata_is_limited_by_its_size_and_not_by_its_entries() {
+    let battery = Battery::new();
+    let with_entries = |count: usize, value: &str| {
+        let put = Request::new("PUT", "/bucket/key").length(0);
+        (0..count).fold(put, |put, number| put.header(&format!("x-amz-meta-{number}"), value))
+    };
+    assert_eq!(battery.send(&with_entries(400, "v"), b"").status, 200);
+    let read = battery.send(&Request::new("GET", "/bucket/key"), b"");
+    for number in 0..400 {
+        assert_eq!(read.header(&format!("x-amz-meta-{number}")), Some("v"), "{number}");
+    }
+    refused(&battery.send(&with_entries(300, "value"), b""), 400, "MetadataTooLarge");
+    assert_eq!(battery.send(&Request::new("DELETE", "/bucket/key"), b"").status, 204);
+    battery.survived();
+}
+
+#[test]
 fn an_oversized_head_is_refused_without_being_kept() {
     let battery = Battery::new();
     let signer = battery.server.signer();
