@@ -253,6 +253,11 @@ impl Put<'_, '_> {
             ("drive_total_bytes", "Size of the drive's file system", status.drive_total),
             ("drive_available_bytes", "Free space on the drive", status.drive_available),
             ("drive_reusable_bytes", "Free space within the store's files", status.drive_reusable),
+            (
+                "drive_reserved_bytes",
+                "Free space kept for deletes and dumps",
+                status.drive_reserved,
+            ),
             ("segments_log", "Segments of the log", status.segments_log),
             ("segments_bulk", "Segments that hold large objects", status.segments_bulk),
             ("segments_free", "Free segments, ready for use", status.segments_free),
@@ -276,6 +281,7 @@ impl Put<'_, '_> {
             ("log_flushes", "Flushes of the log since startup", status.log_flushes),
             ("checkpoints", "Checkpoints since startup", status.checkpoints),
             ("dumps", "Dumps since startup", status.dumps),
+            ("returned_bytes", "Space returned to the file system", status.returned_bytes),
             ("moved_bytes", "Shards written to heal, drain or balance", status.safety.moved),
         ] {
             self.counter(name, about, value)?;

@@ -265,11 +265,20 @@ impl Store {
         } else {
             None
         };
-        if self.is_urgent {
-            let proposed = self.local().log.propose_urgent(group, command, small, self.asker);
-            return Ok(proposed.await?.outcome);
+        let mut written = Vec::new();
+        command.each_new_extent(&mut |new| {
+            written.extend(small.iter().all(|shard| shard.extent != new.id).then_some(new.id));
+        });
+        let applied = if self.is_urgent {
+            self.local().log.propose_urgent(group, command, small, self.asker).await
+        } else {
+            self.shared.log.propose(group, command, small, self.asker).await
+        };
+        // Such a command was not logged, so nothing else would release its bytes before the next start.
+        if matches!(applied, Err(MetadataError::DriveFull)) {
+            drop(self.extents().written(written));
         }
-        Ok(self.shared.log.propose(group, command, small, self.asker).await?.outcome)
+        Ok(applied?.outcome)
     }
 
     /// Fails if the drive is full or has failed. This refuses an upload before its body is

@@ -55,7 +55,8 @@ impl Extents {
         ExtentWriter { group, open: None, closed: Vec::new(), written: self.written(Vec::new()) }
     }
 
-    pub(super) fn written(self: &Arc<Self>, ids: Vec<ExtentId>) -> Written {
+    /// Extents that are released when the result is dropped.
+    pub(crate) fn written(self: &Arc<Self>, ids: Vec<ExtentId>) -> Written {
         Written { extents: Arc::clone(self), ids, pins: DrivePins::default() }
     }
 

@@ -51,6 +51,10 @@ impl LoadMember<'_> {
         let pool = pool.map_err(|error| refused(&error))?.seated(slot, drive.lock);
         let pool = Arc::new(pool.on_device(self.world.file_system.device(drive.paths.root())));
         pool.reserve_bytes(limits.reserve_bytes());
+        if !only_checks {
+            // On a copy-on-write file system even opening an index takes space.
+            pool.keep_checkpoint_room();
+        }
         let (shards, loss) =
             OpenShards { pool: &pool, limits, rebuild, accept_loss, only_checks }.run(report)?;
         Ok((Member { pool, shards: shards.index }, shards.rebuild.is_some(), loss))

@@ -38,6 +38,10 @@ pub struct EngineStatus {
     pub drive_available: u64,
     /// Bytes of free segments: the file system counts them as used.
     pub drive_reusable: u64,
+    /// Free bytes that uploads may not take.
+    pub drive_reserved: u64,
+    /// Bytes of free segments that were deleted since the start.
+    pub returned_bytes: u64,
     /// Segments of the log.
     pub segments_log: u64,
     /// Segments that hold fragments.
@@ -99,6 +103,10 @@ pub(crate) fn read(store: &Store) -> Result<EngineStatus, MetadataError> {
         }
         status.drive_reusable += drive.reusable;
         status.live_bytes += drive.live;
+    }
+    for drive in store.drives().serving() {
+        status.drive_reserved += drive.pool().reserved_bytes();
+        status.returned_bytes += drive.pool().returned_bytes();
     }
     status.scrub = match scrub::state(store) {
         Err(_) if store.drives().is_many() => Scrub::default(),
