@@ -6,7 +6,7 @@
 use std::net::IpAddr;
 
 use coffer_types::{
-    AccessKeyId, AccountId, AccountName, AuditTopic, RequestId, SessionId, UserName,
+    AccessKeyId, AccountId, AccountName, AuditTopic, BucketName, RequestId, SessionId, UserName,
 };
 use serde::{Deserialize, Serialize};
 
@@ -66,16 +66,30 @@ impl Entry {
 
     /// Writes it to the server's log, for collectors.
     pub(crate) fn log(&self) {
+        self.log_with(None, None);
+    }
+
+    /// The same for emptying a bucket. Collectors have always found its name and the prefix in
+    /// fields of their own.
+    pub(crate) fn log_emptied(&self, bucket: &BucketName, prefix: &str) {
+        self.log_with(Some(bucket), Some(prefix));
+    }
+
+    fn log_with(&self, bucket: Option<&BucketName>, prefix: Option<&str>) {
         let Actor { account, user, key, session, address } = &self.actor;
         tracing::info!(
             target: "audit",
             request_id = self.request.map(display),
             client = address.map(display),
             account = account.as_ref().map(display),
+            // The older name of `account`, which only these lines ever had.
+            name = bucket.and(account.as_ref()).map(display),
             user = user.as_ref().map(display),
             access_key = key.map(display),
             session = session.as_ref().map(display),
             on = self.target,
+            bucket = bucket.map(display),
+            prefix,
             refused = self.refused,
             count = (self.count > 1).then_some(self.count),
             "{}", self.action

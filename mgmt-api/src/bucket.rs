@@ -137,7 +137,8 @@ pub struct EmptyBucket {
     #[serde(default)]
     pub prefix: String,
     /// The moment, as returned in [`Sweeps::up_to`]: what was written later is kept. So a request
-    /// that is sent again, by anyone, deletes nothing newer. A request without it is refused.
+    /// that is sent again, by anyone, deletes nothing newer. A signed request may leave it out:
+    /// it then deletes up to now, and works only once.
     #[serde(default, rename = "up_to")]
     pub up_to: Option<String>,
 }

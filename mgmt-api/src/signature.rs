@@ -158,6 +158,12 @@ impl<'a> Claim<'a> {
         expected.as_bytes().ct_eq(self.authorization.signature.as_bytes()).into()
     }
 
+    /// Identifies the signed request without revealing its signature. A valid signature has only
+    /// one spelling, so a replay cannot get another fingerprint.
+    pub fn fingerprint(&self) -> [u8; 32] {
+        Sha256::digest(self.authorization.signature.as_bytes()).into()
+    }
+
     /// Whether this is the body that was signed.
     pub fn covers_body(&self, body: &[u8]) -> bool {
         hash(body).as_bytes().ct_eq(self.body.as_bytes()).into()

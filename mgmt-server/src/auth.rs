@@ -30,6 +30,16 @@ pub(crate) struct Sender {
     pub(crate) principal: Principal,
     /// The session, if the request belongs to one.
     pub(crate) session: Option<SessionId>,
+    /// What was signed, if the request has a signature.
+    pub(crate) signed: Option<Signed>,
+}
+
+/// A request whose signature was verified.
+pub(crate) struct Signed {
+    /// The same for a request and its replays, and different for all other requests.
+    pub(crate) fingerprint: [u8; 32],
+    /// The body that the signature covers.
+    pub(crate) body: Bytes,
 }
 
 /// How a request says who sent it.
@@ -87,8 +97,9 @@ pub(crate) async fn identify(
 ) -> Result<(Sender, Bytes), Failure> {
     let sender = match Way::of(needs, &head.headers)? {
         Way::Signature => {
-            let (principal, body) = verify(head, body, &api.access, &visit.sent).await?;
-            return Ok((Sender { principal, session: None }, body));
+            let (principal, signed) = verify(head, body, &api.access, &visit.sent).await?;
+            let body = signed.body.clone();
+            return Ok((Sender { principal, session: None, signed: Some(signed) }, body));
         }
         Way::Session { acts } => {
             let resume = |acts| {
@@ -99,9 +110,9 @@ pub(crate) async fn identify(
             let body = body::read(body).await?;
             // The session may have ended while the body was on its way.
             let (principal, session) = resume(false)?;
-            return Ok((Sender { principal, session: Some(session) }, body));
+            return Ok((Sender { principal, session: Some(session), signed: None }, body));
         }
-        Way::None => Sender { principal: Principal::Anonymous, session: None },
+        Way::None => Sender { principal: Principal::Anonymous, session: None, signed: None },
     };
     Ok((sender, body::read(body).await?))
 }
@@ -112,7 +123,7 @@ async fn verify(
     body: Body,
     access: &Access,
     sent: &Sent,
-) -> Result<(Principal, Bytes), Failure> {
+) -> Result<(Principal, Signed), Failure> {
     let (head, now) = (text_of(head), sent.time);
     let claim = Claim::read(&head, now)?;
     let found = access.key(claim.access_key());
@@ -126,7 +137,10 @@ async fn verify(
     principal().inspect_err(count)?;
     let body = body::read(body).await?;
     let principal = principal()?;
-    if claim.covers_body(&body) { Ok((principal, body)) } else { Err(Failure::other_body()) }
+    if !claim.covers_body(&body) {
+        return Err(Failure::other_body());
+    }
+    Ok((principal, Signed { fingerprint: claim.fingerprint(), body }))
 }
 
 /// Whether a claim is signed with the secret of its key, if there is one.

@@ -3,6 +3,7 @@
 use axum::BoxError;
 use bytes::Bytes;
 use coffer_mgmt_api::{BODY_MAX, Endpoint, has_fields};
+use coffer_types::text_file;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::body::Body;
 use serde::de::DeserializeOwned;
@@ -44,11 +45,13 @@ pub(crate) fn fields<E: Endpoint>(query: &str, body: &[u8]) -> Result<E, Failure
 
 /// Parses a body. Only a JSON object is accepted: serde would also fill the fields of a struct from
 /// an array, and use the defaults of those that are missing.
-fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
-    if !body.trim_ascii_start().starts_with(b"{") {
+pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
+    // The body may be a file as an editor saved it, with a byte order mark or in UTF-16.
+    let body = text_file::decode(body).map_err(Failure::encoding)?;
+    if !body.trim_ascii_start().starts_with('{') {
         return Err(Failure::no_object());
     }
-    let mut text = serde_json::Deserializer::from_slice(body);
+    let mut text = serde_json::Deserializer::from_str(&body);
     let parsed = serde_path_to_error::deserialize(&mut text)
         .map_err(|error| Failure::json(error.inner()).at(name_of(error.path())))?;
     text.end().map_err(|error| Failure::json(&error))?;

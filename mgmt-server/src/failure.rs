@@ -20,6 +20,7 @@ use axum::response::Response;
 use coffer_mgmt_api::signature::{ALGORITHM, Refused};
 use coffer_mgmt_api::{BODY_MAX, CONSOLE_HEADER, PROBLEM_KIND, PROBLEM_TYPE, Problem};
 use coffer_types::RequestId;
+use coffer_types::text_file::DecodeError;
 use hyper::StatusCode;
 use hyper::header::{self, HeaderName, HeaderValue};
 
@@ -225,6 +226,11 @@ impl Failure {
     /// The body is no JSON object.
     pub(crate) fn no_object() -> Self {
         Self::malformed_body("the body is not a JSON object: send one in braces".to_owned())
+    }
+
+    /// The body is not text.
+    pub(crate) fn encoding(error: DecodeError) -> Self {
+        Self::malformed_body(format!("the body cannot be decoded: {error}"))
     }
 
     /// The request has a body, but the endpoint takes none.

@@ -21,7 +21,7 @@ use hyper::HeaderMap;
 use hyper::header::{self, HeaderName, HeaderValue};
 
 use crate::api::Api;
-use crate::auth::{self, Sender};
+use crate::auth::{self, Sender, Signed};
 use crate::failure::Failure;
 use crate::{answer, body};
 
@@ -47,6 +47,8 @@ pub(crate) struct Asked<E: Endpoint> {
     pub(crate) at: E::At,
     /// Its fields.
     pub(crate) what: E,
+    /// What was signed, unless it comes from the console.
+    pub(crate) signed: Option<Signed>,
 }
 
 impl<E: Endpoint> Asked<E> {
@@ -158,11 +160,11 @@ async fn carry_out<E: Handled>(
     let at = at.and_then(|text| E::At::from_path(&text));
     let at = at.map_err(|why| Failure::path(E::At::INVALID, why))?;
     let what = body::fields::<E>(head.uri.query().unwrap_or_default(), &body)?;
-    let Sender { principal, session } = sender;
+    let Sender { principal, session, signed } = sender;
     visit.headers = policy_headers(&head.headers, session.is_some());
     visit.sent.session = session;
     let access = Arc::clone(&api.access);
-    let reply = E::handle(api, Asked { principal, access, visit, at, what }).await?;
+    let reply = E::handle(api, Asked { principal, access, visit, at, what, signed }).await?;
     let mut response = answer::success::<E>(&reply.answer, &head.headers);
     if let Some(cookie) = reply.cookie {
         response.headers_mut().insert(header::SET_COOKIE, cookie);

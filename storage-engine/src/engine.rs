@@ -240,6 +240,18 @@ impl Engine {
         bucket::empty::drop_prefix(&self.store, bucket, prefix, until).await
     }
 
+    /// As [`Self::drop_prefix`] up to the current moment, for a request that names no moment. Its
+    /// `fingerprint` is committed with the drop and kept for hours, during which a call with the
+    /// same fingerprint deletes nothing.
+    pub async fn drop_prefix_once(
+        &self,
+        bucket: &BucketRef,
+        prefix: &str,
+        fingerprint: [u8; 32],
+    ) -> Result<bucket::DropOnceOutcome, BucketError> {
+        bucket::empty::drop_prefix_once(&self.store, bucket, prefix, fingerprint).await
+    }
+
     /// What was dropped from a bucket and is still being swept, oldest first.
     pub fn sweeps(&self, bucket: &BucketRef) -> Result<Vec<SweepProgress>, BucketError> {
         bucket::empty::sweeps(&self.store, bucket)

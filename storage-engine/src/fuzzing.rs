@@ -9,17 +9,17 @@ use coffer_types::BucketId;
 use crate::drive::shards::SegmentRow;
 use crate::encryption::Sealer;
 use crate::metadata::command::{
-    Command, Completion, CopyVersion, DropUpTo, NewPart, NewUpload, Write,
+    Command, Completion, CopyVersion, DropOnce, DropUpTo, NewPart, NewUpload, Write,
 };
 use crate::metadata::rows::{
     AuditRow, BucketRow, CompletionDueRow, CompletionRow, DocumentRow, EventRow, ExtentRow,
-    FeedRow, FeedsRow, GcRow, LoadRow, NameRow, NullRow, ObjectRow, PartRow, RefRow, Row, StatsRow,
-    SweepRow, TrailRow, UploadRow, VersionRow,
+    FeedRow, FeedsRow, GcRow, LoadRow, NameRow, NullRow, ObjectRow, PartRow, QueuedReceiptRow,
+    ReceiptQueueRow, ReceiptRow, RefRow, Row, StatsRow, SweepRow, TrailRow, UploadRow, VersionRow,
 };
 use crate::metadata::tables;
 
 /// Kinds of rows that [`row`] knows.
-pub const ROW_KINDS: u8 = 21;
+pub const ROW_KINDS: u8 = 24;
 
 /// A command.
 pub fn command(bytes: &[u8]) -> Option<Vec<u8>> {
@@ -55,6 +55,7 @@ fn touched_by(command: Command) -> Touched {
         | Command::DropBucket { bucket }
         | Command::SetVersioning { bucket, .. }
         | Command::DropPrefix { bucket, .. }
+        | Command::DropOnce(DropOnce { drop: DropUpTo { bucket, .. }, .. })
         | Command::DropUpTo(DropUpTo { bucket, .. }) => Touched::Bucket(bucket),
         Command::TakeName { name, .. } | Command::FreeName { name, .. } => {
             Touched::Name(name.as_str().to_owned())
@@ -117,6 +118,9 @@ pub fn row(kind: u8, bytes: &[u8]) -> Option<Vec<u8>> {
         18 => again::<EventRow>(bytes),
         19 => again::<TrailRow>(bytes),
         20 => again::<AuditRow>(bytes),
+        21 => again::<ReceiptQueueRow>(bytes),
+        22 => again::<QueuedReceiptRow>(bytes),
+        23 => again::<ReceiptRow>(bytes),
         _ => None,
     }
 }

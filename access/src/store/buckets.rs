@@ -2,13 +2,13 @@
 
 use coffer_storage_engine::bucket::{
     BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
-    ListBuckets, SweepProgress, Versioning,
+    DropOnceOutcome, ListBuckets, SweepProgress, Versioning,
 };
 use coffer_types::{AuditTopic, BucketName};
 
 use super::Store;
 use crate::authorize::{Authorized, Headers};
-use crate::entry::properties;
+use crate::entry::{Entry, properties};
 use crate::resource::Resource;
 use crate::{Principal, Sent, action};
 
@@ -112,10 +112,39 @@ impl Store {
         prefix: &str,
         until: BucketMoment,
     ) -> Result<(), BucketError> {
+        let entry = self.empty_entry(bucket, prefix);
+        let engine = self.audited(bucket, &entry);
+        engine
+            .drop_prefix(bucket.input(), prefix, until)
+            .await
+            .inspect(|()| entry.log_emptied(bucket.input().name(), prefix))
+    }
+
+    /// Deletes everything whose key begins with `prefix`, unless the request with this fingerprint
+    /// is a replay.
+    pub async fn empty_once(
+        &self,
+        bucket: &Authorized<action::EmptyBucket, BucketRef>,
+        prefix: &str,
+        fingerprint: [u8; 32],
+    ) -> Result<DropOnceOutcome, BucketError> {
+        let entry = self.empty_entry(bucket, prefix);
+        let engine = self.audited(bucket, &entry);
+        let outcome = engine.drop_prefix_once(bucket.input(), prefix, fingerprint).await?;
+        if outcome == DropOnceOutcome::Dropped {
+            entry.log_emptied(bucket.input().name(), prefix);
+        }
+        Ok(outcome)
+    }
+
+    fn empty_entry(
+        &self,
+        bucket: &Authorized<action::EmptyBucket, BucketRef>,
+        prefix: &str,
+    ) -> Entry {
         let mut entry = self.access.entry(AuditTopic::Buckets, bucket);
         entry.target = format!("{}/{prefix}*", entry.target);
-        let engine = self.audited(bucket, &entry);
-        engine.drop_prefix(bucket.input(), prefix, until).await.inspect(|()| entry.log())
+        entry
     }
 
     /// The same as [`Self::sweeps`], for a caller that is allowed to empty the bucket.

@@ -29,6 +29,21 @@ impl Failure {
             .at(Some("up_to".to_owned()))
     }
 
+    /// A signed request without `up_to` came a second time.
+    pub(crate) fn replayed() -> Self {
+        let detail = "a request with this signature was received before, and this one deleted \
+                      nothing: sign a new one at least a second later, or send up_to";
+        Self::new(StatusCode::CONFLICT, "replayed", "The request was already used", detail)
+    }
+
+    /// No more signatures can be remembered for now.
+    pub(crate) fn too_many_signatures() -> Self {
+        let detail = "too many requests without up_to came in the last hours: send up_to, which \
+                      GET /api/v1/buckets/BUCKET/sweeps returns";
+        let title = "Too many requests without up_to";
+        Self::new(StatusCode::TOO_MANY_REQUESTS, "too-many-signatures", title, detail)
+    }
+
     /// The value of `up_to` is not a moment.
     pub(crate) fn malformed_moment() -> Self {
         let detail = "up_to is not a value that GET /api/v1/buckets/BUCKET/sweeps returned: send \

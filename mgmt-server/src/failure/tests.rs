@@ -48,6 +48,8 @@ async fn mistakes_in_requests() {
         (Failure::too_large(), 413, "too-large"),
         (Failure::path("invalid-bucket-name", "x".to_owned()), 400, "invalid-bucket-name"),
         (Failure::no_moment(), 400, "no-moment"),
+        (Failure::replayed(), 409, "replayed"),
+        (Failure::too_many_signatures(), 429, "too-many-signatures"),
         (Failure::malformed_moment(), 400, "malformed-moment"),
     ])
     .await;

@@ -2,14 +2,16 @@
 //! a prefix, up to a moment.
 //!
 //! A signed request stays valid for some minutes, and anyone who sees it can send it again. So the
-//! request itself says up to which moment it deletes, and what was written later is kept.
+//! request itself says up to which moment it deletes, and what was written later is kept. If it does
+//! not, it deletes up to now, and its signature is remembered so that it works only once.
 
 use coffer_access::action;
 use coffer_mgmt_api::{Emptied, EmptyBucket};
-use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::bucket::{BucketRef, DropOnceOutcome};
 
 use super::shown;
 use crate::api::Api;
+use crate::auth::Signed;
 use crate::failure::Failure;
 use crate::moment;
 use crate::route::{Asked, Handled, Reply};
@@ -27,10 +29,26 @@ impl Handled for EmptyBucket {
         let bucket = api.store.bucket(&asked.at)?;
         let allowed = asked.may(action::EmptyBucket, BucketRef::from(&bucket))?;
         api.access.spare_repositories(&allowed, &prefix)?;
-        let up_to = up_to.ok_or_else(Failure::no_moment)?;
-        let until = moment::parse(&up_to).ok_or_else(Failure::malformed_moment)?;
-        api.store.empty(&allowed, &prefix, until).await?;
+        if let Some(up_to) = up_to {
+            let until = moment::parse(&up_to).ok_or_else(Failure::malformed_moment)?;
+            api.store.empty(&allowed, &prefix, until).await?;
+        } else {
+            let signed = asked.signed.as_ref().filter(|signed| omits_up_to(signed));
+            let fingerprint = signed.ok_or_else(Failure::no_moment)?.fingerprint;
+            match api.store.empty_once(&allowed, &prefix, fingerprint).await? {
+                DropOnceOutcome::Dropped | DropOnceOutcome::AlreadyDropped => {}
+                DropOnceOutcome::Replayed => return Err(Failure::replayed()),
+                DropOnceOutcome::TooManyRequests => return Err(Failure::too_many_signatures()),
+            }
+        }
         let sweeps = shown(api.store.left_by_emptying(&allowed)?);
         Ok(Reply::new(Emptied { bucket: bucket.name, prefix, sweeps }))
     }
+}
+
+/// Whether the body is an object without `up_to`. A missing body or `"up_to": null` is more likely
+/// a variable that was not set than the wish to delete everything.
+fn omits_up_to(signed: &Signed) -> bool {
+    let fields = crate::body::parse::<serde_json::Map<_, _>>(&signed.body);
+    fields.is_ok_and(|fields| !fields.contains_key("up_to"))
 }

@@ -1,12 +1,14 @@
 //! Empties a bucket, or deletes everything below a prefix: readers see the effect at once, and the
 //! rows are swept in the background.
 
-use coffer_types::BucketId;
+use coffer_types::{BucketId, GroupId};
 
 use super::{BucketError, BucketRef, BucketStats, read};
-use crate::metadata::command::{Command, DropUpTo, Outcome};
+use crate::metadata::command::{Command, DropOnce, DropUpTo, Outcome};
 use crate::metadata::query;
-use crate::metadata::rows::BucketState;
+use crate::metadata::rows::{BucketState, ReceiptRow};
+use crate::metadata::tables::receipt_key;
+use crate::model::all_groups;
 use crate::store::Store;
 
 /// A drop whose rows are still being swept.
@@ -31,6 +33,19 @@ pub struct BucketMoment {
     pub position: u64,
 }
 
+/// What became of a request to drop a prefix once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DropOnceOutcome {
+    /// The prefix was dropped.
+    Dropped,
+    /// The same request dropped it before, and nothing was written to the bucket since.
+    AlreadyDropped,
+    /// The same request was seen before, and the prefix may have objects. Nothing was deleted.
+    Replayed,
+    /// Too many recent requests have to be remembered. Nothing was deleted.
+    TooManyRequests,
+}
+
 /// The current moment. It includes every acknowledged write.
 pub(crate) fn moment(store: &Store, bucket: &BucketRef) -> Result<BucketMoment, BucketError> {
     let (id, group) = read::place(store, bucket)?;
@@ -52,6 +67,49 @@ pub(crate) async fn drop_prefix(
     prefix: &str,
     until: BucketMoment,
 ) -> Result<(), BucketError> {
+    let (group, drop) = prepare(store, bucket, prefix, until)?;
+    dropped(bucket, &store.commit(group, Command::DropUpTo(drop)).await?)
+}
+
+/// Drops a prefix up to now, unless a request with this fingerprint was seen recently.
+pub(crate) async fn drop_prefix_once(
+    store: &Store,
+    bucket: &BucketRef,
+    prefix: &str,
+    fingerprint: [u8; 32],
+) -> Result<DropOnceOutcome, BucketError> {
+    let (group, drop) = prepare(store, bucket, prefix, moment(store, bucket)?)?;
+    let id = drop.bucket;
+    // `apply` sees only its own group, but the first request may have gone to an earlier bucket of
+    // this name in another one. That bucket was deleted before ours was resolved, so a drop that
+    // took effect there is visible by now.
+    if find_receipt(store, &fingerprint)?.is_none() {
+        match store.commit(group, Command::DropOnce(DropOnce { drop, fingerprint })).await? {
+            Outcome::Repeated => {}
+            Outcome::TooManyReceipts => return Ok(DropOnceOutcome::TooManyRequests),
+            outcome => return dropped(bucket, &outcome).map(|()| DropOnceOutcome::Dropped),
+        }
+    }
+    let written = query::stats(&store.view(group), id)?.written;
+    let is_still_empty = find_receipt(store, &fingerprint)?.is_some_and(|receipt| {
+        receipt.bucket == id && receipt.dropped_up_to.is_some_and(|up_to| written <= up_to)
+    });
+    Ok(if is_still_empty { DropOnceOutcome::AlreadyDropped } else { DropOnceOutcome::Replayed })
+}
+
+fn find_receipt(store: &Store, fingerprint: &[u8; 32]) -> Result<Option<ReceiptRow>, BucketError> {
+    let key = receipt_key(fingerprint);
+    let found = all_groups().find_map(|group| query::get(&store.view(group), &key).transpose());
+    Ok(found.transpose()?)
+}
+
+/// The drop to propose, and its group.
+fn prepare(
+    store: &Store,
+    bucket: &BucketRef,
+    prefix: &str,
+    until: BucketMoment,
+) -> Result<(GroupId, DropUpTo), BucketError> {
     let (id, group) = read::place(store, bucket)?;
     let view = store.view(group);
     if id != until.bucket || until.position > view.position().index {
@@ -64,7 +122,11 @@ pub(crate) async fn drop_prefix(
         up_to: until.position,
         nothing_newer: (1..=until.position).contains(&written),
     };
-    match store.commit(group, Command::DropUpTo(drop)).await? {
+    Ok((group, drop))
+}
+
+fn dropped(bucket: &BucketRef, outcome: &Outcome) -> Result<(), BucketError> {
+    match outcome {
         Outcome::Done => Ok(()),
         Outcome::TooManyDrops => Err(BucketError::TooManyDrops(bucket.name().clone())),
         _ => Err(BucketError::NotFound(bucket.name().clone())),

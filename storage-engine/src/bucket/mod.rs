@@ -16,7 +16,7 @@ use crate::error::ErrorKind;
 use crate::metadata::MetadataError;
 
 pub use crate::model::{BucketInfo, BucketRef, BucketStats, ListBuckets, Versioning};
-pub use empty::{BucketMoment, SweepProgress};
+pub use empty::{BucketMoment, DropOnceOutcome, SweepProgress};
 
 /// What to create.
 #[derive(Clone, Debug)]

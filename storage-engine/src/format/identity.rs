@@ -48,10 +48,12 @@ const AUDIT: u64 = 1 << 0;
 const RESTORE: u64 = 1 << 1;
 /// The log may hold commands that change several objects, and their placeholders.
 const CHANGES: u64 = 1 << 2;
+/// The log may hold drops that leave a receipt.
+const RECEIPTS: u64 = 1 << 3;
 
 /// Incompatible feature bits that this program knows. A start sets all of them before it writes to
 /// the log, so whatever an older program could not read needs a bit here.
-pub const KNOWN_INCOMPATIBLE: u64 = AUDIT | RESTORE | CHANGES;
+pub const KNOWN_INCOMPATIBLE: u64 = AUDIT | RESTORE | CHANGES | RECEIPTS;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -23,7 +23,7 @@ use crate::model::{
     VersionName, Versioning, WriteCondition,
 };
 
-pub(crate) use drop_up_to::DropUpTo;
+pub(crate) use drop_up_to::{DropOnce, DropUpTo};
 pub(crate) use restore_version::{RestoreVersion, Restored};
 pub(crate) use write_batch::{DocumentWrite, Write};
 
@@ -348,6 +348,8 @@ pub enum Command {
     RestoreVersion(Box<RestoreVersion>),
     /// Any group: extents lie on other drives from now on. Without any, it changes nothing.
     MoveExtents(Vec<MovedExtent>),
+    /// Data group: as [`Self::DropUpTo`], unless the same request was seen before.
+    DropOnce(DropOnce),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -464,6 +466,7 @@ impl Command {
             | Self::ForgetCompletions { .. }
             | Self::DropPrefix { .. }
             | Self::DropUpTo(_)
+            | Self::DropOnce(_)
             | Self::Sweep { .. }
             | Self::AdvanceFeed { .. }
             | Self::TrimAudit { .. }
@@ -567,6 +570,10 @@ pub enum Outcome {
     SourceGone,
     /// Too many prefixes of the bucket are still being swept.
     TooManyDrops,
+    /// The group has a receipt for this request.
+    Repeated,
+    /// The group cannot store another receipt until older ones expire.
+    TooManyReceipts,
     /// Rows were swept.
     Swept {
         /// Whether there is nothing more to sweep.
@@ -608,6 +615,8 @@ impl Outcome {
             | Self::UploadChanged
             | Self::SourceGone
             | Self::TooManyDrops
+            | Self::Repeated
+            | Self::TooManyReceipts
             | Self::NoFeed => false,
         }
     }

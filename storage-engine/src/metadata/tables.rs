@@ -22,7 +22,7 @@
 //! | `lifecycle_due` | day ‖ bucket id ‖ key ‖ version |
 //! | `repair` | extent id ‖ shard |
 //! | `gc` | sequence ‖ extent id |
-//! | `commands_seen` | command id; empty until there is raft |
+//! | `commands_seen` | receipts: `q`, the queue; `q` ‖ number, a place in it; `r` ‖ fingerprint |
 //! | `completions` | bucket id ‖ upload |
 //! | `completions_due` | position of the completion |
 //! | `sweeps` | position of the command ‖ position of what is deleted; the latter 0 for a prefix |
@@ -235,6 +235,19 @@ pub(crate) fn parse_trail_key(row: &[u8]) -> Option<Trail> {
 /// Key of `audit`.
 pub(crate) fn audit_key(trail: Trail, number: u64) -> Vec<u8> {
     [&trail_key(trail)[..], &number.to_be_bytes()].concat()
+}
+
+/// Key of the row of `commands_seen` that describes the queue of receipts.
+pub(crate) const RECEIPT_QUEUE_KEY: &[u8] = b"q";
+
+/// Key of a place in that queue.
+pub(crate) fn queued_receipt_key(number: u64) -> Vec<u8> {
+    [RECEIPT_QUEUE_KEY, &number.to_be_bytes()].concat()
+}
+
+/// Key of the receipt of a request.
+pub(crate) fn receipt_key(fingerprint: &[u8; 32]) -> Vec<u8> {
+    [&b"r"[..], fingerprint].concat()
 }
 
 /// The smallest key greater than every key that begins with `prefix`; `None` if there is none.

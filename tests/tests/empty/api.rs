@@ -88,8 +88,6 @@ fn what_cannot_be_meant_is_refused_in_words() {
         (b"[]", 400, "malformed-body"),
         (b"[\"0\"]", 400, "malformed-body"),
         (b"{\"prefix\": null}", 400, "malformed-body"),
-        (b"{}", 400, "no-moment"),
-        (b"{\"prefix\": \"0\"}", 400, "no-moment"),
         (b"{\"up_to\": null}", 400, "no-moment"),
         (b"{\"up_to\": 7}", 400, "malformed-body"),
         (b"{\"up_to\": \"\"}", 400, "malformed-moment"),

@@ -4,6 +4,7 @@
 mod api;
 mod command;
 mod crash;
+mod replay;
 
 use std::thread;
 use std::time::{Duration, Instant};

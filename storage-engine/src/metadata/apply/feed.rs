@@ -5,7 +5,7 @@ use std::ops::Bound;
 use super::{LogPoint, Tables};
 use crate::index::TableId;
 use crate::metadata::MetadataError;
-use crate::metadata::command::{Command, Outcome};
+use crate::metadata::command::{Command, DropOnce, Outcome};
 use crate::metadata::rows::{EventRow, FeedRow, FeedsRow, Row};
 use crate::metadata::tables::{EVENTS, FEEDS};
 use crate::model::{Change, Origin, VersionName};
@@ -93,7 +93,10 @@ fn change(command: &Command, outcome: &Outcome) -> Option<Change> {
         (Command::DropPrefix { bucket, prefix }, Outcome::Done) => {
             Change::PrefixDropped { bucket: *bucket, prefix: prefix.clone() }
         }
-        (Command::DropUpTo(asked), Outcome::Done) => Change::PrefixDroppedUpTo {
+        (
+            Command::DropUpTo(asked) | Command::DropOnce(DropOnce { drop: asked, .. }),
+            Outcome::Done,
+        ) => Change::PrefixDroppedUpTo {
             bucket: asked.bucket,
             prefix: asked.prefix.clone(),
             up_to: asked.up_to,

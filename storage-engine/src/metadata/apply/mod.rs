@@ -1,9 +1,9 @@
 //! The state machine: a command and a group's tables give new tables and an outcome.
 //!
 //! Deterministic: nothing but the command, its log position and the group's own tables is read. A
-//! refused command changes nothing except `gc`, which then lists its new extents. Only reads can
-//! fail. So an error means that the tables could not be read: the transaction is dropped, and the
-//! node must stop.
+//! refused command changes nothing except `gc`, which then lists its new extents, and its receipt
+//! if it gets one. Only reads can fail. So an error means that the tables could not be read: the
+//! transaction is dropped, and the node must stop.
 
 mod audit;
 mod batch;
@@ -13,6 +13,7 @@ mod document;
 mod drop;
 mod extent;
 pub(crate) mod feed;
+mod receipt;
 mod restore;
 mod sweep;
 mod upload;
@@ -117,6 +118,7 @@ fn change(
         Command::AdvanceFeed { name, to, limit } => feed::advance(tables, at, name, *to, *limit),
         Command::CloseFeed { name } => feed::close(tables, name),
         Command::DropUpTo(asked) => drop::up_to(tables, at, asked),
+        Command::DropOnce(request) => receipt::drop_once(tables, at, request),
         Command::WriteBatch(writes) => batch::apply(tables, at, writes),
         Command::TrimAudit { trail, before } => audit::trim(tables, *trail, *before),
         Command::RestoreVersion(restore) => restore::version(tables, at, restore),

@@ -1,4 +1,4 @@
-//! The command that deletes everything below a prefix up to a position of the log.
+//! The commands that delete everything below a prefix up to a position of the log.
 
 use coffer_types::BucketId;
 use serde::{Deserialize, Serialize};
@@ -18,6 +18,15 @@ pub struct DropUpTo {
     pub nothing_newer: bool,
 }
 
+/// A drop that is ignored if the group has a receipt for the same request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DropOnce {
+    /// What to delete.
+    pub drop: DropUpTo,
+    /// Identifies the request: a replay has the same one.
+    pub fingerprint: [u8; 32],
+}
+
 #[cfg(test)]
 mod tests {
     use coffer_types::WriterEpoch;
@@ -29,8 +38,13 @@ mod tests {
     fn golden_bytes() {
         let bucket = BucketId { epoch: WriterEpoch(3), counter: 300 };
         let drop = DropUpTo { bucket, prefix: "a/".to_owned(), up_to: 300, nothing_newer: true };
-        let command = Command::DropUpTo(drop);
+        let command = Command::DropUpTo(drop.clone());
         let golden = [2, 21, 3, 0xac, 2, 2, b'a', b'/', 0xac, 2, 1];
+        assert_eq!(command.encode(), golden);
+        assert_eq!(Command::decode(&golden).expect("decodes"), command);
+
+        let command = Command::DropOnce(DropOnce { drop, fingerprint: [7; 32] });
+        let golden = [&[2, 26], &golden[2..], &[7; 32]].concat();
         assert_eq!(command.encode(), golden);
         assert_eq!(Command::decode(&golden).expect("decodes"), command);
     }

@@ -7,6 +7,7 @@
 mod audit;
 mod extent;
 mod feed;
+mod receipt;
 mod sweep;
 mod upload;
 mod version;
@@ -26,6 +27,7 @@ use crate::model::{BucketStats, Versioning};
 pub(crate) use audit::{AuditRow, TrailRow};
 pub(crate) use extent::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, RefRow, cut};
 pub(crate) use feed::{EventRow, FeedRow, FeedsRow};
+pub(crate) use receipt::{QueuedReceiptRow, ReceiptQueueRow, ReceiptRow};
 pub(crate) use sweep::{PartsSweep, PrefixSweep, SweepRow};
 pub(crate) use upload::{CompletionDueRow, CompletionRow, PartRow, UploadRow};
 pub(crate) use version::{NullRow, ObjectRow, PartsRef, Transform, VersionRow};

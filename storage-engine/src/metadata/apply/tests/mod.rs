@@ -2,6 +2,7 @@
 
 mod histories;
 mod model;
+mod receipts;
 
 use std::path::Path;
 use std::sync::Arc;
