@@ -85,20 +85,21 @@ impl Exchange {
         let Self { request_id, client, method, target, op, code, sent, .. } = self;
         let received = self.progress.received();
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
+        // `peer` is the older name of `client`, which log collectors may still use.
         if let Some(error) = &self.error {
             tracing::warn!(
-                target: TARGET, %request_id, %client, %method, target, op, status, received, sent,
-                micros, error, "the response was cut off"
+                target: TARGET, %request_id, %client, peer = %client, %method, target, op, status,
+                received, sent, micros, error, "the response was cut off"
             );
         } else if (500..600).contains(&status) {
             tracing::info!(
-                target: TARGET, %request_id, %client, %method, target, op, status, code, received,
-                sent, micros, "request"
+                target: TARGET, %request_id, %client, peer = %client, %method, target, op, status,
+                code, received, sent, micros, "request"
             );
         } else {
             tracing::debug!(
-                target: TARGET, %request_id, %client, %method, target, op, status, code, received,
-                sent, micros, "request"
+                target: TARGET, %request_id, %client, peer = %client, %method, target, op, status,
+                code, received, sent, micros, "request"
             );
         }
     }

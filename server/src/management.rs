@@ -2,6 +2,8 @@
 //! without a login; below `/api/` the management API, which requires a signature or a session; and
 //! below `/s3/` the S3 API, for the console.
 
+mod basic_health;
+
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 
@@ -28,7 +30,7 @@ use crate::visit;
 
 /// Paths that are answered under any host name: orchestrators and Prometheus use names of their
 /// own, and these responses contain neither names nor contents of what is stored.
-const OPEN_PATHS: [&str; 3] = ["/livez", "/readyz", "/metrics"];
+const OPEN_PATHS: [&str; 4] = ["/livez", "/readyz", "/healthz", "/metrics"];
 
 /// Headers of every response, so that no other page can load it, show it in a frame, or learn the
 /// address that somebody comes from.
@@ -165,11 +167,23 @@ impl<F: Front> Handler for Management<F> {
         let known = self.config.names.check(request.uri(), request.headers());
         let path = request.uri().path();
         let mut response = match known {
+            Err(NotHere::OtherName(_))
+                if path.starts_with(coffer_mgmt_api::ROOT)
+                    && needs_signature(request.headers()) =>
+            {
+                self.call(request, client, Ok(()), running).await
+            }
             known if path.starts_with(coffer_mgmt_api::ROOT) => {
                 self.call(request, client, known, running).await
             }
             Err(not) if !OPEN_PATHS.contains(&path) => {
                 answer::with_type(not.status(), "text/plain; charset=utf-8", format!("{not}\n"))
+            }
+            Err(_)
+                if path == "/healthz"
+                    && matches!(*request.method(), Method::GET | Method::HEAD) =>
+            {
+                basic_health::response(&self.life)
             }
             _ if visit::is_at(path) => self.visit(request, client).await,
             _ => self.respond(request.method(), path, request.headers()),
@@ -179,6 +193,13 @@ impl<F: Front> Handler for Management<F> {
         }
         response
     }
+}
+
+/// Whether the API accepts this request only with a valid signature, which covers the host name and
+/// which no web page can make. Cookies and signing in both need the console's header.
+fn needs_signature(headers: &HeaderMap) -> bool {
+    headers.contains_key(header::AUTHORIZATION)
+        && !headers.contains_key(coffer_mgmt_api::CONSOLE_HEADER)
 }
 
 #[cfg(test)]

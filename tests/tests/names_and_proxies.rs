@@ -47,12 +47,12 @@ fn a_page_on_the_web_cannot_read_the_management_port_by_a_name_of_its_own() {
         ] {
             assert_eq!(by(&server, path, &[host]).status, 200, "{path} {host}");
         }
-        let refused = by(&server, path, &["evil.example.com"]);
-        assert_eq!(refused.status, 421, "{path}");
-        assert!(refused.text().contains("management.names"), "{}", refused.text());
-        assert_eq!(by(&server, path, &[]).status, 400);
-        assert_eq!(by(&server, path, &["localhost", "evil.example.com"]).status, 400);
     }
+    let refused = by(&server, "/", &["evil.example.com"]);
+    assert_eq!(refused.status, 421);
+    assert!(refused.text().contains("management.names"), "{}", refused.text());
+    assert_eq!(by(&server, "/", &[]).status, 400);
+    assert_eq!(by(&server, "/", &["localhost", "evil.example.com"]).status, 400);
     assert_eq!(by(&server, "http://evil.example.com/", &["localhost"]).status, 421);
     assert_eq!(by(&server, "http://localhost/", &["evil.example.com"]).status, 421);
     assert_eq!(by(&server, "http://localhost/", &["localhost"]).status, 200);
@@ -66,14 +66,61 @@ fn a_page_on_the_web_cannot_read_the_management_port_by_a_name_of_its_own() {
     assert_eq!(by(&server, "/api/v1/buckets/data/sweeps", &["coffer.internal"]).status, 401);
 
     // Probes and Prometheus may use any name.
-    for path in ["/livez", "/readyz", "/metrics"] {
+    for path in ["/livez", "/readyz", "/healthz", "/metrics"] {
         assert_eq!(by(&server, path, &["coffer.default.svc:9001"]).status, 200, "{path}");
         assert_eq!(by(&server, path, &["evil.example.com"]).status, 200, "{path}");
     }
     // A sender that is not a trusted proxy cannot state another name.
-    let head =
-        "GET /healthz HTTP/1.1\r\nhost: evil.example.com\r\nx-forwarded-host: localhost\r\n\r\n";
+    let head = "GET / HTTP/1.1\r\nhost: evil.example.com\r\nx-forwarded-host: localhost\r\n\r\n";
     assert_eq!(send(server.management, head, "").status, 421);
+    server.stop();
+}
+
+#[test]
+fn health_under_an_unknown_name_has_only_the_basic_fields() {
+    let (_folder, _, mut server) = server("");
+    let fields = |value: &serde_json::Value| {
+        let mut names: Vec<_> = value.as_object().expect("an object").keys().cloned().collect();
+        names.retain(|name| name != "damage");
+        names.sort();
+        names.join(" ")
+    };
+    for hosts in [&["coffer.default.svc:9001"][..], &[]] {
+        let health = by(&server, "/healthz", hosts).json();
+        assert_eq!(health["state"], "serving");
+        assert_eq!(
+            fields(&health),
+            "damaged start state store uptime_seconds version write_refusal"
+        );
+        let start = "formatted milliseconds rebuilt_indexes replayed_bytes replayed_commands";
+        assert_eq!(fields(&health["start"]), start);
+        let store = "buckets bytes drive_available drive_total live_bytes objects";
+        assert_eq!(fields(&health["store"]), store);
+    }
+    assert!(by(&server, "/healthz", &["localhost"]).json()["protection"].is_object());
+    server.stop();
+}
+
+#[test]
+fn under_an_unknown_name_the_api_accepts_signatures_and_nothing_else() {
+    let (_folder, _, mut server) = server("");
+    let signer = Signer::new(&server.keys, "coffer.default.svc:9001").service("coffer");
+    let head = signer.head(&Request::new("GET", "/api/v1/me").signed_body(b""));
+    let head = String::from_utf8(head).expect("ASCII");
+    assert_eq!(send(server.management, &head, "").status, 200);
+    assert_eq!(send(server.management, &head.replace("coffer.default", "other"), "").status, 401);
+
+    // An Authorization header does not open the endpoints that ignore it.
+    let body = serde_json::json!({"name": server.keys.access, "password": server.keys.secret});
+    let body = body.to_string();
+    for (console, status) in [("x-coffer-console: 1\r\n", 421), ("", 403)] {
+        let head = format!(
+            "POST /api/v1/session HTTP/1.1\r\nhost: evil.example.com\r\nauthorization: x\r\n\
+             {console}content-length: {}\r\n\r\n",
+            body.len()
+        );
+        assert_eq!(send(server.management, &head, &body).status, status, "{console}");
+    }
     server.stop();
 }
 
