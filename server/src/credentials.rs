@@ -18,7 +18,10 @@ use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use coffer_access::{Credentials, Secret};
+use coffer_types::text_file::DecodeError;
 use zeroize::Zeroizing;
+
+use crate::config::{ReadError, read_text};
 
 /// Name of the file within the drive's folder.
 const FILE: &str = "credentials";
@@ -30,6 +33,9 @@ pub(crate) enum CredentialsError {
     /// Not read.
     #[error("cannot read the credentials file {0}")]
     Read(PathBuf, #[source] io::Error),
+    /// Not text.
+    #[error("cannot read the credentials file {0}")]
+    Encoding(PathBuf, #[source] DecodeError),
     /// Not written.
     #[error("cannot write the credentials file {0}: check that the drive is writable and has room")]
     Write(PathBuf, #[source] io::Error),
@@ -59,9 +65,10 @@ pub(crate) fn read(drive: &Path) -> Result<Option<Credentials>, CredentialsError
 
 /// The key in a file of this form.
 pub(crate) fn read_file(path: &Path) -> Result<Credentials, CredentialsError> {
-    let text = fs::read_to_string(path)
-        .map_err(|error| CredentialsError::Read(path.to_owned(), error))
-        .map(Zeroizing::new)?;
+    let text = read_text(path).map_err(|error| match error {
+        ReadError::Io(error) => CredentialsError::Read(path.to_owned(), error),
+        ReadError::Encoding(error) => CredentialsError::Encoding(path.to_owned(), error),
+    })?;
     parse(&text).ok_or_else(|| CredentialsError::Malformed(path.to_owned()))
 }
 
@@ -108,7 +115,7 @@ pub(crate) fn agree(
 ) -> Result<(), CredentialsError> {
     let present = match read(drive) {
         Ok(present) => present,
-        Err(CredentialsError::Malformed(_)) => None,
+        Err(CredentialsError::Malformed(_) | CredentialsError::Encoding(..)) => None,
         Err(error) => return Err(error),
     };
     let path = path(drive);
@@ -146,13 +153,18 @@ pub(crate) fn parse(text: &str) -> Option<Credentials> {
     let table = text.parse::<toml::Table>().ok();
     let pair = match &table {
         Some(table) => table.get("user")?.as_str()?,
-        None => Some(text.trim()).filter(|line| !line.contains(char::is_whitespace))?,
+        None => Some(unquoted(text.trim())).filter(|line| !line.contains(char::is_whitespace))?,
     };
     let (access_key, secret) = pair.split_once(':')?;
     if access_key.is_empty() || secret.is_empty() {
         return None;
     }
     Some(Credentials { access_key: access_key.to_owned(), secret: Secret::new(secret) })
+}
+
+/// `echo "ID:secret"` of Windows writes the quotes too. No access key id begins with one.
+fn unquoted(line: &str) -> &str {
+    line.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or(line)
 }
 
 #[cfg(test)]
@@ -204,15 +216,17 @@ mod tests {
         assert_eq!(read(drive).expect("readable"), Some(first));
         agree(drive, &second, true).expect("removed");
         assert_eq!(read(drive).expect("readable"), None);
-        fs::write(path(drive), "half a li").expect("written");
-        agree(drive, &second, false).expect("written again");
-        assert_eq!(read(drive).expect("readable"), Some(second));
+        for damaged in [&b"half a li"[..], b"\0\0\0\0", b"\xe9"] {
+            fs::write(path(drive), damaged).expect("written");
+            agree(drive, &second, false).expect("written again");
+            assert_eq!(read(drive).expect("readable").as_ref(), Some(&second));
+        }
     }
 
     #[test]
     fn a_damaged_file_is_refused_with_its_name() {
         let drive = tempfile::tempdir().expect("a folder");
-        for text in ["", "user = 1", "user = \"nocolon\"", "user = \":x\"", "\0\0\0\0"] {
+        for text in ["", "user = 1", "user = \"nocolon\"", "user = \":x\""] {
             fs::write(path(drive.path()), text).expect("written");
             let error = read(drive.path()).expect_err("refused");
             assert!(matches!(error, CredentialsError::Malformed(_)), "{text}");

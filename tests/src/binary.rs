@@ -17,7 +17,7 @@ pub struct Output {
 }
 
 /// A command that runs the binary under test. It inherits no `COFFER_*` variables, because the
-/// server refuses those that it does not know.
+/// server would apply them, or warn about them.
 pub fn coffer() -> Command {
     let mut command = Command::new(path());
     for (name, _) in env::vars_os() {

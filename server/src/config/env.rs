@@ -1,6 +1,7 @@
 //! The `COFFER_*` variables of the environment.
 
 use std::ffi::{OsStr, OsString};
+use std::os::unix::ffi::OsStringExt;
 
 use coffer_access::Secret;
 use coffer_types::nearest;
@@ -11,6 +12,8 @@ use super::table::{
     OTHER_VARIABLES, REMOTE_VARIABLES, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SETTINGS,
     STORE_KEY_VARIABLE, Setting,
 };
+
+const PREFIX: &str = "COFFER_";
 
 /// Secrets from environment variables. They are kept out of [`Layers`], which is printed.
 #[derive(Default)]
@@ -23,30 +26,38 @@ pub(crate) struct SecretVariables {
     pub(crate) root_secret: Option<Secret>,
 }
 
-/// Takes the variables that begin with `COFFER_`; an unknown one is a problem. Variables that an
-/// orchestrator makes for services named `coffer` or `coffer-…` are ignored, and so are those of the commands
-/// that talk to a running server.
+/// A value without the line ending that an environment file with CRLF, or a secret that was made
+/// with `echo`, leaves on it.
+pub(super) fn without_line_end(value: OsString) -> OsString {
+    let mut bytes = value.into_vec();
+    while bytes.pop_if(|byte| matches!(byte, b'\r' | b'\n')).is_some() {}
+    OsString::from_vec(bytes)
+}
+
+/// Takes the variables that begin with `COFFER_`. Those that an orchestrator makes for services named
+/// `coffer` or `coffer-…` are ignored, and so are those of the commands that talk to a running server.
 pub(crate) fn read(
     variables: impl IntoIterator<Item = (OsString, OsString)>,
     layers: &mut Layers,
 ) -> SecretVariables {
     let mut secrets = SecretVariables::default();
     for (name, value) in variables {
-        let Some(name) = name.to_str().filter(|name| name.starts_with("COFFER_")) else {
+        let Some(name) = name.to_str().filter(|name| name.starts_with(PREFIX)) else {
             continue;
         };
         if is_service_link(name, &value) || REMOTE_VARIABLES.contains(&name) {
             continue;
         }
         let origin = Origin::Variable(name.to_owned());
-        let Ok(value) = value.into_string() else {
-            layers.problem(origin, "the value is not UTF-8");
+        let setting = SETTINGS.iter().find(|setting| setting.variable() == name);
+        if setting.is_none() && !OTHER_VARIABLES.contains(&name) {
+            report_unknown(name, layers);
             continue;
-        };
-        match SETTINGS.iter().find(|setting| setting.variable() == name) {
-            Some(setting) => layers.set(setting, texts(setting, &value), origin),
-            None if OTHER_VARIABLES.contains(&name) => take_secret(&mut secrets, name, value),
-            None => layers.problem(origin, unknown(name)),
+        }
+        match (setting, value.into_string()) {
+            (Some(setting), Ok(value)) => layers.set(setting, texts(setting, &value), origin),
+            (None, Ok(value)) => take_secret(&mut secrets, name, value),
+            (_, Err(_)) => layers.problem(origin, "the value is not UTF-8"),
         }
     }
     secrets
@@ -71,18 +82,41 @@ fn take_secret(secrets: &mut SecretVariables, name: &str, value: String) {
     }
 }
 
-fn unknown(name: &str) -> String {
-    let known: Vec<String> = SETTINGS.iter().map(Setting::variable).collect();
-    let all = known.iter().map(String::as_str).chain(OTHER_VARIABLES.iter().copied());
-    match nearest(name, all) {
-        Some(near) => format!("no such setting; did you mean {near}?"),
-        None => "no such setting; docs/settings.md lists all, or unset the variable".to_owned(),
+/// A near miss of a setting is an error, because the server would run without something that was
+/// meant to apply. Any other name may belong to a script or to a newer version.
+fn report_unknown(name: &str, layers: &mut Layers) {
+    let origin = Origin::Variable(name.to_owned());
+    if name == "COFFER_PORT" {
+        layers.warning(origin, "ignored; set the port with COFFER_S3_LISTEN, as in 0.0.0.0:9000");
+    } else if let Some(intended) = near_miss(name) {
+        layers.problem(origin, format!("no such setting; did you mean {intended}?"));
+    } else {
+        layers.warning(origin, "ignored: no such setting; docs/settings.md lists all");
     }
 }
 
+/// The variable that was probably meant.
+fn near_miss(name: &str) -> Option<String> {
+    // The common prefix would make all short names look alike.
+    let stem = name.strip_prefix(PREFIX)?;
+    let flag = format!("--{}", stem.to_ascii_lowercase().replace('_', "-"));
+    if let Some(setting) = SETTINGS.iter().find(|setting| setting.flag == Some(&flag)) {
+        return Some(setting.variable());
+    }
+    let variables: Vec<String> = SETTINGS.iter().map(Setting::variable).collect();
+    let variables = variables.iter().map(String::as_str).chain(OTHER_VARIABLES.iter().copied());
+    let stems = variables.filter_map(|variable| variable.strip_prefix(PREFIX));
+    let bare = stem.strip_suffix("_FILE").or_else(|| stem.strip_suffix("_PATH"));
+    let found = stems.clone().find(|known| Some(*known) == bare).or_else(|| nearest(stem, stems));
+    found.map(|stem| format!("{PREFIX}{stem}"))
+}
+
 /// `COFFER_SERVICE_HOST`, `COFFER_S3_PORT=tcp://10.0.0.1:9000`, `COFFER_PORT_9000_TCP_ADDR` and the
-/// like. `COFFER_PORT=9000` is none: somebody expects that to have an effect.
+/// like. `COFFER_PORT=9000` is none: its author expects an effect, and gets a warning.
 fn is_service_link(name: &str, value: &OsStr) -> bool {
-    ["_SERVICE_HOST", "_SERVICE_PORT", "_TCP_"].iter().any(|part| name.contains(part))
-        || (name.contains("_PORT") && value.as_encoded_bytes().starts_with(b"tcp://"))
+    let parts = ["_SERVICE_HOST", "_SERVICE_PORT", "_TCP_", "_UDP_", "_SCTP_"];
+    let is_link = |scheme: &&str| value.as_encoded_bytes().starts_with(scheme.as_bytes());
+    ["COFFER_SERVICE_", "COFFER_PORT_"].iter().any(|prefix| name.starts_with(prefix))
+        || parts.iter().any(|part| name.contains(part))
+        || (name.contains("_PORT") && ["tcp://", "udp://", "sctp://"].iter().any(is_link))
 }

@@ -28,7 +28,10 @@ pub(crate) fn read(path: &Path, text: &str, layers: &mut Layers) -> Vec<WrittenA
         Ok(table) => reader.table("", table.get_ref()),
         Err(error) => {
             let line = error.span().map_or(0, |span| line_of(text, span.start));
-            let message = error.message().replace('\n', ", ");
+            let mut message = error.message().replace('\n', ", ");
+            if let Some(found) = text.lines().nth(line.saturating_sub(1)).and_then(lookalike) {
+                message = format!("{message}; the line has {found}, as copied text often does");
+            }
             reader.layers.problem(Origin::File(path.to_owned(), line), message);
         }
     }
@@ -135,6 +138,16 @@ impl Reader<'_> {
     fn at(&self, line: usize) -> Origin {
         Origin::File(self.path.to_owned(), line)
     }
+}
+
+/// A character that passes for TOML syntax on the screen, or does not show at all.
+fn lookalike(line: &str) -> Option<&'static str> {
+    line.chars().find_map(|character| match character {
+        '\u{2018}'..='\u{201f}' => Some("a typographic quote"),
+        '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => Some("an invisible character"),
+        _ if character.is_whitespace() && !character.is_ascii() => Some("a no-break space"),
+        _ => None,
+    })
 }
 
 /// Whether any key of a setting begins with this prefix, which ends with a dot.

@@ -76,6 +76,7 @@ pub(crate) struct Layers {
     /// Values that a later layer has replaced, with their keys.
     overridden: Vec<(&'static str, Entry)>,
     problems: Vec<Problem>,
+    warnings: Vec<Problem>,
 }
 
 impl Layers {
@@ -100,6 +101,16 @@ impl Layers {
     /// Records a problem.
     pub(crate) fn problem(&mut self, origin: Origin, text: impl Into<String>) {
         self.problems.push(Problem { origin, text: text.into() });
+    }
+
+    /// Records something that does not stop a start.
+    pub(crate) fn warning(&mut self, origin: Origin, text: impl Into<String>) {
+        self.warnings.push(Problem { origin, text: text.into() });
+    }
+
+    /// Removes and returns the warnings so far.
+    pub(crate) fn take_warnings(&mut self) -> Vec<Problem> {
+        std::mem::take(&mut self.warnings)
     }
 
     /// The value of a setting that always has one. A text that does not parse is recorded as a

@@ -13,6 +13,7 @@ mod layers;
 mod settings;
 mod shown;
 mod table;
+mod text;
 mod validate;
 mod value;
 
@@ -31,6 +32,7 @@ pub(crate) use table::{
     ACCESS_VARIABLE, CA_VARIABLE, ENDPOINT_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE,
     SECRET_VARIABLE,
 };
+pub(crate) use text::{ReadError, read_text};
 pub(crate) use value::size;
 
 use layers::Layers;
@@ -73,17 +75,15 @@ pub(crate) fn load(
     flags: &Flags,
     variables: impl IntoIterator<Item = (OsString, OsString)>,
 ) -> Result<Loaded, Vec<Problem>> {
-    let variables: Vec<_> = variables.into_iter().collect();
+    let variables: Vec<_> =
+        variables.into_iter().map(|(name, value)| (name, env::without_line_end(value))).collect();
     let mut layers = Layers::default();
     let file = config_file(flags, &variables);
     let mut accounts = Vec::new();
     if let Some((path, origin)) = &file {
-        match std::fs::read_to_string(path) {
+        match read_text(path) {
             Ok(text) => accounts = file::read(path, &text, &mut layers),
-            Err(error) => {
-                let text = format!("cannot read {}: {error}", path.display());
-                layers.problem(origin.clone(), text);
-            }
+            Err(error) => layers.problem(origin.clone(), error.describe(path)),
         }
     }
     let secrets = env::read(variables, &mut layers);

@@ -178,13 +178,11 @@ fn unknown_keys_are_refused_with_line_and_nearest_key() {
         "# comment\n[s3]\nlisten = \"127.0.0.1:0\"\nregoin = \"eu-1\"\n\n[lgo]\nlevel = \"info\"\n",
     );
     assert_eq!(
-        case.refused(&[("COFFER_S3_LISTN", "x"), ("COFFER_NONSENSE_AT_ALL", "x")]),
+        case.refused(&[("COFFER_S3_LISTN", "x")]),
         [
             "coffer.toml:6: unknown key \"lgo\"; did you mean \"log\"?",
             "coffer.toml:4: unknown key \"s3.regoin\"; did you mean \"s3.region\"?",
             "COFFER_S3_LISTN: no such setting; did you mean COFFER_S3_LISTEN?",
-            "COFFER_NONSENSE_AT_ALL: no such setting; docs/settings.md lists all, or unset the \
-             variable",
         ]
     );
 }
@@ -198,8 +196,66 @@ fn variables_that_an_orchestrator_makes_are_passed_over() {
         ("COFFER_S3_SERVICE_HOST", "10.0.0.2"),
         ("COFFER_S3_PORT_9000_TCP", "tcp://10.0.0.2:9000"),
         ("COFFER_PORT_9000_TCP_ADDR", "10.0.0.1"),
+        ("COFFER_MANAGEMENT_PORT", "tcp://[fd00::1]:9001"),
+        ("COFFER_DNS_PORT_53_UDP", "udp://10.0.0.3:53"),
+        ("COFFER_DNS_PORT_53_UDP_PROTO", "udp"),
+        ("COFFER_SERVICE_NAME", "coffer"),
     ];
-    Case::new("").load(&env, &[]).expect("right");
+    assert_eq!(Case::new("").load(&env, &[]).expect("right").warnings, []);
+}
+
+#[test]
+fn an_unknown_variable_is_a_warning() {
+    for stem in ["PORT", "BIN", "HOME", "HOST", "URL", "VERSION", "IMAGE", "S3_PORT", "DATA_DIR"] {
+        let name = format!("COFFER_{stem}");
+        let warnings = Case::new("").load(&[(&name, "9000")], &[]).expect(&name).warnings;
+        let [warning] = &warnings[..] else { panic!("{name}: {warnings:?}") };
+        assert!(warning.to_string().starts_with(&format!("{name}: ignored")), "{warning}");
+    }
+}
+
+#[test]
+fn a_near_miss_of_a_variable_is_an_error() {
+    for (stem, intended) in [
+        ("DRIVE", "DRIVES"),
+        ("PARTIY", "PARITY"),
+        ("s3_listen", "S3_LISTEN"),
+        ("S3__LISTEN", "S3_LISTEN"),
+        ("LISTEN", "S3_LISTEN"),
+        ("ROOT_SECRET", "ROOT_SECRET_KEY"),
+        ("TLS_KEY_FILE", "TLS_KEY"),
+        ("CONFIG_PATH", "CONFIG"),
+    ] {
+        let expected = format!("COFFER_{stem}: no such setting; did you mean COFFER_{intended}?");
+        assert_eq!(Case::new("").refused(&[(&format!("COFFER_{stem}"), "x")]), [expected]);
+    }
+}
+
+#[test]
+fn the_line_ending_of_a_variable_is_dropped() {
+    let env = [
+        ("COFFER_S3_REGION", "eu-1\r"),
+        (ROOT_ACCESS_VARIABLE, "ROOTKEY\r\n"),
+        (ROOT_SECRET_VARIABLE, "a-long-enough-secret\n"),
+    ];
+    let settings = Case::new("").load(&env, &[]).expect("valid").settings;
+    assert_eq!(settings.region.as_deref(), Some("eu-1"));
+    assert_eq!(settings.root.expect("given").secret.expose(), "a-long-enough-secret");
+}
+
+#[test]
+fn sizes_and_durations_are_accepted_as_people_write_them() {
+    let case = Case::new(
+        "heal_after = \"15 minutes\"\nsegment_size = \"128Mi\"\n[scrub]\nevery = \"1h30m\"\n\
+         [limits]\nupload_budget = \"0.5 GiB\"\nupload_rate = \"1.5 kB/s\"\n",
+    );
+    let settings = case.load(&[], &[]).expect("valid").settings;
+    assert_eq!(settings.protection.heal_after, Duration::from_mins(15));
+    assert_eq!(settings.scrub_every, Some(Duration::from_mins(90)));
+    assert_eq!((settings.segment_size, settings.upload_budget), (Some(128 << 20), 512 << 20));
+    assert_eq!(settings.limits.upload_rate, 1_500);
+    let problems = case.refused(&[("COFFER_SCRUB_EVERY", "1M")]);
+    assert!(problems[0].contains("\"1M\" is ambiguous"), "{problems:?}");
 }
 
 #[test]
@@ -238,6 +294,9 @@ fn wrong_values_are_refused_where_they_stand() {
         ("[management]\nlisten = \"127.0.0.1:9000\"", "are the same address"),
         ("store_key_file = \"/nonexistent/key\"", "cannot read /nonexistent/key"),
         ("[s3\n", "coffer.toml:1: "),
+        ("parity =\u{a0}2", "the line has a no-break space"),
+        ("[s3]\nregion = \u{201c}eu-1\u{201d}", "the line has a typographic quote"),
+        ("\u{200b}parity = 2", "the line has an invisible character"),
         ("a = 1\na = 2", "coffer.toml:2: "),
         ("bootstrap_account = 1", "write it as [[bootstrap_account]]"),
     ] {
@@ -306,6 +365,9 @@ fn the_store_key_comes_from_one_place() {
     // The file that a first start makes can be moved off the drive as it is.
     let made = StoreKey::new(Zeroizing::new([0xef; 32])).encode();
     fs::write(&path, &*made).expect("written");
+    let settings = case.load(&[], &[]).expect("right").settings;
+    assert_eq!(settings.store_key.expect("read")[..], [0xef; 32]);
+    fs::write(&path, [&made[..], b"\r\n"].concat()).expect("written");
     let settings = case.load(&[], &[]).expect("right").settings;
     assert_eq!(settings.store_key.expect("read")[..], [0xef; 32]);
     fs::write(&path, &made[1..]).expect("written");

@@ -19,6 +19,7 @@ use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
 use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
+use super::text::{read_bytes, read_text};
 use super::{BackupSettings, shown, value};
 use crate::endpoint::Endpoint;
 use crate::failure::unreadable;
@@ -31,7 +32,7 @@ pub(super) fn settings(
     accounts: Vec<WrittenAccount>,
     file: Option<&Path>,
 ) -> Result<(Settings, Vec<Problem>), Vec<Problem>> {
-    let mut warnings = Vec::new();
+    let mut warnings = layers.take_warnings();
     if let Some(file) = file.filter(|_| !accounts.is_empty()) {
         warn_if_readable(file, "it holds secret keys", &mut warnings);
     }
@@ -107,17 +108,20 @@ fn protection(layers: &mut Layers) -> Protection {
 
 /// Somebody who writes `1 m` means a month, and `0` never: neither may keep the drive busy.
 fn scrub_every(text: &str) -> Result<Option<Duration>, String> {
-    let every = value::span(text).ok().filter(|every| *every >= Duration::from_hours(1));
-    if every.is_none() && text.trim() != "never" {
+    if text.trim() == "never" {
+        return Ok(None);
+    }
+    let every = value::span(text).map_err(|problem| format!("{problem}; or write never"))?;
+    if every < Duration::from_hours(1) {
         return Err(format!(
             "{text:?} is neither never nor a time of at least an hour, as in 30 d"
         ));
     }
-    Ok(every)
+    Ok(Some(every))
 }
 
 fn audit_entries(text: &str) -> Result<u64, String> {
-    let entries = text.trim().parse().ok().filter(|entries| *entries >= 100);
+    let entries = value::count(text.trim()).ok().map(|it| it as u64).filter(|it| *it >= 100);
     entries.ok_or_else(|| format!("{text:?} is not a number of at least 100"))
 }
 
@@ -165,8 +169,8 @@ fn root_in_file(
                  in one place"
             ));
         }
-        let text = std::fs::read_to_string(file).map_err(|error| unreadable(file, &error))?;
-        let root = credentials::parse(&Zeroizing::new(text)).ok_or_else(|| {
+        let text = read_text(file).map_err(|error| error.describe(file))?;
+        let root = credentials::parse(&text).ok_or_else(|| {
             format!("{} has to have one line, ACCESS-KEY-ID:SECRET", file.display())
         })?;
         root.check().map_err(|refused| format!("{}: {refused}", file.display()))?;
@@ -191,7 +195,7 @@ fn store_key(
         (Some(text), None) => (value::key_bytes(text), variable),
         (None, Some(path)) => {
             let origin = layers.origin("store_key_file");
-            match std::fs::read(&path).map(Zeroizing::new) {
+            match read_bytes(&path) {
                 Ok(bytes) => {
                     warn_if_readable(&path, "it holds the store key", warnings);
                     (value::key_of_file(&bytes), origin)
@@ -393,7 +397,7 @@ fn limits(layers: &mut Layers) -> ListenerLimits {
         }),
         header_timeout: layers.value("limits.header_timeout", positive_span),
         idle_timeout: layers.value("limits.idle_timeout", positive_span),
-        upload_rate: layers.value("limits.upload_rate", |t| value::size(t).map(|it| it as u64)),
+        upload_rate: layers.value("limits.upload_rate", value::rate),
         shutdown_grace: layers.value("limits.shutdown_grace", value::span),
     }
 }

@@ -4,6 +4,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use coffer_storage_engine::format::store_key::StoreKey;
+use coffer_types::quantity::{parse_duration, parse_size};
+use coffer_types::text_file;
 use zeroize::Zeroizing;
 
 use crate::endpoint::Endpoint;
@@ -40,42 +42,21 @@ pub(crate) fn count(text: &str) -> Result<usize, String> {
     text.replace('_', "").parse().map_err(|_| format!("{text:?} is not a whole number"))
 }
 
-/// A number of bytes: `65536`, `64 KiB`, `1 MB`.
+/// A number of bytes: `65536`, `128Mi`, `0.5 GiB`, `1 MB`.
 pub(crate) fn size(text: &str) -> Result<usize, String> {
-    let problem = || format!("{text:?} is not a size such as 128 MiB");
-    let (number, unit) = number_and_unit(text).ok_or_else(problem)?;
-    let factor = match unit.to_ascii_lowercase().as_str() {
-        "" | "b" => 1,
-        "k" | "kib" => 1 << 10,
-        "m" | "mib" => 1 << 20,
-        "g" | "gib" => 1 << 30,
-        "kb" => 1_000,
-        "mb" => 1_000_000,
-        "gb" => 1_000_000_000,
-        _ => return Err(problem()),
-    };
-    number
-        .checked_mul(factor)
-        .and_then(|bytes| usize::try_from(bytes).ok())
-        .ok_or_else(|| format!("{text:?} is too large"))
+    let bytes = parse_size(text).map_err(|error| format!("{text:?} {error}"))?;
+    usize::try_from(bytes).map_err(|_| format!("{text:?} is too large"))
 }
 
-/// A span of time: `500 ms`, `30 s`, `5 m`, `1 h`, `7 d`. A unit is needed.
+/// Bytes per second: a size, with or without `/s`.
+pub(crate) fn rate(text: &str) -> Result<u64, String> {
+    let size = text.trim_end().strip_suffix("/s").unwrap_or(text);
+    parse_size(size).map_err(|error| format!("{text:?} {error}"))
+}
+
+/// A duration: `500 ms`, `1h30m`, `15 minutes`, `7 d`. A unit is needed.
 pub(crate) fn span(text: &str) -> Result<Duration, String> {
-    let problem = || format!("{text:?} is not a time with its unit such as 500 ms, 30 s or 5 m");
-    let (number, unit) = number_and_unit(text).ok_or_else(problem)?;
-    let millis = match unit {
-        "ms" => 1,
-        "s" => 1_000,
-        "m" | "min" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => return Err(problem()),
-    };
-    number
-        .checked_mul(millis)
-        .map(Duration::from_millis)
-        .ok_or_else(|| format!("{text:?} is too long"))
+    parse_duration(text).map_err(|error| format!("{text:?} {error}"))
 }
 
 /// 32 bytes as 64 hexadecimal digits. The text itself is a secret and stays out of the error.
@@ -94,56 +75,26 @@ pub(crate) fn key_bytes(text: &str) -> Result<Zeroizing<[u8; 32]>, String> {
 
 /// The key in a file: as text, or the `store.key` that a first start has written to the drive.
 pub(crate) fn key_of_file(bytes: &[u8]) -> Result<Zeroizing<[u8; 32]>, String> {
-    if let Ok(key) = StoreKey::parse(bytes) {
+    // A `store.key` is binary, but tools add a BOM or a line ending all the same. Its checksum
+    // shows which bytes belong to it.
+    let unmarked = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+    let mut candidates =
+        [&b""[..], b"\n", b"\r\n"].into_iter().filter_map(|end| unmarked.strip_suffix(end));
+    if let Some(key) = candidates.find_map(|bytes| StoreKey::parse(bytes).ok()) {
         return Ok(Zeroizing::new(*key.as_bytes()));
     }
-    key_bytes(std::str::from_utf8(bytes).unwrap_or_default())
-}
-
-fn number_and_unit(text: &str) -> Option<(u64, &str)> {
-    let text = text.trim();
-    let end = text.find(|c: char| !c.is_ascii_digit() && c != '_').unwrap_or(text.len());
-    let (number, unit) = text.split_at(end);
-    Some((number.replace('_', "").parse().ok()?, unit.trim()))
+    let text = text_file::decode(bytes).map(Zeroizing::new).map_err(|error| {
+        format!(
+            "the file is neither an intact store.key (copy that as a binary file, not through an \
+             editor) nor 64 hexadecimal digits: {error}"
+        )
+    })?;
+    key_bytes(&text)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn sizes() {
-        for (text, bytes) in [
-            ("0", 0),
-            ("65536", 65_536),
-            ("65_536", 65_536),
-            ("64 KiB", 65_536),
-            ("64k", 65_536),
-            ("128MiB", 128 << 20),
-            ("1 GB", 1_000_000_000),
-        ] {
-            assert_eq!(size(text), Ok(bytes), "{text}");
-        }
-        for text in ["", "KiB", "1 TiBB", "-1", "1.5 MiB", "99999999999999 GiB"] {
-            assert!(size(text).is_err(), "{text}");
-        }
-    }
-
-    #[test]
-    fn spans_need_their_unit() {
-        for (text, millis) in [
-            ("500ms", 500),
-            ("30 s", 30_000),
-            ("2 m", 120_000),
-            ("1h", 3_600_000),
-            ("1 d", 86_400_000),
-        ] {
-            assert_eq!(span(text), Ok(Duration::from_millis(millis)), "{text}");
-        }
-        for text in ["30", "", "s", "1 y", "1 S"] {
-            assert!(span(text).is_err(), "{text}");
-        }
-    }
 
     #[test]
     fn addresses() {

@@ -7,7 +7,7 @@ use coffer_access::{Credentials, Secret};
 use crate::config::{
     ACCESS_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE, USUAL_DRIVE,
 };
-use crate::credentials;
+use crate::credentials::{self, CredentialsError};
 use crate::failure::Failure;
 
 /// The pairs of variables that are looked at, in this order.
@@ -32,9 +32,15 @@ pub(super) fn find(
         let drive = variable(super::DRIVES_VARIABLE).unwrap_or_else(|| USUAL_DRIVE.to_owned());
         let drive = drive.split(',').map(|it| credentials::path(Path::new(it.trim())));
         let files = variable("COFFER_ROOT_KEY_FILE").map(PathBuf::from).into_iter().chain(drive);
-        files.flat_map(|file| credentials::read_file(&file)).next()
+        let read = files.map(|file| credentials::read_file(&file));
+        // The first key, or else why a file that is there has none.
+        let present = read.filter(|read| !matches!(read, Err(CredentialsError::Read(..))));
+        present.min_by_key(Result::is_err).transpose().map_err(|error| Failure::from_error(&error))
     };
-    in_variables(&variable)?.or_else(of_server).ok_or_else(|| {
+    if let Some(key) = in_variables(&variable)? {
+        return Ok(key);
+    }
+    of_server()?.ok_or_else(|| {
         Failure::usage(format!(
             "there is no access key: name its file, as in --credentials ./data/credentials, or \
              set {ACCESS_VARIABLE} and {SECRET_VARIABLE}"
@@ -66,7 +72,9 @@ pub(super) fn of_drive(
 
 fn in_variables(variable: impl Fn(&str) -> Option<String>) -> Result<Option<Credentials>, Failure> {
     for (access, secret) in VARIABLES {
-        let given = |name| variable(name).filter(|value| !value.is_empty());
+        // An environment file with CRLF leaves a line ending on each value.
+        let trimmed = |value: String| value.trim_end_matches(['\r', '\n']).to_owned();
+        let given = |name| variable(name).map(trimmed).filter(|value| !value.is_empty());
         match (given(access), given(secret)) {
             (Some(access_key), Some(secret)) => {
                 return Ok(Some(Credentials { access_key, secret: Secret::new(secret) }));

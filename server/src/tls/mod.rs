@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, SystemTime};
 
+use coffer_types::text_file::normalize_pem;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::client::verify_server_cert_signed_by_trust_anchor;
@@ -17,8 +18,9 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use tokio_rustls::rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
 use tokio_rustls::rustls::sign::CertifiedKey;
 use tokio_rustls::rustls::{self, CertificateError, RootCertStore, ServerConfig, crypto};
+use zeroize::Zeroizing;
 
-use crate::config::TlsFiles;
+use crate::config::{ReadError, TlsFiles, read_text};
 use crate::shutdown::{Stage, Stopping};
 
 /// How often the files are looked at.
@@ -29,7 +31,13 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// Why a certificate cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TlsError {
-    /// A file is not there or not PEM.
+    /// A file is missing or is not text, as DER and PKCS #12 are not.
+    #[error("cannot read {0} as PEM")]
+    Read(PathBuf, #[source] ReadError),
+    /// The key needs a passphrase.
+    #[error("the key in {0} is encrypted: decrypt it with openssl pkey")]
+    Encrypted(PathBuf),
+    /// A file is not PEM.
     #[error("cannot read {0} as PEM")]
     Pem(PathBuf, #[source] pem::Error),
     /// The file has no certificate in it.
@@ -175,16 +183,24 @@ fn stamp(path: &Path) -> Option<(SystemTime, u64)> {
     Some((metadata.modified().ok()?, metadata.len()))
 }
 
+fn read_pem(path: &Path) -> Result<Zeroizing<String>, TlsError> {
+    let text = read_text(path).map_err(|error| TlsError::Read(path.to_owned(), error))?;
+    Ok(Zeroizing::new(normalize_pem(&text)))
+}
+
 fn certified(files: &TlsFiles) -> Result<CertifiedKey, TlsError> {
     let in_cert = |error| TlsError::Pem(files.cert.clone(), error);
-    let chain = CertificateDer::pem_file_iter(&files.cert)
-        .map_err(in_cert)?
+    let chain = CertificateDer::pem_slice_iter(read_pem(&files.cert)?.as_bytes())
         .collect::<Result<Vec<_>, _>>()
         .map_err(in_cert)?;
     if chain.is_empty() {
         return Err(TlsError::Empty(files.cert.clone()));
     }
-    let key = PrivateKeyDer::from_pem_file(&files.key)
+    let text = read_pem(&files.key)?;
+    if text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED") {
+        return Err(TlsError::Encrypted(files.key.clone()));
+    }
+    let key = PrivateKeyDer::from_pem_slice(text.as_bytes())
         .map_err(|error| TlsError::Pem(files.key.clone(), error))?;
     let key = crypto::aws_lc_rs::sign::any_supported_type(&key)
         .map_err(|error| TlsError::Key(files.key.clone(), error))?;

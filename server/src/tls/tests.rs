@@ -149,3 +149,42 @@ async fn a_certificate_file_that_does_not_answer_keeps_nobody_waiting() {
     // Lets the blocked thread end.
     drop(fs::File::options().write(true).open(&files.cert).expect("opened"));
 }
+
+#[test]
+fn a_chain_is_complete_however_its_files_were_saved_and_joined() {
+    let folder = tempfile::tempdir().expect("a directory");
+    let (leaf, issuer) = (make(), make());
+    let files = store(folder.path(), &leaf);
+    let (first, second) = (leaf.cert.pem(), issuer.cert.pem());
+    let utf8: fn(&str) -> Vec<u8> = |text| text.replace('\n', "\r\n").into_bytes();
+    let utf16: fn(&str) -> Vec<u8> =
+        |text| text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for chain in [
+        format!("\u{feff}{first}\u{feff}{second}"),
+        format!("{}{second}", first.trim_end()),
+        format!("{first}  {}", second.replace('\n', " \n  ")),
+    ] {
+        for encode in [utf8, utf16] {
+            let key = format!("\u{feff}{}", leaf.signing_key.serialize_pem());
+            fs::write(&files.key, encode(&key)).expect("written");
+            fs::write(&files.cert, encode(&chain)).expect("written");
+            let read = certified(&files).expect("valid").cert;
+            assert_eq!(read, [leaf.cert.der().clone(), issuer.cert.der().clone()], "{chain}");
+        }
+    }
+}
+
+#[test]
+fn a_key_in_another_format_is_rejected_with_the_cause() {
+    let folder = tempfile::tempdir().expect("a directory");
+    let made = make();
+    let files = store(folder.path(), &made);
+    let encrypted = made.signing_key.serialize_pem().replace("PRIVATE", "ENCRYPTED PRIVATE");
+    for (key, cause) in
+        [(made.signing_key.serialize_der(), "as PEM: line 1"), (encrypted.into(), "is encrypted")]
+    {
+        fs::write(&files.key, key).expect("written");
+        let error = crate::failure::chain(&certified(&files).expect_err("rejected"));
+        assert!(error.contains(cause), "{error}");
+    }
+}
