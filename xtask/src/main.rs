@@ -2,6 +2,7 @@
 //!
 //! `tidy` checks what neither rustc nor clippy sees: crate arrows, module docs, sizes, forbidden
 //! words and calls. It prints one line per finding and exits 1 if there is any.
+//! `interface` prints the names that tidy compares with a snapshot in `tests/interface/`.
 //! `dist` builds and packs the console, which the server's build then puts into its binary.
 
 mod dist;
@@ -13,7 +14,9 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 
-const USAGE: &str = "usage: cargo xtask tidy [ROOT]\n       cargo xtask dist";
+const USAGE: &str = "usage: cargo xtask tidy [ROOT]
+       cargo xtask interface SNAPSHOT [ROOT]
+       cargo xtask dist";
 
 fn main() -> Result<ExitCode> {
     let arguments: Vec<OsString> = std::env::args_os().skip(1).collect();
@@ -21,6 +24,8 @@ fn main() -> Result<ExitCode> {
     match words.as_slice() {
         [Some("tidy")] => run_tidy(&repository_root()?),
         [Some("tidy"), _] => run_tidy(Path::new(&arguments[1])),
+        [Some("interface"), Some(file)] => print_interface(&repository_root()?, file),
+        [Some("interface"), Some(file), _] => print_interface(Path::new(&arguments[2]), file),
         [Some("dist")] => {
             dist::run(&repository_root()?)?;
             Ok(ExitCode::SUCCESS)
@@ -44,6 +49,13 @@ fn run_tidy(root: &Path) -> Result<ExitCode> {
         println!("tidy: {} findings in {} files", report.findings.len(), report.files);
         Ok(ExitCode::FAILURE)
     }
+}
+
+fn print_interface(root: &Path, file: &str) -> Result<ExitCode> {
+    for line in tidy::interface::current(root, file)? {
+        println!("{line}");
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
 fn repository_root() -> Result<PathBuf> {
