@@ -81,7 +81,6 @@ fn health_under_an_unknown_name_has_only_the_basic_fields() {
     let (_folder, _, mut server) = server("");
     let fields = |value: &serde_json::Value| {
         let mut names: Vec<_> = value.as_object().expect("an object").keys().cloned().collect();
-        names.retain(|name| name != "damage");
         names.sort();
         names.join(" ")
     };
@@ -90,7 +89,7 @@ fn health_under_an_unknown_name_has_only_the_basic_fields() {
         assert_eq!(health["state"], "serving");
         assert_eq!(
             fields(&health),
-            "damaged start state store uptime_seconds version write_refusal"
+            "damage damaged start state store uptime_seconds version write_refusal"
         );
         let start = "formatted milliseconds rebuilt_indexes replayed_bytes replayed_commands";
         assert_eq!(fields(&health["start"]), start);

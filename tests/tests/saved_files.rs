@@ -100,10 +100,10 @@ fn a_file_that_is_not_unicode_text_is_rejected_with_the_cause() {
     let folder = tempfile::tempdir().expect("a directory");
     let latin1 = folder.path().join("latin1");
     save(&latin1, "#\n# Schlüssel\n", Encoding::Latin1);
+    let huge = folder.path().join("huge");
+    File::create(&huge).and_then(|file| file.set_len(17 << 20)).expect("a sparse file");
     for flag in ["--config", "--root-key-file", "--store-key-file"] {
-        for (file, cause) in
-            [(&*latin1, "line 2 is not valid UTF-8"), (Path::new("/dev/zero"), "16 MiB")]
-        {
+        for (file, cause) in [(&*latin1, "line 2 is not valid UTF-8"), (&*huge, "16 MiB")] {
             let mut command = coffer();
             command.args(["config", "check", flag]).arg(file).current_dir(folder.path());
             let output = run_for_output(&mut command, TIMEOUT);
