@@ -23,15 +23,16 @@ enum State { Up, Down }
 const SERVER: &str = r#"
 const TARGET: &str = "access";
 fn log() { tracing::info!(target: TARGET, %client, code = it.code, "{}", other); }
-fn problem() { new("too-large", "Too large") }
 "#;
+const PROBLEMS: &str = r#"fn problem() { new("too-large", "Too large") }"#;
 
 /// The example, with one text replaced.
 fn tree(old: &str, new: &str) -> Tree {
     Tree::new()
         .with("mgmt-api/src/endpoint.rs", &ENDPOINTS.replace(old, new))
         .with("mgmt-api/src/find.rs", &TYPES.replace(old, new))
-        .with("mgmt-server/src/lib.rs", &SERVER.replace(old, new))
+        .with("server/src/log.rs", &SERVER.replace(old, new))
+        .with("mgmt-server/src/lib.rs", &PROBLEMS.replace(old, new))
 }
 
 /// The released names that are reported after a change.
