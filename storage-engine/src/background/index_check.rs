@@ -1,9 +1,8 @@
-//! Checks index files while they are in use: the long ones that a start has left unchecked, and all
-//! for the scrub. One that is damaged is set aside, so that the next start rebuilds it.
+//! Looks for damage in index files that are in use: after a start in the long ones, and for the scrub
+//! in all. Every read is verified anyway, so this only finds damage before a request does.
 //!
-//! Until the first check has ended, requests are served from rows that may have rotted. Whatever
-//! would make that last has to wait: dumps, backups, jobs that delete and, while memory lasts,
-//! checkpoints.
+//! A damaged index is set aside. That of a group is rebuilt by the next start. A drive whose drive
+//! index is damaged fails, and opening it again rebuilds that.
 
 use std::io;
 use std::sync::Arc;
@@ -14,7 +13,7 @@ use coffer_types::GroupId;
 use crate::commit::group_name;
 use crate::drive::LocalDrive;
 use crate::error::chain;
-use crate::index::{Index, OpenIndexError, set_aside};
+use crate::index::{Index, OpenIndexError};
 use crate::model::all_groups;
 use crate::store::Store;
 
@@ -23,17 +22,9 @@ const SHARDS: &str = "shards";
 /// The wait before a check that could not be finished begins again. It doubles each time.
 const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_mins(10)];
 
-/// The result of a check.
-enum Verdict {
-    Intact,
-    /// With what to tell.
-    Damaged(String),
-    /// It could not be finished.
-    Unknown,
-}
-
 /// Begins to check what the start has not.
 pub(crate) fn start(store: &Store) {
+    store.world().runtime.spawn("index-damage", super::until_closing(store, watch(store.clone())));
     let mut groups: Vec<_> = all_groups().filter(|it| store.index(*it).was_unchecked()).collect();
     let mut drives = store.drives().serving();
     drives.retain(|drive| drive.shards().index().was_unchecked());
@@ -57,7 +48,40 @@ pub(crate) fn start(store: &Store) {
     store.world().runtime.spawn_writer("index-check", Box::pin(check));
 }
 
-/// Waits for that. Returns whether the indexes of the groups can be trusted.
+/// Acts on damage that reads have found.
+async fn watch(store: Store) {
+    loop {
+        store.sleep(store.limits().look_every).await;
+        note_damage(&store);
+    }
+}
+
+fn note_damage(store: &Store) {
+    if let Some(why) = damage(store) {
+        let _ = store.local().damaged_index.set(why);
+    }
+    for drive in store.drives().serving() {
+        match drive.shards().index().mirror().damage() {
+            Some(_) if drive.pool().is_one_of_many() => {
+                drive.pool().health().fail("its drive index is damaged, and will be rebuilt");
+            }
+            Some(remedy) => drive.pool().health().fail(describe(SHARDS, remedy)),
+            None => {}
+        }
+    }
+}
+
+/// What to tell the operator if the index of a group is damaged.
+pub(crate) fn damage(store: &Store) -> Option<String> {
+    all_groups()
+        .find_map(|group| Some(describe(&group_name(group), store.index(group).mirror().damage()?)))
+}
+
+fn describe(name: &str, remedy: &str) -> String {
+    format!("an index is damaged ({name}): {remedy}")
+}
+
+/// Waits for the check of the long files. Returns whether the indexes of the groups can be trusted.
 pub(crate) async fn passed(store: &Store) -> bool {
     let checked = store.clone();
     let wait = async move { checked.checkpoints().checked.until(true).await };
@@ -72,54 +96,31 @@ pub(super) fn of_group(store: &Store, group: GroupId) -> bool {
     if let ([slot], None) = (&index.mirror().slots()[..], store.local().damaged_index.get())
         && let Some(drive) = store.drives().get(*slot)
     {
-        match check(store, &drive, index, &group_name(group)) {
-            Verdict::Intact => {}
-            Verdict::Damaged(why) => drop(store.local().damaged_index.set(why)),
-            Verdict::Unknown => return false,
-        }
+        return check(store, &drive, index, &group_name(group));
     }
     true
 }
 
-/// The same for a drive index. The drive fails if that is damaged: opening it again rebuilds it.
+/// The same for a drive index.
 pub(super) fn of_drive(store: &Store, drive: &LocalDrive) -> bool {
-    match check(store, drive, drive.shards().index(), SHARDS) {
-        Verdict::Intact => {}
-        Verdict::Damaged(why) => drive.pool().health().fail(why),
-        Verdict::Unknown => return false,
-    }
-    true
+    check(store, drive, drive.shards().index(), SHARDS)
 }
 
-fn check(store: &Store, drive: &LocalDrive, index: &Index, name: &str) -> Verdict {
+/// Returns whether it was finished.
+fn check(store: &Store, drive: &LocalDrive, index: &Index, name: &str) -> bool {
     let (fs, path) = (&drive.pool().world().file_system, drive.paths().index(name));
     let (own, pool, space) = (store.clone(), Arc::clone(drive.pool()), Arc::clone(drive.pool()));
     let goes_on = move || !own.is_closing() && !pool.has_failed();
     // The pages that it saves must not take the room of checkpoints.
-    let Err(error) = index.check((fs, &path), goes_on, move || space.can_checkpoint()) else {
-        return Verdict::Intact;
-    };
-    let (index_file, why) = (path.display(), chain(&error));
-    match error {
-        OpenIndexError::Damaged(_) => index.condemn(),
-        // The page is known, and its reads fail.
-        OpenIndexError::Io(error) if error.kind() == io::ErrorKind::InvalidData => {}
-        OpenIndexError::Io(error) if error.kind() == io::ErrorKind::Interrupted => {
-            return Verdict::Unknown;
-        }
-        _ => {
+    match index.check((fs, &path), goes_on, move || space.can_checkpoint()) {
+        Ok(()) => return true,
+        Err(OpenIndexError::Damaged(why)) => index.condemn(&why),
+        Err(OpenIndexError::Io(error)) if error.kind() == io::ErrorKind::Interrupted => {}
+        Err(error) => {
+            let (index_file, why) = (path.display(), chain(&error));
             tracing::warn!(%index_file, why, "an index could not be checked; this will be retried");
-            return Verdict::Unknown;
         }
     }
-    tracing::error!(%index_file, why, "an index is damaged: check the drive");
-    Verdict::Damaged(match set_aside(fs, &path) {
-        Ok(_) if drive.pool().is_one_of_many() && name == SHARDS => {
-            "its drive index is damaged, and will be rebuilt".to_owned()
-        }
-        Ok(_) => format!("the index {name} is damaged: restart the server, which rebuilds it"),
-        Err(_) => {
-            format!("the index {name} is damaged: stop the server, and run `coffer rebuild-index`")
-        }
-    })
+    note_damage(store);
+    index.mirror().damage().is_some()
 }

@@ -1,5 +1,6 @@
 //! The background jobs: dumps, sweeping of deleted rows, collection of extents that nothing refers
-//! to, the scrub, naming of damaged objects, checks that the drives are still there, and with several
+//! to, compaction of indexes,
+//! the scrub, naming of damaged objects, checks that the drives are still there, and with several
 //! drives the copies of indexes and the mover.
 //!
 //! Every job can be interrupted anywhere and continues after the next start: what remains to be
@@ -9,6 +10,7 @@ mod damaged;
 pub(crate) mod dump;
 pub(crate) mod gc;
 pub(crate) mod index_check;
+mod index_compaction;
 pub(crate) mod keepers;
 mod mover;
 pub(crate) mod orphans;
@@ -35,10 +37,12 @@ pub(crate) fn start(store: &Store, collects: bool) {
     if !store.drives().set().is_read_only() {
         store.local().log.makes_room.store(true, Ordering::Relaxed);
         if collects {
-            runtime.spawn("gc", once_checked(store, gc::run(store.clone())));
+            runtime.spawn("gc", until_closing(store, gc::run(store.clone())));
         }
         runtime.spawn("sweep", until_closing(store, sweep::run(store.clone())));
-        runtime.spawn("dump", once_checked(store, dump::run(store.clone())));
+        runtime.spawn("dump", until_closing(store, dump::run(store.clone())));
+        runtime
+            .spawn("index-compaction", until_closing(store, index_compaction::run(store.clone())));
     }
     runtime.spawn("damaged", until_closing(store, damaged::run(store.clone())));
     let job = store.clone();
@@ -76,7 +80,7 @@ pub(crate) fn start_drive(store: &Store, drive: &Arc<LocalDrive>) {
     }
     pool.grow_in_background();
     let orphans = orphans::run(store.clone(), Arc::clone(drive));
-    runtime.spawn("orphans", own(once_checked(store, orphans)));
+    runtime.spawn("orphans", own(Box::pin(orphans)));
     let (compactor, closing) = (drive.compactor(), store.clone());
     runtime.spawn_writer("compaction", own(Box::pin(compactor.run(move || closing.is_closing()))));
     let checkpoints = Arc::clone(drive.shards()).keep_checkpointed(Arc::clone(runtime));
@@ -94,16 +98,6 @@ pub(crate) async fn spread(store: &Store) -> Result<(), JobError> {
     dump::turn(store).await?;
     mover.turn().await?;
     mover.turn().await
-}
-
-/// For a job that must not act on a rotten row.
-fn once_checked(store: &Store, job: impl Future<Output = ()> + Send + 'static) -> Task {
-    let own = store.clone();
-    until_closing(store, async move {
-        if index_check::passed(&own).await {
-            job.await;
-        }
-    })
 }
 
 pub(crate) fn until_closing(store: &Store, job: impl Future<Output = ()> + Send + 'static) -> Task {

@@ -89,10 +89,10 @@ impl LocalDrive {
 
     /// What an error of the drive index means: one of several drives fails alone.
     pub(crate) fn index_failed(&self, error: &ShardIndexError) -> DriveError {
-        if self.pool.is_one_of_many()
-            && !error.is_full()
-            && !matches!(error, ShardIndexError::Stopped)
-        {
+        if error.is_full() {
+            return DriveError::Full;
+        }
+        if self.pool.is_one_of_many() && !matches!(error, ShardIndexError::Stopped) {
             self.pool.health().fail(chain(error));
         }
         DriveError::Failed(chain(error))

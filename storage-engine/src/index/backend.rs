@@ -4,6 +4,9 @@
 //! Dropping a redb `Database` commits durably, trims the file and writes a new header; once it is
 //! fenced none of this happens, and the file stays as the last checkpoint left it.
 //!
+//! Every read is verified. After the first error nothing more is written: redb ignores the failure
+//! of some writes, and that failure may stand for earlier writes that were gathered and lost.
+//!
 //! With a [`ShadowFile`], everything that redb writes stays in memory: redb has to write even to
 //! open a database, but a check and the reads that continue after a failed write must not change
 //! the file.
@@ -14,6 +17,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use redb::StorageBackend;
 
+use super::mirror::Mirror;
+use super::verifier::Verifier;
 use crate::ports::File;
 use crate::shadow::ShadowFile;
 
@@ -23,18 +28,35 @@ use crate::shadow::ShadowFile;
 pub(super) struct BackendState {
     fenced: AtomicBool,
     error: Mutex<Option<(io::ErrorKind, String)>>,
+    /// Where damage is reported.
+    mirror: Option<Arc<Mirror>>,
 }
 
 impl BackendState {
+    /// The state of a database that serves from this file.
+    pub(super) fn of(mirror: &Arc<Mirror>) -> Self {
+        Self { mirror: Some(Arc::clone(mirror)), ..Self::default() }
+    }
+
+    /// The state of a database that could not be opened for writing.
+    pub(super) fn failed(error: &io::Error) -> Self {
+        Self { error: Mutex::new(Some((error.kind(), error.to_string()))), ..Self::default() }
+    }
+
     /// Ends all access to the file.
     pub(super) fn fence(&self) {
         self.fenced.store(true, Ordering::Release);
     }
 
-    /// The first error of the file system; `None` if it only says that the file is too short.
+    /// The first error of the file system; `None` if it says that the file is too short or damaged.
     pub(super) fn drive_error(&self) -> Option<io::Error> {
         let (kind, text) = self.error().clone()?;
-        (kind != io::ErrorKind::UnexpectedEof).then(|| io::Error::new(kind, text))
+        (!is_damage(kind)).then(|| io::Error::new(kind, text))
+    }
+
+    /// The first error, of any kind. redb reports only that there was one.
+    pub(super) fn first_error(&self) -> Option<io::Error> {
+        self.error().clone().map(|(kind, text)| io::Error::new(kind, text))
     }
 
     fn error(&self) -> MutexGuard<'_, Option<(io::ErrorKind, String)>> {
@@ -47,26 +69,43 @@ impl BackendState {
             return Err(io::Error::other("the index file is fenced"));
         }
         call().inspect_err(|error| {
-            self.error().get_or_insert_with(|| (error.kind(), error.to_string()));
+            let first = self.error().get_or_insert_with(|| (error.kind(), error.to_string())).0;
+            // After a failed write, a page that differs is one that was not written.
+            if let Some(mirror) = self.mirror.as_ref().filter(|_| is_damage(first)) {
+                mirror.report_damage(&error.to_string());
+            }
         })
     }
+
+    fn change(&self, call: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+        self.first_error().map_or_else(|| self.call(call), Err)
+    }
+}
+
+fn is_damage(kind: io::ErrorKind) -> bool {
+    matches!(kind, io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof)
 }
 
 /// The index file.
 #[derive(Debug)]
 pub(super) struct FileBackend {
-    pub(super) file: Arc<dyn File>,
-    pub(super) state: Arc<BackendState>,
+    file: Arc<dyn File>,
+    state: Arc<BackendState>,
+    verifier: Verifier,
 }
 
 impl FileBackend {
+    pub(super) fn new(file: Arc<dyn File>, state: Arc<BackendState>) -> Self {
+        Self { file, state, verifier: Verifier::default() }
+    }
+
     /// A backend over the current contents of the file. It never changes the file.
     pub(super) fn shadow(
         file: Arc<dyn File>,
         name: &str,
         state: Arc<BackendState>,
     ) -> io::Result<Self> {
-        Ok(Self { file: Arc::new(ShadowFile::over(file, name)?), state })
+        Ok(Self::new(Arc::new(ShadowFile::over(file, name)?), state))
     }
 }
 
@@ -76,18 +115,22 @@ impl StorageBackend for FileBackend {
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.state.call(|| self.file.read_exact_at(out, offset))
+        self.state.call(|| {
+            self.file.read_exact_at(out, offset)?;
+            self.verifier.verify(offset, out)
+        })
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.state.call(|| self.file.set_len(len))
+        self.state.change(|| self.file.set_len(len))
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.state.call(|| self.file.sync_data())
+        self.state.change(|| self.file.sync_data())
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.state.call(|| self.file.write_all_at(&mut [IoSlice::new(data)], offset))
+        self.verifier.written(offset, data.len());
+        self.state.change(|| self.file.write_all_at(&mut [IoSlice::new(data)], offset))
     }
 }

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use redb::Database;
 
 use super::Position;
+use super::backend::BackendState;
+use super::compact::JOURNAL_MAX;
 use super::database::{self, Base};
 use super::error::CheckpointError;
 use super::shared::{Frozen, Phase, Shared, Snapshot};
@@ -51,10 +53,16 @@ impl Checkpoint {
         let database = store.database.as_ref();
         let database = database.expect("only closing and failing take the database away");
         self.progress = Progress::Running;
-        let written = self.write(database);
+        let before = Arc::clone(&shared.snapshot().base);
+        let _changing = before.change();
+        let written = self.write(database, &store.state, &before);
         self.progress = Progress::Over;
         match written {
             Ok(base) => {
+                store.journal.take_if(|journal| journal.len() >= JOURNAL_MAX);
+                if let Some(journal) = &mut store.journal {
+                    journal.push(Arc::clone(&self.frozen));
+                }
                 let mut phase = shared.phase();
                 shared.publish(&phase, |now| Snapshot {
                     active: now.active.clone(),
@@ -74,13 +82,20 @@ impl Checkpoint {
         }
     }
 
-    fn write(&self, database: &Database) -> Result<Base, redb::Error> {
+    fn write(
+        &self,
+        database: &Database,
+        state: &BackendState,
+        before: &Base,
+    ) -> Result<Base, redb::Error> {
         let options = &self.shared.options;
-        database::commit(database, |transaction| {
-            database::put_overlay(transaction, options, &self.frozen.overlay)?;
+        let written = database::commit(database, |transaction| {
+            database::put_overlay(transaction, options, &self.frozen.overlay, |_, _| true)?;
             database::put_header(transaction, options, self.frozen.position)
-        })?;
-        Base::read(database, options)
+        });
+        let base = written.and_then(|()| before.next(database));
+        // redb may hide that the drive is full behind a later error, or ignore it.
+        state.first_error().map_or(base, |error| Err(redb::Error::Io(error)))
     }
 }
 

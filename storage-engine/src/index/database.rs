@@ -11,7 +11,7 @@
 //!
 //! A reader refuses a newer version, another name, and a malformed row.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use redb::{
     Database, ReadOnlyTable, ReadableDatabase, TableDefinition, TableError, WriteTransaction,
@@ -22,6 +22,7 @@ use super::error::{IndexError, OpenIndexError};
 use super::open::IndexOptions;
 use super::overlay::Overlay;
 use super::{Position, TableId};
+use crate::sync::lock;
 
 /// The newest version of the format.
 pub(super) const VERSION: u16 = 1;
@@ -38,22 +39,71 @@ pub(super) struct Base {
     /// Empty if the file is damaged.
     tables: Vec<Stored>,
     pub(super) position: Position,
+    /// Held while a failed write may end the reads from this database, until `successor` is set.
+    changing: Mutex<()>,
+    /// The same file, opened again after a failed write.
+    successor: OnceLock<Arc<Self>>,
+    /// Shared by all bases of one database. It is last, so that it outlives the tables.
+    retired: Arc<OnceLock<Retired>>,
+}
+
+/// A database whose file a compaction has replaced. It stays open for the views that still read it.
+pub(super) struct Retired {
+    pub(super) state: Arc<BackendState>,
+    pub(super) _database: Database,
+}
+
+impl Drop for Retired {
+    fn drop(&mut self) {
+        // The database is dropped next, and would commit.
+        self.state.fence();
+    }
 }
 
 impl Base {
+    /// Makes readers whose reads fail wait for a successor, until the result is dropped.
+    pub(super) fn change(&self) -> MutexGuard<'_, ()> {
+        lock(&self.changing)
+    }
+
+    pub(super) fn set_successor(&self, successor: &Arc<Self>) {
+        // A base is replaced only once.
+        let _ = self.successor.set(Arc::clone(successor));
+    }
+
+    /// Where a view at `position` can repeat a read that has failed. The overlays of a view hold all
+    /// changes from its base up to its position, so any base in between gives the same rows.
+    pub(super) fn successor(&self, position: Position) -> Option<&Self> {
+        drop(self.change());
+        self.successor.get().map(Arc::as_ref).filter(|it| it.position.index <= position.index)
+    }
+
+    pub(super) fn keep_open(&self, database: Retired) {
+        // A database is retired only once.
+        let _ = self.retired.set(database);
+    }
+
+    /// Reads the next checkpoint of the same database.
+    pub(super) fn next(&self, database: &Database) -> Result<Self, redb::Error> {
+        Self::read(database, &self.options, Arc::clone(&self.retired))
+    }
+
     pub(super) fn table(&self, table: TableId) -> Result<&Stored, IndexError> {
         self.tables.get(table.at()).ok_or(IndexError::Damaged)
     }
 
     /// In place of one whose rows must not be read any more.
     pub(super) fn damaged(base: &Self) -> Self {
-        Self { options: Arc::clone(&base.options), tables: Vec::new(), position: base.position }
+        let (tables, changing, successor, retired) = Default::default();
+        let (options, position) = (Arc::clone(&base.options), base.position);
+        Self { options, tables, position, changing, successor, retired }
     }
 
     /// Reads the header and opens every table in one read transaction.
     pub(super) fn read(
         database: &Database,
         options: &Arc<IndexOptions>,
+        retired: Arc<OnceLock<Retired>>,
     ) -> Result<Self, redb::Error> {
         let transaction = database.begin_read()?;
         let header = transaction.open_table(HEADER)?;
@@ -66,7 +116,8 @@ impl Base {
             .iter()
             .map(|name| transaction.open_table(definition(name)))
             .collect::<Result<_, _>>()?;
-        Ok(Self { options: Arc::clone(options), tables, position })
+        let (changing, successor) = Default::default();
+        Ok(Self { options: Arc::clone(options), tables, position, changing, successor, retired })
     }
 }
 
@@ -111,14 +162,14 @@ pub(super) fn definition(
 ///
 /// Panics of redb are not caught here: a transaction that was interrupted by a panic must not be
 /// continued.
-pub(super) fn commit(
+pub(super) fn commit<E: From<redb::Error>>(
     database: &Database,
-    fill: impl FnOnce(&WriteTransaction) -> Result<(), redb::Error>,
-) -> Result<(), redb::Error> {
-    let mut transaction = database.begin_write()?;
+    fill: impl FnOnce(&WriteTransaction) -> Result<(), E>,
+) -> Result<(), E> {
+    let mut transaction = database.begin_write().map_err(redb::Error::from)?;
     transaction.set_quick_repair(true);
     fill(&transaction)?;
-    transaction.commit()?;
+    transaction.commit().map_err(redb::Error::from)?;
     Ok(())
 }
 
@@ -144,14 +195,15 @@ pub(super) fn create_tables(
     Ok(())
 }
 
-/// Writes an overlay's rows, in order, table by table.
+/// Writes an overlay's rows in order, in each table for as long as they are `wanted`.
 pub(super) fn put_overlay(
     transaction: &WriteTransaction,
     options: &IndexOptions,
     overlay: &Overlay,
+    wanted: impl Fn(TableId, &[u8]) -> bool,
 ) -> Result<(), redb::Error> {
     for (id, name) in (0..).map(TableId).zip(options.tables) {
-        let mut rows = overlay.rows(id).peekable();
+        let mut rows = overlay.rows(id).take_while(|row| wanted(id, row.key())).peekable();
         if rows.peek().is_none() {
             continue;
         }
@@ -181,7 +233,7 @@ pub(super) fn load(
 ) -> Result<Loaded, OpenIndexError> {
     let base = check_header(&database, options).and_then(|()| {
         complete_tables(&database, options)
-            .and_then(|()| Base::read(&database, options))
+            .and_then(|()| Base::read(&database, options, Arc::default()))
             .map_err(|error| refusal(&error, state))
     });
     match base {
@@ -201,7 +253,9 @@ pub(super) fn load(
 pub(super) fn refusal(error: &redb::Error, state: &BackendState) -> OpenIndexError {
     match state.drive_error() {
         Some(error) => OpenIndexError::Io(error),
-        None => OpenIndexError::Damaged(error.to_string()),
+        None => OpenIndexError::Damaged(
+            state.first_error().map_or_else(|| error.to_string(), |first| first.to_string()),
+        ),
     }
 }
 

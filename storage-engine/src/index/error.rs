@@ -3,6 +3,10 @@
 use std::io;
 
 use crate::format::dump::DumpError;
+pub(super) use crate::ports::is_full;
+
+/// Part of every message about damage in an open index.
+const DAMAGED: &str = "the index is damaged";
 
 /// Why an index could not be read.
 #[derive(Debug, thiserror::Error)]
@@ -11,8 +15,8 @@ pub enum IndexError {
     /// read until the index is opened again.
     #[error("the index database could not be read")]
     Read(#[source] redb::Error),
-    /// A check has found damage in it.
-    #[error("the index is damaged: restart the server, which rebuilds it")]
+    /// A read or a check has found damage in it.
+    #[error("{DAMAGED}: restart the server, which rebuilds it")]
     Damaged,
     /// The index was closed while a view of it was still in use.
     #[error("the index is closed")]
@@ -108,6 +112,31 @@ pub enum OpenIndexError {
     Io(#[source] io::Error),
 }
 
+/// Why an index was not compacted. It is unchanged.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CompactError {
+    /// The caller stopped it, a checkpoint failed or outran it, or a copy came or went.
+    #[error("the compaction was interrupted")]
+    Interrupted,
+    /// The index could not be read.
+    #[error("the index to be compacted could not be read")]
+    Read(#[from] IndexError),
+    /// The new file could not be written.
+    #[error("the compacted index could not be written")]
+    Write(#[from] redb::Error),
+}
+
+impl CompactError {
+    /// Whether nothing is wrong with the drive or the index.
+    pub(crate) fn is_transient(&self) -> bool {
+        match self {
+            Self::Interrupted | Self::Read(IndexError::Closed) => true,
+            Self::Write(redb::Error::Io(error)) => is_full(error),
+            Self::Read(_) | Self::Write(_) => false,
+        }
+    }
+}
+
 /// Why a dump was not taken. Older dumps are still there.
 #[derive(Debug, thiserror::Error)]
 pub enum TakeDumpError {
@@ -149,7 +178,12 @@ pub enum RestoreError {
     Open(#[from] OpenIndexError),
 }
 
-/// Whether a write failed only because the drive is full or the user's quota is used up.
-pub(super) fn is_full(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+/// The error of a read whose page does not match its checksum.
+pub(super) fn damaged_page(page: u64) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("page {page} of {DAMAGED}"))
+}
+
+/// Whether an error with its causes, as text, says that an open index was found damaged.
+pub(crate) fn reports_damage(message: &str) -> bool {
+    message.contains(DAMAGED)
 }

@@ -7,6 +7,32 @@ use std::sync::Arc;
 
 use crate::ports::{File, FileSystem, OpenMode};
 
+/// Where a copy of an index is.
+#[derive(Clone, Debug)]
+pub(super) struct Place {
+    pub(super) file_system: Arc<dyn FileSystem>,
+    pub(super) path: PathBuf,
+}
+
+impl Place {
+    pub(super) fn new(file_system: &Arc<dyn FileSystem>, path: &Path) -> Self {
+        Self { file_system: Arc::clone(file_system), path: path.to_owned() }
+    }
+
+    /// The file that a compaction writes.
+    pub(super) fn replacement(&self) -> PathBuf {
+        with_suffix(&self.path, ".new.tmp")
+    }
+
+    /// Removes what a compaction has left. That only takes space, so errors are ignored.
+    pub(super) fn remove_replacement(&self) {
+        let path = self.replacement();
+        if self.file_system.exists(&path).unwrap_or(false) {
+            let _ = self.file_system.remove_file(&path);
+        }
+    }
+}
+
 /// Creates a new file. Replaces an unfinished one that was left under that name.
 pub(super) fn replace(file_system: &Arc<dyn FileSystem>, path: &Path) -> io::Result<Arc<dyn File>> {
     if file_system.exists(path)? {

@@ -42,7 +42,8 @@ impl Index {
         goes_on: GoesOn,
         has_room: GoesOn,
     ) -> io::Result<Image> {
-        let (mirror, _no_checkpoint) = (Arc::clone(self.mirror()), self.shared().store());
+        let _no_checkpoint = self.shared().store();
+        let mirror = self.mirror();
         if matches!(*self.shared().phase(), Phase::Failed | Phase::Closed) {
             return Err(io::Error::other("its last checkpoint has failed"));
         }
@@ -52,15 +53,16 @@ impl Index {
         Ok(Image { mirror, saved, goes_on })
     }
 
-    /// Lets all further reads and checkpoints fail: it is damaged, and nobody knows in which rows.
-    pub(crate) fn condemn(&self) {
+    /// Sets it aside after a check has found damage, and lets all further reads and checkpoints fail.
+    pub(crate) fn condemn(&self, why: &str) {
         let shared = self.shared();
         let mut store = shared.store();
+        self.mirror().report_damage(why);
         store.state.fence();
         store.database = None;
         let mut phase = shared.phase();
         *phase = Phase::Closed;
-        shared.publish(&phase, |now| Snapshot::over(Base::damaged(&now.base), now));
+        shared.publish(&phase, |now| Snapshot::over(Arc::new(Base::damaged(&now.base)), now));
     }
 }
 

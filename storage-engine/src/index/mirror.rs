@@ -5,14 +5,18 @@
 //! that fails, or gives a damaged page, is left behind, as if its drive had lost power. The last one
 //! is never left.
 
+mod replacement;
+
 use std::io::{self, IoSlice};
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, Weak};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, Weak};
 
 use arc_swap::ArcSwap;
 
-use super::files::{replace, sync_parent, with_suffix};
+use super::error::is_full;
+use super::files::{Place, replace, sync_parent, with_suffix};
+use super::open::set_aside;
 use super::pages::Pages;
 use super::saved::SavedPages;
 use crate::format::roster::Slot;
@@ -20,12 +24,15 @@ use crate::planted::{Planted, PlantedBug};
 use crate::ports::{File, FileSystem};
 use crate::sync::lock;
 
+pub(super) use replacement::Replacement;
+
 /// Bytes that are copied while writes wait.
 const CHUNK: usize = 64 << 10;
 
 #[derive(Clone, Debug)]
 struct Copy {
     file: Arc<dyn File>,
+    place: Place,
     /// `None` if its drive has failed, and it is kept only because it is the last one.
     slot: Option<Slot>,
     /// One that is still being made gets all writes, but is not read.
@@ -40,15 +47,23 @@ pub(crate) struct Mirror {
     writing: Mutex<Weak<SavedPages>>,
     errors: Mutex<Vec<(Slot, io::Error)>>,
     pages: Pages,
-    /// The length of the file when a page that redb needs was damaged in every copy; else 0.
-    damaged_len: AtomicU64,
+    /// Off while the index is being opened: the caller handles damage that is found then.
+    reports_damage: AtomicBool,
+    /// What the operator has to do, once a page that redb needs was damaged in every copy.
+    damage: OnceLock<&'static str>,
+    /// The files that a compaction has put in place of these.
+    successor: OnceLock<Arc<Self>>,
 }
 
 impl Mirror {
-    pub(super) fn of(file: Arc<dyn File>) -> Arc<Self> {
-        let copies = ArcSwap::from_pointee(vec![Copy { file, slot: Some(0), is_whole: true }]);
-        let (writing, errors, pages, damaged_len) = Default::default();
-        Arc::new(Self { copies, writing, errors, pages, damaged_len })
+    pub(super) fn of(file: Arc<dyn File>, place: Place) -> Arc<Self> {
+        Self::with(vec![Copy { file, place, slot: Some(0), is_whole: true }])
+    }
+
+    fn with(copies: Vec<Copy>) -> Arc<Self> {
+        let copies = ArcSwap::from_pointee(copies);
+        let (writing, errors, pages, reports_damage, damage, successor) = Default::default();
+        Arc::new(Self { copies, writing, errors, pages, reports_damage, damage, successor })
     }
 
     /// Says on which drive the file is that was opened.
@@ -63,7 +78,41 @@ impl Mirror {
 
     /// The length of the file, if a read has found it damaged in every copy.
     pub(crate) fn damaged_len(&self) -> Option<u64> {
-        Some(self.damaged_len.load(Ordering::Relaxed)).filter(|len| *len > 0)
+        self.damage().map(|_| self.len().unwrap_or(u64::MAX))
+    }
+
+    /// What the operator has to do, if the index was found damaged in every copy.
+    pub(crate) fn damage(&self) -> Option<&'static str> {
+        self.damage.get().copied()
+    }
+
+    pub(super) fn report_damage_from_now(&self) {
+        self.reports_damage.store(true, Ordering::Release);
+    }
+
+    /// Sets all copies aside, so that the next start rebuilds the index, however this process ends.
+    pub(super) fn report_damage(&self, why: &str) {
+        if !self.reports_damage.load(Ordering::Acquire) || self.successor.get().is_some() {
+            return;
+        }
+        self.damage.get_or_init(|| {
+            let mut remedy = "restart the server, which rebuilds it";
+            for Copy { place, .. } in self.copies.load().iter().filter(|copy| copy.is_whole) {
+                let index_file = place.path.display();
+                tracing::error!(%index_file, why, "an index is damaged: check the drive");
+                if set_aside(&place.file_system, &place.path).is_err() {
+                    remedy = "stop the server, and run `coffer rebuild-index`";
+                }
+            }
+            remedy
+        });
+    }
+
+    fn has(&self, copy: &Copy) -> bool {
+        self.copies
+            .load()
+            .iter()
+            .any(|it| Arc::ptr_eq(&it.file, &copy.file) && it.slot == copy.slot)
     }
 
     pub(crate) fn has_errors(&self) -> bool {
@@ -78,6 +127,9 @@ impl Mirror {
     /// Leaves the copy on a drive behind.
     pub(crate) fn leave(&self, slot: Slot) {
         self.leave_where(|copy| copy.slot == Some(slot));
+        if let Some(successor) = self.successor.get() {
+            successor.leave(slot);
+        }
     }
 
     fn leave_where(&self, goes: impl Fn(&Copy) -> bool) {
@@ -107,10 +159,13 @@ impl Mirror {
         planted: Planted,
         goes_on: impl Fn() -> bool,
     ) -> io::Result<()> {
-        let unfinished = with_suffix(path, ".tmp");
-        let new = Copy { file: replace(fs, &unfinished)?, slot: Some(slot), is_whole: false };
+        let (unfinished, place) = (with_suffix(path, ".tmp"), Place::new(fs, path));
+        place.remove_replacement();
+        let new =
+            Copy { file: replace(fs, &unfinished)?, place, slot: Some(slot), is_whole: false };
         let is_new = |copy: &Copy| Arc::ptr_eq(&copy.file, &new.file);
-        let goes_on = || goes_on() && self.copies.load().iter().any(is_new);
+        let is_current = || self.successor.get().is_none() && self.damage().is_none();
+        let goes_on = || goes_on() && is_current() && self.copies.load().iter().any(is_new);
         self.edit(|copies| copies.push(new.clone()));
         let made = self.fill(&*new.file, planted, &goes_on).and_then(|is_filled| {
             new.file.sync_data()?;
@@ -129,6 +184,10 @@ impl Mirror {
             self.leave_where(is_new);
             // It only takes space; the next attempt replaces it.
             let _ = fs.remove_file(&unfinished);
+            // An outdated copy may take the space that the new one needs.
+            if made.as_ref().is_err_and(is_full) && self.slots().iter().any(|it| *it != slot) {
+                let _ = fs.remove_file(path);
+            }
         }
         made.map(drop)
     }
@@ -252,7 +311,7 @@ impl File for Mirror {
         let _changing = self.change(offset, len);
         let written = self.all(|file| file.write_all_at(&mut slices.to_vec(), offset));
         self.pages.forget(offset, len);
-        written.and_then(|()| slices.first().map_or(Ok(()), |it| self.pages.verify(offset, it)))
+        written.inspect(|()| slices.iter().take(1).for_each(|it| self.pages.note(offset, it)))
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
@@ -262,8 +321,7 @@ impl File for Mirror {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        // Nobody knows what a failed flush has written.
-        self.all(|file| file.sync_data()).inspect_err(|_| self.pages.forget(0, u64::MAX))
+        self.all(|file| file.sync_data())
     }
 
     fn drop_cache(&self) -> io::Result<()> {
@@ -271,11 +329,7 @@ impl File for Mirror {
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        self.any(|file| self.read(file, buffer, offset)).inspect_err(|error| {
-            if error.kind() == io::ErrorKind::InvalidData {
-                self.damaged_len.store(self.len().unwrap_or(u64::MAX), Ordering::Relaxed);
-            }
-        })
+        self.any(|file| self.read(file, buffer, offset))
     }
 
     fn try_read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<usize> {

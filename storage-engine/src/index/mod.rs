@@ -22,10 +22,13 @@
 //! - A position counts as durable only after a successful flush; the log after it must be kept.
 //! - Every write transaction of redb is durable and saves the allocator state (`quick_repair`), so
 //!   opening after a crash never walks the file. One function, `database::commit`, begins them.
+//! - redb sees no page that was not verified ([`verifier`], [`pages`]). An index in which a read
+//!   finds damage is set aside, so that the next start rebuilds it.
 //! - Nothing here reads a clock, draws a random number or starts a thread.
 
 mod backend;
 mod checkpoint;
+mod compact;
 mod database;
 pub mod dump;
 mod error;
@@ -39,6 +42,8 @@ mod range;
 mod recover;
 mod saved;
 mod shared;
+mod tree;
+mod verifier;
 mod view;
 mod writer;
 
@@ -50,6 +55,7 @@ pub use checkpoint::Checkpoint;
 pub use error::{
     CheckpointError, IndexError, OpenIndexError, RestoreError, ResumeError, TakeDumpError,
 };
+pub(crate) use error::{CompactError, reports_damage};
 pub use files::make_room;
 pub use open::{IndexOptions, check, position, put_back, set_aside};
 pub use range::{Key, Range, Value};

@@ -15,8 +15,8 @@ use redb::{Builder, Database, DatabaseError, StorageBackend, WriteTransaction};
 use super::Position;
 use super::backend::{BackendState, FileBackend};
 use super::database::{self, Base, Loaded};
-use super::error::OpenIndexError;
-use super::files::{replace, sync_parent, with_suffix};
+use super::error::{OpenIndexError, is_full};
+use super::files::{Place, replace, sync_parent, with_suffix};
 use super::mirror::Mirror;
 use super::shared::{Index, Opened, Shared};
 use super::writer::IndexWriter;
@@ -60,7 +60,7 @@ impl Index {
         options: &IndexOptions,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
         let file = existing(file_system, path)?;
-        open_file(Mirror::of(file), &Arc::new(options.clone())).map(Shared::start)
+        open_even_if_full(file, options).map(Shared::start)
     }
 
     /// Like [`Self::open`], but runs [`check`] first if the file is no longer than `check_max`.
@@ -70,30 +70,31 @@ impl Index {
         options: &IndexOptions,
         check_max: u64,
     ) -> Result<(Self, IndexWriter), OpenIndexError> {
-        let file = Mirror::of(existing(file_system, path)?);
+        Place::new(file_system, path).remove_replacement();
+        let file = existing(file_system, path)?;
         let is_unchecked = file.len().map_err(OpenIndexError::Io)? > check_max;
         if !is_unchecked {
             // Through the mirror, which thereby knows all pages.
             check_file(Arc::clone(&file) as _, options)?;
         }
-        let opened = open_file(file, &Arc::new(options.clone()))?;
+        let opened = open_even_if_full(file, options)?;
         Ok(Shared::start(Opened { is_unchecked, ..opened }))
     }
 }
 
-fn existing(
-    file_system: &Arc<dyn FileSystem>,
-    path: &Path,
-) -> Result<Arc<dyn File>, OpenIndexError> {
+fn existing(file_system: &Arc<dyn FileSystem>, path: &Path) -> Result<Arc<Mirror>, OpenIndexError> {
     if !file_system.exists(path).map_err(OpenIndexError::Io)? {
         return Err(OpenIndexError::Absent);
     }
-    file_system.open(path, OpenMode::ReadWrite).map_err(OpenIndexError::Io)
+    let file = file_system.open(path, OpenMode::ReadWrite).map_err(OpenIndexError::Io)?;
+    Ok(Mirror::of(file, Place::new(file_system, path)))
 }
 
 /// Makes sure that later reads come from the drive, not from the page cache. Refuses an empty file.
-fn settle(file: &Arc<dyn File>) -> Result<(), OpenIndexError> {
-    let settled = file.sync_data().and_then(|()| file.drop_cache());
+fn settle(file: &dyn File) -> Result<(), OpenIndexError> {
+    // What a full drive cannot flush belongs to a checkpoint that never became durable.
+    let synced = file.sync_data().or_else(|it| if is_full(&it) { Ok(()) } else { Err(it) });
+    let settled = synced.and_then(|()| file.drop_cache());
     if settled.and_then(|()| file.is_empty()).map_err(OpenIndexError::Io)? {
         // redb would create a new database in it.
         return Err(OpenIndexError::Damaged("it is empty".to_owned()));
@@ -106,11 +107,28 @@ pub(super) fn open_file(
     file: Arc<Mirror>,
     options: &Arc<IndexOptions>,
 ) -> Result<Opened, OpenIndexError> {
-    settle(&(Arc::clone(&file) as _))?;
-    let state = Arc::new(BackendState::default());
-    let backend = FileBackend { file: Arc::clone(&file) as _, state: Arc::clone(&state) };
+    settle(&*file)?;
+    let state = Arc::new(BackendState::of(&file));
+    let backend = FileBackend::new(Arc::clone(&file) as _, Arc::clone(&state));
     let (loaded, repaired) = open_database(backend, &state, options)?;
-    Ok(Opened { file, state, loaded, repaired, is_unchecked: false })
+    Ok(Opened { file, state, loaded, repaired, is_unchecked: false, is_full: false })
+}
+
+/// redb writes its header when it opens a file, which needs space on copy-on-write storage. Without
+/// that space the index starts as after a checkpoint that found the drive full.
+fn open_even_if_full(file: Arc<Mirror>, options: &IndexOptions) -> Result<Opened, OpenIndexError> {
+    let options = Arc::new(options.clone());
+    match open_file(Arc::clone(&file), &options) {
+        Err(OpenIndexError::Io(error)) if is_full(&error) => Ok(Opened {
+            state: Arc::new(BackendState::failed(&error)),
+            loaded: open_shadow(&file, &options)?,
+            file,
+            repaired: false,
+            is_unchecked: false,
+            is_full: true,
+        }),
+        opened => opened,
+    }
 }
 
 /// Opens the database of a backend and says whether redb had to walk the whole file.
@@ -134,13 +152,16 @@ fn guarded<T>(
 ) -> Result<T, OpenIndexError> {
     catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|panic| {
         state.fence();
+        if let Some(error) = state.drive_error() {
+            return Err(OpenIndexError::Io(error));
+        }
         let text = panic.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
         Err(OpenIndexError::Damaged(text.unwrap_or("reading it panicked").to_owned()))
     })
 }
 
-fn start_database(
+pub(super) fn start_database(
     backend: impl StorageBackend,
     cache_bytes: usize,
 ) -> Result<(Database, bool), DatabaseError> {
@@ -155,17 +176,17 @@ fn start_database(
 
 /// Opens what a file holds now, without ever writing to it.
 pub(super) fn open_shadow(
-    file: &Arc<dyn File>,
+    file: &Arc<Mirror>,
     options: &Arc<IndexOptions>,
 ) -> Result<Loaded, OpenIndexError> {
-    let state = Arc::new(BackendState::default());
-    let backend = FileBackend::shadow(Arc::clone(file), &options.name, Arc::clone(&state))
+    let state = Arc::new(BackendState::of(file));
+    let backend = FileBackend::shadow(Arc::clone(file) as _, &options.name, Arc::clone(&state))
         .map_err(OpenIndexError::Io)?;
     open_database(backend, &state, options).map(|(loaded, _)| loaded)
 }
 
-/// Reads a whole index file and verifies the checksum of every page, without writing to it. redb
-/// itself verifies nothing when it reads, so this is what finds rot in an index. Returns the
+/// Reads a whole index file and verifies the checksum of every page, without writing to it. This
+/// finds rot in pages that no request reads. Returns the
 /// position of the last checkpoint. The index must not be open.
 pub fn check(
     file_system: &Arc<dyn FileSystem>,
@@ -179,7 +200,7 @@ pub(super) fn check_file(
     file: Arc<dyn File>,
     options: &IndexOptions,
 ) -> Result<Position, OpenIndexError> {
-    settle(&file)?;
+    settle(&*file)?;
     let state = Arc::new(BackendState::default());
     let backend =
         FileBackend::shadow(file, &options.name, Arc::clone(&state)).map_err(OpenIndexError::Io)?;
@@ -204,17 +225,20 @@ pub(super) fn build(
     fill: impl FnOnce(&WriteTransaction) -> Result<(), redb::Error>,
 ) -> Result<(Index, IndexWriter), OpenIndexError> {
     let unfinished = with_suffix(path, ".tmp");
-    let created = Mirror::of(replace(file_system, &unfinished).map_err(OpenIndexError::Io)?);
-    let state = Arc::new(BackendState::default());
-    let backend = FileBackend { file: Arc::clone(&created) as _, state: Arc::clone(&state) };
+    let created = replace(file_system, &unfinished).map_err(OpenIndexError::Io)?;
+    let created = Mirror::of(created, Place::new(file_system, path));
+    let state = Arc::new(BackendState::of(&created));
+    let backend = FileBackend::new(Arc::clone(&created) as _, Arc::clone(&state));
     let refused = |error: redb::Error| {
         state.fence();
+        // On a full drive it would take the last free space.
+        let _ = file_system.remove_file(&unfinished);
         database::refusal(&error, &state)
     };
     let (database, _) =
         start_database(backend, options.cache_bytes).map_err(|error| refused(error.into()))?;
     let base = database::commit(&database, fill)
-        .and_then(|()| Base::read(&database, &Arc::new(options.clone())))
+        .and_then(|()| Base::read(&database, &Arc::new(options.clone()), Arc::default()))
         .map_err(refused)?;
     let name = || {
         file_system.rename(&unfinished, path)?;
@@ -225,14 +249,24 @@ pub(super) fn build(
         OpenIndexError::Io(error)
     })?;
     let loaded = Loaded { database, base };
-    Ok(Shared::start(Opened { file: created, state, loaded, repaired: false, is_unchecked: false }))
+    Ok(Shared::start(Opened {
+        file: created,
+        state,
+        loaded,
+        repaired: false,
+        is_unchecked: false,
+        is_full: false,
+    }))
 }
 
 /// Gives a damaged index file another name, `<name>.damaged`, so that a new one can be built and
 /// the old one can be examined. This replaces a file that was set aside earlier.
 pub fn set_aside(file_system: &Arc<dyn FileSystem>, path: &Path) -> io::Result<PathBuf> {
     let aside = with_suffix(path, ".damaged");
-    file_system.rename(path, &aside)?;
+    // A read that found the damage may have done it already.
+    if file_system.exists(path)? || !file_system.exists(&aside)? {
+        file_system.rename(path, &aside)?;
+    }
     sync_parent(file_system, path)?;
     Ok(aside)
 }
@@ -245,7 +279,7 @@ pub fn position(
     options: &IndexOptions,
 ) -> Result<Position, OpenIndexError> {
     let file = existing(file_system, path)?;
-    settle(&file)?;
+    settle(&*file)?;
     Ok(open_shadow(&file, &Arc::new(options.clone()))?.base.position)
 }
 

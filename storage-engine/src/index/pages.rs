@@ -1,13 +1,17 @@
 //! The checksums of an index file's pages, in memory: 1 MB for each GB.
 //!
-//! redb verifies nothing when it reads, so a flipped bit would become a wrong row, and reach dumps
-//! and backups. A page is known from when it is first written or read. What has rotted before that
-//! is found only by a check of the whole file.
+//! A page is known from when it is first written or read. That protects the pages written since the
+//! index was opened, and tells which of several copies has rotted. Older damage is found by
+//! [`super::verifier`].
+//!
+//! After a failed write or flush, the checksums of the pages that were lost are wrong. No checkpoint
+//! refers to those pages, so redb writes them again before it reads them.
 
 use std::io;
 use std::num::NonZeroU32;
 use std::sync::Mutex;
 
+use super::error::damaged_page;
 use crate::format::crc64;
 use crate::limits::PAGE_LEN;
 use crate::sync::lock;
@@ -19,16 +23,18 @@ impl Pages {
     /// Fails if a page is not as it is known. Notes those that are not known.
     pub(super) fn verify(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         for (page, checksum) in checksums(offset, bytes) {
-            let mut known = lock(&self.0);
-            if known.len() <= page {
-                known.resize(page + 1, None);
-            }
-            if *known[page].get_or_insert(checksum) != checksum {
-                let why = format!("page {page} of the index is damaged: see `coffer status`");
-                return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+            if *entry(&mut lock(&self.0), page).get_or_insert(checksum) != checksum {
+                return Err(damaged_page(page as u64));
             }
         }
         Ok(())
+    }
+
+    /// Notes pages that were written.
+    pub(super) fn note(&self, offset: u64, bytes: &[u8]) {
+        for (page, checksum) in checksums(offset, bytes) {
+            *entry(&mut lock(&self.0), page) = Some(checksum);
+        }
     }
 
     /// Forgets every page that has a byte of this range.
@@ -37,6 +43,13 @@ impl Pages {
         let end = page(end.saturating_add(PAGE_LEN as u64 - 1)).min(known.len());
         known[page(offset).min(end)..end].fill(None);
     }
+}
+
+fn entry(known: &mut Vec<Option<NonZeroU32>>, page: usize) -> &mut Option<NonZeroU32> {
+    if known.len() <= page {
+        known.resize(page + 1, None);
+    }
+    &mut known[page]
 }
 
 fn page(offset: u64) -> usize {

@@ -6,11 +6,11 @@ use std::ops::{Bound, Deref};
 
 use redb::AccessGuard;
 
-use super::TableId;
 use super::database::Base;
 use super::error::IndexError;
 use super::overlay::{Overlay, Row, Rows};
 use super::shared::Snapshot;
+use super::{Position, TableId};
 
 type Guard = AccessGuard<'static, &'static [u8]>;
 type StoredRange = redb::Range<'static, &'static [u8], &'static [u8]>;
@@ -56,7 +56,8 @@ impl fmt::Debug for Value<'_> {
 pub(super) struct Sources<'a> {
     pub(super) active: &'a Overlay,
     pub(super) frozen: Option<&'a Overlay>,
-    pub(super) base: &'a Base,
+    base: &'a Base,
+    position: Position,
 }
 
 impl<'a> Sources<'a> {
@@ -65,17 +66,38 @@ impl<'a> Sources<'a> {
             active: &snapshot.active,
             frozen: snapshot.frozen.as_ref().map(|frozen| &frozen.overlay),
             base: &snapshot.base,
+            position: snapshot.position,
         }
     }
 
-    pub(super) fn get(self, table: TableId, key: &[u8]) -> Result<Option<Value<'a>>, IndexError> {
+    /// The same layers, with another active overlay.
+    pub(super) fn below(self, active: &'a Overlay) -> Self {
+        Self { active, ..self }
+    }
+
+    /// After a read has failed: moves on to the database that has replaced this one, if a checkpoint
+    /// found the drive full meanwhile. Otherwise returns the error.
+    fn recover(&mut self, error: impl Into<redb::Error>) -> Result<(), IndexError> {
+        self.base = self.base.successor(self.position).ok_or_else(|| IndexError::read(error))?;
+        Ok(())
+    }
+
+    pub(super) fn get(
+        mut self,
+        table: TableId,
+        key: &[u8],
+    ) -> Result<Option<Value<'a>>, IndexError> {
         let layered = self.active.get(table, key);
         let layered = layered.or_else(|| self.frozen.and_then(|frozen| frozen.get(table, key)));
         if let Some(row) = layered {
             return Ok(row.value().map(|bytes| Value(Bytes::Overlay(bytes))));
         }
-        let stored = self.base.table(table)?.get(key).map_err(IndexError::read)?;
-        Ok(stored.map(|guard| Value(Bytes::Stored(guard))))
+        loop {
+            match self.base.table(table)?.get(key) {
+                Ok(stored) => return Ok(stored.map(|guard| Value(Bytes::Stored(guard)))),
+                Err(error) => self.recover(error)?,
+            }
+        }
     }
 
     pub(super) fn range(self, table: TableId, from: Bound<&[u8]>, to: Bound<&[u8]>) -> Range<'a> {
@@ -86,6 +108,7 @@ impl<'a> Sources<'a> {
             active: Layer::default(),
             frozen: Layer::default(),
             stored: None,
+            unread: Bound::Unbounded,
             ahead: None,
             error: None,
         };
@@ -134,6 +157,8 @@ pub struct Range<'a> {
     frozen: Layer<'a>,
     /// The rows of the database that were not read yet; `None` after the last one.
     stored: Option<StoredRange>,
+    /// Where those rows begin, in case the database is replaced.
+    unread: Bound<Vec<u8>>,
     /// The next row of the database, if it was read ahead.
     ahead: Option<(Guard, Guard)>,
     error: Option<IndexError>,
@@ -175,11 +200,22 @@ impl<'a> Range<'a> {
     }
 
     fn start_stored(&mut self, from: Bound<&[u8]>) {
-        let to = self.to.as_ref().map(Vec::as_slice);
-        let table = self.sources.base.table(self.table);
-        match table.and_then(|it| it.range::<&[u8]>((from, to)).map_err(IndexError::read)) {
-            Ok(range) => (self.stored, self.ahead) = (Some(range), None),
-            Err(error) => self.fail(error),
+        (self.unread, self.ahead) = (from.map(<[u8]>::to_vec), None);
+        if let Err(error) = self.open_stored() {
+            self.fail(error);
+        }
+    }
+
+    fn open_stored(&mut self) -> Result<(), IndexError> {
+        let bounds = (self.unread.as_ref().map(Vec::as_slice), self.to.as_ref().map(Vec::as_slice));
+        loop {
+            match self.sources.base.table(self.table)?.range::<&[u8]>(bounds) {
+                Ok(range) => {
+                    self.stored = Some(range);
+                    return Ok(());
+                }
+                Err(error) => self.sources.recover(error)?,
+            }
         }
     }
 
@@ -198,14 +234,24 @@ impl<'a> Range<'a> {
         if let Some(row) = self.ahead.take() {
             return Ok(Some(row));
         }
-        let Some(rows) = &mut self.stored else {
-            return Ok(None);
-        };
-        let row = rows.next().transpose().map_err(IndexError::read)?;
-        if row.is_none() {
-            self.stored = None;
+        while let Some(rows) = &mut self.stored {
+            match rows.next() {
+                None => self.stored = None,
+                Some(Ok(row)) => {
+                    if let Bound::Excluded(key) = &mut self.unread {
+                        row.0.value().clone_into(key);
+                    } else {
+                        self.unread = Bound::Excluded(row.0.value().to_vec());
+                    }
+                    return Ok(Some(row));
+                }
+                Some(Err(error)) => {
+                    self.sources.recover(error)?;
+                    self.open_stored()?;
+                }
+            }
         }
-        Ok(row)
+        Ok(None)
     }
 
     fn look_ahead(&mut self) -> Result<(), IndexError> {

@@ -15,13 +15,13 @@ impl Shared {
     /// overlay stays on top. The position that is known to be durable does not change.
     pub(super) fn read_on(&self, store: &mut Store) {
         store.state.fence();
-        store.database = None;
-        if let Ok(Loaded { database, base }) =
-            open_shadow(&(Arc::clone(&self.file) as _), &self.options)
-        {
+        (store.database, store.journal) = (None, None);
+        let file = self.file.load_full();
+        if let Ok(Loaded { database, base }) = open_shadow(&file, &self.options) {
             store.database = Some(database);
-            let order = self.phase();
-            self.publish(&order, |now| Snapshot::over(base, now));
+            let base = Arc::new(base);
+            self.snapshot().base.set_successor(&base);
+            self.publish(&self.phase(), |now| Snapshot::over(base, now));
         }
     }
 }
@@ -43,13 +43,16 @@ impl Index {
             Some(error) if is_full(&error) => {}
             error => return Err(ResumeError::Failed(error)),
         }
+        let before = Arc::clone(&shared.snapshot().base);
+        let _changing = before.change();
         store.database = None;
-        match open_file(Arc::clone(&shared.file), &shared.options) {
+        match open_file(shared.file.load_full(), &shared.options) {
             Ok(Opened { state, loaded, .. }) => {
                 let Loaded { database, base } = loaded;
                 (store.database, store.state) = (Some(database), state);
                 let mut phase = shared.phase();
-                let durable = base.position;
+                let (durable, base) = (base.position, Arc::new(base));
+                before.set_successor(&base);
                 shared.publish(&phase, |now| Snapshot { durable, ..Snapshot::over(base, now) });
                 *phase = Phase::Idle;
                 Ok(())

@@ -84,10 +84,10 @@ pub(super) struct Snapshot {
 
 impl Snapshot {
     /// The same snapshot with another base.
-    pub(super) fn over(base: Base, now: &Self) -> Self {
+    pub(super) fn over(base: Arc<Base>, now: &Self) -> Self {
         let Self { position, durable, .. } = *now;
         let (active, frozen) = (now.active.clone(), now.frozen.clone());
-        Self { active, frozen, base: Arc::new(base), position, durable }
+        Self { active, frozen, base, position, durable }
     }
 }
 
@@ -114,6 +114,9 @@ pub(super) struct Opened {
     pub(super) loaded: Loaded,
     pub(super) repaired: bool,
     pub(super) is_unchecked: bool,
+    /// The drive is so full that the database could only be opened for reading. `state` has that
+    /// error, as after a checkpoint that failed.
+    pub(super) is_full: bool,
 }
 
 /// The database, and the fence around its file.
@@ -123,9 +126,11 @@ pub(super) struct Store {
     /// The state of the backend that writes to the file. After a failure it is kept, although
     /// another backend serves the reads.
     pub(super) state: Arc<BackendState>,
+    /// While a compaction runs: the checkpoints that it has not seen yet.
+    pub(super) journal: Option<Vec<Arc<Frozen>>>,
 }
 
-/// Locks: `store` before `phase`; `phase` also orders the publishing of snapshots and is held only
+/// Locks: `store`, then [`Base::change`], then `phase`; `phase` also orders the publishing of snapshots and is held only
 /// briefly. Readers take neither.
 pub(super) struct Shared {
     pub(super) options: Arc<IndexOptions>,
@@ -133,14 +138,15 @@ pub(super) struct Shared {
     phase: Mutex<Phase>,
     /// Held while a checkpoint writes.
     store: Mutex<Store>,
-    pub(super) file: Arc<Mirror>,
+    pub(super) file: ArcSwap<Mirror>,
     repaired: bool,
     is_unchecked: bool,
 }
 
 impl Shared {
     pub(super) fn start(opened: Opened) -> (Index, IndexWriter) {
-        let Opened { file, state, loaded, repaired, is_unchecked } = opened;
+        let Opened { file, state, loaded, repaired, is_unchecked, is_full } = opened;
+        file.report_damage_from_now();
         let Loaded { database, base } = loaded;
         let (options, position) = (Arc::clone(&base.options), base.position);
         let active = Overlay::new(options.tables.len());
@@ -150,9 +156,9 @@ impl Shared {
         let shared = Arc::new(Self {
             options,
             current: ArcSwap::from_pointee(snapshot),
-            phase: Mutex::new(Phase::Idle),
-            store: Mutex::new(Store { database, state }),
-            file,
+            phase: Mutex::new(if is_full { Phase::Failed } else { Phase::Idle }),
+            store: Mutex::new(Store { database, state, journal: None }),
+            file: ArcSwap::new(file),
             repaired,
             is_unchecked,
         });
@@ -211,9 +217,9 @@ impl Index {
         IndexView::new(self.shared.snapshot())
     }
 
-    /// The copies of its file.
-    pub(crate) fn mirror(&self) -> &Arc<Mirror> {
-        &self.shared.file
+    /// The copies of its file, until a compaction replaces them.
+    pub(crate) fn mirror(&self) -> Arc<Mirror> {
+        self.shared.file.load_full()
     }
 
     /// Whether its file was too long to be checked when it was opened.
@@ -243,7 +249,7 @@ impl Index {
     /// Length of its file. redb extends the file before it writes to the new part, so the file may
     /// take less space on the drive than this.
     pub fn file_len(&self) -> io::Result<u64> {
-        self.shared.file.len()
+        self.mirror().len()
     }
 
     /// Closes the database: waits for a checkpoint that is being written, trims the file and marks

@@ -98,7 +98,7 @@ impl Transaction<'_> {
     }
 
     fn sources(&self) -> Sources<'_> {
-        Sources { active: &self.working, ..Sources::of(&self.snapshot) }
+        Sources::of(&self.snapshot).below(&self.working)
     }
 
     /// The position up to which commands were applied when it began.

@@ -72,7 +72,10 @@ impl ShadowFile {
                 bytes
             } else {
                 let mut bytes = Box::new([0; PIECE]);
-                self.read_below(&written, piece * PIECE as u64, &mut bytes[..])?;
+                // A page that is overwritten whole may be unused, and unreadable.
+                if range.len() < PIECE {
+                    self.read_below(&written, piece * PIECE as u64, &mut bytes[..])?;
+                }
                 bytes
             };
             bytes[inside..inside + range.len()].copy_from_slice(&data[range]);
@@ -118,7 +121,9 @@ impl File for ShadowFile {
         if offset.saturating_add(out.len() as u64) > written.len {
             return Err(refuse(io::ErrorKind::UnexpectedEof, &self.path));
         }
-        self.read_below(&written, offset, out)?;
+        if !pieces(offset, out.len()).all(|(piece, ..)| written.pieces.contains_key(&piece)) {
+            self.read_below(&written, offset, out)?;
+        }
         if written.pieces.is_empty() {
             return Ok(());
         }

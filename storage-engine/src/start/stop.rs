@@ -87,8 +87,8 @@ fn checkpoint_last(store: &Store) -> Result<Option<u64>, MetadataError> {
         |drive: &Arc<LocalDrive>| drive.shards().checkpoint_now().and(drive.shards().close());
     // One of several drives fails alone.
     let shards = store.drives().serving().iter().map(close).reduce(Result::or).unwrap_or(Ok(()));
-    if store.drives().set().is_read_only() || store.is_unchecked() {
-        // The last batch that the indexes have may be on too few drives, or have met a rotten row.
+    if store.drives().set().is_read_only() {
+        // The last batch that the indexes have may be on too few drives.
         return Ok(None);
     }
     let mut machines = commit::lock(&store.local().log.machines);

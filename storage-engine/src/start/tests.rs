@@ -7,6 +7,7 @@ mod dates;
 mod full;
 mod lives;
 mod scrubbed;
+mod shrunk;
 
 use std::path::PathBuf;
 use std::pin::{Pin, pin};

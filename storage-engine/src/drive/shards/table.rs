@@ -118,9 +118,13 @@ impl ShardIndex {
                 let index = Self::start(index, State::new(writer, segments, reconciled), limits);
                 return Ok(OpenedShards { index, rebuild: None });
             }
-            Err(OpenIndexError::Absent) => OpenIndexError::Absent.to_string(),
+            Err(OpenIndexError::Absent) => {
+                crate::index::make_room(file_system, path).map_err(OpenIndexError::Io)?;
+                OpenIndexError::Absent.to_string()
+            }
             Err(error @ (OpenIndexError::Damaged(_) | OpenIndexError::Foreign { .. })) => {
                 set_aside(file_system, path).map_err(OpenIndexError::Io)?;
+                crate::index::make_room(file_system, path).map_err(OpenIndexError::Io)?;
                 error.to_string()
             }
             Err(error) => return Err(error),
@@ -215,7 +219,11 @@ impl ShardIndex {
             change.transaction().put(META, FILLED, &[super::ROW_VERSION]);
             Ok(())
         })?;
-        self.checkpoint_now()
+        match self.checkpoint_now() {
+            // A later checkpoint records it, or else the next start reads all segments again.
+            Err(error) if error.is_full() => Ok(()),
+            done => done,
+        }
     }
 
     /// Inserts shards that were just flushed, and moves the scanned offset of their segment. Their

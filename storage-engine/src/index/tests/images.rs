@@ -49,6 +49,6 @@ fn rot_from_before_it_was_opened_is_found() {
     assert!(matches!(stopped, Err(OpenIndexError::Io(_))), "{stopped:?}");
     let without_room = index.check((&fs, path()), || true, || false);
     assert!(matches!(without_room, Err(OpenIndexError::Damaged(_))), "{without_room:?}");
-    index.condemn();
+    index.condemn("a check");
     assert!(matches!(index.view().get(OBJECTS, &[0, 0]), Err(IndexError::Damaged)));
 }

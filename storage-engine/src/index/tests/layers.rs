@@ -204,7 +204,7 @@ fn a_commit_without_quick_repair_is_noticed() {
     drop(create(&fs));
     let file = fs.open(path(), OpenMode::ReadWrite).expect("it is there");
     let state = Arc::default();
-    let backend = crate::index::backend::FileBackend { file, state: Arc::clone(&state) };
+    let backend = crate::index::backend::FileBackend::new(file, Arc::clone(&state));
     let database = redb::Builder::new().create_with_backend(backend).expect("opens");
     let transaction = database.begin_write().expect("begins");
     let table = redb::TableDefinition::<&str, &str>::new("other");

@@ -200,7 +200,7 @@ impl FileSystem for Memory {
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
         let mut disk = self.disk();
-        disk.writing()?;
+        if disk.full { disk.alive() } else { disk.writing() }?;
         disk.live.remove(path).map(|_| ()).ok_or(io::ErrorKind::NotFound.into())
     }
 

@@ -1,11 +1,14 @@
 //! Tests of the index as a whole, on a file system in memory.
 
+mod compaction;
 mod dumps;
 mod failures;
+mod full;
 mod images;
 mod layers;
 pub(super) mod memory;
 mod model;
+mod rot;
 mod threads;
 
 use std::ops::Bound;

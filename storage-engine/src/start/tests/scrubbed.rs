@@ -1,5 +1,7 @@
 //! The scrub finds what nobody reads.
 
+use std::ops::Bound::Unbounded;
+
 use super::damaged::{flip, spoil_shard};
 use super::*;
 use crate::background::scrub;
@@ -113,7 +115,7 @@ fn a_damaged_or_deleted_dump_is_replaced() {
 fn rot_in_a_long_index_is_found_after_the_start_and_mended_by_the_next_one() {
     for is_before_start in [true, false] {
         let world = TestWorld::new();
-        world.runtime.run(close(&filled(&world))).expect("it closes");
+        fill_several_pages(&world);
         let rot = || rot_key_7(&world);
         let start = || {
             let limits = Limits { fragment_max: 8 << 10, index_check_max: 0, ..small_limits() };
@@ -145,7 +147,7 @@ fn rot_in_a_long_index_is_found_after_the_start_and_mended_by_the_next_one() {
 #[test]
 fn a_full_drive_does_not_pass_for_a_check_of_a_long_index() {
     let world = TestWorld::new();
-    world.runtime.run(close(&filled(&world))).expect("it closes");
+    fill_several_pages(&world);
     rot_key_7(&world);
     let limits = Limits { fragment_max: 8 << 10, index_check_max: 0, ..small_limits() };
     world.disk.set_capacity(world.disk.used());
@@ -154,6 +156,57 @@ fn a_full_drive_does_not_pass_for_a_check_of_a_long_index() {
     world.runtime.run_for(Duration::from_secs(30));
     let failure = crate::status::failure(&store).expect("the rot was found");
     assert!(failure.why.contains("is damaged"), "{failure:?}");
+}
+
+/// Opening an index reads the root page of each table, so the rot has to be in another one.
+fn fill_several_pages(world: &TestWorld) {
+    let store = filled(world);
+    (100..200).for_each(|number| try_put(world, &store, number, 0).expect("written"));
+    world.runtime.run(close(&store)).expect("it closes");
+}
+
+fn without_check() -> EngineConfig {
+    engine_config(Limits { fragment_max: 8 << 10, index_check_max: 0, ..small_limits() })
+}
+
+#[test]
+fn the_first_request_after_a_start_gets_no_other_objects_row_and_no_false_miss() {
+    let world = TestWorld::new();
+    fill_several_pages(&world);
+    rot_key_7(&world);
+    let loaded = crate::start::load(crate::start::Load::of(world.ports.clone(), without_check()));
+    // Nothing runs in the background yet.
+    let loaded = loaded.expect("it opens");
+    let mut errors = 0;
+    for (_, view) in loaded.states.views() {
+        for table in (0..).map(crate::index::TableId).take(view.options().tables.len()) {
+            errors += view.range(table, Unbounded, Unbounded).filter(Result::is_err).count();
+        }
+    }
+    assert!(errors > 0);
+    drop(loaded);
+    let (store, report) =
+        world.runtime.run(open(without_check(), world.ports.clone())).expect("ok");
+    assert_eq!(report.rebuilt_indexes.len(), 1, "the read has set it aside");
+    (6..8).for_each(|number| assert_eq!(read(&world, &store, number), content(number)));
+}
+
+#[test]
+fn a_start_whose_replay_meets_rot_rebuilds_the_index() {
+    let world = TestWorld::new();
+    fill_several_pages(&world);
+    let store = opened(&world);
+    try_put(&world, &store, 7, 100).expect("written");
+    let world = world.after_kill();
+    rot_key_7(&world);
+    let copy = world.copied(1);
+    let first = crate::start::load(crate::start::Load::of(copy.ports.clone(), without_check()));
+    assert!(first.is_err(), "only the replay finds it");
+    let (store, report) =
+        world.runtime.run(open(without_check(), world.ports.clone())).expect("ok");
+    assert_eq!(report.rebuilt_indexes.len(), 1);
+    assert_eq!(read(&world, &store, 6), content(6));
+    assert_eq!(read(&world, &store, 7), content(7).slice(..100));
 }
 
 /// Turns `key-7` into `key-6` in the indexes of the groups.
