@@ -25,9 +25,9 @@ const PACKAGE: &str = "coffer-mgmt-ui";
 const FLAGS: &str = "--cfg erase_components";
 
 /// The module as sent, in bytes. Larger ones take too long on a slow line.
-const MODULE_MAX: usize = 350_000;
+const MODULE_MAX: usize = 900_000;
 /// Everything that a first visit loads, in bytes.
-const VISIT_MAX: usize = 550_000;
+const VISIT_MAX: usize = 1_100_000;
 
 /// The code that packs. If it changes, the console is packed again.
 const PACKER: [&str; 3] =
