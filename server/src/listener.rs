@@ -67,7 +67,7 @@ pub(crate) struct Listener {
 impl Listener {
     /// Binds to an address. Connections wait in the kernel until [`Self::serve`] runs.
     // Async because the socket registers with the runtime, which must be running.
-    #[allow(clippy::unused_async)]
+    #[allow(clippy::unused_async, clippy::unused_async_trait_impl)]
     pub(crate) async fn bind(
         address: SocketAddr,
         tls: Option<TlsAcceptor>,
