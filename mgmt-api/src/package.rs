@@ -42,6 +42,9 @@ pub struct Repository {
     pub url: String,
     /// How they are set up.
     pub setup: Vec<Setup>,
+    /// The policy that narrows an access key to reading all packages of this repository.
+    #[serde(default)]
+    pub read_policy: String,
 }
 
 /// Creates a repository.
@@ -74,7 +77,8 @@ pub struct ChangeRepository {
     pub public: Option<bool>,
     /// Whether versions may be replaced. At first only tags of images may.
     pub replace: Option<bool>,
-    /// The most bytes of a file.
+    /// The most bytes of a file: a number, or a text such as `0.5 GiB`.
+    #[serde(deserialize_with = "coffer_types::quantity::optional_size")]
     pub largest_file: Option<u64>,
     /// Host names at whose root it answers, too. Only the root account may set them.
     pub hosts: Option<Vec<String>>,

@@ -90,6 +90,7 @@ impl Desk {
             created,
             url,
             setup,
+            read_policy: Registries::read_policy(repository),
         }
     }
 }

@@ -88,6 +88,16 @@ impl Registries {
         (place.url(), format_of(repository.format).setup(&place))
     }
 
+    /// The policy that narrows an access key to reading all packages of a repository.
+    pub fn read_policy(repository: &Repository) -> String {
+        let statement = serde_json::json!({
+            "Effect": "Allow",
+            "Action": ["coffer:ReadPackage"],
+            "Resource": format!("arn:aws:coffer:::{}/*", repository.name),
+        });
+        format!("{:#}", serde_json::json!({"Version": "2012-10-17", "Statement": [statement]}))
+    }
+
     /// Creates a repository, and its bucket if that is missing.
     pub async fn create(
         &self,

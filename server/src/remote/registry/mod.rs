@@ -2,12 +2,16 @@
 
 mod packages;
 mod repositories;
+mod terminal;
+mod token;
 
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::Endpoint;
-use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName, UserName};
+use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName};
 use serde::Serialize;
 
+use self::terminal::{escape_json, one_line};
+use self::token::TokenArgs;
 use super::{RemoteArgs, runtime};
 use crate::failure::Failure;
 use crate::output;
@@ -122,18 +126,8 @@ enum Command {
         #[arg(long)]
         digest: Option<String>,
     },
-    /// Make an access key that reads and publishes one package, and print it as a token
-    Token {
-        #[arg(value_parser = repository)]
-        name: RepositoryName,
-        package: String,
-        /// After how many days it ends
-        #[arg(long, default_value_t = 90, value_parser = clap::value_parser!(u16).range(1..))]
-        days: u16,
-        /// Whose key it is [default: your own]
-        #[arg(long, value_parser = |name: &str| UserName::parse(name))]
-        user: Option<UserName>,
-    },
+    /// Make an access key that publishes one package or reads a repository, and print it as a token
+    Token(TokenArgs),
 }
 
 #[derive(Args)]
@@ -166,6 +160,11 @@ fn repository(name: &str) -> Result<RepositoryName, InvalidText> {
     RepositoryName::parse(name)
 }
 
+/// The server's errors may quote the name of a file.
+fn printable(error: impl Into<Failure>) -> Failure {
+    Failure::failed(one_line(&error.into().to_string()))
+}
+
 impl RegistryArgs {
     /// Carries the command out.
     pub(crate) fn run(&self) -> Result<(), Failure> {
@@ -187,26 +186,25 @@ impl RegistryArgs {
             }
             Command::Remove(version) => self.remove(version),
             Command::Restore { version, digest } => self.restore(version, digest.clone()),
-            Command::Token { name, package, days, user } => {
-                self.token((name, package), *days, user.clone())
-            }
+            Command::Token(token) => self.token(token),
         }
     }
 
     fn call<E: Endpoint>(&self, at: &E::At, request: &E) -> Result<E::Answer, Failure> {
-        Ok(runtime()?.block_on(self.server.client()?.call(at, request))?)
+        runtime()?.block_on(self.server.client()?.call(at, request)).map_err(printable)
     }
 
-    /// Prints an answer. Publishers write some of its texts, which must not steer a terminal.
+    /// Prints a response. `text` must pass whatever a publisher wrote through [`one_line`]; this
+    /// only makes sure that no other control character than its own line breaks is left.
     fn print(&self, answer: &impl Serialize, text: impl FnOnce() -> String) -> Result<(), Failure> {
         if self.json {
-            return output::print(&output::json(answer));
+            return output::print(&escape_json(&output::json(answer)));
         }
-        output::print(&text().replace(|c: char| c.is_control() && c != '\n', " "))
+        output::print(&text().split('\n').map(one_line).collect::<Vec<_>>().join("\n"))
     }
 
     /// Says that something without an answer is done.
     fn done(&self, sentence: &str) -> Result<(), Failure> {
-        self.print(&serde_json::json!({"done": sentence}), || format!("{sentence}\n"))
+        self.print(&serde_json::json!({"done": sentence}), || one_line(sentence) + "\n")
     }
 }

@@ -1,18 +1,10 @@
 //! The commands about packages.
 
-use std::fmt::Write;
-use std::io::Write as _;
-use std::time::Duration;
-
-use coffer_mgmt_api::{
-    CreateAccessKey, DeletePackage, GetPackage, ListPackages, RestorePackage, TryAccess,
-    YankPackage,
-};
-use coffer_runtime::SystemClock;
+use coffer_mgmt_api::{DeletePackage, GetPackage, ListPackages, RestorePackage, YankPackage};
+use coffer_types::RepositoryName;
 use coffer_types::package::{Package, PackageLine};
-use coffer_types::{Clock, RepositoryName, UserName};
 
-use super::{RegistryArgs, Which};
+use super::{RegistryArgs, Which, one_line};
 use crate::failure::Failure;
 use crate::output::utc;
 use crate::page::bytes;
@@ -25,7 +17,7 @@ impl RegistryArgs {
     ) -> Result<(), Failure> {
         let found = self.call(&(), &ListPackages { text: text.to_owned(), repository })?;
         let line = |PackageLine { repository, name, latest, description }: &PackageLine| {
-            format!("{repository}  {name}  {latest}  {}\n", description.replace('\n', " "))
+            one_line(&format!("{repository}  {name}  {latest}  {description}")) + "\n"
         };
         let end = match (found.more, found.packages.is_empty()) {
             (true, _) => "There are more: search for a longer part of the name.\n",
@@ -62,37 +54,13 @@ impl RegistryArgs {
     fn is(&self, which: &Which, state: &str) -> Result<(), Failure> {
         self.done(&format!("{} {} is {state}.", which.package, which.version))
     }
-
-    pub(super) fn token(
-        &self,
-        (repository, name): (&RepositoryName, &str),
-        days: u16,
-        user: Option<UserName>,
-    ) -> Result<(), Failure> {
-        let package = self.call(repository, &GetPackage { name: name.to_owned(), new: true })?;
-        let ends = SystemClock::new().wall().plus(Duration::from_hours(24 * u64::from(days)));
-        let about = format!("Publishes {repository}/{}", package.name).chars().take(200).collect();
-        let policy: serde_json::Value = serde_json::from_str(&package.policy).unwrap_or_default();
-        let resource = policy["Statement"][0]["Resource"].as_str().unwrap_or_default().to_owned();
-        let (ends, policy, replaces) = (Some(ends), Some(package.policy), Vec::new());
-        let key = self.call(&(), &CreateAccessKey { user, about, ends, policy, replaces })?;
-        let (who, action) = (key.access_key.to_string(), "coffer:PublishPackage".to_owned());
-        // A key is never allowed more than its user. Not everybody may ask, so this is only a hint.
-        let tried = self.call(&(), &TryAccess { who, action, resource });
-        if tried.is_ok_and(|tried| !tried.allowed) {
-            let _ = writeln!(
-                std::io::stderr(),
-                "coffer: this token cannot publish until its user has a policy that allows it"
-            );
-        }
-        self.print(&key, || format!("{}:{}\n", key.access_key, key.secret_key.expose()))
-    }
 }
 
 fn shown(package: &Package) -> String {
-    let mut text = format!("{}  {}\n{}\n", package.name, package.description, package.install);
+    let mut lines =
+        vec![format!("{}  {}", package.name, package.description), package.install.clone()];
     if !package.owners.is_empty() {
-        let _ = writeln!(text, "owners: {}", package.owners.join(", "));
+        lines.push(format!("owners: {}", package.owners.join(", ")));
     }
     for version in &package.versions {
         let state = match (version.kept_until, &version.yanked) {
@@ -101,13 +69,13 @@ fn shown(package: &Package) -> String {
             (None, None) => String::new(),
         };
         let (published, by) = (utc(version.published), &version.by);
-        let _ = writeln!(text, "\n{}  {published}  by {by}{state}", version.version);
+        lines.extend([String::new(), format!("{}  {published}  by {by}{state}", version.version)]);
         for file in &version.files {
-            let _ = writeln!(text, "  {}  {}  {}", file.digest, bytes(file.size), file.path);
+            lines.push(format!("  {}  {}  {}", file.digest, bytes(file.size), file.path));
         }
     }
     if package.more > 0 {
-        let _ = writeln!(text, "\n{} older ones are left out.", package.more);
+        lines.extend([String::new(), format!("{} older ones are left out.", package.more)]);
     }
-    text
+    lines.iter().map(|line| one_line(line) + "\n").collect()
 }

@@ -10,7 +10,7 @@ use coffer_mgmt_api::{
 use coffer_types::package::Checked;
 use coffer_types::{BucketName, PackageFormat, RepositoryName};
 
-use super::{RegistryArgs, Terms};
+use super::{RegistryArgs, Terms, one_line, printable};
 use crate::failure::Failure;
 use crate::page::bytes;
 use crate::remote::job::Line;
@@ -58,11 +58,15 @@ impl RegistryArgs {
         self.print(&all, || all.repositories.iter().map(line).collect())
     }
 
-    pub(super) fn show(&self, name: &RepositoryName, client: Option<&str>) -> Result<(), Failure> {
+    pub(super) fn find(&self, name: &RepositoryName) -> Result<Repository, Failure> {
         let all = self.call(&(), &ListRepositories {})?.repositories;
         let none =
             || Failure::failed(format!("there is no repository {name}: see coffer registry list"));
-        let found = all.iter().find(|it| it.name == *name).ok_or_else(none)?;
+        all.into_iter().find(|it| it.name == *name).ok_or_else(none)
+    }
+
+    pub(super) fn show(&self, name: &RepositoryName, client: Option<&str>) -> Result<(), Failure> {
+        let found = &self.find(name)?;
         let Some(client) = client else { return self.print(found, || with_setup(found)) };
         let setup = found.setup.iter().find(|it| it.client == client).ok_or_else(|| {
             let clients: Vec<_> = found.setup.iter().map(|it| &*it.client).collect();
@@ -117,7 +121,8 @@ impl RegistryArgs {
         let (runtime, client) = (runtime()?, self.server.client()?.waiting(STEP_PATIENCE));
         let (mut sum, mut line) = (Checked::default(), Line::new());
         loop {
-            let done = runtime.block_on(client.call(name, &step(sum.next.take())))?;
+            let done =
+                runtime.block_on(client.call(name, &step(sum.next.take()))).map_err(printable)?;
             (sum.packages, sum.objects) =
                 (sum.packages + done.packages, sum.objects + done.objects);
             (sum.bytes, sum.next) = (sum.bytes + done.bytes, done.next);
@@ -128,7 +133,8 @@ impl RegistryArgs {
             line.show(&told(&sum));
         }
         drop(line);
-        self.print(&sum, || [&sum.problems[..], &[told(&sum) + "\n"]].concat().join("\n"))?;
+        let problems = sum.problems.iter().map(|problem| one_line(problem) + "\n");
+        self.print(&sum, || problems.collect::<String>() + &told(&sum) + "\n")?;
         match sum.problems.len() {
             0 => Ok(()),
             count => Err(Failure::found(format!("problems in the repository {name}: {count}"))),

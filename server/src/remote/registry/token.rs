@@ -1,0 +1,76 @@
+//! `coffer registry token`: an access key narrowed to one package, or to reading a repository.
+
+use std::io::Write;
+use std::time::Duration;
+
+use clap::Args;
+use coffer_mgmt_api::{CreateAccessKey, GetPackage, TryAccess};
+use coffer_runtime::SystemClock;
+use coffer_types::{Clock, RepositoryName, UserName};
+use serde_json::{Value, json};
+
+use super::{RegistryArgs, repository};
+use crate::failure::Failure;
+
+const READ: &str = "coffer:ReadPackage";
+const PUBLISH: &str = "coffer:PublishPackage";
+/// How many characters the server keeps of a key's description.
+const ABOUT_MAX: usize = 200;
+
+#[derive(Args)]
+pub(super) struct TokenArgs {
+    #[arg(value_parser = repository)]
+    name: RepositoryName,
+    /// The package that the key reads and publishes
+    #[arg(required_unless_present = "read_only")]
+    package: Option<String>,
+    /// The key only reads: the package, or without one the whole repository
+    #[arg(long)]
+    read_only: bool,
+    /// After how many days it ends
+    #[arg(long, default_value_t = 90, value_parser = clap::value_parser!(u16).range(1..))]
+    days: u16,
+    /// Whose key it is [default: your own]
+    #[arg(long, value_parser = |name: &str| UserName::parse(name))]
+    user: Option<UserName>,
+}
+
+impl RegistryArgs {
+    pub(super) fn token(&self, token: &TokenArgs) -> Result<(), Failure> {
+        let TokenArgs { name, package, read_only, days, user } = token;
+        let (subject, policy) = match package {
+            Some(package) => {
+                let package = self.call(name, &GetPackage { name: package.clone(), new: true })?;
+                (format!("{name}/{}", package.name), package.policy)
+            }
+            None => (name.to_string(), self.find(name)?.read_policy),
+        };
+        let policy = serde_json::from_str::<Value>(&policy).ok();
+        let mut policy = policy.filter(|it| it["Statement"][0].is_object()).ok_or_else(|| {
+            Failure::failed("the server is too old to make this kind of token: upgrade it")
+        })?;
+        let (verb, action) = if *read_only { ("Reads", READ) } else { ("Publishes", PUBLISH) };
+        if *read_only {
+            policy["Statement"][0]["Action"] = json!([READ]);
+        }
+        let create = CreateAccessKey {
+            user: user.clone(),
+            about: format!("{verb} {subject}").chars().take(ABOUT_MAX).collect(),
+            ends: Some(SystemClock::new().wall().plus(Duration::from_hours(24 * u64::from(*days)))),
+            policy: Some(format!("{policy:#}")),
+            replaces: Vec::new(),
+        };
+        let key = self.call(&(), &create)?;
+        // A key is never allowed more than its user. Not everybody may ask, so this is only a hint.
+        let resource = policy["Statement"][0]["Resource"].as_str().unwrap_or_default().to_owned();
+        let trial = TryAccess { who: key.access_key.to_string(), action: action.into(), resource };
+        if self.call(&(), &trial).is_ok_and(|tried| !tried.allowed) {
+            let what = if *read_only { format!("read all of {subject}") } else { "publish".into() };
+            let _ = writeln!(
+                std::io::stderr(),
+                "coffer: this token cannot {what} until its user has a policy that allows it"
+            );
+        }
+        self.print(&key, || format!("{}:{}\n", key.access_key, key.secret_key.expose()))
+    }
+}
