@@ -89,6 +89,8 @@ pub struct Failure {
     /// The code of the image protocol, if the kind does not imply it.
     pub(crate) code: Option<&'static str>,
     pub(crate) headers: Vec<(HeaderName, String)>,
+    /// Whether a bearer token was sent and is not valid. The challenge then says so.
+    pub(crate) is_token_invalid: bool,
     /// For the log, not for the client.
     #[source]
     pub cause: Option<Box<dyn Error + Send + Sync>>,
@@ -96,8 +98,8 @@ pub struct Failure {
 
 impl Failure {
     pub(crate) fn new(kind: Kind, message: impl Into<Cow<'static, str>>) -> Self {
-        let (denied, code, headers, cause) = Default::default();
-        Self { kind, message: message.into(), denied, code, headers, cause }
+        let (denied, code, headers, is_token_invalid, cause) = Default::default();
+        Self { kind, message: message.into(), denied, code, headers, is_token_invalid, cause }
     }
 
     pub(crate) fn invalid(message: impl Into<Cow<'static, str>>) -> Self {

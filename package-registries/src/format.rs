@@ -6,6 +6,7 @@ use coffer_types::package::Setup;
 
 use crate::failure::Failure;
 use crate::package::{Record, Version};
+use crate::store::Summary;
 
 /// How set-up lines name both halves of the access key, as `coffer env` sets them.
 pub(crate) const KEY: &str = "$AWS_ACCESS_KEY_ID";
@@ -26,6 +27,28 @@ pub(crate) trait Format: Sync {
         record.highest(|version| {
             let version = semver::Version::parse(version.trim_start_matches('v')).ok()?;
             Some((version.pre.is_empty(), version))
+        })
+    }
+
+    /// Rises whenever [`Self::render`] or [`Self::summary`] changes its output, so that what an
+    /// earlier Coffer stored can be recognized.
+    fn revision(&self) -> u32 {
+        0
+    }
+
+    /// Whether a record has everything that this revision derives from the artifacts.
+    fn is_complete(&self, _record: &Record) -> bool {
+        true
+    }
+
+    /// What lists say about a package; `None` if it has no versions.
+    fn summary(&self, record: &Record) -> Option<Summary> {
+        Some(Summary {
+            name: record.name.clone(),
+            latest: self.latest(record)?.version.clone(),
+            description: record.description.clone(),
+            revision: self.revision(),
+            details: None,
         })
     }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use crate::archive::{Packing, Source};
+use crate::archive::{Keep, Packing, Rules, Source};
 use crate::manage::readme;
 use crate::npm::Splitter;
 use crate::oci::Manifest;
@@ -15,7 +15,7 @@ use crate::oci::Manifest;
 /// Reads bytes as one of these, chosen by `kind`; none may panic.
 pub fn published(kind: u8, bytes: &[u8]) {
     match kind % 5 {
-        0 => archive(bytes, Packing::Zip),
+        0 => [Packing::Zip, Packing::ZippedFolder].into_iter().for_each(|it| archive(bytes, it)),
         1 => {
             let mut packer = GzEncoder::new(Vec::new(), Compression::none());
             packer.write_all(bytes).expect("in memory");
@@ -39,7 +39,8 @@ pub fn published(kind: u8, bytes: &[u8]) {
 fn archive(bytes: &[u8], packing: Packing) {
     let from = |offset| bytes.get(usize::try_from(offset).ok()?..);
     let window = |offset| Ok(from(offset).unwrap_or_default().iter().take(700).copied().collect());
-    let walked = Source { window: &window, size: bytes.len() as u64 }.walk(packing, |_| true);
+    let rules = Rules { packing, is_lenient: true, keep: |_| Keep::Start(100) };
+    let walked = Source { window: &window, size: bytes.len() as u64 }.walk(rules);
     for path in walked.iter().flat_map(|contents| contents.kept.keys()) {
         assert!(!path.starts_with('/') && path.split('/').all(|part| part != ".."), "{path}");
     }

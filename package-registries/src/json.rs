@@ -55,9 +55,19 @@ pub(crate) fn raw(value: &impl Serialize) -> Box<RawValue> {
     serde_json::value::to_raw_value(value).expect("plain fields always become JSON")
 }
 
+/// For serde's `skip_serializing_if`.
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
 /// A field of this type; `None` if it is missing or of another one.
 pub(crate) fn field<'a, T: Deserialize<'a>>(fields: &'a Fields, name: &str) -> Option<T> {
     serde_json::from_str(fields.get(name)?.get()).ok()
+}
+
+/// The fields of a stored object; none if it is missing.
+pub(crate) fn fields_of(object: Option<&RawValue>) -> Fields {
+    object.and_then(|it| serde_json::from_str(it.get()).ok()).unwrap_or_default()
 }
 
 /// Writes a document that may have [`MARK`]s. What comes from clients never has one.

@@ -20,6 +20,7 @@ mod files;
 mod format;
 #[doc(hidden)]
 pub mod fuzzing;
+mod gzip_cache;
 mod json;
 mod manage;
 mod names;

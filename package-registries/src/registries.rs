@@ -13,7 +13,7 @@ use hyper::http::request::Parts;
 
 use crate::failure::{Failure, quoted};
 use crate::format::Format;
-use crate::service::{self, Answer, BoxError, Call, Inbound, Mount};
+use crate::service::{self, Answer, BoxError, Call, Exchange, Inbound, Mount};
 use crate::shared::{RegistriesConfig, Shared};
 use crate::store::Asker;
 use crate::{cargo, files, npm, oci, pypi};
@@ -31,7 +31,7 @@ pub struct Outcome {
 #[derive(Clone)]
 pub struct Registries {
     pub(crate) shared: Arc<Shared>,
-    logins: Arc<npm::Logins>,
+    npm: Arc<npm::State>,
 }
 
 impl Registries {
@@ -44,7 +44,7 @@ impl Registries {
     ) -> Self {
         Self {
             shared: Arc::new(Shared::new(config, store, access, people, format_of)),
-            logins: Arc::default(),
+            npm: Arc::default(),
         }
     }
 
@@ -101,20 +101,44 @@ impl Registries {
             let _ = operation.set(name);
             return service::only_reads(&head.method).and(answer);
         }
-        let repository = repository(mount, head)?;
         let agent = head.headers.get(header::USER_AGENT).and_then(|it| it.to_str().ok());
-        let sender = (credentials.principal, sent, agent.unwrap_or_default());
+        let sender = (credentials.principal.clone(), sent, agent.unwrap_or_default());
+        let exchange = Exchange { shared: &self.shared, head };
+        if mount.is_for_images() && head.uri.path() == oci::catalog::PATH {
+            let _ = operation.set("OciCatalog");
+            let askers = self.image_repositories(mount).into_iter();
+            let askers = askers.map(|it| Asker::new(&self.shared, it, sender.clone())).collect();
+            let page = oci::catalog::serve(exchange, &credentials, askers, mount.has_own_host);
+            return Box::pin(page).await;
+        }
+        let repository = repository(mount, head)?;
         let (format, asker) = (repository.format, Asker::new(&self.shared, repository, sender));
-        let call =
-            Call { asker, head, path: &path, has_own_host: mount.has_own_host, origin, operation };
+        let call = Call {
+            asker,
+            exchange,
+            path: &path,
+            has_own_host: mount.has_own_host,
+            origin,
+            operation,
+        };
         // In boxes: a future is as large as the largest thing that it may do.
         match format {
             PackageFormat::Files => Box::pin(files::serve(&call, body)).await,
             PackageFormat::Cargo => Box::pin(cargo::serve(&call, body)).await,
-            PackageFormat::Npm => Box::pin(npm::serve(&call, body, &self.logins)).await,
+            PackageFormat::Npm => Box::pin(npm::serve(&call, body, &self.npm)).await,
             PackageFormat::Pypi => Box::pin(pypi::serve(&call, body)).await,
             PackageFormat::Oci => Box::pin(oci::serve(&call, body)).await,
         }
+    }
+
+    /// The image repositories that are served on the host of a request.
+    fn image_repositories(&self, mount: &Mount) -> Vec<Arc<Repository>> {
+        let mut all = match &mount.repository {
+            Some(own) if mount.has_own_host => vec![Arc::clone(own)],
+            _ => self.shared.access.repositories(),
+        };
+        all.retain(|it| it.format == PackageFormat::Oci);
+        all
     }
 }
 

@@ -12,6 +12,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
 
 use crate::failure::{Failure, Kind};
 use crate::format::Format;
+use crate::gzip_cache::{self, GzipCache};
 use crate::names::Names;
 use crate::text::hex;
 
@@ -22,6 +23,8 @@ const QUEUES: usize = 1 << 10;
 const RECORD_BYTES: u32 = 16 << 20;
 /// Archives that are unpacked at once, each on a thread.
 const INSPECTIONS: usize = 4;
+/// Large documents that are compressed at once, each on a thread.
+const COMPRESSIONS: usize = 2;
 
 /// The settings of the registries.
 #[derive(Clone)]
@@ -48,10 +51,12 @@ pub(crate) struct Shared {
     pub(crate) access: Arc<Access>,
     pub(crate) people: People,
     pub(crate) names: Names,
+    pub(crate) gzip_cache: GzipCache,
     pub(crate) format_of: fn(PackageFormat) -> &'static dyn Format,
     queues: Box<[Arc<Mutex<()>>]>,
     records: Arc<Semaphore>,
     inspections: Arc<Semaphore>,
+    compressions: Arc<Semaphore>,
 }
 
 impl Shared {
@@ -68,10 +73,12 @@ impl Shared {
             access,
             people,
             names: Names::default(),
+            gzip_cache: GzipCache::new(gzip_cache::CAPACITY),
             format_of,
             queues: (0..QUEUES).map(|_| Arc::default()).collect(),
             records: Arc::new(Semaphore::new(RECORD_BYTES as usize)),
             inspections: Arc::new(Semaphore::new(INSPECTIONS)),
+            compressions: Arc::new(Semaphore::new(COMPRESSIONS)),
         }
     }
 
@@ -107,13 +114,27 @@ impl Shared {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Failure> {
         let permit = Arc::clone(&self.inspections).acquire_owned().await;
+        self.on_thread("archive", permit.expect("it is never closed"), work).await
+    }
+
+    pub(crate) async fn compression_permit(&self) -> OwnedSemaphorePermit {
+        Arc::clone(&self.compressions).acquire_owned().await.expect("it is never closed")
+    }
+
+    /// Runs work on a thread, which keeps the permit even if the request is dropped.
+    pub(crate) async fn on_thread<T: Send + 'static>(
+        &self,
+        name: &'static str,
+        permit: OwnedSemaphorePermit,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Failure> {
         let (tell, told) = tokio::sync::oneshot::channel();
         let work = move || {
             // Whoever has left needs no answer.
             let _ = tell.send(work());
             drop(permit);
         };
-        self.config.world.runtime.spawn_blocking("archive", Box::new(work));
-        told.await.map_err(|_| Failure::new(Kind::Internal, "the archive could not be examined"))
+        self.config.world.runtime.spawn_blocking(name, Box::new(work));
+        told.await.map_err(|_| Failure::new(Kind::Internal, format!("the {name} thread failed")))
     }
 }

@@ -45,6 +45,16 @@ fn repositories() {
 }
 
 #[test]
+fn real_shapes() {
+    package_script("real_shapes.py").passes(17, LIMIT);
+}
+
+#[test]
+fn responses() {
+    package_script("responses.py").passes(11, LIMIT);
+}
+
+#[test]
 fn bad_input() {
     package_script("bad_input.py").passes(25, LIMIT);
 }

@@ -83,8 +83,17 @@ impl Store {
         &self,
         repository: &Arc<Repository>,
     ) -> Result<RepositoryWriter, BucketError> {
+        self.maintain_repository(repository).map(RepositoryWriter::urgent)
+    }
+
+    /// Opens a repository for the store's own work that frees no space, and so must not use the
+    /// reserve of a full drive.
+    pub fn maintain_repository(
+        &self,
+        repository: &Arc<Repository>,
+    ) -> Result<RepositoryWriter, BucketError> {
         let reader = RepositoryReader::open(self.engine.clone(), repository)?;
-        Ok(RepositoryWriter { reader, access: Arc::clone(&self.access), allowed: None }.urgent())
+        Ok(RepositoryWriter { reader, access: Arc::clone(&self.access), allowed: None })
     }
 }
 

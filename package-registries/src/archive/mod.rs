@@ -1,52 +1,94 @@
 //! Looking into an archive before it is published. Nothing is unpacked anywhere: entries are read
 //! once, on a thread, and only a few small ones are kept.
 //!
-//! Refused are links and devices, paths that are absolute, lead upwards or have two contents, and archives
-//! with too many entries or bytes.
+//! Rejected are devices, links that leave the package, paths that are absolute, lead upwards or have
+//! two contents, and archives with too many entries or bytes.
 
+mod links;
 mod tarball;
 mod zip;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::io::{self, Read};
+use std::io::{self, BufReader, Read};
 use std::sync::OnceLock;
 
+use bytes::Bytes;
+use bzip2::bufread::MultiBzDecoder;
 use coffer_storage_engine::changes::Staged;
+use coffer_storage_engine::object::get::ByteRange;
+use coffer_storage_engine::object::{ObjectError, ReadCondition};
+use flate2::bufread::MultiGzDecoder;
 use futures::TryStreamExt;
+use rawzip::RangeReader;
 use sha2::{Digest, Sha256};
 
+use self::links::Links;
 use crate::failure::{Failure, quoted};
 use crate::shared::Shared;
+use crate::store::Reader;
 
 const ENTRIES_MAX: usize = 100_000;
 /// An archive may unpack to so many bytes, or to so many times its size.
 const UNPACKED_MAX: (u64, u64) = (512 << 20, 20);
 /// The most bytes of all entries that are kept.
 const KEPT_MAX: u64 = 4 << 20;
+/// How many bytes are read from the store at once.
+const WINDOW: u64 = 256 << 10;
 
 /// How an archive is packed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Packing {
     /// With tar and gzip, all in one folder.
     Tarball,
+    /// The same with bzip2.
+    Bzip2Tarball,
+    /// With zip, all in one folder.
+    ZippedFolder,
     Zip,
 }
 
-/// What was found. Paths of a tarball are those below its folder.
+/// What a format accepts in an archive, and needs from it.
+#[derive(Clone, Copy)]
+pub(crate) struct Rules {
+    pub(crate) packing: Packing,
+    /// Whether it may have links that stay inside the package, and macOS metadata beside its folder.
+    pub(crate) is_lenient: bool,
+    pub(crate) keep: fn(&str) -> Keep,
+}
+
+/// How much of a file is kept.
+#[derive(Clone, Copy)]
+pub(crate) enum Keep {
+    Nothing,
+    /// All of it. The archive is rejected if that is too much.
+    Whole,
+    /// At most this many bytes; with 0, only the fact that it exists.
+    Start(u64),
+}
+
+impl Keep {
+    pub(crate) fn whole_if(is_wanted: bool) -> Self {
+        if is_wanted { Self::Whole } else { Self::Nothing }
+    }
+}
+
+/// What was found. Paths are relative to the archive's folder, if it has one.
 #[derive(Default)]
 pub(crate) struct Contents {
     /// The folder of a tarball.
     pub(crate) folder: String,
     pub(crate) kept: BTreeMap<String, Vec<u8>>,
+    /// The number of regular files, and the sum of their sizes.
+    pub(crate) file_count: u64,
+    pub(crate) unpacked_size: u64,
 }
 
 impl Contents {
-    /// The text of an entry that has to be there.
-    pub(crate) fn text(&self, path: &str) -> Result<&str, Failure> {
+    /// The text of an entry that has to be there. Like npm, this replaces bytes that are not UTF-8.
+    pub(crate) fn text(&self, path: &str) -> Result<Cow<'_, str>, Failure> {
         let bytes = self.kept.get(path).ok_or_else(|| refused(&format!("it has no {path}")))?;
-        let text =
-            str::from_utf8(bytes).map_err(|_| refused(&format!("its {path} is not UTF-8")))?;
-        Ok(text.trim_start_matches('\u{feff}'))
+        Ok(String::from_utf8_lossy(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes)))
     }
 }
 
@@ -54,32 +96,57 @@ pub(crate) fn refused(why: &str) -> Failure {
     Failure::invalid(format!("the archive is refused: {why}"))
 }
 
-/// Reads all of an archive, and keeps the entries whose paths are `wanted`.
+/// Reads all of an uploaded archive.
 pub(crate) async fn inspect(
     shared: &Shared,
     staged: Staged,
-    packing: Packing,
-    wanted: fn(&str) -> bool,
+    rules: Rules,
 ) -> Result<(Staged, Contents), Failure> {
     let look = move || {
-        // Set if the store has failed, so that the archive is not blamed.
-        let failed = OnceLock::<Failure>::new();
-        let window = |offset| {
-            let read =
-                async { staged.read(offset, 256 << 10).await?.try_collect::<Vec<_>>().await };
-            futures_executor::block_on(read).map(|pieces| pieces.concat()).map_err(|error| {
-                let _ = failed.set(error.into());
-                io::ErrorKind::Other.into()
-            })
-        };
-        let walked = Source { window: &window, size: staged.size() }.walk(packing, wanted);
-        match (failed.into_inner(), walked) {
-            (Some(failure), _) => Err(failure),
-            (None, Err(why)) => Err(refused(&why.to_string())),
-            (None, Ok(contents)) => Ok((staged, contents)),
-        }
+        let read = async |offset| staged.read(offset, WINDOW).await?.try_collect().await;
+        let contents = walk_blocking(staged.size(), rules, read)?;
+        Ok((staged, contents))
     };
     shared.blocking(look).await?
+}
+
+/// Reads all of an archive that is already published.
+pub(crate) async fn inspect_stored(
+    shared: &Shared,
+    reader: Reader,
+    path: String,
+    size: u64,
+    rules: Rules,
+) -> Result<Contents, Failure> {
+    let read = async move |offset| {
+        if offset >= size {
+            return Ok(Vec::new());
+        }
+        let range = Some(ByteRange::Between(offset, offset + WINDOW - 1));
+        reader.0.get(&path, range, ReadCondition::default()).await?.body.try_collect().await
+    };
+    shared.blocking(move || walk_blocking(size, rules, read)).await?
+}
+
+/// Walks an archive whose bytes `read` returns, a window at a time.
+fn walk_blocking(
+    size: u64,
+    rules: Rules,
+    read: impl AsyncFn(u64) -> Result<Vec<Bytes>, ObjectError>,
+) -> Result<Contents, Failure> {
+    // Set if the store has failed, so that the archive is not blamed.
+    let failed = OnceLock::<Failure>::new();
+    let window = |offset| {
+        futures_executor::block_on(read(offset)).map(|pieces| pieces.concat()).map_err(|error| {
+            let _ = failed.set(error.into());
+            io::ErrorKind::Other.into()
+        })
+    };
+    let walked = Source { window: &window, size }.walk(rules);
+    match failed.into_inner() {
+        Some(failure) => Err(failure),
+        None => walked.map_err(|why| refused(&why.to_string())),
+    }
 }
 
 /// The bytes of an archive, for code that blocks.
@@ -90,23 +157,24 @@ pub(crate) struct Source<'s> {
 }
 
 impl Source<'_> {
-    pub(crate) fn walk(&self, packing: Packing, wanted: fn(&str) -> bool) -> io::Result<Contents> {
+    pub(crate) fn walk(&self, rules: Rules) -> io::Result<Contents> {
         let left = UNPACKED_MAX.0.max(UNPACKED_MAX.1 * self.size);
-        let mut walk = Walk::new(wanted, left);
-        match packing {
-            Packing::Tarball => {
-                let reader = rawzip::RangeReader::new(zip::Cached::new(self), 0..self.size);
-                tarball::walk(reader, &mut walk)?;
-            }
-            Packing::Zip => zip::walk(self, &mut walk)?,
+        let mut walk = Walk::new(rules, left);
+        let packed = || BufReader::new(RangeReader::new(zip::Cached::new(self), 0..self.size));
+        match rules.packing {
+            Packing::Tarball => tarball::walk(MultiGzDecoder::new(packed()), &mut walk)?,
+            Packing::Bzip2Tarball => tarball::walk(MultiBzDecoder::new(packed()), &mut walk)?,
+            Packing::Zip | Packing::ZippedFolder => zip::walk(self, &mut walk)?,
         }
+        walk.links.check_targets()?;
         Ok(walk.contents)
     }
 }
 
 /// The state of a walk over the entries.
 struct Walk {
-    wanted: fn(&str) -> bool,
+    rules: Rules,
+    links: Links,
     contents: Contents,
     entries: usize,
     /// The digest of each file so far, by that of its path, which takes less room than a path may.
@@ -129,30 +197,71 @@ fn wrong(why: String) -> io::Error {
     io::Error::other(why)
 }
 
+/// Old archives have paths in Latin-1 and other legacy encodings. Reading them all as Latin-1 keeps
+/// different paths different.
+fn decode(raw: &[u8]) -> Cow<'_, str> {
+    str::from_utf8(raw)
+        .map_or_else(|_| raw.iter().copied().map(char::from).collect(), Cow::Borrowed)
+}
+
+fn parts(path: &str) -> Vec<&str> {
+    path.split('/').filter(|part| !["", "."].contains(part)).collect()
+}
+
+fn short(digest: &[u8]) -> [u8; 16] {
+    *digest.first_chunk().expect("it has 32 bytes")
+}
+
 impl Walk {
-    fn new(wanted: fn(&str) -> bool, left: u64) -> Self {
-        let (contents, entries, seen, kept) = Default::default();
-        Self { wanted, contents, entries, seen, left, kept }
+    fn new(rules: Rules, left: u64) -> Self {
+        let (links, contents, entries, seen, kept) = Default::default();
+        Self { rules, links, contents, entries, seen, left, kept }
     }
 
-    /// Checks the path of an entry, and returns its parts.
-    fn path<'p>(&mut self, raw: &'p [u8]) -> io::Result<Vec<&'p str>> {
-        let text = str::from_utf8(raw).map_err(|_| wrong("a path in it is not UTF-8".into()))?;
-        let parts: Vec<_> = text.split('/').filter(|part| !["", "."].contains(part)).collect();
+    /// Checks and counts an entry. Returns its path inside the package; `None` if it has none.
+    fn entry(&mut self, raw: &[u8], is_dir: bool) -> io::Result<Option<String>> {
+        let text = decode(raw);
+        let parts = parts(&text);
         let has_drive = text.as_bytes().get(1) == Some(&b':');
         if text.starts_with('/')
             || has_drive
             || text.contains(['\\', '\0'])
             || parts.contains(&"..")
         {
-            return Err(wrong(format!("the path {} leads out of it", quoted(text))));
+            return Err(wrong(format!("the path {} leads out of it", quoted(&text))));
         }
         self.spend(512)?;
         self.entries += 1;
         if self.entries > ENTRIES_MAX {
             return Err(wrong(format!("it has more than {ENTRIES_MAX} entries")));
         }
-        Ok(parts)
+        let path = match &parts[..] {
+            all if self.rules.packing == Packing::Zip => all.join("/"),
+            [] if is_dir => return Ok(None),
+            // The tar of macOS stores the folder's extended attributes beside it.
+            [only] if only.starts_with("._") && !is_dir && self.rules.is_lenient => {
+                return Ok(None);
+            }
+            [folder, below @ ..] if (is_dir || !below.is_empty()) && self.is_folder(folder) => {
+                below.join("/")
+            }
+            _ => {
+                return Err(wrong(format!(
+                    "{} is not in the folder of the package",
+                    quoted(&text)
+                )));
+            }
+        };
+        self.links.check_parents(&path)?;
+        Ok(Some(path))
+    }
+
+    /// Whether this is the archive's one folder, which is the first that was seen.
+    fn is_folder(&mut self, name: &str) -> bool {
+        if self.contents.folder.is_empty() {
+            name.clone_into(&mut self.contents.folder);
+        }
+        name == self.contents.folder
     }
 
     fn spend(&mut self, bytes: u64) -> io::Result<()> {
@@ -161,30 +270,78 @@ impl Walk {
         Ok(())
     }
 
+    /// Reads an entry that is no file of the package.
+    fn skip(&mut self, size: u64, bytes: impl Read) -> io::Result<()> {
+        self.spend(size)?;
+        io::copy(&mut bytes.take(size), &mut io::sink()).map(drop)
+    }
+
     /// Reads a file that claims to have `size` bytes.
     fn file(&mut self, path: &str, size: u64, bytes: impl Read) -> io::Result<()> {
         self.spend(size)?;
         let mut bytes = Hashed(bytes.take(size + 1), Sha256::new());
-        let read = if (self.wanted)(path) {
-            self.kept += size + 512;
+        let wanted = match (self.rules.keep)(path) {
+            Keep::Nothing => None,
+            Keep::Whole => Some(size),
+            Keep::Start(most) => Some(size.min(most)),
+        };
+        let mut read = 0;
+        if let Some(wanted) = wanted {
+            self.kept += wanted + 512;
             if self.kept > KEPT_MAX {
                 return Err(wrong(format!("{} is too large", quoted(path))));
             }
             let kept = self.contents.kept.entry(path.to_owned()).or_default();
             kept.clear();
-            bytes.read_to_end(kept)? as u64
-        } else {
-            io::copy(&mut bytes, &mut io::sink())?
-        };
-        if read != size {
+            read = bytes.by_ref().take(wanted).read_to_end(kept)? as u64;
+        }
+        if read + io::copy(&mut bytes, &mut io::sink())? != size {
             return Err(wrong(format!("{} has another size than it claims", quoted(path))));
         }
-        // npm packs a file twice if the manifest names it with `./`.
-        let short = |digest: &[u8]| *digest.first_chunk().expect("it has 32 bytes");
-        let content = short(&bytes.1.finalize());
-        if *self.seen.entry(short(&Sha256::digest(path))).or_insert(content) != content {
-            return Err(wrong(format!("it has {} twice, with other contents", quoted(path))));
+        if self.remember(path, short(&bytes.1.finalize()))? {
+            self.contents.file_count += 1;
+            self.contents.unpacked_size += size;
         }
         Ok(())
+    }
+
+    /// Notes what a path holds, and returns whether the path is new. It may repeat with the same
+    /// content: npm packs a file twice if the manifest names it with `./`.
+    fn remember(&mut self, path: &str, content: [u8; 16]) -> io::Result<bool> {
+        match self.seen.insert(short(&Sha256::digest(path)), content) {
+            Some(earlier) if earlier != content => {
+                Err(wrong(format!("it has {} twice, with other contents", quoted(path))))
+            }
+            earlier => Ok(earlier.is_none()),
+        }
+    }
+
+    fn check_links_allowed(&self, path: &str) -> io::Result<()> {
+        // What Coffer reads from an archive must be what a client finds at that path.
+        if !self.rules.is_lenient || matches!((self.rules.keep)(path), Keep::Whole) {
+            return Err(wrong(format!("{} is a link", quoted(path))));
+        }
+        Ok(())
+    }
+
+    fn symbolic_link(&mut self, path: &str, target: &[u8]) -> io::Result<()> {
+        self.check_links_allowed(path)?;
+        self.links.add(path, &decode(target))?;
+        // No file has this digest, so a file and a link cannot share a path.
+        self.remember(path, [0; 16]).map(drop)
+    }
+
+    /// A hard link names an earlier regular file, by its full path in the archive.
+    fn hard_link(&mut self, path: &str, target: &[u8]) -> io::Result<()> {
+        self.check_links_allowed(path)?;
+        let target = decode(target);
+        let content = match &parts(&target)[..] {
+            [folder, below @ ..] if *folder == self.contents.folder && !target.starts_with('/') => {
+                let file = Some(below.join("/")).filter(|file| !self.links.contains(file));
+                file.and_then(|file| self.seen.get(&short(&Sha256::digest(file))).copied())
+            }
+            _ => None,
+        };
+        self.remember(path, content.ok_or_else(|| links::escapes(path))?).map(drop)
     }
 }

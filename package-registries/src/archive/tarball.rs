@@ -1,9 +1,8 @@
-//! Archives of tar and gzip.
+//! Tar archives, after decompression.
 
 use std::cell::Cell;
-use std::io::{self, BufReader, Read};
+use std::io::{self, Read};
 
-use flate2::bufread::MultiGzDecoder;
 use tar::EntryType;
 
 use super::{Walk, wrong};
@@ -26,9 +25,8 @@ impl<R: Read> Read for Allowed<'_, R> {
     }
 }
 
-pub(super) fn walk(packed: impl Read, walk: &mut Walk) -> io::Result<()> {
+pub(super) fn walk(unpacked: impl Read, walk: &mut Walk) -> io::Result<()> {
     let allowance = Cell::new(HEADERS_MAX);
-    let unpacked = MultiGzDecoder::new(BufReader::new(packed));
     let mut archive = tar::Archive::new(Allowed(unpacked, &allowance));
     for entry in archive.entries()? {
         let entry = entry?;
@@ -50,34 +48,34 @@ fn take(entry: tar::Entry<'_, impl Read>, walk: &mut Walk) -> io::Result<()> {
     let (kind, size, raw) =
         (entry.header().entry_type(), entry.size(), entry.path_bytes().into_owned());
     if kind == EntryType::XGlobalHeader {
-        return walk.file("", size, entry);
+        return walk.skip(size, entry);
     }
-    let (parts, name) = (walk.path(&raw)?, || quoted(&String::from_utf8_lossy(&raw)));
-    if !(kind.is_file() || kind.is_dir() && size == 0) {
-        return Err(wrong(format!("{} is a link or a device", name())));
+    // Before POSIX, only the slash at the end of its name marked a directory.
+    let kind = if kind.is_file() && raw.ends_with(b"/") { EntryType::Directory } else { kind };
+    let path = walk.entry(&raw, kind.is_dir())?;
+    let target = entry.link_name_bytes().unwrap_or_default().into_owned();
+    match (kind, path) {
+        (EntryType::Regular, Some(path)) => walk.file(&path, size, entry),
+        (EntryType::Regular, None) => walk.skip(size, entry),
+        // Unpackers disagree on whether data follows these, so they must claim none.
+        (EntryType::Directory, _) if size == 0 => Ok(()),
+        (EntryType::Symlink, Some(path)) if size == 0 => walk.symbolic_link(&path, &target),
+        (EntryType::Link, Some(path)) if size == 0 => walk.hard_link(&path, &target),
+        _ => {
+            let name = quoted(&String::from_utf8_lossy(&raw));
+            Err(wrong(format!("{name} is not a plain file, directory or link")))
+        }
     }
-    let (folder, below) = match parts.split_first() {
-        None if kind.is_dir() => return Ok(()),
-        Some((folder, below)) if kind.is_dir() || !below.is_empty() => (*folder, below),
-        _ => return Err(wrong(format!("{} is not in the folder of the package", name()))),
-    };
-    if walk.contents.folder.is_empty() {
-        folder.clone_into(&mut walk.contents.folder);
-    }
-    if folder != walk.contents.folder {
-        return Err(wrong(format!("{} is not in the folder of the package", name())));
-    }
-    if kind.is_dir() { Ok(()) } else { walk.file(&below.join("/"), size, entry) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::archive::{Keep, Packing, Rules};
 
     /// Walks an archive of entries with a raw name, a type and bytes.
     fn walked(entries: &[(&str, EntryType, &[u8])], left: u64) -> Result<Vec<String>, String> {
-        let packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-        let mut builder = tar::Builder::new(packer);
+        let mut builder = tar::Builder::new(Vec::new());
         for (name, kind, bytes) in entries {
             let mut header = tar::Header::new_gnu();
             header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
@@ -86,9 +84,10 @@ mod tests {
             header.set_cksum();
             builder.append(&header, *bytes).expect("in memory");
         }
-        let packed =
-            builder.into_inner().and_then(flate2::write::GzEncoder::finish).expect("packed");
-        let mut state = Walk::new(|path| path == "m", left);
+        let packed = builder.into_inner().expect("in memory");
+        let keep = |path: &str| Keep::whole_if(path == "m");
+        let mut state =
+            Walk::new(Rules { packing: Packing::Tarball, is_lenient: false, keep }, left);
         walk(&packed[..], &mut state).map_err(|why| why.to_string())?;
         Ok([state.contents.folder].into_iter().chain(state.contents.kept.into_keys()).collect())
     }

@@ -1,11 +1,12 @@
 //! Zip archives. Their directory is at the end, so they are read by range.
 
 use std::cell::RefCell;
-use std::io::{self, BufReader};
+use std::io::{self, BufReader, Read};
 
 use flate2::bufread::DeflateDecoder;
 use rawzip::{CompressionMethod, RECOMMENDED_BUFFER_SIZE, ReaderAt, ZipLocator};
 
+use super::links::LINK_MAX;
 use super::{Source, Walk, wrong};
 use crate::failure::quoted;
 
@@ -45,24 +46,31 @@ pub(super) fn walk(source: &Source<'_>, walk: &mut Walk) -> io::Result<()> {
     let (mut entries, mut count, mut end) = (archive.entries(&mut buffer), 0, 0);
     while let Some(listed) = entries.next_entry().map_err(io::Error::other)? {
         let raw = listed.file_path();
-        let path = walk.path(raw.as_bytes())?.join("/");
+        let path = walk.entry(raw.as_bytes(), listed.is_dir())?;
+        let name = || quoted(&String::from_utf8_lossy(raw.as_bytes()));
         let entry = archive.get_entry(listed.wayfinder()).map_err(io::Error::other)?;
         let header = entry.local_header(&mut local).map_err(io::Error::other)?;
         // Programs that read it from the front would see other files than those that read the end.
         if listed.local_header_offset() < end || header.file_path().as_bytes() != raw.as_bytes() {
-            return Err(wrong(format!("{} is not where the directory says", quoted(&path))));
+            return Err(wrong(format!("{} is not where the directory says", name())));
         }
         (count, end) = (count + 1, entry.compressed_data_range().1);
-        if listed.mode().is_symlink() {
-            return Err(wrong(format!("{} is a link", quoted(&path))));
-        }
         let (size, packed) = (listed.uncompressed_size_hint(), BufReader::new(entry.reader()));
-        match listed.compression_method() {
-            CompressionMethod::STORE => walk.file(&path, size, entry.verifying_reader(packed))?,
+        let bytes: Box<dyn Read> = match listed.compression_method() {
+            CompressionMethod::STORE => Box::new(entry.verifying_reader(packed)),
             CompressionMethod::DEFLATE => {
-                walk.file(&path, size, entry.verifying_reader(DeflateDecoder::new(packed)))?;
+                Box::new(entry.verifying_reader(DeflateDecoder::new(packed)))
             }
-            _ => return Err(wrong(format!("{} is not packed with deflate", quoted(&path)))),
+            _ => return Err(wrong(format!("{} is not packed with deflate", name()))),
+        };
+        match path {
+            Some(path) if listed.mode().is_symlink() => {
+                let mut target = Vec::new();
+                bytes.take(LINK_MAX as u64 + 1).read_to_end(&mut target)?;
+                walk.symbolic_link(&path, &target)?;
+            }
+            Some(path) => walk.file(&path, size, bytes)?,
+            None => walk.skip(size, bytes)?,
         }
     }
     if count != archive.entries_hint() {

@@ -97,7 +97,11 @@ fn config(call: &Call<'_>) -> Result<Answer, Failure> {
 async fn read(call: &Call<'_>, name: &str, segments: &[&str]) -> Result<Answer, Failure> {
     let package = Cargo.package(name).map_err(Failure::into_not_found)?;
     let reader = call.asker.read(Some(&package))?;
-    call.object_or(&reader, &segments.join("/"), || no_package(name)).await
+    let (path, missing) = (segments.join("/"), || no_package(name));
+    match segments {
+        ["index", ..] => call.index(&reader, &path).await?.ok_or_else(missing),
+        _ => call.download(&reader, &path, missing).await,
+    }
 }
 
 fn login_page(call: &Call<'_>) -> Answer {
@@ -118,7 +122,7 @@ async fn search(call: &Call<'_>) -> Result<Answer, Failure> {
         json!({"name": line.name, "max_version": line.latest, "description": line.description})
     });
     let found = json!({"crates": crates.collect::<Vec<_>>(), "meta": {"total": total}});
-    Ok(service::json(StatusCode::OK, &found))
+    call.json_listing(&found).await
 }
 
 async fn yank(call: &Call<'_>, at: (&str, &str), reason: Option<&str>) -> Result<Answer, Failure> {

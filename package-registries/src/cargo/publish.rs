@@ -10,7 +10,7 @@ use toml::{Table, Value};
 
 use super::Cargo;
 use super::index::{Line, Sent};
-use crate::archive::{self, Contents, Packing, refused};
+use crate::archive::{self, Contents, Keep, Packing, Rules, refused};
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::Format;
 use crate::json;
@@ -43,9 +43,9 @@ pub(super) async fn publish(call: &Call<'_>, body: &mut Inbound) -> Result<Answe
     if !body.is_over().await? {
         return Err(Failure::invalid("something follows the crate in the body"));
     }
-    let wanted = |path: &str| path.eq_ignore_ascii_case(MANIFEST);
-    let (staged, contents) =
-        archive::inspect(&writer.shared, staged, Packing::Tarball, wanted).await?;
+    let keep = |path: &str| Keep::whole_if(path.eq_ignore_ascii_case(MANIFEST));
+    let rules = Rules { packing: Packing::Tarball, is_lenient: false, keep };
+    let (staged, contents) = archive::inspect(&writer.shared, staged, rules).await?;
     compare(&sent, &contents)?;
     let (name, version) = (sent.name.clone(), sent.vers.clone());
     let path = format!("crates/{name}/{name}-{version}.crate");
@@ -113,6 +113,9 @@ fn compare(sent: &Sent, contents: &Contents) -> Result<(), Failure> {
     }
     if contents.kept.len() > 1 {
         return Err(refused("it has Cargo.toml in two spellings"));
+    }
+    if contents.kept.values().any(|bytes| str::from_utf8(bytes).is_err()) {
+        return Err(refused("its Cargo.toml is not UTF-8"));
     }
     let manifest: Table = contents.text(MANIFEST)?.parse().map_err(|error: toml::de::Error| {
         refused(&format!("its Cargo.toml is not valid: {}", cut(error.message(), 200)))

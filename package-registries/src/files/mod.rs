@@ -7,6 +7,7 @@
 //!
 //! The version `latest` stands for the highest one.
 
+mod order;
 mod put;
 
 use coffer_access::action;
@@ -18,7 +19,7 @@ use serde_json::{Value, json};
 use crate::failure::{Failure, quoted};
 use crate::format::{self, Format, KEY, Place, SECRET};
 use crate::package::{Record, Version, no_version};
-use crate::service::{self, Answer, Call, Inbound};
+use crate::service::{self, Answer, Call, Inbound, Lifetime};
 use crate::text::{hex, iso};
 
 const LATEST: &str = "latest";
@@ -28,6 +29,14 @@ pub(crate) struct Files;
 impl Format for Files {
     fn package(&self, name: &str) -> Result<String, Failure> {
         check("package", name).map(str::to_owned)
+    }
+
+    fn latest<'r>(&self, record: &'r Record) -> Option<&'r Version> {
+        record.highest(|version| Some(order::rank(version)))
+    }
+
+    fn revision(&self) -> u32 {
+        1
     }
 
     fn install(&self, place: &Place<'_>, name: &str, _latest: &str) -> String {
@@ -91,7 +100,7 @@ pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer,
 
 async fn packages(call: &Call<'_>) -> Result<Answer, Failure> {
     let page = call.asker.packages(call.parameter("after").as_deref()).await?;
-    Ok(service::json(StatusCode::OK, &json!({"packages": page.paths, "next": page.next})))
+    call.json_listing(&json!({"packages": page.paths, "next": page.next})).await
 }
 
 fn find<'r>(record: &'r Record, version: &str) -> Result<&'r Version, Failure> {
@@ -123,7 +132,7 @@ async fn list(call: &Call<'_>, package: &str, version: Option<&str>) -> Result<A
             "versions": record.versions.iter().map(shown).collect::<Vec<_>>(),
         }),
     };
-    Ok(service::json(StatusCode::OK, &listing))
+    call.json_listing(&listing).await
 }
 
 async fn get(
@@ -132,11 +141,12 @@ async fn get(
     file: &[&str],
 ) -> Result<Answer, Failure> {
     let (reader, file) = (call.asker.read(Some(package))?, file.join("/"));
+    let lifetime = if version == LATEST { Lifetime::Moving } else { Lifetime::OfVersion };
     let version = match version {
         LATEST => find(&reader.package(package).await?, LATEST)?.version.clone(),
         version => version.to_owned(),
     };
-    let found = call.object(&reader, &format!("{package}/{version}/{file}")).await?;
+    let found = call.artifact(&reader, &format!("{package}/{version}/{file}"), lifetime).await?;
     let (mut answer, info) = found.ok_or_else(|| no_file((package, &version), &file))?;
     service::set(&mut answer, "x-package-version", version);
     for sum in &info.checksums {

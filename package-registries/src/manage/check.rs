@@ -8,6 +8,7 @@ use super::Caller;
 use super::repositories::put_marker;
 use super::upkeep::carry_out;
 use crate::failure::{Failure, Kind};
+use crate::npm;
 use crate::oci::Image;
 use crate::package::{RECORDS, Record};
 use crate::registries::{Registries, format_of};
@@ -154,11 +155,13 @@ async fn verify_package(writer: &Writer, package: &str, done: &mut Checked) -> R
 
 async fn is_rendered(writer: &Writer, package: &str, record: &Record) -> Result<bool, Failure> {
     let has_versions = !record.versions.is_empty();
-    for rendering in format_of(writer.repository().format).render(record) {
+    let format = format_of(writer.repository().format);
+    // The renderings of an earlier Coffer cannot be reproduced. They are replaced when they are read.
+    let is_comparable = record.rendered_by == format.revision();
+    for rendering in format.render(record) {
         let stored = writer.read(&rendering.path).await?;
-        if stored.as_ref().map(|(bytes, _)| &bytes[..])
-            != has_versions.then_some(&rendering.bytes[..])
-        {
+        let differs = |(bytes, _): &(_, _)| is_comparable && *bytes != rendering.bytes;
+        if stored.is_some() != has_versions || stored.as_ref().is_some_and(differs) {
             return Ok(false);
         }
     }
@@ -166,7 +169,12 @@ async fn is_rendered(writer: &Writer, package: &str, record: &Record) -> Result<
 }
 
 async fn reindex(writer: &Writer, package: &str, done: &mut Checked) -> Result<(), Failure> {
-    let edit = writer.edit(package).await?;
+    let mut edit = writer.edit(package).await?;
+    if writer.repository().format == PackageFormat::Npm
+        && let Err(failure) = npm::upgrade(&mut edit, u64::MAX).await
+    {
+        done.problems.push(format!("{package}: a tarball could not be examined: {failure}"));
+    }
     for rendering in edit.format().render(&edit.record) {
         (done.objects, done.bytes) = (done.objects + 1, done.bytes + rendering.bytes.len() as u64);
     }

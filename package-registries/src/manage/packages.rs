@@ -13,7 +13,7 @@ use crate::format::Place;
 use crate::oci::Image;
 use crate::package::{Version, no_package};
 use crate::registries::Registries;
-use crate::store::{Asker, Writer};
+use crate::store::{Asker, Summary, Writer};
 
 /// The most packages of a search.
 const FOUND_MAX: usize = 200;
@@ -36,8 +36,15 @@ impl Registries {
         for repository in all {
             let (asker, room) =
                 (Asker::new(&self.shared, repository, caller.sender()), FOUND_MAX - found.len());
-            let (lines, total) = asker.search(text, (0, room)).await?;
-            found.extend(lines);
+            let (summaries, total) = asker.search(text, (0, room)).await?;
+            found.extend(summaries.into_iter().map(
+                |Summary { name, latest, description, .. }| PackageLine {
+                    repository: asker.repository.name.clone(),
+                    name,
+                    latest,
+                    description,
+                },
+            ));
             if total > room {
                 return Ok((found, true));
             }
@@ -56,7 +63,7 @@ impl Registries {
         let package = asker.format().package(name)?;
         let reader = asker.read(Some(&package))?;
         let record = reader.record(&package).await?.map(|(it, _)| it).unwrap_or_default();
-        let summary = reader.summary(&package).await?.unwrap_or_default();
+        let summary = asker.current_summary(&reader, &package).await?.unwrap_or_default();
         let (mut versions, more) = if asker.repository.format == PackageFormat::Oci {
             Image(&package).versions(&reader).await?
         } else {

@@ -122,7 +122,7 @@ pub(super) async fn edit(
 ) -> Result<Answer, Failure> {
     let Edited { revision, versions, tags, maintainers } = json::parse(text, "the document")?;
     let mut extra: Fields = json::parse(text, "the document")?;
-    extra.retain(|name, _| !KNOWN.contains(&name.as_str()));
+    extra.retain(|name, _| !KNOWN.contains(&name.as_str()) && !packument::is_hoisted(name));
     let (mut edit, mut told) = (writer.edit_existing(package).await?, Vec::new());
     check_revision(&edit, in_path.or(revision.as_deref()))?;
     if let Some(versions) = &versions {

@@ -3,43 +3,80 @@
 mod account;
 mod attachment;
 mod change;
+mod hosted;
+mod normalize;
+mod packed;
 mod packument;
 mod publish;
+mod search;
+mod upgrade;
 
-use coffer_access::action;
 use coffer_types::package::Setup;
-use hyper::{StatusCode, header};
+use hyper::StatusCode;
 use serde_json::json;
 
-pub(crate) use self::account::Logins;
+use self::account::Logins;
 pub(crate) use self::attachment::Splitter;
+use self::upgrade::Upgrades;
+pub(crate) use self::upgrade::upgrade;
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
-use crate::package::{Record, Version, no_package, no_version};
+use crate::json;
+use crate::package::{DESCRIPTION_MAX, Record, Version, is_current, no_package, no_version};
 use crate::service::{self, Answer, Call, Inbound};
+use crate::store::Summary;
+use crate::text::cut;
 
 const LATEST: &str = "latest";
 
 pub(crate) struct Npm;
 
+/// What npm repositories keep in memory.
+#[derive(Default)]
+pub(crate) struct State {
+    logins: Logins,
+    upgrades: Upgrades,
+}
+
 impl Format for Npm {
     fn package(&self, name: &str) -> Result<String, Failure> {
-        let is_part = |part: &str| {
-            let is_allowed =
-                |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "._-".contains(c);
-            part.starts_with(|c: char| c.is_ascii_alphanumeric()) && part.chars().all(is_allowed)
-        };
+        // All that is safe in a URL, as npm's `validate-npm-package-name` has it for existing
+        // packages; but no `*`, which would be a wildcard in a policy.
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-~!'()".contains(c);
+        let is_part = |part: &str| !part.is_empty() && part.chars().all(is_allowed);
+        let is_reserved =
+            ["node_modules", "favicon.ico"].iter().any(|it| name.eq_ignore_ascii_case(it));
         let is_valid = match name.strip_prefix('@').and_then(|rest| rest.split_once('/')) {
-            Some((scope, name)) => is_part(scope) && is_part(name),
-            None => is_part(name) && !["node_modules", "favicon.ico"].contains(&name),
+            Some((scope, name)) => is_part(scope) && is_part(name) && !name.starts_with('.'),
+            None => is_part(name) && !name.starts_with(['.', '_', '-']) && !is_reserved,
         };
         if is_valid && name.len() <= 214 {
             return Ok(name.to_owned());
         }
         Err(Failure::invalid(format!(
-            "the name of a package is NAME or @SCOPE/NAME, of up to 214 of a-z 0-9 . _ -, not {}",
+            "the name of a package is NAME or @SCOPE/NAME, of up to 214 of A-Z a-z 0-9 . _ - ~ ! ' ( ), \
+             and starts with none of . _ -, not {}",
             quoted(name)
         )))
+    }
+
+    fn revision(&self) -> u32 {
+        1
+    }
+
+    fn is_complete(&self, record: &Record) -> bool {
+        record.versions.iter().all(upgrade::is_examined)
+    }
+
+    fn summary(&self, record: &Record) -> Option<Summary> {
+        let latest = self.latest(record)?;
+        Some(Summary {
+            name: record.name.clone(),
+            latest: latest.version.clone(),
+            description: cut(&packument::description(record), DESCRIPTION_MAX).to_owned(),
+            revision: self.revision(),
+            details: Some(json::raw(&search::Details::of(record, latest))),
+        })
     }
 
     fn render(&self, record: &Record) -> Vec<Rendering> {
@@ -52,12 +89,14 @@ impl Format for Npm {
     }
 
     fn install(&self, place: &Place<'_>, name: &str, latest: &str) -> String {
+        let spec = shell_word(&format!("{name}@{latest}"));
         match name.strip_prefix('@').and_then(|rest| rest.split_once('/')) {
-            Some((scope, _)) if scope == place.name() => format!("npm install {name}@{latest}"),
+            Some((scope, _)) if scope == place.name() => format!("npm install {spec}"),
             Some((scope, _)) => {
-                format!("npm install {name}@{latest} --@{scope}:registry={}/", place.url())
+                let option = shell_word(&format!("--@{scope}:registry"));
+                format!("npm install {spec} {option}={}/", place.url())
             }
-            None => format!("npm install {name}@{latest} --registry={}/", place.url()),
+            None => format!("npm install {spec} --registry={}/", place.url()),
         }
     }
 
@@ -71,6 +110,15 @@ impl Format for Npm {
             ),
         ];
         vec![format::setup("npm", &lines)]
+    }
+}
+
+/// A word for a shell, quoted if it has any of the special characters that names may have.
+fn shell_word(word: &str) -> String {
+    if word.contains(['~', '!', '\'', '(', ')']) {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    } else {
+        word.to_owned()
     }
 }
 
@@ -89,7 +137,7 @@ fn tarball(package: &str, file: &str) -> String {
 pub(crate) async fn serve(
     call: &Call<'_>,
     body: &mut Inbound,
-    logins: &Logins,
+    state: &State,
 ) -> Result<Answer, Failure> {
     let (method, segments) = (call.method(), call.segments());
     let segments = segments.strip_suffix(&[""]).unwrap_or(&segments);
@@ -99,7 +147,7 @@ pub(crate) async fn serve(
     };
     match (method, segments) {
         ("GET", [] | ["-", "ping"]) => Ok(ok(StatusCode::OK)),
-        ("GET", ["-", "v1", "search"]) => search(call.is("NpmSearch")).await,
+        ("GET", ["-", "v1", "search"]) => search::search(call.is("NpmSearch")).await,
         (_, ["-", "npm", "v1", "security", ..]) => {
             call.is("NpmAudit");
             let message = "this registry has no advisories, so nobody has looked: audit with \
@@ -116,10 +164,10 @@ pub(crate) async fn serve(
                 _ => Err(Failure::no_path()),
             }
         }
-        (_, ["-", rest @ ..]) => account::serve(call, body, logins, rest).await,
+        (_, ["-", rest @ ..]) => account::serve(call, body, &state.logins, rest).await,
         _ => {
             let (package, rest) = named(segments)?;
-            serve_package(call, body, &package, rest).await
+            serve_package(call, body, &package, rest, &state.upgrades).await
         }
     }
 }
@@ -129,15 +177,16 @@ async fn serve_package(
     body: &mut Inbound,
     package: &str,
     rest: &[&str],
+    upgrades: &Upgrades,
 ) -> Result<Answer, Failure> {
     match (call.method(), rest) {
-        ("GET", []) => read(call.is("NpmPackument"), package).await,
-        ("GET", [version]) => one_version(call.is("NpmVersion"), package, version).await,
+        ("GET", []) => read(call.is("NpmPackument"), package, upgrades).await,
+        ("GET", [version]) => one_version(call.is("NpmVersion"), package, version, upgrades).await,
         // Some clients repeat the scope in the name of the file.
         ("GET", ["-", file] | ["-", _, file]) => {
             let reader = call.is("NpmTarball").asker.read(Some(package))?;
             let missing = || Failure::not_found(format!("{package} has no file {}", quoted(file)));
-            call.object_or(&reader, &tarball(package, file), missing).await
+            call.download(&reader, &tarball(package, file), missing).await
         }
         ("PUT", []) => publish::put(call, body, package).await,
         ("PUT", ["-rev", revision]) => {
@@ -155,44 +204,39 @@ fn ok(status: StatusCode) -> Answer {
     service::json(status, &json!({"ok": true}))
 }
 
-async fn read(call: &Call<'_>, package: &str) -> Result<Answer, Failure> {
-    let is_short = call.accepts(packument::ABBREVIATED) && call.parameter("write").is_none();
-    let reader = call.asker.read(Some(package))?;
-    let found = call.marked(&reader, &packument::path(package, is_short)).await?;
-    let mut answer = found.ok_or_else(|| no_package(package))?;
-    service::set(&mut answer, header::VARY, "accept");
+async fn read(call: &Call<'_>, package: &str, upgrades: &Upgrades) -> Result<Answer, Failure> {
+    let preferred = call.preferred(&["application/json", packument::ABBREVIATED]);
+    let is_short = preferred == packument::ABBREVIATED && call.parameter("write").is_none();
+    let (reader, path) = (call.asker.read(Some(package))?, packument::path(package, is_short));
+    let mut found = reader.rendered(&path).await?;
+    if found.take_if(|it| !is_current(it.info(), &Npm)).is_some() {
+        Box::pin(upgrades.advance(&call.asker, package)).await;
+        found = reader.rendered(&path).await?;
+    }
+    let mut answer = call.rendering(found.ok_or_else(|| no_package(package))?).await?;
+    service::vary(&mut answer, "accept");
     Ok(answer)
 }
 
-async fn one_version(call: &Call<'_>, package: &str, version: &str) -> Result<Answer, Failure> {
-    let record = call.asker.read(Some(package))?.package(package).await?;
+async fn one_version(
+    call: &Call<'_>,
+    package: &str,
+    version: &str,
+    upgrades: &Upgrades,
+) -> Result<Answer, Failure> {
+    let reader = call.asker.read(Some(package))?;
+    let mut record = reader.package(package).await?;
+    if !Npm.is_complete(&record) {
+        Box::pin(upgrades.advance(&call.asker, package)).await;
+        record = reader.package(package).await?;
+    }
     let tags = packument::tags(&record);
     let found = record.version(tags.get(version).copied().unwrap_or(version));
     let manifest = packument::manifest(found.ok_or_else(|| no_version(package, version))?);
-    let manifest = crate::json::unmark(&manifest, &call.url());
-    Ok(service::with_type(StatusCode::OK, "application/json", manifest))
+    call.listing("application/json", json::unmark(&manifest, &call.url())).await
 }
 
 async fn tags(call: &Call<'_>, package: &str) -> Result<Answer, Failure> {
     let record = call.asker.read(Some(package))?.package(package).await?;
     Ok(service::json(StatusCode::OK, &packument::tags(&record)))
-}
-
-async fn search(call: &Call<'_>) -> Result<Answer, Failure> {
-    call.asker.authorize(action::ReadPackage, None)?;
-    let page = (call.count("from")?.unwrap_or(0), call.count("size")?.unwrap_or(20).min(250));
-    let (lines, total) =
-        call.asker.search(&call.parameter("text").unwrap_or_default(), page).await?;
-    let objects = lines.iter().map(|line| {
-        let package = json!({
-            "name": line.name,
-            "version": line.latest,
-            "description": line.description,
-            "keywords": [],
-            "maintainers": [],
-        });
-        json!({"package": package})
-    });
-    let found = json!({"objects": objects.collect::<Vec<_>>(), "total": total});
-    Ok(service::json(StatusCode::OK, &found))
 }

@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 
 use super::{LATEST, Npm};
 use crate::format::{Format, Rendering};
-use crate::json::Marked;
+use crate::json::{self, Marked};
 use crate::package::{Record, Version};
 use crate::text::iso;
 
@@ -35,6 +35,17 @@ const NEEDED: [&str; 18] = [
     "hasInstallScript",
     "_hasShrinkwrap",
 ];
+
+/// The fields of the latest version that the full packument repeats at its top.
+const HOISTED: [&str; 7] =
+    ["author", "bugs", "contributors", "homepage", "keywords", "license", "repository"];
+const README_FILENAME: &str = "readmeFilename";
+
+/// Whether a field at the top of a packument is taken from a version. Clients send these back with
+/// an edit, and storing them then would freeze them.
+pub(super) fn is_hoisted(field: &str) -> bool {
+    HOISTED.contains(&field) || field == README_FILENAME
+}
 
 pub(super) fn path(package: &str, is_abbreviated: bool) -> String {
     format!("{package}/{}.json", if is_abbreviated { "install" } else { "index" })
@@ -78,10 +89,41 @@ fn end(out: &mut Marked, version: &Version) {
     out.text("}");
 }
 
+/// Who maintains a version: the owners of the package, or without any, its publisher.
+pub(super) fn maintainers<'r>(
+    record: &'r Record,
+    version: &'r Version,
+) -> impl Iterator<Item = &'r str> {
+    let publisher = record.owners.is_empty().then_some(version.by.as_str());
+    record.owners.iter().map(|owner| owner.name.as_str()).chain(publisher)
+}
+
+/// That of the latest version, or else of the last one that was published with a description.
+pub(super) fn description(record: &Record) -> String {
+    let latest = json::fields_of(Npm.latest(record).and_then(|it| it.details.as_deref()));
+    json::field(&latest, "description").unwrap_or_else(|| record.description.clone())
+}
+
+/// Users of Coffer have no address, but clients expect the member.
+fn user(name: &str) -> serde_json::Value {
+    json!({"name": name, "email": ""})
+}
+
 fn write_manifest(out: &mut Marked, version: &Version) {
     out.text("{").text(inside(version.details.as_deref()));
-    out.name("_npmUser").text("{").field("name", &version.by).text("}");
+    // Not the owners: they would be repeated in every version, and change with each.
+    if !has_field(version, "maintainers") {
+        out.field("maintainers", &[user(&version.by)]);
+    }
+    out.field("_npmUser", &user(&version.by));
     end(out, version);
+}
+
+/// Parses the manifest only if a text search cannot rule the field out.
+fn has_field(version: &Version, name: &str) -> bool {
+    let manifest = version.details.as_deref();
+    manifest.is_some_and(|it| it.get().contains(name))
+        && json::fields_of(manifest).contains_key(name)
 }
 
 pub(super) fn manifest(version: &Version) -> Vec<u8> {
@@ -90,10 +132,22 @@ pub(super) fn manifest(version: &Version) -> Vec<u8> {
     out.finish()
 }
 
+fn write_hoisted(out: &mut Marked, record: &Record) {
+    let latest = json::fields_of(Npm.latest(record).and_then(|it| it.details.as_deref()));
+    for (name, value) in latest.iter().filter(|(name, _)| HOISTED.contains(&name.as_str())) {
+        out.name(name).text(value.get());
+    }
+    // The README is that of the last version that was published with one.
+    let source = record.versions.iter().rfind(|it| has_field(it, README_FILENAME));
+    let source = json::fields_of(source.and_then(|it| it.details.as_deref()));
+    let file: String = json::field(&source, README_FILENAME).unwrap_or_default();
+    out.field("readme", &record.readme).field(README_FILENAME, &file);
+}
+
 pub(super) fn full(record: &Record) -> Rendering {
     let mut out = Marked::default();
     out.text("{").field("_id", &record.name).field("_rev", &revision(record));
-    out.field("name", &record.name).field("description", &record.description);
+    out.field("name", &record.name).field("description", &description(record));
     out.field("dist-tags", &tags(record)).name("versions").text("{");
     for version in &record.versions {
         write_manifest(out.name(&version.version), version);
@@ -104,9 +158,16 @@ pub(super) fn full(record: &Record) -> Rendering {
     for version in &record.versions {
         out.field(&version.version, &iso(version.published, true));
     }
-    let owners = record.owners.iter().map(|it| json!({"name": it.name, "email": ""}));
-    out.text("}").field("maintainers", &owners.collect::<Vec<_>>()).field("readme", &record.readme);
-    for (name, value) in &record.extra {
+    // Only the owners: `npm owner` and `npm deprecate` send this list back, which would make anyone
+    // in it an owner.
+    let owners: Vec<_> = record.owners.iter().map(|it| user(&it.name)).collect();
+    out.text("}").field("maintainers", &owners);
+    write_hoisted(&mut out, record);
+    // `npm star` keeps its list among the extra fields.
+    if !record.extra.contains_key("users") {
+        out.name("users").text("{}");
+    }
+    for (name, value) in record.extra.iter().filter(|(name, _)| !is_hoisted(name)) {
         out.name(name).text(value.get());
     }
     out.text("}");

@@ -10,12 +10,13 @@ use coffer_types::ChecksumAlgorithm;
 use futures::{TryStreamExt, stream};
 use hyper::StatusCode;
 use serde::Deserialize;
-use serde_json::{Value, json};
 use sha2::{Digest, Sha512};
 
 use super::attachment::Splitter;
+use super::normalize::{clean_version, normalize};
+use super::packed::{self, MANIFEST, NO_README};
 use super::{change, ok, tarball};
-use crate::archive::{self, Contents, Packing, refused};
+use crate::archive::{self, Contents, refused};
 use crate::failure::{Failure, Kind, quoted};
 use crate::json::{self, Fields};
 use crate::package::{Publication, Published};
@@ -26,7 +27,6 @@ use crate::store::{Wanted, Writer, checksum};
 const BESIDE_MAX: usize = 2 << 20;
 /// The most bytes of a manifest, without its README: each is in every later packument.
 const MANIFEST_MAX: usize = 256 << 10;
-const MANIFEST: &str = "package.json";
 
 #[derive(Deserialize)]
 struct Document {
@@ -130,13 +130,18 @@ async fn publish(
     }
     let shasum = checksum(staged.checksums(), ChecksumAlgorithm::Sha1).expect("it was asked for");
     check_digests(&manifest, &shasum, &integrity)?;
-    let wanted = |path: &str| [MANIFEST, "binding.gyp"].contains(&path);
-    let (staged, contents) =
-        archive::inspect(&writer.shared, staged, Packing::Tarball, wanted).await?;
-    compare(&mut manifest, &contents, (package, &version))?;
+    let (staged, contents) = archive::inspect(&writer.shared, staged, packed::RULES).await?;
+    compare(&manifest, &contents, (package, &version))?;
+    normalize(&mut manifest, package, &version);
+    let mut dist = Fields::from([
+        ("shasum".to_owned(), json::raw(&shasum)),
+        ("integrity".to_owned(), json::raw(&integrity)),
+    ]);
+    let packed_readme = packed::add_facts(&mut manifest, &mut dist, &contents);
     let text = |name| json::field::<String>(&manifest, name);
     let (description, deprecated) = (text("description").unwrap_or_default(), text("deprecated"));
-    let readme = text("readme").or(document.readme).unwrap_or_default();
+    let mut sent_readmes = [text("readme"), document.readme].into_iter().flatten();
+    let readme = sent_readmes.find(|it| !it.is_empty() && it != NO_README).unwrap_or(packed_readme);
     manifest.retain(|name, _| !["dist", "readme", "deprecated", "_npmUser"].contains(&&**name));
     let details = json::raw(&manifest);
     if details.get().len() > MANIFEST_MAX {
@@ -146,7 +151,7 @@ async fn publish(
     let file = format!("{}-{version}.tgz", package.rsplit('/').next().unwrap_or_default());
     let path = tarball(package, &file);
     let mut new = writer.new_file(path.clone(), "application/octet-stream", staged).await;
-    new.details = Some(json::raw(&json!({"shasum": shasum, "integrity": integrity})));
+    new.details = Some(json::raw(&dist));
     let (name, details, files) = (package.to_owned(), Some(details), vec![new]);
     let mut edit = writer.edit(package).await?;
     let told = [("published", &*version), ("file", &path), ("digest", &integrity)];
@@ -178,27 +183,19 @@ fn check_digests(manifest: &Fields, shasum: &str, integrity: &str) -> Result<(),
 }
 
 /// Clients decide by the manifest in the packument, and run the one in the tarball. They have to
-/// agree about what the package is, and whether it runs something when it is installed.
+/// agree about what the package is.
 fn compare(
-    manifest: &mut Fields,
+    manifest: &Fields,
     contents: &Contents,
     (package, version): (&str, &str),
 ) -> Result<(), Failure> {
     let packed: Fields =
         json::parse(contents.text(MANIFEST)?.as_bytes(), "package.json in the tarball")?;
-    for fields in [&packed, &*manifest] {
+    for fields in [&packed, manifest] {
         let text = |name| json::field::<String>(fields, name).unwrap_or_default();
-        // npm cleans `v1.0.0+build` for the document, but not in the tarball.
-        let own = text("version");
-        let own = own.trim_start_matches(['v', '=']).split('+').next();
-        if text("name") != package || own != Some(version) {
+        if text("name") != package || clean_version(&text("version")).as_deref() != Some(version) {
             return Err(refused(&format!("its package.json is not that of {package}@{version}")));
         }
-    }
-    let scripts: Value = json::field(&packed, "scripts").unwrap_or_default();
-    let runs = ["preinstall", "install", "postinstall"].iter().any(|it| scripts.get(it).is_some());
-    if runs || contents.kept.contains_key("binding.gyp") {
-        manifest.insert("hasInstallScript".to_owned(), json::raw(&true));
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use hyper::{Method, StatusCode};
 
 use super::Image;
 use crate::failure::Failure;
-use crate::service::{self, Answer, Call};
+use crate::service::{self, Answer, Call, Lifetime};
 use crate::store::{Commit, Digest, Due, Reader, Stored, Twin, Writer};
 
 pub(super) const BYTES: &str = "application/octet-stream";
@@ -31,8 +31,8 @@ pub(super) async fn get(
         // If that fails, the manifest may be refused, and says why.
         let _ = Box::pin(renew(call, &reader, image, digest)).await;
     }
-    let mut answer =
-        call.object_or(&reader, &image.blob(digest), || unknown(image, digest)).await?;
+    let found = call.artifact(&reader, &image.blob(digest), Lifetime::Permanent).await?;
+    let (mut answer, _) = found.ok_or_else(|| unknown(image, digest))?;
     service::set(&mut answer, "docker-content-digest", digest.to_string());
     Ok(answer)
 }

@@ -62,7 +62,7 @@ impl Image<'_> {
         writer.verify(&path, &digest, done).await?;
         let parts = Manifest::read(writer, &path, &digest).await?.map(|it| it.parts);
         for part in parts.iter().flatten().filter(|part| !part.is_foreign) {
-            self.expect(writer, &part.path(self)).await?;
+            self.expect(writer, &part.path(writer, self).await?).await?;
             self.expect(writer, &self.hold(&part.digest, named)).await?;
         }
         Ok(())

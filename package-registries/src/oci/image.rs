@@ -67,7 +67,7 @@ impl Image<'_> {
         part: &Part,
         by: &str,
     ) -> Result<(), Failure> {
-        let (path, Part { digest, size, .. }) = (part.path(self), part);
+        let (path, Part { digest, size, .. }) = (part.path(commit.writer, self).await?, part);
         match commit.writer.head(&path).await? {
             Some(info) if info.size != *size => {
                 return Err(invalid(format!("{digest} has {} bytes, not {size}", info.size)));
@@ -225,13 +225,13 @@ impl Image<'_> {
         }
         for part in &parts {
             commit.delete(&self.hold(&part.digest, named))?;
-            if !part.is_manifest {
+            if part.may_be_blob() {
                 self.collect_later(&mut commit, &part.digest).await?;
             }
         }
         commit.delete(note)?;
         commit.finish(&[]).await?;
-        for part in parts.iter().filter(|part| is_purge && !part.is_manifest) {
+        for part in parts.iter().filter(|part| is_purge && part.may_be_blob()) {
             let mut commit = writer.begin();
             self.drop_unless_held(&mut commit, &part.digest).await?;
             commit.finish(&[]).await?;

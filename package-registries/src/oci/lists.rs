@@ -1,6 +1,6 @@
 //! The tags of an image, and the manifests that refer to one of its manifests.
 
-use hyper::{StatusCode, header};
+use hyper::header;
 use serde_json::json;
 
 use super::manifest::{INDEX, MANIFEST_MAX};
@@ -45,8 +45,8 @@ pub(super) async fn tags(call: &Call<'_>, image: Image<'_>) -> Result<Answer, Fa
         reader.summary(image.0).await?.ok_or_else(|| no_package(image.0))?;
     }
     let path = location(call, image.0);
-    let mut answer =
-        service::json(StatusCode::OK, &json!({"name": path["/v2/".len()..], "tags": tags}));
+    let list = json!({"name": path["/v2/".len()..], "tags": tags});
+    let mut answer = call.json_listing(&list).await?;
     if let Some(last) = tags.last().filter(|_| more) {
         link(&mut answer, &format!("{path}/tags/list?n={most}&last={last}"));
     }
@@ -76,7 +76,7 @@ pub(super) async fn referrers(
         }
     }
     let index = json!({"schemaVersion": 2, "mediaType": INDEX, "manifests": found});
-    let mut answer = service::with_type(StatusCode::OK, INDEX, json::bytes(&index));
+    let mut answer = call.listing(INDEX, json::bytes(&index)).await?;
     let mut query = form_urlencoded::Serializer::new(String::new());
     if let Some(wanted) = &wanted {
         service::set(&mut answer, "oci-filters-applied", "artifactType");
@@ -89,6 +89,6 @@ pub(super) async fn referrers(
     Ok(answer)
 }
 
-fn link(answer: &mut Answer, next: &str) {
+pub(super) fn link(answer: &mut Answer, next: &str) {
     service::set(answer, header::LINK, format!("<{next}>; rel=\"next\""));
 }

@@ -15,6 +15,12 @@ use crate::text::cut;
 pub(super) const MANIFEST_MAX: usize = 4 << 20;
 pub(super) const INDEX: &str = "application/vnd.oci.image.index.v1+json";
 const IMAGE: &str = "application/vnd.oci.image.manifest.v1+json";
+const MANIFEST_TYPES: [&str; 4] = [
+    IMAGE,
+    INDEX,
+    "application/vnd.docker.distribution.manifest.v2+json",
+    "application/vnd.docker.distribution.manifest.list.v2+json",
+];
 /// The most layers or manifests that one names: one commit has to hold them all.
 const PARTS_MAX: usize = 400;
 const DESCRIPTION: &str = "org.opencontainers.image.description";
@@ -34,9 +40,19 @@ pub(crate) struct Manifest {
 pub(super) struct Part {
     pub(super) digest: Digest,
     pub(super) size: u64,
-    pub(super) is_manifest: bool,
+    pub(super) kind: PartKind,
     /// Whether clients get it from somewhere else.
     pub(super) is_foreign: bool,
+}
+
+/// Where a part is stored.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum PartKind {
+    Blob,
+    Manifest,
+    /// An entry of an index whose media type is not a known one of manifests. BuildKit's cache lists
+    /// blobs there, but it may also be a manifest of a type of its own.
+    Either,
 }
 
 #[derive(Deserialize)]
@@ -141,16 +157,21 @@ impl Manifest {
 
 impl Document {
     fn parts(&self) -> Result<Vec<Part>, Failure> {
-        let (mut parts, is_manifest) = (Vec::<Part>::new(), self.manifests.is_some());
+        let (mut parts, is_index) = (Vec::<Part>::new(), self.manifests.is_some());
         let named = self.layers.iter().chain(&self.manifests).flatten();
         for Descriptor { media_type, digest: text, size } in self.config.iter().chain(named) {
             let is_foreign =
                 [".nondistributable.", ".foreign."].iter().any(|it| media_type.contains(it));
+            let kind = match media_type.as_str() {
+                _ if !is_index => PartKind::Blob,
+                known if known.is_empty() || MANIFEST_TYPES.contains(&known) => PartKind::Manifest,
+                _ => PartKind::Either,
+            };
             let digest = digest(text)?;
             match parts.iter_mut().find(|it| it.digest == digest) {
                 Some(same) if same.size == *size => same.is_foreign &= is_foreign,
                 Some(_) => return Err(invalid(format!("it names {digest} with two sizes"))),
-                None => parts.push(Part { digest, size: *size, is_manifest, is_foreign }),
+                None => parts.push(Part { digest, size: *size, kind, is_foreign }),
             }
             if parts.len() > PARTS_MAX {
                 return Err(invalid(format!(
@@ -163,7 +184,17 @@ impl Document {
 }
 
 impl Part {
-    pub(super) fn path(&self, image: Image<'_>) -> String {
-        if self.is_manifest { image.manifest(&self.digest) } else { image.blob(&self.digest) }
+    /// Where it is stored, or would have to be.
+    pub(super) async fn path(&self, reader: &Reader, image: Image<'_>) -> Result<String, Failure> {
+        let (manifest, blob) = (image.manifest(&self.digest), image.blob(&self.digest));
+        Ok(match self.kind {
+            PartKind::Manifest => manifest,
+            PartKind::Either if reader.has(&manifest).await? => manifest,
+            PartKind::Blob | PartKind::Either => blob,
+        })
+    }
+
+    pub(super) fn may_be_blob(&self) -> bool {
+        self.kind != PartKind::Manifest
     }
 }

@@ -8,6 +8,7 @@
 //! | `tags/list`, `referrers/DIGEST` | GET |
 
 mod blob;
+pub(crate) mod catalog;
 mod check;
 mod image;
 mod layout;
@@ -27,7 +28,7 @@ use self::manifest::MANIFEST_MAX;
 pub(crate) use self::manifest::Manifest;
 use crate::failure::{Failure, quoted};
 use crate::format::{self, Format, KEY, Place, SECRET};
-use crate::service::{self, Answer, Call, Credentials, Inbound};
+use crate::service::{self, Answer, Call, Credentials, Inbound, Lifetime};
 use crate::store::{Digest, noted};
 use crate::text::iso;
 
@@ -165,10 +166,12 @@ async fn get_manifest(
     reference: &str,
 ) -> Result<Answer, Failure> {
     let reader = call.asker.read(Some(image.0))?;
-    if reference.contains(':') {
-        digest(reference)?;
-    }
-    let found = call.object(&reader, &image.manifest(reference)).await?;
+    let lifetime = if reference.contains(':') {
+        digest(reference).map(|_| Lifetime::Permanent)?
+    } else {
+        Lifetime::Moving
+    };
+    let found = call.artifact(&reader, &image.manifest(reference), lifetime).await?;
     let (mut answer, info) = found.ok_or_else(|| image.no_manifest(reference))?;
     service::set(&mut answer, "docker-content-digest", noted(&info, "digest").unwrap_or(reference));
     Ok(answer)

@@ -2,19 +2,26 @@
 //! follows from it.
 
 use coffer_access::action;
-use coffer_storage_engine::object::ETag;
+use coffer_storage_engine::object::{ETag, VersionInfo};
 use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit};
 
 use super::record::{LAYOUT, Owner, RECORDS, Record, Version, no_package, no_version};
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{Format, Rendering};
 use crate::json::{self, MARK};
-use crate::store::{Asker, Commit, Expect, Stored, Summary, WHOLE_MAX, Writer};
+use crate::store::{Asker, Commit, Expect, Stored, WHOLE_MAX, Writer, noted};
 use crate::text::cut;
 
 /// The most owners of a package, and the most bytes of a reason to yank.
 const OWNERS_MAX: usize = 100;
 const REASON_MAX: usize = 1_024;
+/// The user metadata by which a reader knows, without the record, that a rendering is up to date.
+const REVISION: &str = "revision";
+
+/// Whether a stored rendering has all that this revision of its format gives.
+pub(crate) fn is_current(rendering: &VersionInfo, format: &dyn Format) -> bool {
+    noted(rendering, REVISION).and_then(|it| it.parse().ok()).unwrap_or(0) >= format.revision()
+}
 
 pub(crate) struct Edit<'w> {
     pub(crate) package: String,
@@ -114,7 +121,7 @@ impl<'w> Edit<'w> {
     pub(crate) async fn finish(self, told: &[(&str, &str)]) -> Result<(), Failure> {
         let (format, now) = (self.format(), self.writer().shared.now());
         let Self { package, mut record, mut commit, seen, _turn: turn } = self;
-        record.layout = LAYOUT;
+        (record.layout, record.rendered_by) = (LAYOUT, format.revision());
         // Without an entry of the audit, nothing has changed that a client would notice.
         if !told.is_empty() {
             (record.revision, record.changed) = (record.revision.wrapping_add(1), now);
@@ -128,11 +135,15 @@ impl<'w> Edit<'w> {
             check_size(bytes.len() as u64, size.unwrap_or(0), told)?;
             commit.put_bytes(Stored::json(&path).expecting(expect), bytes).await?;
         }
+        let is_marked_current = format.revision() > 0 && format.is_complete(&record);
         for Rendering { path, content_type, bytes, is_marked } in format.render(&record) {
             let mut stored = Stored::at(&path, content_type);
             if is_marked {
                 stored =
                     stored.noting("marks", memchr::memchr_iter(MARK, &bytes).count().to_string());
+            }
+            if is_marked_current {
+                stored = stored.noting(REVISION, format.revision().to_string());
             }
             if record.versions.is_empty() {
                 commit.delete(&path)?;
@@ -140,11 +151,7 @@ impl<'w> Edit<'w> {
                 commit.put_bytes(stored, bytes).await?;
             }
         }
-        let summary = format.latest(&record).map(|latest| Summary {
-            name: record.name.clone(),
-            latest: latest.version.clone(),
-            description: record.description.clone(),
-        });
+        let summary = format.summary(&record);
         let finished = commit.finish_with((&package, summary), told).await;
         drop(turn);
         finished

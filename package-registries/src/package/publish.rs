@@ -15,8 +15,8 @@ pub(super) const SHARED_FROM: u64 = 16 << 10;
 /// The most files of a version: it has to be deleted in one commit.
 const FILES_MAX: usize = 250;
 /// The most bytes that are kept of a description, and of a README.
-const DESCRIPTION_MAX: usize = 1_000;
-const README_MAX: usize = 64 << 10;
+pub(crate) const DESCRIPTION_MAX: usize = 1_000;
+pub(crate) const README_MAX: usize = 64 << 10;
 
 /// A file that was received.
 pub(crate) struct NewFile {

@@ -37,6 +37,10 @@ pub(crate) struct Record {
     pub(crate) versions: Vec<Version>,
     /// In the order in which they were deleted.
     pub(crate) deleted: Vec<Deleted>,
+    /// The [revision](crate::format::Format::revision) that wrote its renderings. An earlier Coffer
+    /// drops this field when it changes the package, which is then right.
+    #[serde(default, skip_serializing_if = "crate::json::is_default")]
+    pub(crate) rendered_by: u32,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -1,18 +1,21 @@
 //! Python packages: the "Simple repository API" of the packaging specifications, and the upload that
 //! twine and uv speak.
 
+mod file_name;
 mod pages;
 mod upload;
 
 use std::str::FromStr;
 
+use coffer_access::action;
 use coffer_types::package::Setup;
 use hyper::{StatusCode, header};
 
-use crate::failure::{Failure, quoted};
+use crate::failure::{Failure, Kind, quoted};
 use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
 use crate::package::{Record, Version, no_package};
 use crate::service::{self, Answer, Call, Inbound};
+use crate::store::Reader;
 
 pub(crate) struct Pypi;
 
@@ -88,21 +91,47 @@ pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer,
         ("GET", ["packages", name, file]) => {
             let reader = call.is("PypiDownload").asker.read(Some(&package(name)?))?;
             let missing = || Failure::not_found(format!("there is no file {}", quoted(file)));
-            return call.object_or(&reader, &segments.join("/"), missing).await;
+            return call.download(&reader, &segments.join("/"), missing).await;
         }
         ("GET", ["simple"]) => moved(call.is("PypiProjects"), ""),
         ("GET", ["simple", ""]) => pages::all(call.is("PypiProjects")).await?,
         ("GET", ["simple", name, ""]) if *name == package(name)? => {
-            let reader = call.is("PypiProject").asker.read(Some(name))?;
-            let path = pages::path(name, pages::wants_json(call));
-            call.object_or(&reader, &path, || no_package(name)).await?
+            project(call.is("PypiProject"), name).await?
         }
         ("GET", ["simple", name] | ["simple", name, ""]) => {
             moved(call.is("PypiProject"), &format!("{}/", package(name)?))
         }
         _ => return Err(Failure::no_path()),
     };
-    service::set(&mut answer, header::VARY, "accept");
+    service::vary(&mut answer, "accept");
+    Ok(answer)
+}
+
+/// uv asks this index first for every dependency. It stops at a 403, and turns to the public index
+/// after a 404. So a project that is not here is a 404 even for a key that could not read it, and one
+/// that is here never is: uv would install a public project of that name.
+async fn project(call: &Call<'_>, name: &str) -> Result<Answer, Failure> {
+    let asker = &call.asker;
+    let exists = async |reader: &Reader| {
+        let record = reader.record(name).await?;
+        Ok::<_, Failure>(record.is_some_and(|(record, _)| !record.versions.is_empty()))
+    };
+    if !asker.may(action::ReadPackage, Some(name))
+        && asker.may(action::ReadPackage, None)
+        && !exists(&asker.read(None)?).await?
+    {
+        return Err(no_package(name));
+    }
+    let (reader, media_type) = (asker.read(Some(name))?, pages::media_type(call));
+    let Some(mut answer) = call.index(&reader, &pages::path(name, media_type)).await? else {
+        if exists(&reader).await? {
+            let message =
+                format!("the page of {name} is missing: retry, or run `coffer registry reindex`");
+            return Err(Failure::new(Kind::Unavailable, message));
+        }
+        return Err(no_package(name));
+    };
+    service::set(&mut answer, header::CONTENT_TYPE, media_type);
     Ok(answer)
 }
 

@@ -2,18 +2,20 @@
 
 use std::fmt::Write;
 
-use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::failure::Failure;
 use crate::format::Rendering;
 use crate::package::{File, Record, Version};
-use crate::service::{self, Answer, Call};
+use crate::service::{Answer, Call};
 use crate::text::iso;
 
 const JSON: &str = "application/vnd.pypi.simple.v1+json";
 const HTML: &str = "text/html; charset=utf-8";
+const VERSIONED_HTML: &str = "application/vnd.pypi.simple.v1+html";
+const LATEST_JSON: &str = "application/vnd.pypi.simple.latest+json";
+const LATEST_HTML: &str = "application/vnd.pypi.simple.latest+html";
 const API: &str = "1.4";
 
 /// The details of a distribution. The file with its metadata has none.
@@ -45,12 +47,17 @@ struct Hashes<T> {
     sha256: T,
 }
 
-pub(super) fn path(package: &str, as_json: bool) -> String {
-    format!("simple/{package}/index.{}", if as_json { "json" } else { "html" })
+pub(super) fn path(package: &str, media_type: &str) -> String {
+    format!("simple/{package}/index.{}", if media_type == JSON { "json" } else { "html" })
 }
 
-pub(super) fn wants_json(call: &Call<'_>) -> bool {
-    call.accepts(JSON) || call.accepts("application/vnd.pypi.simple.latest+json")
+/// The type of the response (PEP 691). `latest` is answered with the version that it stands for.
+pub(super) fn media_type(call: &Call<'_>) -> &'static str {
+    match call.preferred(&["text/html", VERSIONED_HTML, LATEST_HTML, JSON, LATEST_JSON]) {
+        JSON | LATEST_JSON => JSON,
+        VERSIONED_HTML | LATEST_HTML => VERSIONED_HTML,
+        _ => HTML,
+    }
 }
 
 fn distributions(record: &Record) -> impl Iterator<Item = (&Version, &File, Details)> {
@@ -85,7 +92,7 @@ pub(super) fn json(package: &str, record: &Record) -> Rendering {
     let page =
         Page { meta: json!({"api-version": API}), name: package, versions, files: files.collect() };
     let bytes = crate::json::bytes(&page);
-    Rendering { path: path(package, true), content_type: JSON, bytes, is_marked: false }
+    Rendering { path: path(package, JSON), content_type: JSON, bytes, is_marked: false }
 }
 
 fn escape(text: &str) -> String {
@@ -116,12 +123,13 @@ pub(super) fn html(package: &str, record: &Record) -> Rendering {
         writeln!(page, ">{}</a><br>", file.name()).expect("a String takes any text");
     }
     let bytes = (page + "</body></html>\n").into_bytes();
-    Rendering { path: path(package, false), content_type: HTML, bytes, is_marked: false }
+    Rendering { path: path(package, HTML), content_type: HTML, bytes, is_marked: false }
 }
 
 /// The page of all projects that the sender may read.
 pub(super) async fn all(call: &Call<'_>) -> Result<Answer, Failure> {
-    let as_json = wants_json(call);
+    let media_type = media_type(call);
+    let as_json = media_type == JSON;
     let mut out = if as_json {
         format!(r#"{{"meta":{{"api-version":"{API}"}},"projects":["#)
     } else {
@@ -142,7 +150,7 @@ pub(super) async fn all(call: &Call<'_>) -> Result<Answer, Failure> {
         after = page.next;
         if after.is_none() {
             out.push_str(if as_json { "]}" } else { "</body></html>\n" });
-            return Ok(service::with_type(StatusCode::OK, if as_json { JSON } else { HTML }, out));
+            return call.listing(media_type, out.into_bytes()).await;
         }
     }
 }

@@ -1,7 +1,7 @@
 //! An upload: a form with a distribution and fields about it. What counts is the metadata in the
 //! distribution; the name of the file, and the fields, have to agree with it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::str::FromStr;
 
 use blake2::Blake2b;
@@ -16,21 +16,23 @@ use hyper::{StatusCode, header};
 use pep440_rs::Version;
 use s3s_multipart::{Boundary, Multipart, Part, parse_content_disposition};
 
-use super::Pypi;
+use super::file_name::{self, FileName, Release, selection_tags};
 use super::pages::Details;
-use crate::archive::{self, Contents, Packing, refused};
-use crate::failure::{Failure, Kind, quoted};
-use crate::format::Format;
+use crate::archive::{self, Contents, Keep, Rules, refused};
+use crate::failure::{Failure, Kind};
 use crate::json;
 use crate::package::{Publication, exists};
 use crate::service::{self, Answer, Call, Inbound};
-use crate::store::{Wanted, Writer, checksum};
+use crate::store::{Wanted, checksum};
 use crate::text::{cut, hex};
 
 /// The fields that are kept, and the most bytes of each.
 const FIELDS: [&str; 6] =
     [":action", "name", "version", "md5_digest", "sha256_digest", "blake2_256_digest"];
 const FIELD_MAX: usize = 256;
+const PKG_INFO: &str = "PKG-INFO";
+const SETUP_PY: &str = "setup.py";
+const WHEEL_METADATA: &str = ".dist-info/METADATA";
 /// The most bytes of all other fields, each with a little for its headers.
 const OTHERS_MAX: usize = 8 << 20;
 
@@ -38,49 +40,9 @@ type Fields = BTreeMap<String, String>;
 
 /// The distribution of a form.
 struct Received {
-    writer: Writer,
     file: FileName,
     staged: Staged,
     blake2: Option<String>,
-}
-
-/// The name of a distribution, and what it says.
-struct FileName {
-    text: String,
-    package: String,
-    version: Version,
-    packing: Packing,
-}
-
-impl FileName {
-    fn parse(text: &str) -> Option<Self> {
-        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-+!".contains(c);
-        let (name, version, packing) = match text.strip_suffix(".whl") {
-            Some(stem) => match stem.split('-').collect::<Vec<_>>()[..] {
-                [name, version, _, _, _] | [name, version, _, _, _, _] => {
-                    (name, version, Packing::Zip)
-                }
-                _ => return None,
-            },
-            None => {
-                let (name, version) = text.strip_suffix(".tar.gz")?.rsplit_once('-')?;
-                (name, version, Packing::Tarball)
-            }
-        };
-        let (package, version) = (Pypi.package(name).ok()?, Version::from_str(version).ok()?);
-        let is_valid = text.len() <= 240 && text.chars().all(is_allowed);
-        is_valid.then(|| Self { text: text.to_owned(), package, version, packing })
-    }
-
-    /// Refuses a name or a version, which `place` has, that is another one.
-    fn check(&self, name: Option<&str>, version: Option<&str>, place: &str) -> Result<(), Failure> {
-        let same_name = |name| Pypi.package(name).is_ok_and(|it| it == self.package);
-        let same_version = |version| Version::from_str(version).is_ok_and(|it| it == self.version);
-        if name.is_none_or(same_name) && version.is_none_or(same_version) {
-            return Ok(());
-        }
-        Err(Failure::invalid(format!("{place} has another name or version than {}", self.text)))
-    }
 }
 
 fn malformed(error: s3s_multipart::Error) -> Failure {
@@ -132,7 +94,7 @@ pub(super) async fn upload(call: &Call<'_>, body: &mut Inbound) -> Result<Answer
         return Err(Failure::invalid("something follows the form"));
     }
     check_fields(&fields, &received)?;
-    publish(received).await?;
+    publish(call, &fields, received).await?;
     Ok(service::with_type(StatusCode::OK, "text/plain", "OK\n"))
 }
 
@@ -167,11 +129,11 @@ async fn receive(
     file: &str,
     hashes: bool,
 ) -> Result<Received, Failure> {
-    let file = FileName::parse(file).ok_or_else(|| {
-        let wanted = "NAME-VERSION-PYTHON-ABI-PLATFORM.whl or NAME-VERSION.tar.gz";
-        Failure::invalid(format!("a file is named {wanted}, not {}", quoted(file)))
-    })?;
-    let writer = call.asker.write(action::PublishPackage, Some(&file.package))?;
+    let file = FileName::parse(file)?;
+    // Any reading of the name is enough to stage the bytes. The right one is authorized later.
+    let permitted = |it: &&Release| call.asker.may(action::PublishPackage, Some(&it.package));
+    let release = file.readings.iter().find(permitted).unwrap_or(&file.readings[0]);
+    let writer = call.asker.write(action::PublishPackage, Some(&release.package))?;
     let mut blake2 = hashes.then(Blake2b::<U32>::new);
     let pieces = stream::poll_fn(|cx| part.poll_next_data(cx).map(Result::transpose));
     let pieces = pieces.map_err(malformed).inspect_ok(|piece| {
@@ -180,7 +142,7 @@ async fn receive(
         }
     });
     let staged = writer.stage(pieces, Wanted::artifact(None)).await?;
-    Ok(Received { writer, file, staged, blake2: blake2.map(|it| hex(&it.finalize())) })
+    Ok(Received { file, staged, blake2: blake2.map(|it| hex(&it.finalize())) })
 }
 
 fn check_fields(fields: &Fields, received: &Received) -> Result<(), Failure> {
@@ -188,7 +150,6 @@ fn check_fields(fields: &Fields, received: &Received) -> Result<(), Failure> {
     if field(":action") != Some("file_upload") {
         return Err(Failure::invalid("the only :action is file_upload"));
     }
-    received.file.check(field("name"), field("version"), "the form")?;
     let digests = [
         ("md5_digest", Some(received.staged.etag().to_string())),
         ("sha256_digest", checksum(received.staged.checksums(), ChecksumAlgorithm::Sha256)),
@@ -210,65 +171,116 @@ fn check_fields(fields: &Fields, received: &Received) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The core metadata of a distribution.
-fn metadata<'c>(file: &FileName, contents: &'c Contents) -> Result<(&'c str, &'c str), Failure> {
-    let mut paths = contents.kept.keys();
-    let (Some(path), None) = (paths.next(), paths.next()) else {
-        return Err(refused("it has not exactly one PKG-INFO or NAME-VERSION.dist-info/METADATA"));
+fn rules(file: &FileName) -> Rules {
+    let of_wheel = |path: &str| {
+        Keep::whole_if(path.strip_suffix(WHEEL_METADATA).is_some_and(|it| !it.contains('/')))
     };
-    let folder = path.strip_suffix(".dist-info/METADATA").unwrap_or(&contents.folder);
-    let (name, version) = folder.rsplit_once('-').unwrap_or_default();
-    file.check(Some(name), Some(version), "the folder in the archive")?;
-    Ok((path, contents.text(path)?))
+    let of_sdist = |path: &str| match path {
+        PKG_INFO => Keep::Whole,
+        SETUP_PY => Keep::Start(0),
+        _ => Keep::Nothing,
+    };
+    let keep: fn(&str) -> Keep = if file.is_wheel() { of_wheel } else { of_sdist };
+    Rules { packing: file.packing, is_lenient: true, keep }
 }
 
-/// What installers choose a file of a version by. Of two with the same, they would take the new one:
-/// `Tool-1.0.0-1-py3-none-any.whl` instead of `tool-1.0-py3-none-any.whl`.
-fn use_of(file: &str) -> Vec<BTreeSet<String>> {
-    let tags = file.rsplit('-').take(if file.ends_with(".tar.gz") { 0 } else { 3 });
-    tags.map(|tag| tag.split('.').map(str::to_ascii_lowercase).collect()).collect()
-}
-
-async fn publish(received: Received) -> Result<(), Failure> {
-    let Received { writer, file, staged, .. } = received;
-    let wanted: fn(&str) -> bool = match file.packing {
-        Packing::Zip => {
-            |path| path.strip_suffix(".dist-info/METADATA").is_some_and(|it| !it.contains('/'))
+/// The core metadata of a distribution; `None` for an old sdist that has only a `setup.py`.
+fn core_metadata(file: &FileName, contents: Contents) -> Result<Option<Vec<u8>>, Failure> {
+    let mut kept = contents.kept;
+    if !file.is_wheel() {
+        if kept.is_empty() {
+            return Err(refused("it has neither PKG-INFO nor setup.py"));
         }
-        Packing::Tarball => |path| path == "PKG-INFO",
+        return Ok(kept.remove(PKG_INFO));
+    }
+    let (Some((path, bytes)), true) = (kept.pop_first(), kept.is_empty()) else {
+        return Err(refused("it has not exactly one NAME-VERSION.dist-info/METADATA"));
     };
-    let (staged, contents) = archive::inspect(&writer.shared, staged, file.packing, wanted).await?;
-    let (inside, text) = metadata(&file, &contents)?;
-    let text = text.replace("\r\n", "\n");
-    let (head, readme) = text.split_once("\n\n").unwrap_or((&text, ""));
-    let field = |name: &str| {
-        let mut fields = head.lines().filter_map(|line| line.split_once(':'));
-        fields.find(|(have, _)| have.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+    let folder = path.strip_suffix(WHEEL_METADATA).unwrap_or_default();
+    if !file_name::readings(folder).contains(&file.readings[0]) {
+        return Err(mismatch("the folder in the archive", file));
+    }
+    Ok(Some(bytes))
+}
+
+fn mismatch(place: &str, file: &FileName) -> Failure {
+    Failure::invalid(format!("{place} has another name or version than {}", file.text))
+}
+
+/// What the index needs from the core metadata.
+#[derive(Default)]
+struct Metadata {
+    name: String,
+    version: String,
+    summary: String,
+    requires_python: Option<String>,
+    readme: String,
+}
+
+impl Metadata {
+    fn parse(bytes: &[u8]) -> Self {
+        // Python 2 wrote the author's name in whatever encoding setup.py had.
+        let text = String::from_utf8_lossy(bytes).replace("\r\n", "\n");
+        let text = text.trim_start_matches('\u{feff}');
+        let (head, readme) = text.split_once("\n\n").unwrap_or((text, ""));
+        let field = |name: &str| {
+            let mut fields = head.lines().filter_map(|line| line.split_once(':'));
+            let found = fields.find(|(have, _)| have.eq_ignore_ascii_case(name));
+            found.map(|(_, value)| value.trim().to_owned())
+        };
+        Self {
+            name: field("Name").unwrap_or_default(),
+            version: field("Version").unwrap_or_default(),
+            summary: field("Summary").unwrap_or_default(),
+            requires_python: field("Requires-Python").map(|it| cut(&it, 500).to_owned()),
+            readme: readme.to_owned(),
+        }
+    }
+}
+
+/// The reading of the file name that the form and the metadata agree with.
+fn release<'f>(
+    file: &'f FileName,
+    fields: &Fields,
+    metadata: Option<&Metadata>,
+) -> Result<&'f Release, Failure> {
+    let field = |name| fields.get(name).map(String::as_str);
+    let by_form = file.readings.iter().filter(|it| it.matches(field("name"), field("version")));
+    let mut by_form = by_form.peekable();
+    by_form.peek().ok_or_else(|| mismatch("the form", file))?;
+    let agrees = |release: &&Release| {
+        metadata.is_none_or(|it| release.matches(Some(&it.name), Some(&it.version)))
     };
-    let name = field("Name").unwrap_or_default();
-    file.check(Some(name), Some(field("Version").unwrap_or_default()), "its metadata")?;
-    let path = format!("packages/{}/{}", file.package, file.text);
+    by_form.find(agrees).ok_or_else(|| mismatch("its metadata", file))
+}
+
+async fn publish(call: &Call<'_>, fields: &Fields, received: Received) -> Result<(), Failure> {
+    let Received { file, staged, .. } = received;
+    let (staged, contents) = archive::inspect(&call.asker.shared, staged, rules(&file)).await?;
+    let raw = core_metadata(&file, contents)?;
+    let metadata = raw.as_deref().map(Metadata::parse);
+    let Release { package, version } = release(&file, fields, metadata.as_ref())?;
+    let Metadata { name, summary, requires_python, readme, .. } =
+        metadata.unwrap_or_else(|| Metadata { name: package.clone(), ..Metadata::default() });
+    let writer = call.asker.write(action::PublishPackage, Some(package))?;
+    let path = format!("packages/{package}/{}", file.text);
     let mut files = vec![writer.new_file(path.clone(), "application/octet-stream", staged).await];
-    if file.packing == Packing::Zip {
-        let bytes = contents.kept[inside].clone().into();
-        let staged = writer.stage_bytes(bytes, Wanted::artifact(None)).await?;
+    if let Some(raw) = raw.filter(|_| file.is_wheel()) {
+        let staged = writer.stage_bytes(raw.into(), Wanted::artifact(None)).await?;
         files.push(writer.new_file(format!("{path}.metadata"), "text/plain", staged).await);
     }
-    let requires_python = field("Requires-Python").map(|it| cut(it, 500).to_owned());
     let metadata = files.get(1).map(|beside| beside.digest.hex.clone());
     files[0].details = Some(json::raw(&Details { requires_python, metadata }));
-    let edit = writer.edit(&file.package).await?;
+    let edit = writer.edit(package).await?;
     // 1.0 and 1.0.0 are one version.
     let mut known = edit.record.versions.iter().map(|it| &it.version);
-    let known = known.find(|it| Version::from_str(it).is_ok_and(|it| it == file.version));
-    let version = known.cloned().unwrap_or_else(|| file.version.to_string());
+    let known = known.find(|it| Version::from_str(it).is_ok_and(|it| it == *version));
+    let version = known.cloned().unwrap_or_else(|| version.to_string());
     let others = edit.record.version(&version).into_iter().flat_map(|it| &it.files);
     let mut others = others.filter(|it| it.path != path && !writer.may_replace());
-    if let Some(other) = others.find(|it| use_of(it.name()) == use_of(&file.text)) {
-        return Err(exists(name, &version, other.name()));
+    if let Some(other) = others.find(|it| selection_tags(it.name()) == selection_tags(&file.text)) {
+        return Err(exists(&name, &version, other.name()));
     }
-    let (name, readme) = (name.to_owned(), readme.to_owned());
-    let description = field("Summary").unwrap_or_default().to_owned();
-    let new = Publication { name, version, description, readme, details: None, files };
+    let new = Publication { name, version, description: summary, readme, details: None, files };
     edit.publish(new).await.map(drop)
 }

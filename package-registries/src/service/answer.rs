@@ -15,12 +15,26 @@ use hyper::header::{self, HeaderValue, IntoHeaderName};
 use hyper::{Method, Response, StatusCode};
 use serde::Serialize;
 
-use super::{BoxError, Call, Mount};
+use super::{BoxError, Call, Exchange, Mount};
 use crate::failure::Failure;
-use crate::store::{Algorithm, Digest, Reader, content_type, noted};
+use crate::store::{Reader, content_type};
 
 /// An answer to a package tool.
 pub type Answer = Response<UnsyncBoxBody<Bytes, BoxError>>;
+
+const DAY: u32 = 24 * 60 * 60;
+
+/// How long a URL keeps naming the same bytes, and so how long caches may reuse them.
+#[derive(Clone, Copy)]
+pub(crate) enum Lifetime {
+    /// The URL contains their digest.
+    Permanent,
+    /// The URL contains a version. Caches get only a day, since a version can be deleted and then
+    /// published with other bytes.
+    OfVersion,
+    /// A tag or `latest`: caches must revalidate.
+    Moving,
+}
 
 /// Sets a header, unless the value cannot be one.
 pub(crate) fn set(
@@ -33,7 +47,7 @@ pub(crate) fn set(
     }
 }
 
-fn full(status: StatusCode, bytes: Bytes) -> Answer {
+pub(super) fn full(status: StatusCode, bytes: Bytes) -> Answer {
     let mut answer = Response::new(Full::new(bytes).map_err(|never| match never {}).boxed_unsync());
     *answer.status_mut() = status;
     answer
@@ -72,7 +86,7 @@ pub(crate) fn guard(answer: &mut Answer, mount: &Mount) {
     }
 }
 
-fn describe(answer: &mut Answer, info: &VersionInfo) {
+pub(super) fn describe(answer: &mut Answer, info: &VersionInfo) {
     let modified = SystemTime::UNIX_EPOCH + Duration::from_secs(info.modified.as_secs());
     set(answer, header::ETAG, format!("\"{}\"", info.etag));
     set(answer, header::LAST_MODIFIED, httpdate::fmt_http_date(modified));
@@ -80,7 +94,7 @@ fn describe(answer: &mut Answer, info: &VersionInfo) {
 }
 
 /// An answer with these bytes. The first piece is read now, so that damage there has a status.
-async fn streamed(
+pub(super) async fn streamed(
     mut pieces: impl futures::Stream<Item = Result<Bytes, ObjectError>> + Send + Unpin + 'static,
     len: u64,
 ) -> Result<Answer, Failure> {
@@ -93,11 +107,13 @@ async fn streamed(
     Ok(Response::new(StreamBody::new(frames).boxed_unsync()))
 }
 
-impl Call<'_> {
+impl Exchange<'_> {
     pub(crate) fn tags(&self, name: header::HeaderName, how: Comparison) -> Option<TagCondition> {
         self.header(name).map(|text| conditions::parse_tags(text, how))
     }
+}
 
+impl Call<'_> {
     /// Dates are left out: they have whole seconds, and an index may change twice in one.
     fn condition(&self) -> ReadCondition {
         let if_range = self.tags(header::IF_RANGE, Comparison::Strong).map(|tags| match tags {
@@ -155,43 +171,34 @@ impl Call<'_> {
         Ok(Some((answer, info)))
     }
 
-    /// The same, for callers that need only the answer.
-    pub(crate) async fn object_or(
+    /// Responds with a file whose bytes do not change for this long.
+    pub(crate) async fn artifact(
+        &self,
+        reader: &Reader,
+        path: &str,
+        lifetime: Lifetime,
+    ) -> Result<Option<(Answer, VersionInfo)>, Failure> {
+        let terms = &self.asker.repository.terms;
+        let seconds = match lifetime {
+            Lifetime::Permanent => Some(365 * DAY),
+            Lifetime::OfVersion => Some(DAY).filter(|_| !terms.may_replace),
+            Lifetime::Moving => None,
+        };
+        let mut found = self.object(reader, path).await?;
+        if let (Some((answer, _)), Some(seconds)) = (&mut found, seconds) {
+            let audience = if terms.is_public { "public" } else { "private" };
+            set(answer, header::CACHE_CONTROL, format!("{audience}, max-age={seconds}, immutable"));
+        }
+        Ok(found)
+    }
+
+    /// The same for a file of a version, for callers that need only the response.
+    pub(crate) async fn download(
         &self,
         reader: &Reader,
         path: &str,
         missing: impl FnOnce() -> Failure,
     ) -> Result<Answer, Failure> {
-        Ok(self.object(reader, path).await?.ok_or_else(missing)?.0)
-    }
-
-    /// Answers with a rendering, with the URL of the repository in the place of its marks.
-    pub(crate) async fn marked(
-        &self,
-        reader: &Reader,
-        path: &str,
-    ) -> Result<Option<Answer>, Failure> {
-        let mut read = match reader.0.get(path, None, ReadCondition::default()).await {
-            Err(ObjectError::NoSuchKey { .. }) => return Ok(None),
-            read => read?,
-        };
-        let url = self.url();
-        let of_url = Digest::of(Algorithm::Sha256, url.as_bytes()).hex;
-        let tag = format!("{}-{}", read.info.etag, &of_url[..8]);
-        read.info.etag = coffer_storage_engine::object::ETag::new(tag);
-        let is_known = match self.tags(header::IF_NONE_MATCH, Comparison::Weak) {
-            Some(TagCondition::OneOf(tags)) => tags.contains(&read.info.etag),
-            any => any.is_some(),
-        };
-        let mut answer = empty(StatusCode::NOT_MODIFIED);
-        if !is_known {
-            let marks: u64 = noted(&read.info, "marks").and_then(|it| it.parse().ok()).unwrap_or(0);
-            let len = read.info.size + marks.min(read.info.size) * (url.len() as u64 - 1);
-            let pieces = read.body.map_ok(move |piece| crate::json::unmark(&piece, &url).into());
-            answer = streamed(pieces, len).await?;
-            set(&mut answer, header::CONTENT_LENGTH, len);
-        }
-        describe(&mut answer, &read.info);
-        Ok(Some(answer))
+        Ok(self.artifact(reader, path, Lifetime::OfVersion).await?.ok_or_else(missing)?.0)
     }
 }

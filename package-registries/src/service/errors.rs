@@ -30,7 +30,7 @@ pub(crate) fn answer(
     (mount, origin): (&Mount, &str),
     (id, operation): (RequestId, &str),
 ) -> (Answer, &'static str) {
-    let Failure { kind, message, code, headers, cause, .. } = failure;
+    let Failure { kind, message, code, headers, is_token_invalid, cause, .. } = failure;
     let (status, mut name) = kind.parts();
     if kind == Kind::Internal || cause.is_some() {
         tracing::error!(
@@ -61,7 +61,9 @@ pub(crate) fn answer(
     };
     match kind {
         Kind::Unauthenticated => {
-            set(&mut answer, header::WWW_AUTHENTICATE, challenge(mount, origin));
+            // RFC 6750, section 3.1. Without it, containerd keeps sending an expired token.
+            let error = if is_token_invalid { r#",error="invalid_token""# } else { "" };
+            set(&mut answer, header::WWW_AUTHENTICATE, challenge(mount, origin) + error);
         }
         Kind::Unavailable => set(&mut answer, header::RETRY_AFTER, "1"),
         _ => {}

@@ -4,39 +4,59 @@ mod address;
 mod answer;
 mod errors;
 mod inbound;
+mod metadata;
+mod negotiate;
 mod signature;
 mod who;
 
 use std::error::Error;
-use std::sync::OnceLock;
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
 
 use hyper::Method;
-use hyper::header::{self, AsHeaderName};
+use hyper::header::AsHeaderName;
 use hyper::http::request::Parts;
 
 pub use self::address::{Mount, is_registry_path, redacted_path};
 pub use self::answer::Answer;
-pub(crate) use self::answer::{empty, guard, json, only_reads, set, with_type};
+pub(crate) use self::answer::{Lifetime, empty, guard, json, only_reads, set, with_type};
 pub(crate) use self::errors::answer as failed;
 pub use self::errors::refusal;
 pub(crate) use self::inbound::Inbound;
+pub(crate) use self::metadata::vary;
 pub(crate) use self::who::{Credentials, identify, pass};
 use crate::failure::Failure;
+use crate::shared::Shared;
 use crate::store::Asker;
 
 /// Any error that a body may end with.
 pub(crate) type BoxError = Box<dyn Error + Send + Sync>;
 
+/// The head of a request, which need not be for one repository.
+#[derive(Clone, Copy)]
+pub(crate) struct Exchange<'r> {
+    pub(crate) shared: &'r Arc<Shared>,
+    pub(crate) head: &'r Parts,
+}
+
 /// A request to a repository.
 pub(crate) struct Call<'r> {
     pub(crate) asker: Asker,
-    pub(crate) head: &'r Parts,
+    pub(crate) exchange: Exchange<'r>,
     /// The decoded segments of its path below the repository.
     pub(crate) path: &'r [String],
     /// Whether it came to a host name of the repository.
     pub(crate) has_own_host: bool,
     pub(crate) origin: &'r str,
     pub(crate) operation: &'r OnceLock<&'static str>,
+}
+
+impl<'r> Deref for Call<'r> {
+    type Target = Exchange<'r>;
+
+    fn deref(&self) -> &Exchange<'r> {
+        &self.exchange
+    }
 }
 
 impl Call<'_> {
@@ -56,14 +76,20 @@ impl Call<'_> {
         self.path.iter().map(String::as_str).collect()
     }
 
+    /// The URL of the repository as this client reaches it, without a slash at the end.
+    pub(crate) fn url(&self) -> String {
+        address::url(self.origin, &self.asker.repository, self.has_own_host)
+    }
+}
+
+impl Exchange<'_> {
     pub(crate) fn header(&self, name: impl AsHeaderName) -> Option<&str> {
         self.head.headers.get(name)?.to_str().ok()
     }
 
-    /// Whether any `Accept` header has this text.
-    pub(crate) fn accepts(&self, text: &str) -> bool {
-        let mut all = self.head.headers.get_all(header::ACCEPT).iter();
-        all.any(|value| value.to_str().is_ok_and(|value| value.contains(text)))
+    /// The offered media type that `Accept` prefers; by default the first.
+    pub(crate) fn preferred<'o>(&self, offers: &[&'o str]) -> &'o str {
+        negotiate::media_type(&self.head.headers, offers)
     }
 
     /// All values of a parameter of the query.
@@ -80,10 +106,5 @@ impl Call<'_> {
     pub(crate) fn count(&self, name: &str) -> Result<Option<usize>, Failure> {
         let parsed = self.parameter(name).map(|text| text.parse()).transpose();
         parsed.map_err(|_| Failure::invalid(format!("the parameter {name} is not a number")))
-    }
-
-    /// The URL of the repository as this client reaches it, without a slash at the end.
-    pub(crate) fn url(&self) -> String {
-        address::url(self.origin, &self.asker.repository, self.has_own_host)
     }
 }

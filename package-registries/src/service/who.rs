@@ -72,7 +72,13 @@ pub(crate) fn identify(
         shared.access.count_failed_authentication(sent, &claimed, "the key is wrong or has ended");
         let message = "the access key is unknown, locked or has ended, or its secret is wrong: a \
                        token is ACCESS-KEY:SECRET";
-        Failure::new(Kind::Unauthenticated, message)
+        let message = if has_pass {
+            "the token has expired or is not valid: request a new one"
+        } else {
+            message
+        };
+        let is_token_invalid = takes_pass && scheme.eq_ignore_ascii_case("bearer");
+        Failure { is_token_invalid, ..Failure::new(Kind::Unauthenticated, message) }
     })?;
     Ok(Credentials { principal, has_pass, body_sha256 })
 }

@@ -43,14 +43,14 @@ impl Expect {
 pub(crate) struct Stored<'a> {
     pub(crate) path: &'a str,
     pub(crate) content_type: &'a str,
-    /// A value of its own metadata.
-    pub(crate) note: Option<(&'static str, String)>,
+    /// Its user metadata.
+    pub(crate) notes: Vec<(&'static str, String)>,
     pub(crate) expect: Expect,
 }
 
 impl<'a> Stored<'a> {
     pub(crate) fn at(path: &'a str, content_type: &'a str) -> Self {
-        Self { path, content_type, note: None, expect: Expect::Anything }
+        Self { path, content_type, notes: Vec::new(), expect: Expect::Anything }
     }
 
     pub(crate) fn json(path: &'a str) -> Self {
@@ -61,14 +61,15 @@ impl<'a> Stored<'a> {
         Self { expect, ..self }
     }
 
-    pub(crate) fn noting(self, name: &'static str, value: String) -> Self {
-        Self { note: Some((name, value)), ..self }
+    pub(crate) fn noting(mut self, name: &'static str, value: String) -> Self {
+        self.notes.push((name, value));
+        self
     }
 
     fn metadata(&self) -> NewMetadata {
         let header =
             |name: &str, value: &str| StoredHeader { name: name.into(), value: value.into() };
-        let user_metadata = self.note.iter().map(|(name, value)| header(name, value)).collect();
+        let user_metadata = self.notes.iter().map(|(name, value)| header(name, value)).collect();
         NewMetadata { headers: vec![header("content-type", self.content_type)], user_metadata }
     }
 }

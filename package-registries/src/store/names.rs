@@ -5,8 +5,9 @@
 //! after its commit, and a hit counts only if its summary can be read.
 
 use coffer_access::action;
-use coffer_types::package::PackageLine;
+use coffer_types::PackageFormat;
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 
 use super::{Asker, Commit, Page, Reader, Stored};
 use crate::failure::Failure;
@@ -22,6 +23,12 @@ pub(crate) struct Summary {
     pub(crate) name: String,
     pub(crate) latest: String,
     pub(crate) description: String,
+    /// The [revision](crate::format::Format::revision) that wrote it.
+    #[serde(default, skip_serializing_if = "json::is_default")]
+    pub(crate) revision: u32,
+    /// What the search of its format returns beside these.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) details: Option<Box<RawValue>>,
 }
 
 impl Commit<'_> {
@@ -76,7 +83,7 @@ impl Asker {
         &self,
         text: &str,
         (from, most): (usize, usize),
-    ) -> Result<(Vec<PackageLine>, usize), Failure> {
+    ) -> Result<(Vec<Summary>, usize), Failure> {
         let reader = self.read(None)?;
         let text = text.trim();
         let text = self.format().package(text).unwrap_or_else(|_| text.to_owned()).to_lowercase();
@@ -88,16 +95,25 @@ impl Asker {
         }
         let (page, total) = self.hits(list.iter().flatten(), &text, (from, most));
         drop(list);
-        let mut lines = Vec::new();
+        let mut summaries = Vec::new();
         for package in page {
-            let Some(Summary { name, latest, description }) = reader.summary(&package).await?
-            else {
-                continue;
-            };
-            let repository = self.repository.name.clone();
-            lines.push(PackageLine { repository, name, latest, description });
+            summaries.extend(self.current_summary(&reader, &package).await?);
         }
-        Ok((lines, total))
+        Ok((summaries, total))
+    }
+
+    /// The stored summary of a package, or a new one if an earlier Coffer wrote that.
+    pub(crate) async fn current_summary(
+        &self,
+        reader: &Reader,
+        package: &str,
+    ) -> Result<Option<Summary>, Failure> {
+        let stored = reader.summary(package).await?;
+        if stored.as_ref().is_none_or(|it| it.revision >= self.format().revision()) {
+            return Ok(stored);
+        }
+        let record = reader.record(package).await?;
+        Ok(record.and_then(|(record, _)| self.format().summary(&record)))
     }
 
     fn hits<'n>(
@@ -106,11 +122,11 @@ impl Asker {
         text: &str,
         (from, most): (usize, usize),
     ) -> (Vec<Box<str>>, usize) {
-        // Only plain files have capitals in their names.
-        let folds = self.repository.format == coffer_types::PackageFormat::Files;
+        // Only these have capitals in their names.
+        let folds = matches!(self.repository.format, PackageFormat::Files | PackageFormat::Npm);
         let finder = memchr::memmem::Finder::new(text);
         let at = |name: &str| {
-            if folds {
+            if folds && name.bytes().any(|byte| byte.is_ascii_uppercase()) {
                 finder.find(name.to_ascii_lowercase().as_bytes())
             } else {
                 finder.find(name.as_bytes())

@@ -5,6 +5,7 @@
 
 import base64
 import glob
+import gzip
 import json
 import os
 import re
@@ -15,7 +16,7 @@ from store import Case, Request
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "recorded")
 HEADERS = """content-type content-range range location link vary www-authenticate etag cache-control
-    docker-content-digest x-checksum-sha256""".split()
+    content-encoding docker-content-digest x-checksum-sha256""".split()
 # What differs from run to run and comes back in later requests: a pass, the id of an upload or an
 # entity tag, a revision of npm.
 TOKENS = re.compile(r"\b[0-9a-f]{64}\.\d+\.\w+|\b[0-9a-f]{32}(?:-[0-9a-f]{8})?\b|\b\d+-1[0-9a-f]{10}\b")
@@ -36,7 +37,8 @@ def as_bytes(text):
 def noted(answer):
     """An answer as it is recorded."""
     headers = {name: answer.headers[name] for name in HEADERS if name in answer.headers}
-    text = json.dumps({"status": answer.status, **headers, "body": as_text(answer.body)})
+    body = gzip.decompress(answer.body) if "content-encoding" in headers else answer.body
+    text = json.dumps({"status": answer.status, **headers, "body": as_text(body)})
     return json.loads(TIMES.sub("TIME", text))
 
 

@@ -97,6 +97,10 @@ class WithUv(Python):
         before = f"uv pip install --no-deps --target site {NAME} --exclude-newer"
         user.fails(f"{before} 2020-01-01")
         user.sh(f"{before} 2999-01-01")
+        # A key for this one project still lets uv find its public dependency.
+        token = self.store.registry("token", self.repository.name, NAME)
+        self.reader = Key(*token.strip().split(":", 1))
+        self.assertEqual(self.installed(), "1.10")
 
 
 if __name__ == "__main__":
