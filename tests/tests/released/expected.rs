@@ -1,0 +1,141 @@
+//! What a sample store must return: the `.json` file beside its archive.
+//!
+//! A later version may add fields, headers and elements. It may not lose or change one.
+
+use std::path::Path;
+
+use coffer_tests::{Keys, Request, Response, Server, Signer, Visitor, audit, manage, remote};
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+pub struct Expected(Value);
+
+impl Expected {
+    pub fn read(path: &Path) -> Self {
+        let this =
+            Self(serde_json::from_slice(&std::fs::read(path).expect("a file")).expect("JSON"));
+        assert!(list(&this.0["requests"]).len() > 30 && !list(&this.0["uploads"]).is_empty());
+        this
+    }
+
+    pub fn drives(&self) -> u64 {
+        self.0["drives"].as_u64().expect("a number")
+    }
+
+    pub fn root(&self) -> Keys {
+        keys(&self.0["root"])
+    }
+
+    /// Checks a store that was not written to.
+    pub fn verify(&self, server: &Server) {
+        list(&self.0["requests"]).iter().for_each(|request| check(server, request));
+        for (user, password) in texts(&self.0["passwords"]) {
+            Visitor::signed_in(server, user, password);
+        }
+        for repository in list(&self.0["repositories"]) {
+            remote(server, &server.keys, &["registry", "verify", text(repository)]);
+        }
+        let entries = audit(server, &[]);
+        for entry in list(&self.0["audit"]) {
+            assert!(
+                entries.iter().any(|found| includes(found, entry)),
+                "not in the audit: {entry}"
+            );
+        }
+    }
+
+    pub fn complete_uploads(&self, server: &Server) {
+        for upload in list(&self.0["uploads"]) {
+            let body = text(&upload["completion"]).as_bytes();
+            let response = server.call(&request("POST", upload).length(body.len()), body);
+            assert_eq!(response.status, 200, "{}", response.text());
+        }
+    }
+
+    /// Checks the bytes of all objects and packages, after [`Self::complete_uploads`].
+    pub fn verify_objects(&self, server: &Server) {
+        let stored = list(&self.0["requests"]).iter().filter(|it| it["sha256"].is_string());
+        let completed = list(&self.0["uploads"]).iter().map(|upload| &upload["result"]);
+        stored.chain(completed).for_each(|request| check(server, request));
+    }
+}
+
+fn check(server: &Server, expected: &Value) {
+    let (path, response) = (text(&expected["path"]), get(server, expected));
+    assert_eq!(expected["status"], response.status, "{path}: {}", response.text());
+    for (name, value) in texts(&expected["headers"]) {
+        assert_eq!(response.header(name), Some(value), "{name} of {path}");
+    }
+    if let Some(sha256) = expected["sha256"].as_str() {
+        let found = Sha256::digest(&response.body).into_iter().map(|byte| format!("{byte:02x}"));
+        assert_eq!(found.collect::<Vec<_>>().concat(), sha256, "the bytes of {path}");
+    }
+    let body = response.text();
+    for part in list(&expected["contains"]) {
+        assert!(body.contains(text(part)), "{part} is not in {path}: {body}");
+    }
+    for (name, values) in expected["elements"].as_object().into_iter().flatten() {
+        let (open, close) = (format!("<{name}>"), format!("</{name}>"));
+        let found = body.split(&open).skip(1).filter_map(|rest| Some(rest.split_once(&close)?.0));
+        assert_eq!(&Value::from_iter(found), values, "{name} in {path}");
+    }
+    if let Some(json) = expected.get("json") {
+        assert!(includes(&response.json(), json), "{path}: {body} lacks a part of {json}");
+    }
+}
+
+fn get(server: &Server, expected: &Value) -> Response {
+    let key = expected.get("key").map_or_else(|| server.keys.clone(), keys);
+    let path = text(&expected["path"]);
+    let head = match text(&expected["port"]) {
+        "management" => return manage(server, &key, "GET", path, ""),
+        "registry" => {
+            let token = format!("authorization: Bearer {}:{}", key.access, key.secret);
+            let mut lines = vec![format!("GET {path} HTTP/1.1\r\nhost: {}", server.s3), token];
+            lines.extend(texts(&expected["send"]).map(|(name, value)| format!("{name}: {value}")));
+            format!("{}\r\n\r\n", lines.join("\r\n")).into_bytes()
+        }
+        _ => Signer::new(&key, &server.s3.to_string()).head(&request("GET", expected)),
+    };
+    let mut connection = server.connect();
+    connection.send(&head).expect("sent");
+    connection.receive().expect("a response")
+}
+
+fn request(method: &str, expected: &Value) -> Request {
+    let path = text(&expected["path"]);
+    let (path, query) = path.split_once('?').unwrap_or((path, ""));
+    let request = Request::new(method, path).query(query);
+    texts(&expected["send"]).fold(request, |request, (name, value)| request.header(name, value))
+}
+
+/// Whether `found` equals `expected`, except for further fields in its objects.
+fn includes(found: &Value, expected: &Value) -> bool {
+    match (found, expected) {
+        (Value::Object(_), Value::Object(fields)) => {
+            fields.iter().all(|(name, value)| includes(&found[name], value))
+        }
+        (Value::Array(found), Value::Array(expected)) => {
+            found.len() == expected.len() && found.iter().zip(expected).all(|(a, b)| includes(a, b))
+        }
+        _ => found == expected,
+    }
+}
+
+fn keys(value: &Value) -> Keys {
+    Keys { access: text(&value["access"]).to_owned(), secret: text(&value["secret"]).to_owned() }
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().expect("a string")
+}
+
+/// Empty if the field is absent.
+fn list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// The fields of an object of strings; none if it is absent.
+fn texts(value: &Value) -> impl Iterator<Item = (&str, &str)> {
+    value.as_object().into_iter().flatten().map(|(name, value)| (name.as_str(), text(value)))
+}

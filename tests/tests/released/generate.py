@@ -1,0 +1,350 @@
+"""Writes the sample stores of one release into `stores/`, each with its expected contents.
+
+    COFFER=/path/to/old/coffer .tools/venv/bin/python -B tests/tests/released/generate.py COMMIT
+
+Add a line to `RELEASES`, and a test to `main.rs`, for each release that changes a stored format.
+Never regenerate the stores of an earlier release with a newer binary.
+
+`NAME.tar.xz` has the drives. `NAME.json` has requests, with what their responses must contain. The
+expected bytes and metadata are those that were sent; ids and dates are those that were returned.
+"""
+
+import dataclasses
+import hashlib
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import time
+import urllib.parse
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parents[1] / "clients" / "packages"))
+
+import archives
+import formats
+from store import ROOT, Request, Store, free_port
+
+# Drives and backups record their paths, so this one is the same on every machine.
+DIRECTORY = pathlib.Path("/tmp/coffer-fixture")
+PASSWORD = "the password of a sample user"
+PASSPHRASE = "the passphrase of a sample backup"
+
+
+@dataclasses.dataclass
+class Sample:
+    name: str
+    drives: int
+    # Users, policies, the audit and packages.
+    has_users: bool = True
+    has_backup: bool = False
+
+
+RELEASES = {
+    "aa1d71d": [Sample("one-drive", 1, has_users=False)],
+    "16bd9b5": [
+        Sample("one-drive", 1, has_backup=True),
+        Sample("mirror", 2),
+        Sample("erasure-coded", 4),
+    ],
+}
+
+
+def content(name, length):
+    """Bytes that compress well, although no two blocks of 4 KiB are equal."""
+    tag = hashlib.sha256(name.encode()).hexdigest()[:8]
+    blocks = (
+        f"{tag}{at:x}".encode().ljust(4096, b".") for at in range(length // 4096 + 1)
+    )
+    return b"".join(blocks)[:length]
+
+
+def elements(response, name):
+    # aa1d71d returned milliseconds in listings. Later versions return whole seconds, as in headers.
+    text = re.sub(r"\.\d{3}Z<", ".000Z<", response.body.decode())
+    # Its version ids began with 0. Later versions accept those, and list them with a v.
+    text = text.replace("<VersionId>0", "<VersionId>v")
+    return re.findall(f"<{name}>(.*?)</{name}>", text)
+
+
+class SampleStore(Store):
+    """A store in `DIRECTORY` that records what a later version has to return."""
+
+    def __init__(self, drives):
+        self.folder = str(DIRECTORY)
+        self.drives = [f"{DIRECTORY}/drive-{number}" for number in range(drives)]
+        self.port, self.management = free_port(), free_port()
+        self.host = f"127.0.0.1:{self.port}"
+        self.url = f"http://{self.host}"
+        self.log_read, self.process = 0, None
+        self.expected = {"drives": drives, "requests": [], "uploads": []}
+        self.configure('segment_size = "4 MiB"\n')
+        self.start()
+
+    def call(self, method, path, body=b"", headers=None):
+        return self.signed(Request(method, path, body, headers or {})).expect(200, 204)
+
+    def expect(self, path, port="s3", status=200, **checks):
+        self.expected["requests"].append(
+            {"port": port, "path": path, "status": status, **checks}
+        )
+
+    def expect_elements(self, path, *names):
+        response = self.call("GET", path)
+        self.expect(path, elements={name: elements(response, name) for name in names})
+
+    def expect_object(self, path, data, headers):
+        returned = self.call("HEAD", path).headers
+        headers = {
+            **headers,
+            **{name: returned[name] for name in ("etag", "last-modified")},
+        }
+        self.expect(path, sha256=archives.sha256(data), headers=headers)
+
+    def put(self, path, length, headers=None):
+        data = content(f"{path}{length}", length)
+        version = self.call("PUT", path, data, headers).headers["x-amz-version-id"]
+        self.expect_object(
+            f"{path}?versionId={version}" if version else path, data, headers or {}
+        )
+        return data
+
+    def begin_upload(self, path, lengths, headers):
+        upload = elements(
+            self.call("POST", f"{path}?uploads=", b"", headers), "UploadId"
+        )[0]
+        query = f"uploadId={urllib.parse.quote(upload, safe='')}"
+        data, completion = b"", ""
+        for number, length in enumerate(lengths, 1):
+            part = content(f"{path}{number}", length)
+            etag = self.call(
+                "PUT", f"{path}?partNumber={number}&{query}", part
+            ).headers["etag"]
+            completion += (
+                f"<Part><PartNumber>{number}</PartNumber><ETag>{etag}</ETag></Part>"
+            )
+            data += part
+        completion = f"<CompleteMultipartUpload>{completion}</CompleteMultipartUpload>"
+        return f"{path}?{query}", completion, data
+
+    def set_versioning(self, bucket, status):
+        text = f"<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>"
+        self.call("PUT", f"/{bucket}?versioning=", text.encode())
+
+
+def write_objects(store, phase):
+    headers = {
+        "content-type": "text/plain; charset=utf-8",
+        "cache-control": "max-age=60",
+        "content-disposition": 'attachment; filename="a.txt"',
+        "content-language": "en",
+        "x-amz-meta-phase": phase,
+    }
+    store.put(f"/plain/{phase}/empty", 0)
+    store.put(f"/plain/{phase}/small", 1000, headers)
+    store.put(f"/plain/{phase}/{urllib.parse.quote('größe 日本+a')}", 65536)
+    large = store.put(f"/plain/{phase}/large", 300_001, headers)
+    store.call(
+        "PUT",
+        f"/plain/{phase}/copy",
+        b"",
+        {"x-amz-copy-source": f"plain/{phase}/large"},
+    )
+    store.expect_object(f"/plain/{phase}/copy", large, headers)
+    data = content(phase, 5000)
+    checksum = {"x-amz-checksum-sha256": archives.b64(hashlib.sha256(data).digest())}
+    store.call("PUT", f"/plain/{phase}/summed", data, checksum)
+    store.expect(
+        f"/plain/{phase}/summed",
+        send={"x-amz-checksum-mode": "ENABLED"},
+        headers=checksum,
+    )
+    store.call("PUT", f"/plain/{phase}/deleted", content(phase, 100_000))
+    store.call("DELETE", f"/plain/{phase}/deleted")
+    store.expect(f"/plain/{phase}/deleted", status=404)
+    for length in (10, 70_000, 20):
+        store.put(f"/versioned/{phase}/key", length, headers)
+    store.put(f"/versioned/{phase}/hidden", 30)
+    store.call("DELETE", f"/versioned/{phase}/hidden")
+    store.expect(f"/versioned/{phase}/hidden", status=404)
+
+
+def write_uploads(store):
+    headers = {"x-amz-meta-sent": "in parts"}
+    upload, completion, data = store.begin_upload(
+        "/plain/parts", [5 << 20, 1234], headers
+    )
+    store.call("POST", upload, completion.encode())
+    store.expect_object("/plain/parts", data, headers)
+    store.expect(
+        "/plain/parts?partNumber=2", status=206, sha256=archives.sha256(data[5 << 20 :])
+    )
+    upload, completion, data = store.begin_upload(
+        "/plain/unfinished", [200_000], headers
+    )
+    store.expect_elements(upload, "PartNumber", "ETag", "Size")
+    # A later version may list the id in another form, as long as it accepts this one.
+    store.expect_elements("/plain?uploads=", "Key", "Initiated")
+    result = {
+        "port": "s3",
+        "path": "/plain/unfinished",
+        "status": 200,
+        "headers": headers,
+    }
+    result["sha256"] = archives.sha256(data)
+    store.expected["uploads"].append(
+        {"path": upload, "completion": completion, "result": result}
+    )
+
+
+def policy(*statements):
+    return json.dumps({"Version": "2012-10-17", "Statement": statements})
+
+
+def reading(effect, resource, **more):
+    arn = f"arn:aws:s3:::{resource}"
+    return {"Effect": effect, "Action": "s3:GetObject", "Resource": arn, **more}
+
+
+def write_users(store):
+    def create(kind, **fields):
+        store.manage("POST", kind, fields).expect(201)
+
+    create("policies", name="early", text=policy(reading("Allow", "plain/early/*")))
+    create("policies", name="no-large", text=policy(reading("Deny", "plain/*/large")))
+    create("groups", name="readers", policies=["early"])
+    anna = store.user("anna", "no-large", groups=["readers"], password=PASSWORD)
+    limited = store.key(
+        about="one object", policy=policy(reading("Allow", "plain/late/small"))
+    )
+    revoked = store.key(user="anna")
+    store.manage("DELETE", f"access-keys/{revoked.access}").expect(204)
+    number = store.manage("GET", "me").json()["accountNumber"]
+    shared = reading(
+        "Allow", "versioned/*", Principal={"AWS": f"arn:aws:iam::{number}:user/anna"}
+    )
+    store.call("PUT", "/versioned?policy=", policy(shared).encode())
+    store.expect("/versioned?policy=", json=json.loads(policy(shared)))
+    for key, path, status in [
+        (anna, "/plain/early/small", 200),
+        (anna, "/plain/early/large", 403),
+        (anna, "/plain/late/small", 403),
+        (anna, "/versioned/late/key", 200),
+        (limited, "/plain/late/small", 200),
+        (limited, "/plain/early/small", 403),
+        (revoked, "/plain/early/small", 403),
+    ]:
+        store.expect(path, status=status, key=key._asdict())
+    store.expected["passwords"] = {"anna": PASSWORD}
+    for path in (
+        "users",
+        "groups",
+        "policies/early",
+        "policies/no-large",
+        "access-keys",
+    ):
+        listed = store.manage("GET", path).expect(200).json()
+        store.expect(f"/api/v1/{path}", "management", json=lasting(listed))
+
+
+def lasting(value):
+    """Without the dates that a request or a start changes."""
+    if isinstance(value, dict):
+        changing = (
+            ("used", "created", "changed")
+            if value.get("source") == "start"
+            else ("used",)
+        )
+        return {name: lasting(x) for name, x in value.items() if name not in changing}
+    return [lasting(x) for x in value] if isinstance(value, list) else value
+
+
+def write_packages(store):
+    versions = ["1.0.0", "1.1.0"]
+    for kind in formats.FORMATS:
+        repository = kind(store, name=f"sample-{kind.FORMAT}")
+        for seed, version in enumerate(versions):
+            artifact = repository.published("greet", version, seed, size=200)
+            path = repository.download("greet", version)
+            store.expect(path, "registry", sha256=archives.sha256(artifact))
+            for blob in getattr(repository, "blobs", {}).get(artifact, []):
+                path = repository.blob("greet", archives.digest(blob))
+                store.expect(path, "registry", sha256=archives.sha256(blob))
+        store.expect(
+            repository.index("greet"), "registry", send=kind.ACCEPT, contains=versions
+        )
+        store.expected.setdefault("repositories", []).append(repository.name)
+
+
+def write(store, sample):
+    for bucket in ("plain", "versioned", "suspended"):
+        store.call("PUT", f"/{bucket}")
+    for bucket in ("versioned", "suspended"):
+        store.set_versioning(bucket, "Enabled")
+    write_objects(store, "early")
+    store.put("/suspended/key", 40)
+    store.set_versioning("suspended", "Suspended")
+    store.put("/suspended/key", 50)
+    write_uploads(store)
+    if sample.has_users:
+        write_packages(store)
+    # Enough log for dumps to be written.
+    while not list(DIRECTORY.glob("drive-*/dump/*.dump")):
+        for _ in range(64):
+            store.call("PUT", "/plain/churn", bytes(65536))
+        time.sleep(0.5)
+    store.call("DELETE", "/plain/churn")
+    # The indexes get all of the above. What follows is only in the log.
+    store.stop()
+    store.start()
+    write_objects(store, "late")
+    if sample.has_users:
+        write_users(store)
+    for bucket in ("plain", "versioned", "suspended"):
+        names = ("Key", "VersionId", "IsLatest", "LastModified", "ETag", "Size")
+        store.expect_elements(f"/{bucket}?versions=", *names)
+        store.expect_elements(f"/{bucket}?versioning=", "Status")
+    store.expect_elements("/", "Name", "CreationDate", "ID")
+    if sample.has_users:
+        entries = store.coffer("audit", "--json").splitlines()
+        store.expected["audit"] = [json.loads(entry) for entry in entries]
+    if sample.has_backup:
+        (DIRECTORY / "passphrase").write_text(PASSPHRASE)
+        store.coffer("backup", f"{DIRECTORY}/backup", "--passphrase-file", "passphrase")
+
+
+def pack(name, expected):
+    for unwanted in ("log", "coffer.toml"):
+        (DIRECTORY / unwanted).unlink()
+    files = sorted(path.name for path in DIRECTORY.iterdir())
+    for segment in DIRECTORY.glob("drive-*/seg/*"):
+        subprocess.run(["fallocate", "--dig-holes", segment], check=True)
+    neutral = ["--sort=name", "--mtime=@0", "--owner=0", "--group=0", "--numeric-owner"]
+    archive = ["--sparse", "-I", "xz -6", "-cf", HERE / "stores" / f"{name}.tar.xz"]
+    subprocess.run(["tar", *neutral, *archive, *files], cwd=DIRECTORY, check=True)
+    text = json.dumps(
+        {"root": ROOT._asdict(), **expected}, indent=1, ensure_ascii=False
+    )
+    (HERE / "stores" / f"{name}.json").write_text(text + "\n")
+
+
+def main(release):
+    for sample in RELEASES[release]:
+        DIRECTORY.mkdir()
+        try:
+            store = SampleStore(sample.drives)
+            try:
+                write(store, sample)
+                # The log gets its final mark after a second without writes.
+                time.sleep(2)
+            finally:
+                store.kill()
+            pack(f"{release}-{sample.name}", store.expected)
+        finally:
+            shutil.rmtree(DIRECTORY)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

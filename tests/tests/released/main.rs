@@ -1,0 +1,107 @@
+//! Stores and backups that released versions have written open whole.
+//!
+//! `generate.py` made the archives in `stores/` with the binaries of those releases. Each store was
+//! killed with dumps, checkpoints and a log tail, and is unpacked at another path than it had.
+
+mod expected;
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use coffer_tests::{Launch, Request, Server, coffer, pattern, run_for_output};
+use tempfile::TempDir;
+
+use crate::expected::Expected;
+
+/// One archive, unpacked.
+struct Sample {
+    directory: TempDir,
+    drives: Vec<PathBuf>,
+    expected: Expected,
+}
+
+impl Sample {
+    fn unpack(name: &str) -> Self {
+        let stores = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/stores");
+        let directory = tempfile::tempdir().expect("a directory");
+        let mut tar = Command::new("tar");
+        tar.arg("-xJf").arg(stores.join(format!("{name}.tar.xz"))).arg("-C").arg(directory.path());
+        assert!(tar.status().expect("tar runs").success());
+        let expected = Expected::read(&stores.join(format!("{name}.json")));
+        let drive = |number| directory.path().join(format!("drive-{number}"));
+        Self { drives: (0..expected.drives()).map(drive).collect(), directory, expected }
+    }
+
+    fn serve(&self) -> Server {
+        let more = self.drives[1..].iter().map(|drive| drive.display().to_string()).collect();
+        let keys = Some(self.expected.root());
+        let mut server = Launch { keys, more, ..Launch::on(&self.drives[0]) }.start();
+        // The last write may be years ago.
+        server.announce("the clock is");
+        server
+    }
+
+    /// Runs a command on the stopped store. It has to succeed.
+    fn offline(&self, arguments: &[&str]) {
+        let mut command = coffer();
+        command.current_dir(&self.directory).args(arguments).args(&self.drives);
+        let output = run_for_output(&mut command, Duration::from_mins(2));
+        assert_eq!(output.code, Some(0), "{arguments:?}: {}", output.text);
+    }
+
+    /// Everything is there, also after new writes, a restart, and a rebuild from the old dumps.
+    fn is_whole(&self) {
+        let written = [("/plain-too/small", 100), ("/plain-too/large", 300_000)];
+        let mut server = self.serve();
+        self.expected.verify(&server);
+        server.stop();
+        self.offline(&["check"]);
+        self.offline(&["rebuild-index"]);
+        let mut server = self.serve();
+        self.expected.verify(&server);
+        self.expected.complete_uploads(&server);
+        server.create_bucket("plain-too");
+        for (path, len) in written {
+            let put = Request::new("PUT", path).length(len);
+            assert_eq!(server.call(&put, &pattern(1, len)).status, 200);
+        }
+        server.stop();
+        let mut server = self.serve();
+        self.expected.verify_objects(&server);
+        for (path, len) in written {
+            assert!(server.call(&Request::new("GET", path), b"").body == pattern(1, len), "{path}");
+        }
+        server.stop();
+        self.offline(&["check"]);
+    }
+}
+
+#[test]
+fn one_drive_of_aa1d71d() {
+    Sample::unpack("aa1d71d-one-drive").is_whole();
+}
+
+#[test]
+fn one_drive_of_16bd9b5() {
+    Sample::unpack("16bd9b5-one-drive").is_whole();
+}
+
+#[test]
+fn mirror_of_16bd9b5() {
+    Sample::unpack("16bd9b5-mirror").is_whole();
+}
+
+#[test]
+fn erasure_coded_drives_of_16bd9b5() {
+    Sample::unpack("16bd9b5-erasure-coded").is_whole();
+}
+
+#[test]
+fn backup_of_16bd9b5() {
+    let mut sample = Sample::unpack("16bd9b5-one-drive");
+    std::fs::remove_dir_all(&sample.drives[0]).expect("removed");
+    sample.drives = vec![sample.directory.path().join("restored")];
+    sample.offline(&["restore", "backup", "--passphrase-file", "passphrase"]);
+    sample.is_whole();
+}
