@@ -19,15 +19,17 @@ pub mod planted;
 mod rng;
 pub mod rot;
 mod run;
+mod scenario;
 mod scene;
 mod summary;
 mod workload;
 mod world;
 
-pub use disk::{Aim, Counts, Disk, DiskFaults, DiskImage, Fault, FaultKind, Fired};
+pub use disk::{Aim, Counts, Disk, DiskFaults, DiskImage, Fault, FaultKind, Fired, VolumeOptions};
 pub use place::Place;
 pub use rng::Rng;
 pub use run::{Failure, FailureKind, RunOptions, RunReport, keep_panics, run};
+pub use scenario::Scenario;
 pub use scene::Phase;
 pub use summary::Summary;
 pub use world::{Restart, SimWorld, Stopped};

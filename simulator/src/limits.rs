@@ -9,6 +9,27 @@ use crate::rng::Rng;
 /// Objects up to this size are written to the log together with their command.
 pub(crate) const SMALL_MAX: usize = 4 << 10;
 
+/// Draws limits for drives of a few MiB, in about the proportions that the product gives to a small
+/// real drive: scenarios that fill a drive depend on them.
+pub(crate) fn draw_for_drive(capacity: u64, rng: &mut Rng) -> Limits {
+    let segment_len = *rng.pick(&[128 << 10, 256 << 10]);
+    Limits {
+        segment_len,
+        pool_target: 3,
+        fragment_max: 16 << 10,
+        checkpoint_commands: rng.between(100, 1_000),
+        checkpoint_bytes: usize::try_from(capacity / 64).expect("a small drive"),
+        overlay_max: 1 << 20,
+        checkpoint_log_bytes: 4 * segment_len,
+        held_log_max: (capacity / 32).max(2 * segment_len),
+        part_min: 0,
+        sweep_rows: 40,
+        remember_completion: Duration::from_hours(24),
+        look_every: Duration::from_millis(250),
+        ..draw(rng)
+    }
+}
+
 /// Draws the limits of one run.
 #[allow(clippy::needless_update)] // what a run does not care about stays as on a real drive
 pub(crate) fn draw(rng: &mut Rng) -> Limits {

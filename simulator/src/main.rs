@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::Parser;
-use coffer_simulator::{FailureKind, Place, RunOptions, Summary, run};
+use coffer_simulator::{FailureKind, Place, RunOptions, Scenario, Summary, run};
 
 /// A fifth of a run's time goes into allocating and freeing memory.
 #[global_allocator]
@@ -25,6 +25,7 @@ const HANG_MILLIS: u64 = 1_200_000;
 
 /// Runs the storage engine in a simulated world and judges what its clients saw.
 #[derive(Debug, Parser)]
+#[allow(clippy::struct_excessive_bools)] // independent flags
 struct Arguments {
     /// Seeds to run: one seed, or a range without its end, such as `0..1000`.
     #[arg(long, default_value = "0..100", value_parser = seeds)]
@@ -32,6 +33,14 @@ struct Arguments {
     /// Drives fail, return, join and leave. A store begins with so many, such as `2` or `1..8`.
     #[arg(long, value_parser = drives, conflicts_with = "rot")]
     drives: Option<RangeInclusive<u64>>,
+    /// Runs scenarios with full or changing drives instead of random operations: `all`, or some
+    /// of full, copy-on-write, grow, rot-drain, catch-up, spanning and outage, separated by commas.
+    /// The seed picks one of them.
+    #[arg(long, value_parser = scenarios, conflicts_with_all = ["rot", "drives", "places", "until_cuts"])]
+    scenario: Option<Scenarios>,
+    /// With --scenario: uses the product's own limits, on drives of 100 MiB and more. Much slower.
+    #[arg(long, requires = "scenario")]
+    real_sizes: bool,
     /// Number of client operations in each run.
     #[arg(long, default_value_t = 200)]
     ops: u64,
@@ -68,9 +77,19 @@ struct Arguments {
     /// how the store handles it.
     #[arg(long)]
     rot: bool,
-    /// Prints every event. Meant for a single seed.
+    /// Prints every event, and the log messages of the engine. Meant for a single seed.
     #[arg(long)]
     trace: bool,
+}
+
+#[derive(Clone, Debug)]
+struct Scenarios(Vec<Scenario>);
+
+fn scenarios(text: &str) -> Result<Scenarios, String> {
+    if text == "all" {
+        return Ok(Scenarios(Scenario::ALL.to_vec()));
+    }
+    text.split(',').map(str::parse).collect::<Result<_, _>>().map(Scenarios)
 }
 
 fn seeds(text: &str) -> Result<Range<u64>, String> {
@@ -94,6 +113,9 @@ fn drives(text: &str) -> Result<RangeInclusive<u64>, String> {
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     coffer_simulator::keep_panics();
+    if arguments.trace {
+        tracing_subscriber::fmt().without_time().init();
+    }
     let started = Instant::now();
     #[cfg(feature = "planted-bugs")]
     if arguments.planted {
@@ -139,21 +161,27 @@ fn every_place(arguments: &Arguments, started: Instant) -> Summary {
 }
 
 #[allow(clippy::needless_update)] // one field more with planted bugs
+fn run_options(arguments: &Arguments, places: &[Place]) -> RunOptions {
+    RunOptions {
+        operations: arguments.ops,
+        cuts: arguments.cuts,
+        places: places.to_vec(),
+        rot: arguments.rot,
+        drives: arguments.drives.clone(),
+        scenarios: arguments.scenario.clone().map(|it| it.0).unwrap_or_default(),
+        real_sizes: arguments.real_sizes,
+        trace: arguments.trace,
+        ..RunOptions::default()
+    }
+}
+
 fn all_seeds(
     arguments: &Arguments,
     places: &[Place],
     wanted_cuts: u64,
     started: Instant,
 ) -> Summary {
-    let options = RunOptions {
-        operations: arguments.ops,
-        cuts: arguments.cuts,
-        places: places.to_vec(),
-        rot: arguments.rot,
-        drives: arguments.drives.clone(),
-        trace: arguments.trace,
-        ..RunOptions::default()
-    };
+    let options = run_options(arguments, places);
     let next = AtomicU64::new(arguments.seeds.start);
     let limit = arguments.seconds.map_or(Duration::MAX, Duration::from_secs);
     let cuts = AtomicU64::new(0);
@@ -264,6 +292,11 @@ fn tell(seed: u64, text: &str, options: &RunOptions) {
     for place in &options.places {
         places.push_str(" --place ");
         places.push_str(place.name());
+    }
+    if let Some(scenario) = Scenario::pick(seed, &options.scenarios) {
+        places.push_str(" --scenario ");
+        places.push_str(scenario.name());
+        places.push_str(if options.real_sizes { " --real-sizes" } else { "" });
     }
     let rot = if options.rot { " --rot" } else { "" };
     eprintln!("seed {seed} failed: {text}");

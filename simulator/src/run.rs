@@ -31,6 +31,7 @@ use crate::model::Violation;
 use crate::place::Place;
 use crate::rng::Rng;
 use crate::rot::{self, RotTable};
+use crate::scenario::{self, Scenario};
 use crate::scene::Phase;
 use crate::workload::{Backups, Client, Kind, SessionHandle, observe, settle_space};
 use crate::world::{Restart, SimWorld};
@@ -53,6 +54,10 @@ pub struct RunOptions {
     pub rot: bool,
     /// With how many drives a store begins whose drives come and go; `None` for one that stays.
     pub drives: Option<RangeInclusive<u64>>,
+    /// Runs one of these scenarios, chosen by the seed, instead of random operations.
+    pub scenarios: Vec<Scenario>,
+    /// Scenarios use the product's own limits, on drives of 100 MiB and more.
+    pub real_sizes: bool,
     /// Prints every event.
     pub trace: bool,
     /// The bug to plant in the engine.
@@ -68,6 +73,8 @@ impl Default for RunOptions {
             places: Vec::new(),
             rot: false,
             drives: None,
+            scenarios: Vec::new(),
+            real_sizes: false,
             trace: false,
             #[cfg(feature = "planted-bugs")]
             planted: coffer_storage_engine::Planted::default(),
@@ -106,6 +113,26 @@ pub struct RunReport {
     pub failure: Option<Failure>,
 }
 
+impl RunReport {
+    pub(crate) fn new(seed: u64) -> Self {
+        Self {
+            seed,
+            operations: 0,
+            starts: 0,
+            cuts: BTreeMap::new(),
+            other_faults: BTreeMap::new(),
+            drive_events: BTreeMap::new(),
+            disk_faults: Counts::default(),
+            checkpoints: 0,
+            dumps: 0,
+            rebuilt: 0,
+            rot: RotTable::default(),
+            trace: (0, 0),
+            failure: None,
+        }
+    }
+}
+
 /// How a run failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
@@ -133,7 +160,7 @@ pub enum FailureKind {
 }
 
 impl Failure {
-    fn new(kind: FailureKind, text: impl Into<String>) -> Self {
+    pub(crate) fn new(kind: FailureKind, text: impl Into<String>) -> Self {
         Self { kind, text: text.into() }
     }
 
@@ -153,6 +180,9 @@ impl Failure {
 /// Runs one seed to its end.
 pub fn run(seed: u64, options: &RunOptions) -> RunReport {
     LAST_PANIC.take();
+    if !options.scenarios.is_empty() {
+        return scenario::run(seed, options);
+    }
     let mut run = Run::new(seed, options);
     let ended = catch_unwind(AssertUnwindSafe(|| run.live()));
     run.report.failure = match ended {
@@ -239,21 +269,7 @@ impl Run {
         if options.trace {
             world.print_trace();
         }
-        let report = RunReport {
-            seed,
-            operations: 0,
-            starts: 0,
-            cuts: BTreeMap::new(),
-            other_faults: BTreeMap::new(),
-            drive_events: BTreeMap::new(),
-            disk_faults: Counts::default(),
-            checkpoints: 0,
-            dumps: 0,
-            rebuilt: 0,
-            rot: RotTable::default(),
-            trace: (0, 0),
-            failure: None,
-        };
+        let report = RunReport::new(seed);
         let mut limits = Self::limits(&mut rng, options);
         let kind = Self::kind(seed, options);
         let wanted = options.places.iter().any(|place| place.needs_backups());

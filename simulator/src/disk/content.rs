@@ -94,10 +94,15 @@ impl Content {
 
     /// The number of pages that a write to this range would allocate.
     pub(super) fn needs(&self, offset: u64, len: usize) -> u64 {
-        let hole = |(page, ..): &(usize, usize, usize)| {
-            self.slots.get(*page).is_none_or(|slot| slot.cached.is_none())
-        };
-        pages(offset, len).filter(hole).count() as u64
+        pages(offset, len).filter(|(page, ..)| self.is_hole(*page)).count() as u64
+    }
+
+    pub(super) fn is_hole(&self, page: usize) -> bool {
+        self.slots.get(page).is_none_or(|slot| slot.cached.is_none())
+    }
+
+    pub(super) fn is_dirty(&self, page: usize) -> bool {
+        self.slots.get(page).is_some_and(|slot| slot.dirty != 0)
     }
 
     pub(super) fn write(&mut self, bytes: &[u8], offset: u64, rng: &mut Rng) {
@@ -347,7 +352,7 @@ impl Slot {
 }
 
 /// Page numbers of a range, each with the start and count of bytes inside it.
-fn pages(offset: u64, len: usize) -> impl Iterator<Item = (usize, usize, usize)> {
+pub(super) fn pages(offset: u64, len: usize) -> impl Iterator<Item = (usize, usize, usize)> {
     let begin = usize::try_from(offset).expect("files are small");
     let end = begin + len;
     (begin / PAGE..end.div_ceil(PAGE)).filter_map(move |page| {

@@ -81,6 +81,8 @@ pub enum FaultKind {
     WriteFailed,
     /// A write found no space.
     NoSpace,
+    /// A flush found no space.
+    NoSpaceAtFlush,
     /// A bit was flipped.
     Rot,
 }

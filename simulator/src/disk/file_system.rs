@@ -1,6 +1,7 @@
 //! The disk as one process sees it: the ports of the engine.
 
 use std::io::{self, ErrorKind, IoSlice};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
@@ -12,6 +13,9 @@ use super::fault::{Fault, FaultKind};
 use super::folder::Node;
 use super::{Disk, ROOT, State, Verdict};
 use crate::place::{Area, HeaderWrite, Op, OpKind, SEGMENT_HEADER};
+
+/// Bytes of zeros that one write of a preallocation holds.
+const ZEROS: usize = 1 << 20;
 
 /// The file system of one process. After the process has ended, every call fails.
 #[derive(Clone, Debug)]
@@ -115,7 +119,8 @@ impl FileSystem for SimFileSystem {
                 return Err(failure("create", path, ErrorKind::AlreadyExists));
             }
             let number = state.number();
-            state.files.insert(number, super::Inode { names: 1, ..Default::default() });
+            let blocks = state.new_blocks(path);
+            state.files.insert(number, super::Inode { names: 1, blocks, ..Default::default() });
             state.folder(folder).add(name, Node::File(number));
             heard(verdict, path)?;
             number
@@ -200,14 +205,18 @@ impl FileSystem for SimFileSystem {
     }
 
     fn folder_id(&self, path: &Path) -> io::Result<FolderId> {
-        let number = self.look(path)?.folder_at("look up", path)?;
-        Ok(FolderId { device: 0, number })
+        let state = self.look(path)?;
+        let device = state.volume_of(path).map_or(0, |volume| volume as u64 + 1);
+        Ok(FolderId { device, number: state.folder_at("look up", path)? })
     }
 
     fn space(&self, path: &Path) -> io::Result<Space> {
         let state = self.look(path)?;
         if state.find(path).is_none() {
             return Err(failure("measure the space of", path, ErrorKind::NotFound));
+        }
+        if let Some(space) = state.volume_space(path) {
+            return Ok(space);
         }
         let total = state.faults.capacity;
         Ok(Space { total, available: total.saturating_sub(state.used * PAGE as u64) })
@@ -290,6 +299,24 @@ impl SimFile {
     }
 
     fn write(&self, state: &mut State, bytes: &[u8], offset: u64) -> io::Result<()> {
+        let fitting = state.admit(self.number, offset, bytes.len());
+        if fitting > 0 {
+            self.write_admitted(state, &bytes[..fitting], offset)?;
+            state.charge(self.number);
+        }
+        if fitting < bytes.len() {
+            state.counts.add(FaultKind::NoSpace, 1);
+            return Err(self.no_space("write"));
+        }
+        Ok(())
+    }
+
+    fn no_space(&self, action: &str) -> io::Error {
+        self.fs.disk.scene.event("no-space", &[], || format!("{action} {}", self.path.display()));
+        failure(action, &self.path, ErrorKind::StorageFull)
+    }
+
+    fn write_admitted(&self, state: &mut State, bytes: &[u8], offset: u64) -> io::Result<()> {
         let State { rng, files, used, faults, counts, .. } = state;
         let content = &mut files.get_mut(&self.number).expect("open").content;
         let capacity = faults.capacity / PAGE as u64;
@@ -340,6 +367,15 @@ impl File for SimFile {
         }
     }
 
+    fn allocate(&self, range: Range<u64>) -> io::Result<()> {
+        for at in range.clone().step_by(ZEROS) {
+            let len = usize::try_from(range.end - at).map_or(ZEROS, |left| left.min(ZEROS));
+            self.write_all_at(&mut [IoSlice::new(&vec![0; len])], at)?;
+            self.fs.disk.state().mark_preallocated(self.number, at, len);
+        }
+        Ok(())
+    }
+
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
         let mut state = self.fs.look(&self.path)?;
         let content = &state.file(self.number).content;
@@ -369,10 +405,16 @@ impl File for SimFile {
 
     fn sync_data(&self) -> io::Result<()> {
         let (mut state, verdict) = self.change(OpKind::Sync, (0, 0), self.unsynced_header())?;
+        let lacks_space = verdict == Verdict::Works && !state.place_copies(self.number);
         let State { rng, files, counts, .. } = &mut *state;
         let inode = files.get_mut(&self.number).expect("open");
         let content = &mut inode.content;
         match verdict {
+            Verdict::Works if lacks_space => {
+                content.fail_sync(rng);
+                counts.add(FaultKind::NoSpaceAtFlush, 1);
+                return Err(self.no_space("sync"));
+            }
             Verdict::Works => {
                 content.sync();
                 inode.header_write = None;
@@ -398,6 +440,7 @@ impl File for SimFile {
         let before = content.allocated();
         content.set_len(len, rng);
         *used = *used + content.allocated() - before;
+        state.charge_shrunk(self.number);
         heard(verdict, &self.path)
     }
 
@@ -408,6 +451,7 @@ impl File for SimFile {
         let before = content.allocated();
         content.drop_cache();
         *used = *used + content.allocated() - before;
+        state.charge_shrunk(self.number);
         Ok(())
     }
 }

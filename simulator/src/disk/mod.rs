@@ -10,6 +10,7 @@
 //!   again while the next process recovers.
 //! - A failed flush marks its pages clean, so that the cache shows what the media never got.
 //! - Tests can also flip bits, limit the capacity, and make the whole disk refuse changes.
+//! - A top-level directory can be a volume with its own capacity, snapshots and copy-on-write.
 //!
 //! How each kind of file survives lost sectors, garbage pages, lost names and rot:
 //!
@@ -33,8 +34,10 @@ mod file_system;
 mod folder;
 #[cfg(test)]
 mod tests;
+mod volume;
 
 pub use fault::{Aim, Counts, DiskFaults, Fault, FaultKind};
+pub use volume::VolumeOptions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -48,6 +51,7 @@ use crate::world::Restart;
 use content::{Content, PAGE, Survival};
 use file_system::SimFileSystem;
 use folder::{Folder, Node};
+use volume::{Blocks, Volume};
 
 /// The number of the folder `/`.
 const ROOT: u64 = 0;
@@ -90,6 +94,7 @@ struct State {
     read_only: bool,
     /// Numbers of files and folders that the process has locked.
     locks: BTreeSet<u64>,
+    volumes: Vec<Volume>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -99,6 +104,8 @@ struct Inode {
     handles: u32,
     /// What an unsynced write did to the header, if the file is a segment.
     header_write: Option<HeaderWrite>,
+    /// `None` outside of volumes.
+    blocks: Option<Blocks>,
 }
 
 /// Whether an operation works, or which fault strikes it.
@@ -123,6 +130,7 @@ impl Disk {
             counts: Counts::default(),
             read_only: false,
             locks: BTreeSet::new(),
+            volumes: Vec::new(),
         };
         Self { state: Arc::new(Mutex::new(state)), scene }
     }
@@ -252,6 +260,7 @@ impl Disk {
             state.cut();
         }
         state.recount(restart);
+        state.recount_volumes(restart == Restart::PowerCut);
         self.scene.event("restart", &[restart as u64, state.used], || format!("{restart:?}"));
     }
 }
@@ -397,6 +406,7 @@ impl State {
             && inode.handles == 0
         {
             self.used -= inode.content.allocated();
+            self.charge(number);
         }
     }
 

@@ -13,7 +13,7 @@ use crate::disk::Disk;
 
 /// What is wrong with a drive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(crate) enum Fate {
     /// Its folder is not there, and open files give errors.
     Gone,
     /// Every call gives an I/O error.
@@ -36,7 +36,7 @@ enum Call {
 
 /// The fates of the drives that have one, by their folders.
 #[derive(Clone, Debug)]
-pub(super) struct Fates(Arc<Mutex<BTreeMap<PathBuf, Fate>>>, Disk);
+pub(crate) struct Fates(Arc<Mutex<BTreeMap<PathBuf, Fate>>>, Disk);
 
 /// A number below `count` that stays the same for a drive: `/drive-0/seg` has that of `/drive-0`.
 fn trait_of(path: &Path, count: u8) -> u8 {
@@ -44,11 +44,11 @@ fn trait_of(path: &Path, count: u8) -> u8 {
 }
 
 impl Fates {
-    pub(super) fn on(disk: &Disk) -> Self {
+    pub(crate) fn on(disk: &Disk) -> Self {
         Self(Arc::default(), disk.clone())
     }
 
-    pub(super) fn lock(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Fate>> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Fate>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -76,7 +76,7 @@ impl Fates {
 }
 
 #[derive(Debug)]
-pub(super) struct FatedFileSystem(pub(super) Arc<dyn FileSystem>, pub(super) Fates);
+pub(crate) struct FatedFileSystem(pub(crate) Arc<dyn FileSystem>, pub(crate) Fates);
 
 impl FatedFileSystem {
     fn below(&self, path: &Path, call: Call) -> io::Result<&dyn FileSystem> {
@@ -130,11 +130,12 @@ impl FileSystem for FatedFileSystem {
         self.below(path, Call::Read)?.folder_id(path)
     }
 
-    /// All, a half or a third of the disk, by the name of the folder.
+    /// All, a half or a third of the disk, by the name of the folder. A volume has its own size.
     fn space(&self, path: &Path) -> io::Result<Space> {
         let Space { total, available } = self.below(path, Call::Read)?.space(path)?;
         let available = if self.1.of(path) == Some(Fate::Full) { 0 } else { available };
-        let part = 1 + u64::from(trait_of(path, 3));
+        let is_volume = self.1.1.volume_space(path).is_some();
+        let part = if is_volume { 1 } else { 1 + u64::from(trait_of(path, 3)) };
         Ok(Space { total: total / part, available: available / part })
     }
 

@@ -4,7 +4,7 @@
 //! says may go. Then nothing may be lost, and no request may fail. Any drive may fill up at any time;
 //! the store may be full only if few have room.
 
-mod fates;
+pub(crate) mod fates;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
