@@ -57,6 +57,12 @@ pub enum PlantedBug {
     SkipCountedAsHealed,
     /// A drive that was away is believed to hold nothing that was deleted meanwhile.
     ReturnedDriveBelieved,
+    /// An upload is committed with the layout that it began with, whatever the drives are by then.
+    StaleLayoutCommitted,
+    /// A drain releases shards without reading those that stay.
+    DrainWithoutVerifying,
+    /// Free segments that are not needed stay in the pool for good.
+    FreeSegmentsKept,
 }
 
 /// Which bug is planted, if any.
