@@ -58,6 +58,7 @@ pub(crate) fn draw(rng: &mut Rng) -> Limits {
             Duration::from_secs(3),
         ]),
         mark_after: Duration::from_millis(*rng.pick(&[5, 1_000])),
+        trim_after: Duration::from_millis(*rng.pick(&[20, 3_000, 15_000])),
         pack_max: 48 << 10,
         chunk_rows: 4,
         ..Limits::for_drive(1 << 30)

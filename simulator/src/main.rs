@@ -271,9 +271,7 @@ fn hunt_all(arguments: &Arguments) -> ExitCode {
     let options =
         RunOptions { operations: arguments.ops, cuts: arguments.cuts, ..RunOptions::default() };
     let mut all = true;
-    for bug in
-        coffer_simulator::planted::BUGS.into_iter().chain(coffer_simulator::planted::DRIVE_BUGS)
-    {
+    for bug in coffer_simulator::planted::all() {
         if !format!("{bug:?}").contains(&arguments.bug) {
             continue;
         }

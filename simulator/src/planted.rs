@@ -6,6 +6,7 @@ use std::fmt;
 use coffer_storage_engine::{Planted, PlantedBug};
 
 use crate::run::{Failure, FailureKind, RunOptions, run};
+use crate::scenario::Scenario;
 
 /// Seeds within which every bug must be found.
 pub const SEEDS_MAX: u64 = 200;
@@ -45,6 +46,18 @@ pub const DRIVE_BUGS: [PlantedBug; 11] = [
     PlantedBug::ReturnedDriveBelieved,
 ];
 
+/// Those that take a scenario.
+pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 3] = [
+    (PlantedBug::StaleLayoutCommitted, Scenario::Spanning),
+    (PlantedBug::DrainWithoutVerifying, Scenario::RotDrain),
+    (PlantedBug::FreeSegmentsKept, Scenario::Full),
+];
+
+/// Every bug.
+pub fn all() -> impl Iterator<Item = PlantedBug> {
+    BUGS.into_iter().chain(DRIVE_BUGS).chain(SCENARIO_BUGS.map(|(bug, _)| bug))
+}
+
 /// How a bug was found.
 #[derive(Clone, Debug)]
 pub struct Hunt {
@@ -60,7 +73,8 @@ pub struct Hunt {
 /// Looks for a bug in several trials.
 pub fn hunt(bug: PlantedBug, options: &RunOptions) -> Hunt {
     let drives = DRIVE_BUGS.contains(&bug).then_some(2..=5);
-    let options = RunOptions { planted: Planted::one(bug), drives, ..options.clone() };
+    let scenarios = SCENARIO_BUGS.iter().filter(|it| it.0 == bug).map(|it| it.1).collect();
+    let options = RunOptions { planted: Planted::one(bug), drives, scenarios, ..options.clone() };
     let mut found = Hunt { bug, seeds: Vec::new(), failure: None };
     for trial in 0..TRIALS {
         let first = trial * SEEDS_MAX;

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
-use coffer_storage_engine::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Space};
+use coffer_storage_engine::ports::{
+    File, FileLock, FileSystem, FolderId, OpenMode, Overwrite, Space,
+};
 
 use super::content::PAGE;
 use super::fault::{Fault, FaultKind};
@@ -374,6 +376,20 @@ impl File for SimFile {
             self.fs.disk.state().mark_preallocated(self.number, at, len);
         }
         Ok(())
+    }
+
+    /// Only unshares: nothing here copies files, which is how they get holes.
+    fn fill_holes(&self) -> io::Result<()> {
+        let mut state = self.fs.look(&self.path)?;
+        if state.overwrite(self.number) != Overwrite::UnlessShared || state.unshare(self.number) {
+            return Ok(());
+        }
+        state.counts.add(FaultKind::NoSpace, 1);
+        Err(self.no_space("unshare"))
+    }
+
+    fn overwrite(&self) -> Overwrite {
+        self.fs.disk.state().overwrite(self.number)
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use coffer_storage_engine::ports::Space;
+use coffer_storage_engine::ports::{Overwrite, Space};
 
 use super::content::{Content, PAGE, pages};
 use super::{Disk, Inode, State};
@@ -17,9 +17,9 @@ use super::{Disk, Inode, State};
 pub struct VolumeOptions {
     /// Its size in bytes.
     pub capacity: u64,
-    /// Overwriting flushed data always needs new space, as on btrfs and ZFS. Only the first write
-    /// to preallocated space does not.
-    pub copy_on_write: bool,
+    /// When overwriting flushed data needs new space. Even with copy-on-write, the first write to
+    /// preallocated space does not.
+    pub overwrite: Overwrite,
     /// An overwrite without space succeeds, and the next flush of the file fails.
     pub fails_at_flush: bool,
 }
@@ -65,8 +65,9 @@ impl Volume {
 impl Blocks {
     fn needs_copy(&self, content: &Content, page: usize, options: VolumeOptions) -> bool {
         let is_flushed = !content.is_dirty(page) && !self.preallocated.contains(&page);
+        let always_copies = options.overwrite == Overwrite::CopyOnWrite;
         !self.copied.contains(&page)
-            && (self.shared.contains(&page) || (options.copy_on_write && is_flushed))
+            && (self.shared.contains(&page) || (always_copies && is_flushed))
     }
 }
 
@@ -113,6 +114,26 @@ impl State {
         if let Some(blocks) = &mut self.file(file).blocks {
             blocks.preallocated.extend(pages(offset, len).map(|(page, ..)| page));
         }
+    }
+
+    pub(super) fn overwrite(&self, file: u64) -> Overwrite {
+        let blocks = self.files.get(&file).and_then(|inode| inode.blocks.as_ref());
+        blocks.map_or(Overwrite::InPlace, |blocks| self.volumes[blocks.volume].options.overwrite)
+    }
+
+    /// Gives a file its own copy of the pages that snapshots share, as far as there is space.
+    /// Returns whether there was enough.
+    pub(super) fn unshare(&mut self, file: u64) -> bool {
+        let Some(Inode { blocks: Some(blocks), .. }) = self.files.get_mut(&file) else {
+            return true;
+        };
+        let uncopied: Vec<_> = blocks.shared.difference(&blocks.copied).copied().collect();
+        let free = usize::try_from(self.volumes[blocks.volume].free()).unwrap_or(usize::MAX);
+        for page in uncopied.iter().take(free) {
+            blocks.shared.remove(page);
+        }
+        self.charge(file);
+        uncopied.len() <= free
     }
 
     /// Accounts for a flush. Returns `false` if the overwritten pages have no space.

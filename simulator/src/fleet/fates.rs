@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use coffer_storage_engine::ports::{File, FileLock, FileSystem, FolderId, OpenMode, Space};
+use coffer_storage_engine::ports::{
+    File, FileLock, FileSystem, FolderId, OpenMode, Overwrite, Space,
+};
 
 use crate::disk::Disk;
 
@@ -165,6 +167,14 @@ impl File for FatedFile {
 
     fn allocate(&self, range: Range<u64>) -> io::Result<()> {
         self.for_write(range.end)?.allocate(range)
+    }
+
+    fn fill_holes(&self) -> io::Result<()> {
+        self.below(Call::Write)?.fill_holes()
+    }
+
+    fn overwrite(&self) -> Overwrite {
+        self.0.overwrite()
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {

@@ -148,7 +148,7 @@ pub(super) fn outage(rig: &mut Rig) -> Checked {
     let (drives, parity, failing) = site.pick(&[(3, 2, 1), (3, 2, 1), (4, 3, 1), (5, 3, 2)]);
     rig.parity = parity;
     create(rig, drives)?;
-    let lost = site.sample(site.drives(), failing);
+    let (lost, starts) = (site.sample(site.drives(), failing), rig.starts());
     lost.iter().for_each(|root| site.lose(root));
     rig.step(async |store| {
         store.mixed_writes(site.between(0, 5)).await?;
@@ -161,9 +161,25 @@ pub(super) fn outage(rig: &mut Rig) -> Checked {
         rig.stop();
     }
     site.count("outage");
-    for _ in &lost {
-        let root = site.new_roomy_drive();
-        rig.step(async |store| store.add_drive(&root).await)?;
+    let new: Vec<_> = lost.iter().map(|_| site.new_roomy_drive()).collect();
+    let add = async |store: &Process| {
+        if !store.status()?.safety.accepts_drives {
+            return Ok(false);
+        }
+        for root in &new {
+            store.add_drive(root).await?;
+        }
+        Ok(true)
+    };
+    if !rig.step(add)? {
+        // Only a store that was started with too few drives may ask for another start.
+        if rig.starts() == starts {
+            return wrong("a running store with too few drives accepts no new one");
+        }
+        site.note("start with empty drives");
+        site.named.borrow_mut().retain(|root| !new.contains(root));
+        site.named.borrow_mut().extend(new.iter().cloned());
+        rig.stop();
     }
     rig.step(async |store| store.must_put("new/1", site.any_blob()).await)?;
     rig.finish()

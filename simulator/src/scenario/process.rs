@@ -404,6 +404,24 @@ impl Process {
         Ok(drives.iter().find(|drive| Path::new(&drive.path) == root).map(|drive| drive.state))
     }
 
+    /// Fails as many drives as the status says that writes can do without, and tries some.
+    pub(super) async fn test_write_tolerance(&self) -> Checked {
+        self.until_safe().await?;
+        let EngineStatus { drives, safety, .. } = self.status()?;
+        self.site.note(format!("status: writes survive {} failures", safety.write_tolerance));
+        for drive in self.site.sample(drives, safety.write_tolerance) {
+            self.site.fail(Path::new(&drive.path));
+        }
+        for key in ["last/0", "last/1"] {
+            // The drives that are left may be the full ones.
+            let is_served = async || {
+                Ok(!matches!(self.put(key, self.site.any_blob()).await?, Outcome::Unavailable(_)))
+            };
+            self.eventually("writes stop before the status said they would", is_served).await?;
+        }
+        Ok(())
+    }
+
     /// Waits until the store has noticed that a drive has failed.
     pub(super) async fn until_out_of_service(&self, root: &Path) -> Checked {
         let is_out =

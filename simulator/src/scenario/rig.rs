@@ -75,6 +75,11 @@ impl Rig {
         }
     }
 
+    /// How many starts have succeeded.
+    pub(super) fn starts(&self) -> u64 {
+        self.report.starts
+    }
+
     /// Creates a store on these drives, and waits until it is healthy.
     pub(super) fn create(&mut self, drives: Vec<PathBuf>) -> Checked {
         let sizes: Vec<_> = drives.iter().map(|root| self.site.space(root).total >> 10).collect();
@@ -284,7 +289,7 @@ impl Rig {
     }
 
     /// The end of every scenario: the store becomes healthy, its claim holds, it has everything,
-    /// and the offline check finds no problem.
+    /// the offline check finds no problem, and writes survive as many failures as the status says.
     pub(super) fn finish(&mut self) -> Checked {
         self.site.note("finish");
         let claim = self.uninterrupted(async |store| {
@@ -294,10 +299,19 @@ impl Rig {
         self.test_claim(claim)?;
         self.uninterrupted(async |store| store.verify().await)?;
         self.uninterrupted(async |store| store.until_safe().await)?;
+        self.check_offline()?;
+        self.site.drives_are_sound.set(false);
+        self.uninterrupted(async |store| store.test_write_tolerance().await)
+    }
+
+    fn check_offline(&mut self) -> Checked {
         self.close();
         let checked = self.run(check(self.config(), self.site.ports()));
         match checked.expect("no fault is aimed") {
-            Ok(report) if report.problems.is_empty() => Ok(()),
+            Ok(report) if report.problems.is_empty() => {
+                self.end_process(Restart::Process);
+                Ok(())
+            }
             Ok(report) => wrong(format!("the offline check: {}", report.problems.join("; "))),
             Err(error) => wrong(format!("the offline check does not run: {error}")),
         }

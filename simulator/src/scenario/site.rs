@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_storage_engine::Limits;
-use coffer_storage_engine::ports::{Space, World};
+use coffer_storage_engine::ports::{Overwrite, Space, World};
 
 use super::ledger::{Blob, Ledger};
 use crate::disk::{Disk, DiskFaults, VolumeOptions};
@@ -151,7 +151,7 @@ impl Site {
 
     /// An ordinary drive of this size.
     pub(super) fn plain(capacity: u64) -> VolumeOptions {
-        VolumeOptions { capacity, copy_on_write: false, fails_at_flush: false }
+        VolumeOptions { capacity, overwrite: Overwrite::InPlace, fails_at_flush: false }
     }
 
     /// Creates an empty drive that no start names yet.

@@ -8,6 +8,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use coffer_storage_engine::ports::Overwrite;
 use futures::future::try_join_all;
 
 use super::ledger::Blob;
@@ -29,11 +30,12 @@ pub(super) fn full(rig: &mut Rig) -> Checked {
 
 pub(super) fn copy_on_write(rig: &mut Rig) -> Checked {
     let site = Rc::clone(&rig.site);
-    let (copy_on_write, fails_at_flush) = (site.chance(1, 2), site.chance(1, 3));
-    site.note(format!("copy-on-write {copy_on_write}, fails at flush {fails_at_flush}"));
-    let options = VolumeOptions { capacity: site.capacity, copy_on_write, fails_at_flush };
+    let overwrite = site.pick(&[Overwrite::CopyOnWrite, Overwrite::UnlessShared]);
+    let fails_at_flush = site.chance(1, 3);
+    site.note(format!("{overwrite:?}, fails at flush: {fails_at_flush}"));
+    let options = VolumeOptions { capacity: site.capacity, overwrite, fails_at_flush };
     create(rig, site.pick(&[1, 1, 1, 2, 3]), options)?;
-    if !copy_on_write || site.chance(1, 2) {
+    if overwrite == Overwrite::UnlessShared || site.chance(1, 2) {
         fill_beside_snapshot(rig)?;
     }
     fill_and_empty(rig)
@@ -41,9 +43,8 @@ pub(super) fn copy_on_write(rig: &mut Rig) -> Checked {
 
 pub(super) fn grow(rig: &mut Rig) -> Checked {
     let site = Rc::clone(&rig.site);
-    // Only combinations in which a layout with the new parity leaves room on enough drives. A
-    // second drive for a single one, or a fourth for three, adds redundancy and no capacity.
-    let (old, added) = site.pick(&[(1, 2), (2, 1), (2, 2), (3, 2), (3, 2), (3, 3), (4, 1), (4, 2)]);
+    // A second drive for a single one adds redundancy and no capacity, so that is left out.
+    let (old, added) = site.pick(&[(1, 2), (2, 1), (2, 2), (3, 1), (3, 2), (3, 3), (4, 1), (4, 2)]);
     create(rig, old, Site::plain(site.capacity))?;
     rig.step(async |store| store.fill_completely().await)?;
     let stored = site.ledger.borrow().bytes();
@@ -56,9 +57,9 @@ pub(super) fn grow(rig: &mut Rig) -> Checked {
         })?;
     }
     site.count("full store grown");
-    // The best layout has room for a third more on five drives that were four, and otherwise for
+    // Moving shards makes room for a third more if one drive joins three or four, and otherwise for
     // at least half as much again. Half of that is required.
-    let more = stored / if old == 4 { 6 } else { 4 };
+    let more = stored / if old > 2 && added == 1 { 6 } else { 4 };
     rig.step(async |store| store.write_bytes("new/", more).await)?;
     rig.finish()
 }

@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind, IoSlice};
 use std::path::Path;
 use std::sync::Arc;
 
-use coffer_storage_engine::ports::{File, OpenMode};
+use coffer_storage_engine::ports::{File, OpenMode, Overwrite};
 
 use super::{PAGE, VolumeOptions};
 use crate::disk::DiskFaults;
@@ -14,9 +14,9 @@ const ROOT: &str = "/volume";
 const FILE: &str = "/volume/file";
 
 /// A volume of 10 pages, and an empty file on it.
-fn volume(copy_on_write: bool, fails_at_flush: bool) -> (SimWorld, Arc<dyn File>) {
+fn volume(overwrite: Overwrite, fails_at_flush: bool) -> (SimWorld, Arc<dyn File>) {
     let world = SimWorld::new(0, DiskFaults::default());
-    let options = VolumeOptions { capacity: 10 * PAGE as u64, copy_on_write, fails_at_flush };
+    let options = VolumeOptions { capacity: 10 * PAGE as u64, overwrite, fails_at_flush };
     world.disk().make_volume(Path::new(ROOT), options);
     let fs = world.ports().file_system;
     let file = fs.open(Path::new(FILE), OpenMode::CreateNew).unwrap();
@@ -35,7 +35,7 @@ fn free_pages(world: &SimWorld) -> u64 {
 
 #[test]
 fn a_write_stops_where_the_volume_is_full_and_overwrites_go_on() {
-    let (world, file) = volume(false, false);
+    let (world, file) = volume(Overwrite::InPlace, false);
     assert_eq!(write(&*file, 12), Err(ErrorKind::StorageFull));
     assert_eq!((file.len().unwrap(), free_pages(&world)), (10 * PAGE as u64, 0));
     file.sync_data().unwrap();
@@ -50,7 +50,7 @@ fn a_write_stops_where_the_volume_is_full_and_overwrites_go_on() {
 
 #[test]
 fn a_snapshot_keeps_pages_that_are_overwritten_or_deleted() {
-    let (world, file) = volume(false, false);
+    let (world, file) = volume(Overwrite::UnlessShared, false);
     write(&*file, 6).unwrap();
     world.disk().take_snapshot(Path::new(ROOT));
     assert_eq!(free_pages(&world), 4);
@@ -58,6 +58,8 @@ fn a_snapshot_keeps_pages_that_are_overwritten_or_deleted() {
     file.sync_data().unwrap();
     assert_eq!(write(&*file, 3), Ok(()), "these pages are no longer shared");
     assert_eq!(free_pages(&world), 1);
+    assert_eq!(file.fill_holes().unwrap_err().kind(), ErrorKind::StorageFull);
+    assert_eq!(free_pages(&world), 0);
     assert_eq!(write(&*file, 6), Err(ErrorKind::StorageFull));
     file.set_len(0).unwrap();
     file.sync_data().unwrap();
@@ -69,7 +71,7 @@ fn a_snapshot_keeps_pages_that_are_overwritten_or_deleted() {
 
 #[test]
 fn copy_on_write_needs_space_until_the_flush_except_in_preallocated_pages() {
-    let (world, file) = volume(true, false);
+    let (world, file) = volume(Overwrite::CopyOnWrite, false);
     file.allocate(0..8 * PAGE as u64).unwrap();
     file.sync_data().unwrap();
     assert_eq!(write(&*file, 8), Ok(()));
@@ -82,7 +84,7 @@ fn copy_on_write_needs_space_until_the_flush_except_in_preallocated_pages() {
 
 #[test]
 fn a_late_shortage_fails_the_flush() {
-    let (world, file) = volume(true, true);
+    let (world, file) = volume(Overwrite::CopyOnWrite, true);
     write(&*file, 4).unwrap();
     file.sync_data().unwrap();
     world.disk().fill_volume(Path::new(ROOT), PAGE as u64);
