@@ -11,6 +11,7 @@ use coffer_types::GroupId;
 use super::{Extent, Extents};
 use crate::format::roster::Slot;
 use crate::metadata::Command;
+use crate::planted::PlantedBug;
 use crate::ports::{Drive, DriveError, SmallShard};
 
 /// Keeps drives from leaving the store while they hold shards that no row names yet.
@@ -39,7 +40,9 @@ impl Extents {
         for mut extent in extents {
             // Pin first: a drive that is found to stay cannot leave before the commit.
             self.pin(&extent, &mut pins);
-            if self.is_fully_protected(&extent) {
+            if self.is_fully_protected(&extent)
+                || self.limits.planted.is(PlantedBug::StaleLayoutCommitted)
+            {
                 continue;
             }
             Box::pin(self.replace_shards(&mut extent)).await?;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use super::plan::Move;
 use crate::background::{JobError, scrub};
+use crate::planted::PlantedBug;
 use crate::ports::ShardRange;
 use crate::store::Store;
 use crate::tasks::blocking;
@@ -12,6 +13,9 @@ use crate::tasks::blocking;
 /// Reads the shards that moves keep, where a move releases more than it writes. A damaged shard no
 /// longer counts as whole, so the move writes it again from the others.
 pub(super) async fn kept_shards(store: &Store, moves: &mut [Move<'_>]) -> Result<(), JobError> {
+    if store.limits().planted.is(PlantedBug::DrainWithoutVerifying) {
+        return Ok(());
+    }
     for drive in store.drives().serving() {
         let slot = drive.slot();
         let kept = |planned: &Move<'_>| {

@@ -79,6 +79,10 @@ impl SegmentPool {
     /// Deletes free segments that are not needed, or whose space is. Returns whether there may be
     /// more to delete. Blocks.
     pub(crate) fn trim(&self) -> bool {
+        if self.planted.is(crate::planted::PlantedBug::FreeSegmentsKept) {
+            self.keep_checkpoint_room();
+            return false;
+        }
         // An outdated figure does no harm: this is called again.
         let _ = self.refresh_space();
         self.probe_withheld();
