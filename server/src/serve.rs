@@ -64,11 +64,11 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
 /// Serves until a signal asks to stop.
 pub(crate) fn run(settings: &Settings, log: &Outlet) -> Result<(), Failure> {
     look_at_all(&settings.drives)?;
-    let drives = new_store::drives_to_open(settings)?;
+    let settings = &Settings { drives: new_store::drives_to_open(settings)?, ..settings.clone() };
     let shares = open_files::share(memory::connections(settings.limits.connections))?;
     memory::check();
     let runtime = runtime()?;
-    let served = runtime.block_on(serve(settings, drives, shares, log));
+    let served = runtime.block_on(serve(settings, shares, log));
     // The engine is closed by now, and the process ends after this call. Dropping the runtime would
     // take the timers away from writers that have not noticed that yet.
     std::mem::forget(runtime);
@@ -109,12 +109,7 @@ struct Ports {
     management_address: SocketAddr,
 }
 
-async fn serve(
-    settings: &Settings,
-    drives: Vec<PathBuf>,
-    shares: Shares,
-    log: &Outlet,
-) -> Result<(), Failure> {
+async fn serve(settings: &Settings, shares: Shares, log: &Outlet) -> Result<(), Failure> {
     let limits = settings.limits;
     let mut stop = hear_signals(limits.shutdown_grace, settings.tls.is_some(), log.clone())
         .map_err(|error| Failure::failed(format!("signals cannot be handled: {error}")))?;
@@ -133,7 +128,7 @@ async fn serve(
         tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
     let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&door), metrics.s3_connections(), stopping_s3));
 
-    let opened = wire_up::open(settings, drives).await?;
+    let opened = wire_up::open(settings).await?;
     let drives = &opened.engine.drive_folders();
     let drive = drives.first().unwrap_or(&settings.drives[0]);
     let (handlers, upkeep) = opened.management(&endpoints, &life, requests);
@@ -147,7 +142,6 @@ async fn serve(
     let expiry = tokio::spawn(gateway.registries.clone().keep_up());
     door.open(gateway);
     life.serving(vitals); // last: whoever sees that the store is ready sends requests at once
-    warn_of_shared_devices(&life);
     let out = tell(&Started {
         drive,
         others: drives.len().saturating_sub(1),
@@ -183,12 +177,6 @@ async fn serve(
     }
     tracing::info!("stopped");
     Ok(())
-}
-
-fn warn_of_shared_devices(life: &Life) {
-    if let Some(warning) = life.health().protection.as_ref().and_then(overview::shared_devices) {
-        tracing::warn!("{warning}");
-    }
 }
 
 /// What answers on the two ports, at first only to probes.

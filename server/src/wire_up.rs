@@ -64,7 +64,7 @@ pub(crate) struct Store {
 }
 
 /// Opens the drive, makes sure that the accounts exist, and creates the gateway.
-pub(crate) async fn open(settings: &Settings, drives: Vec<PathBuf>) -> Result<Store, Failure> {
+pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
     let begun = Instant::now();
     let config = EngineConfig { drives, ..engine_config(settings) };
     let (engine, report) =
