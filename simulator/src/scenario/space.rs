@@ -22,6 +22,8 @@ use crate::disk::VolumeOptions;
 const DELETE_TIME: Duration = Duration::from_secs(10);
 /// After this many rejected writes in a row, with pauses between them, a store counts as full.
 const REJECTIONS: u32 = 3;
+/// About how many segments a drive needs for the log, for open writers and as its reserve.
+const FIXED_SEGMENTS: u64 = 14;
 
 pub(super) fn full(rig: &mut Rig) -> Checked {
     create(rig, rig.site.pick(&[1, 1, 1, 2, 3, 4]), Site::plain(rig.site.capacity))?;
@@ -73,8 +75,11 @@ fn create(rig: &mut Rig, drives: u64, options: VolumeOptions) -> Checked {
 fn fill_and_empty(rig: &mut Rig) -> Checked {
     let site = Rc::clone(&rig.site);
     let unused = site.used();
-    // The reserve of a store that ignores the size of its dumps is a sixteenth of the drive.
-    let metadata = site.capacity * site.pick(&[0, 2, 8, 11, 14]) / 100;
+    // What is left beside the segments that even an empty store has open, free or reserved.
+    let usable = site.capacity - FIXED_SEGMENTS * site.limits.segment_len;
+    // Metadata takes about seven times its size, in the index, two dumps, the reserve for a third
+    // and the log. The larger shares give dumps beyond the fixed reserve, a sixteenth of the drive.
+    let metadata = usable * site.pick(&[0, 2, 8, 11, 12]) / 100;
     site.note(format!("{} KiB of metadata", metadata >> 10));
     rig.step(async |store| store.write_metadata(metadata).await)?;
     let mut peak = 0;
@@ -102,7 +107,7 @@ fn fill_and_empty(rig: &mut Rig) -> Checked {
     rig.step(async |store| store.delete_most("", 0).await)?;
     let nearly_all_back = unused + peak.saturating_sub(unused) / 3;
     rig.step(async |store| store.until_used_at_most(nearly_all_back).await)?;
-    rig.step(async |store| store.write_bytes("new/", site.capacity / 3).await)?;
+    rig.step(async |store| store.write_bytes("new/", usable / 3).await)?;
     rig.finish()
 }
 
