@@ -123,6 +123,10 @@ async fn turn_with(store: &Store, space: &mut DumpSpace) -> Result<(), String> {
         if dumped.is_err() {
             break;
         }
+        // The next dump may take long, and the drive may need this space before it ends.
+        space.reserve(store);
+        checkpoint_last(store).await;
+        retire(store).await?;
     }
     space.reserve(store);
     checkpoint_last(store).await;

@@ -122,7 +122,7 @@ impl DumpSpace {
         self.round.keys().next().copied().or_else(|| self.most_pressing(store, held))
     }
 
-    /// The group that holds more log, or more of the reserve, than there is room left. Thresholds
+    /// The group that holds too much log, or too much of the reserve, for the room left. Thresholds
     /// fall with the room, so a drive that fills up gets only a few dumps more.
     fn most_pressing(&self, store: &Store, held: &[HeldSegment]) -> Option<GroupId> {
         let (members, segment_len) = (store.drives().members(), store.limits().segment_len);
@@ -133,7 +133,8 @@ impl DumpSpace {
         let gain = |group| {
             let dumps = store.dump_book().of(group);
             let log = waiting_log(held, group, &dumps, applied(store, group));
-            let log = if log > log_room { log } else { 0 };
+            // It is released only after a second dump, and the log grows while both are written.
+            let log = if 3 * log > log_room { log } else { 0 };
             let reserve = if for_growth > dump_room { 3 * self.grown(store, group) } else { 0 };
             let gain = log.max(reserve);
             (gain > segment_len.max(dumps.bytes / 4)).then_some((gain, group))
