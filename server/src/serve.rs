@@ -39,7 +39,7 @@ use crate::senders::Senders;
 use crate::shutdown::{Stage, Stopper, Stopping, hear_signals, stages};
 use crate::tls::Certificate;
 use crate::wire_up::{self, Gateway, Store};
-use crate::{console, memory, new_store, overview, owner, supervisor};
+use crate::{console, memory, new_store, owner, supervisor};
 use coffer_runtime::SystemRand;
 
 /// Threads for blocking work: reads that miss the page cache, digests of large bodies.

@@ -5,7 +5,6 @@
 //!                                        People └─► ManagementApi ─► management port
 //! ```
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -66,10 +65,11 @@ pub(crate) struct Store {
 /// Opens the drive, makes sure that the accounts exist, and creates the gateway.
 pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
     let begun = Instant::now();
-    let config = EngineConfig { drives, ..engine_config(settings) };
-    let (engine, report) =
-        Engine::open(config, system_world()).await.map_err(|error| Failure::of_start(&error))?;
+    let (engine, report) = Engine::open(engine_config(settings), system_world())
+        .await
+        .map_err(|error| Failure::of_start(&error))?;
     engine.start_scrubbing(settings.scrub_every);
+    warn_of_shared_devices(&engine);
     // Without a start, nothing could be deleted from a full drive.
     let (access, root_key) = accounts(settings, &engine.urgent(), &report).await?;
     let door = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
@@ -105,6 +105,17 @@ pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
         report,
         took: begun.elapsed(),
     })
+}
+
+fn warn_of_shared_devices(engine: &Engine) {
+    // The status takes time with many buckets, and a single drive shares nothing.
+    if engine.drive_folders().len() > 1
+        && let Ok(status) = engine.status()
+        && let Some(warning) =
+            crate::overview::shared_devices(&coffer_mgmt_server::shown_drives(&status))
+    {
+        tracing::warn!("{warning}");
+    }
 }
 
 /// How the engine is opened, by the server and by the offline commands.
@@ -331,8 +342,9 @@ pub(crate) async fn reset_store_key(settings: &Settings) -> Result<Option<Forgot
     let (config, world) = (engine_config(settings), system_world());
     coffer_storage_engine::replace_lost_key(&config, &world)
         .map_err(|error| Failure::from_error(&error))?;
-    let (engine, _) =
-        Engine::open(config, world).await.map_err(|error| Failure::from_error(&error))?;
+    let (engine, _) = Engine::open(engine_config(settings), world)
+        .await
+        .map_err(|error| Failure::from_error(&error))?;
     let forgotten = coffer_access::forget_secrets(&engine).await;
     engine.close().await.map_err(|error| Failure::from_error(&error))?;
     forgotten.map_err(|error| Failure::from_error(&error))
