@@ -32,6 +32,8 @@ JOBS := $(shell nproc)
 # runs: those for persisted bytes and cookies, and those for S3 requests.
 TEST_SEEDS           ?= 400
 TEST_DRIVE_SEEDS     ?= 80
+TEST_SCENARIO_SEEDS  ?= 42
+SOAK_SCENARIO_SEEDS  ?= 1400
 SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_CUTS            ?= 100000
 FUZZ_SECONDS         ?= 60
@@ -131,6 +133,7 @@ test: console tools
 	cargo test --locked --workspace --no-fail-fast
 	$(TARGET)/debug/simulator --seeds 0..$(TEST_SEEDS) --jobs $(JOBS)
 	$(TARGET)/debug/simulator --seeds 0..$(TEST_DRIVE_SEEDS) --jobs $(JOBS) --drives 1..8
+	$(TARGET)/debug/simulator --seeds 0..$(TEST_SCENARIO_SEEDS) --jobs $(JOBS) --scenario all
 
 # Without the black-box tests; needs nothing but the toolchain.
 test-rust: toolchain
@@ -266,10 +269,11 @@ $(TOOLS)/oci/.installed: tests/clients/packages/go-programs.txt
 SOAK := cargo run --locked --release --package coffer-simulator --features planted-bugs -- --jobs $(JOBS)
 
 # Simulated power cuts, at least a twentieth of them in each place; then drives that come and go;
-# then each planted bug; then the fuzz targets.
+# then full, copy-on-write and changing drives; then each planted bug; then the fuzz targets.
 soak: toolchain
 	$(SOAK) --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
 	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
+	$(SOAK) --seeds 0..$(SOAK_SCENARIO_SEEDS) --scenario all
 	$(SOAK) --seeds 0..200 --planted
 	$(MAKE) --no-print-directory fuzz
 
