@@ -76,11 +76,6 @@ impl Mirror {
         self.copies.load().iter().filter(|it| it.is_whole).filter_map(|it| it.slot).collect()
     }
 
-    /// The length of the file, if a read has found it damaged in every copy.
-    pub(crate) fn damaged_len(&self) -> Option<u64> {
-        self.damage().map(|_| self.len().unwrap_or(u64::MAX))
-    }
-
     /// What the operator has to do, if the index was found damaged in every copy.
     pub(crate) fn damage(&self) -> Option<&'static str> {
         self.damage.get().copied()

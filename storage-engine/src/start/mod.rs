@@ -24,6 +24,7 @@ mod member;
 mod only;
 mod replay;
 mod restored;
+mod retry;
 mod room;
 mod stop;
 #[cfg(test)]
@@ -74,6 +75,7 @@ pub use versions::CheckReport;
 
 pub(crate) use member::Member;
 pub(crate) use restored::format_for_restore;
+pub(crate) use retry::open;
 pub(crate) use stop::close;
 pub(crate) use versions::{check_bytes, check_uploads};
 
@@ -137,11 +139,8 @@ impl Load {
     }
 }
 
-/// Opens a store and begins to serve.
-pub(crate) async fn open(
-    config: EngineConfig,
-    world: World,
-) -> Result<(Store, StartReport), OpenError> {
+/// One attempt to open a store.
+async fn open_once(config: EngineConfig, world: World) -> Result<(Store, StartReport), OpenError> {
     let (tasks, world) = Tasks::of(&world);
     let (load_world, asked) = (world.clone(), config.clone());
     let load = move || {

@@ -7,13 +7,13 @@ use std::sync::atomic::Ordering;
 
 use coffer_types::GroupId;
 
-use crate::background::scrub;
+use crate::background::{index_check, scrub};
 use crate::format::scrub::Scrub;
 use crate::format::segment::Stream;
 use crate::metadata::MetadataError;
 use crate::metadata::query;
 use crate::metadata::rows::{Row, StatsRow};
-use crate::model::{BucketStats, all_groups};
+use crate::model::BucketStats;
 use crate::object::find;
 use crate::ports::WriteClass;
 use crate::store::Store;
@@ -163,15 +163,8 @@ pub(crate) fn failure(store: &Store) -> Option<EngineFailure> {
         let why = "the last drive in service has failed, and is back".to_owned();
         return Some(EngineFailure { why, restart_mends: true });
     }
-    if let Some(why) = local.damaged_index.get().cloned() {
+    if let Some(why) = index_check::damage(store) {
         return Some(EngineFailure { why, restart_mends: true });
-    }
-    if let Some(len) = all_groups().filter_map(|it| store.index(it).mirror().damaged_len()).max() {
-        // A start that does not verify the index would take the damage for data.
-        let is_mirrored = local.drives.members().in_service().nth(1).is_some();
-        let restart_mends = is_mirrored || len <= store.limits().index_check_max;
-        let why = "an index is damaged: stop the server, and run `coffer rebuild-index`".to_owned();
-        return Some(EngineFailure { why, restart_mends });
     }
     let members = local.drives.members();
     if members.roster.is_many() && !members.have_all_changes() {
