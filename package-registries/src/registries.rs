@@ -4,7 +4,7 @@
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use coffer_access::{Access, Client, People, Repository, Sent, Store};
+use coffer_access::{Access, ApiHeaders, Client, People, Repository, Sent, Store};
 use coffer_types::{PackageFormat, RequestId};
 use http_body_util::BodyExt;
 use hyper::Request;
@@ -101,8 +101,7 @@ impl Registries {
             let _ = operation.set(name);
             return service::only_reads(&head.method).and(answer);
         }
-        let agent = head.headers.get(header::USER_AGENT).and_then(|it| it.to_str().ok());
-        let sender = (credentials.principal.clone(), sent, agent.unwrap_or_default());
+        let sender = (credentials.principal.clone(), sent, policy_headers(head));
         let exchange = Exchange { shared: &self.shared, head };
         if mount.is_for_images() && head.uri.path() == oci::catalog::PATH {
             let _ = operation.set("OciCatalog");
@@ -140,6 +139,16 @@ impl Registries {
         all.retain(|it| it.format == PackageFormat::Oci);
         all
     }
+}
+
+/// The headers that policies may ask for. A byte that is not ASCII must not make one count as absent.
+fn policy_headers(head: &Parts) -> ApiHeaders {
+    let text = |name| {
+        let value = head.headers.get(name).map(|it| String::from_utf8_lossy(it.as_bytes()).into());
+        value.unwrap_or_default()
+    };
+    let (user_agent, referer) = (text(header::USER_AGENT), text(header::REFERER));
+    ApiHeaders { user_agent, referer, ..ApiHeaders::default() }
 }
 
 /// The repository, if it exists and its format is served at this mount.

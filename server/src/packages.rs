@@ -26,7 +26,7 @@ macro_rules! serves {
                 call: PackageCall<$endpoint>,
             ) -> BoxFuture<'_, Result<<$endpoint as coffer_mgmt_api::Endpoint>::Answer, PackageRefusal>> {
                 let PackageCall { principal, visit, at: $at, what: $what } = call;
-                let ($desk, caller) = (self, Caller { principal, sent: visit.sent, agent: visit.agent });
+                let ($desk, caller) = (self, Caller { principal, sent: visit.sent, headers: visit.headers });
                 Box::pin(async move {
                     let $caller = &caller;
                     let answer: Result<_, Failure> = $answer;

@@ -51,7 +51,7 @@ fn real_shapes() {
 
 #[test]
 fn responses() {
-    package_script("responses.py").passes(11, LIMIT);
+    package_script("responses.py").passes(12, LIMIT);
 }
 
 #[test]

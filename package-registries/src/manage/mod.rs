@@ -7,7 +7,7 @@ pub(crate) mod readme;
 mod repositories;
 mod upkeep;
 
-use coffer_access::{Principal, Sent};
+use coffer_access::{ApiHeaders, Principal, Sent};
 use coffer_types::RepositoryName;
 
 pub use self::check::Check;
@@ -23,13 +23,13 @@ pub struct Caller {
     pub principal: Principal,
     /// When and from where.
     pub sent: Sent,
-    /// The `User-Agent`, which policies may ask for.
-    pub agent: String,
+    /// The headers that policies may ask for.
+    pub headers: ApiHeaders,
 }
 
 impl Caller {
-    fn sender(&self) -> (Principal, Sent, &str) {
-        (self.principal.clone(), self.sent.clone(), &self.agent)
+    fn sender(&self) -> (Principal, Sent, ApiHeaders) {
+        (self.principal.clone(), self.sent.clone(), self.headers.clone())
     }
 }
 

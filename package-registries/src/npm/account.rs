@@ -192,7 +192,7 @@ async fn token(asker: &Asker, name: &str, login: &Login) -> Result<Secret, Failu
     };
     let (account, user) = (user.account.id, Some(user.name.clone()));
     let new = NewKey { account, user, terms, replaces: Vec::new() };
-    let from = (&asker.sent, &asker.agent as &dyn Headers);
+    let from = (&asker.sent, &asker.headers as &dyn Headers);
     let create = shared.access.authorize(&principal, from, action::CreateAccessKey, new).map_err(|_| {
         let message = "you may not make access keys (iam:CreateAccessKey): ask for one, and log in \
                        with it and its secret";
@@ -216,7 +216,7 @@ fn tokens(asker: &Asker) -> Result<Value, Failure> {
     let (shared, account) = (&asker.shared, asker.principal.account().map(|it| it.id));
     let user = shared.people.own_name(&asker.principal);
     let list = ListKeys { account: account.expect("the sender is known"), user: user.clone() };
-    let from = (&asker.sent, &asker.agent as &dyn Headers);
+    let from = (&asker.sent, &asker.headers as &dyn Headers);
     let list = shared.access.authorize(&asker.principal, from, action::ListAccessKeys, list)?;
     let own = shared.people.keys(&list).into_iter().filter(|it| it.user == user);
     let objects = own.map(|it| {
@@ -251,7 +251,7 @@ async fn revoke(call: &Call<'_>, token: &str, logs_out: bool) -> Result<Answer, 
         let is_free = matches!(&asker.principal, Principal::Holder(own)
             if is_ours && is_token(own) && (own.id == id || publishes(own)));
         let own = shared.access.log_out((&asker.principal, &asker.sent), key.clone());
-        let from = (&asker.sent, &asker.agent as &dyn Headers);
+        let from = (&asker.sent, &asker.headers as &dyn Headers);
         let by_policy =
             || shared.access.authorize(&asker.principal, from, action::DeleteAccessKey, key);
         let delete = own.filter(|_| is_free).map_or_else(by_policy, Ok)?;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use coffer_access::action::{self, Action, ChangesPackages};
 use coffer_access::{
-    Agent, Authorized, Denied, Headers, PackageOf, Principal, Repository, RepositoryWriter, Sent,
-    Subject,
+    ApiHeaders, Authorized, Denied, Headers, PackageOf, Principal, Repository, RepositoryWriter,
+    Sent, Subject,
 };
 use coffer_types::UserId;
 
@@ -22,7 +22,7 @@ pub(crate) struct Asker {
     pub(crate) repository: Arc<Repository>,
     pub(crate) principal: Principal,
     pub(crate) sent: Sent,
-    pub(crate) agent: Agent<String>,
+    pub(crate) headers: ApiHeaders,
 }
 
 /// Changes the objects of a repository, for one package.
@@ -38,10 +38,9 @@ impl Asker {
     pub(crate) fn new(
         shared: &Arc<Shared>,
         repository: Arc<Repository>,
-        (principal, sent, agent): (Principal, Sent, &str),
+        (principal, sent, headers): (Principal, Sent, ApiHeaders),
     ) -> Self {
-        let (shared, agent) = (Arc::clone(shared), Agent(agent.to_owned()));
-        Self { shared, repository, principal, sent, agent }
+        Self { shared: Arc::clone(shared), repository, principal, sent, headers }
     }
 
     /// The same sender in another repository.
@@ -79,7 +78,7 @@ impl Asker {
         action: impl Action<Of = action::Package>,
         package: Option<&str>,
     ) -> bool {
-        let from = (&self.sent, &self.agent as &dyn Headers);
+        let from = (&self.sent, &self.headers as &dyn Headers);
         self.shared.access.if_allowed(&self.principal, from, action, self.of(package)).is_ok()
     }
 
@@ -89,7 +88,7 @@ impl Asker {
         package: Option<&str>,
     ) -> Result<Authorized<A, PackageOf>, Failure> {
         let (access, of) = (&self.shared.access, self.of(package));
-        let from = (&self.sent, &self.agent as &dyn Headers);
+        let from = (&self.sent, &self.headers as &dyn Headers);
         // Most clients send their key only after they were refused without it.
         let decided = match self.principal {
             Principal::Anonymous => access.if_allowed(&self.principal, from, action, of),
@@ -115,7 +114,7 @@ impl Asker {
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, Failure> {
-        let (from, name) = ((&self.sent, &self.agent as &dyn Headers), action.name());
+        let (from, name) = ((&self.sent, &self.headers as &dyn Headers), action.name());
         self.shared.access.authorize(&self.principal, from, action, input).map_err(|denied| {
             let bucket = &self.repository.bucket;
             let message = format!("{denied}: this needs {name} in the bucket {bucket}").into();

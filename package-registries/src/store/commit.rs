@@ -194,7 +194,7 @@ impl Commit<'_> {
     /// Commits. `told` goes into the audit, unless it is empty.
     pub(crate) async fn finish(self, told: &[(&str, &str)]) -> Result<(), Failure> {
         let Writer { shared, objects, asker, .. } = self.writer;
-        let headers = asker.as_ref().map_or(&() as &dyn Headers, |asker| &asker.agent);
+        let headers = asker.as_ref().map_or(&() as &dyn Headers, |asker| &asker.headers);
         Ok(objects.commit(self.changes, (shared.now(), headers), told).await?)
     }
 }

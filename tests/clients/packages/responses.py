@@ -3,6 +3,7 @@
 import gzip
 import hashlib
 import hmac
+import json
 import unittest
 
 from archives import digest
@@ -148,6 +149,17 @@ class Keys(Responses):
             repository.publish("tool", "2.0.0", key=key).expect(403)
             self.store.registry("remove", repository.name, "tool", "1.0.0", key=key, code=1)
         self.store.registry("token", repository.name, code=2)
+
+    def test_policies_see_the_referer_and_user_agent(self):
+        repository = Files(self.store)
+        repository.published("tool", "1.0.0")
+        for header, name in [("Referer", "aws:Referer"), ("User-Agent", "aws:UserAgent")]:
+            allow = {"Effect": "Allow", "Action": "coffer:ReadPackage", "Resource": "*"}
+            deny = {**allow, "Effect": "Deny", "Condition": {"StringLike": {name: "*blocked*"}}}
+            policy = json.dumps({"Version": "2012-10-17", "Statement": [allow, deny]})
+            key, path = self.store.key(policy=policy), repository.download("tool", "1.0.0")
+            self.get(path, {header: "other"}, key).expect(200)
+            self.get(path, {header: "blocked \u00e9"}, key).expect(403)
 
     def test_an_expired_token_of_an_image_client_is_called_invalid(self):
         def challenge(headers):
