@@ -208,4 +208,13 @@ walk("a key for one package publishes that, and no other", async (open) => {
     await key.getByText(text).waitFor();
   }
   await please(`never log ${secret}`);
+
+  await page.goto(new URL("/packages", page.url()).href);
+  await press(page, "Read-only key: builds");
+  await press(page.getByRole("dialog", { name: "Read-only key" }), "Create");
+  const reader = await shown.locator("pre").innerText();
+  await press(page, "I saved it");
+  await must("GET", "/r/builds/app/1.1/app.zip", { token: reader });
+  const denied = await ask("PUT", "/r/builds/app/1.2/app.zip", { body: "fourth", token: reader });
+  assert.equal(denied.status, 403, denied.text);
 });

@@ -9,6 +9,7 @@ use coffer_types::package::PackageLine;
 use leptos::prelude::*;
 
 use crate::address::{self, Address};
+use crate::pages::keys;
 use crate::{icon, live, parts, text};
 
 /// The path of this page.
@@ -20,7 +21,7 @@ pub(crate) fn page() -> AnyView {
     let find = move || address.value("find").unwrap_or_default();
     let found = live::follow(move || ((), ListPackages { text: find(), repository: None }));
     let all = live::watch::<ListRepositories>();
-    let creates = RwSignal::new(false);
+    let (creates, secret) = (RwSignal::new(false), keys::Secret::new());
     let create = move || creates.set(true);
     let mut beside = vec![parts::age(all)];
     if page.session.may::<CreateRepository>() {
@@ -34,10 +35,11 @@ pub(crate) fn page() -> AnyView {
     let listed = parts::loaded(all, move |all| repositories::table(all, page));
     vec![
         parts::head(text::packages(), text::packages_why(), beside.into_any()),
+        secret.view(),
         parts::card("", text::repositories(), ().into_any(), listed),
         parts::card("found", text::packages(), search, packages),
         parts::anew(move || creates.get().then(|| repositories::create(creates, page))),
-        parts::anew(move || page.form.get().map(|lines| repositories::set_up(lines, page))),
+        parts::anew(move || page.form.get().map(|form| repositories::open(form, page, secret))),
     ]
     .into_any()
 }

@@ -1,32 +1,58 @@
 //! The table of repositories, the form for a new one, and the lines that set its clients up.
 
-use coffer_mgmt_api::{ChangeRepository, CreateRepository, Reach, Repositories, Repository};
+use std::rc::Rc;
+
+use coffer_mgmt_api::{
+    ChangeRepository, CreateAccessKey, CreateRepository, Reach, Repositories, Repository,
+};
 use coffer_types::package::Setup;
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
-use crate::pages::buckets;
+use crate::pages::{buckets, keys};
 use crate::parts::{self, Dialog, Field, Input, Sending, Sheet};
 use crate::{api, text};
 
 /// The name of a repository, and the lines for its clients.
 type Lines = (String, Vec<Setup>);
-type Page = parts::Page<Lines>;
+type Page = parts::Page<Form>;
+
+/// What can be open above the table.
+#[derive(Clone)]
+pub(super) enum Form {
+    SetUp(Lines),
+    ReadKey { repository: String, policy: String },
+}
+
+pub(super) fn open(form: Form, page: Page, secret: keys::Secret) -> AnyView {
+    match form {
+        Form::SetUp(lines) => set_up(lines, page),
+        Form::ReadKey { repository, policy } => {
+            let close = Rc::new(move || page.form.set(None));
+            secret.titled_sheet(text::read_key(), text::read_key_why(), repository, policy, close)
+        }
+    }
+}
 
 pub(super) fn table(all: Repositories, page: Page) -> AnyView {
     if all.repositories.is_empty() {
         let may = page.session.may::<CreateRepository>();
         return parts::nothing(if may { text::no_repositories() } else { text::none_for_you() });
     }
-    let row = |Repository { name, format, public, url, setup, .. }| {
+    let row = |Repository { name, format, public, url, setup, read_policy, .. }| {
         let name = name.to_string();
-        let (spoken, form) = (text::set_up_this(&name), (name.clone(), setup));
+        let form = Form::SetUp((name.clone(), setup));
+        let mut acts = vec![page.opener(text::set_up(), text::set_up_this(&name), form)];
+        if page.session.may::<CreateAccessKey>() {
+            let form = Form::ReadKey { repository: name.clone(), policy: read_policy };
+            acts.push(page.opener(text::read_key(), text::does_to(text::read_key(), &name), form));
+        }
         parts::row(vec![
             parts::datum("wrap", name),
             parts::datum("", format.as_str().to_owned()),
             parts::cell("", buckets::reach(if public { Reach::Public } else { Reach::Private })),
             parts::datum("wrap dim mono wide", url),
-            parts::cell("acts", page.opener(text::set_up(), spoken, form)),
+            parts::cell("acts", acts.into_any()),
         ])
     };
     let columns = vec![
@@ -39,7 +65,7 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
     parts::table(columns, all.repositories.into_iter().map(row).collect())
 }
 
-pub(super) fn set_up((name, setup): Lines, page: Page) -> AnyView {
+fn set_up((name, setup): Lines, page: Page) -> AnyView {
     let mut inside = vec![text::set_up_why().into_any()];
     inside.extend(setup.into_iter().map(|it| parts::lines(it.client, it.lines)));
     let dialog = Dialog { title: text::set_up_this(&name), inside: inside.into_any(), does: None };
@@ -78,7 +104,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         let answer = async move { api::call(&(), &create).await };
         sending.send(answer, vec![("name", name)], move |made| {
             opened.set(false);
-            page.form.set(Some((made.name.to_string(), made.setup)));
+            page.form.set(Some(Form::SetUp((made.name.to_string(), made.setup))));
             page.pulse.now();
         });
     };
