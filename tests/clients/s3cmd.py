@@ -56,6 +56,14 @@ class S3cmd(Command):
         gone = self.s3cmd("get", "s3://s3cmd-small/deep/a b/ü", "gone", code=64)
         self.assertIn("does not exist", gone)
 
+    def test_signature_version_2(self):
+        # It sends an HTTP date with the zone +0000 in x-amz-date.
+        source, back = self.file("file", 100), self.path("back")
+        self.s3cmd("--signature-v2", "mb", "s3://s3cmd-v2")
+        self.s3cmd("--signature-v2", "put", source, "s3://s3cmd-v2/file")
+        self.s3cmd("--signature-v2", "get", "s3://s3cmd-v2/file", back)
+        self.same_file(source, back)
+
     def test_twelve_mebibytes_in_parts(self):
         self.s3cmd("mb", "s3://s3cmd-parts")
         source, back = self.file("big", 12 << 20), self.path("back")

@@ -225,6 +225,25 @@ class Objects(Case):
         self.refused("KeyTooLongError", 400, lambda: self.put("x" * 1025))
 
 
+class IrregularRequests(Case):
+    def test_a_date_header_replaces_x_amz_date(self):
+        # botocore then signs with Date alone, which it writes with the zone -0000.
+        def add_date(request, **_):
+            request.headers["Date"] = "replaced when signing"
+
+        s3 = client()
+        s3.meta.events.register("before-sign.s3.PutObject", add_date)
+        s3.put_object(Bucket=self.bucket, Key="key", Body=b"dated")
+        self.assertEqual(read(self.s3, self.bucket, "key"), b"dated")
+
+    def test_a_file_name_with_unicode_spaces(self):
+        # botocore signs these as ASCII spaces, unlike the SDK for Go.
+        name = 'attachment; filename="Übersicht\u30001.00\u202fPM.png"'
+        self.put("key", ContentDisposition=name)
+        head = self.s3.head_object(Bucket=self.bucket, Key="key")
+        self.assertEqual(head["ContentDisposition"].encode("latin-1"), name.encode())
+
+
 class Integrity(Case):
     def test_default_checksum_is_stored_and_returned(self):
         body = b"checked"

@@ -10,11 +10,11 @@ use coffer_tests::{
 const LIMIT: Duration = Duration::from_mins(5);
 
 /// How many tests each script has. If fewer run, the script has lost some.
-const SDK_TESTS: usize = 42;
+const SDK_TESTS: usize = 44;
 const TRANSFER_TESTS: usize = 13;
 const CLI_TESTS: usize = 7;
 const SYNC_TESTS: usize = 1;
-const S3CMD_TESTS: usize = 5;
+const S3CMD_TESTS: usize = 6;
 const RCLONE_TESTS: usize = 5;
 const RESTIC_TESTS: usize = 2;
 const MC_TESTS: usize = 3;
