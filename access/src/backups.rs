@@ -22,7 +22,8 @@ use crate::policy::Principal;
 use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES};
 use crate::rules::BucketRules;
 use crate::{
-    Access, AccessError, Authorized, Credentials, DocumentStore, People, Server, Store, documents,
+    Access, AccessError, Authorized, Credentials, DocumentStore, People, Secret, Server, Store,
+    documents,
 };
 
 /// Where `s3://` targets are.
@@ -34,6 +35,10 @@ pub struct Remote {
     pub region: String,
     /// The key to sign with.
     pub key: Credentials,
+    /// Its session token, if it is temporary.
+    pub session_token: Option<Secret>,
+    /// Whether the bucket goes into the host name instead of the path.
+    pub virtual_host: bool,
 }
 
 /// The last backups to a target.

@@ -147,6 +147,12 @@ pub struct SetBackupRemote {
     pub access_key: String,
     /// Its secret.
     pub secret: Hidden,
+    /// Its session token, if it is temporary.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub session_token: Option<Hidden>,
+    /// Whether the bucket goes into the host name instead of the path.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub virtual_host: bool,
     /// A target to list first. If that fails, endpoint and key stay as they are.
     pub target: Option<String>,
 }

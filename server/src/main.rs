@@ -9,9 +9,7 @@ mod cli;
 mod config;
 mod console;
 mod credentials;
-mod dial;
 mod drive_files;
-mod endpoint;
 mod endpoints;
 mod failure;
 mod health;
@@ -44,6 +42,8 @@ mod tls;
 mod traffic;
 mod visit;
 mod wire_up;
+
+use coffer_connectors::endpoint;
 
 /// A request makes a few dozen small allocations on one thread and frees them on another.
 #[global_allocator]

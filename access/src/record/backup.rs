@@ -1,6 +1,7 @@
 //! `backup`, version 1: made: milliseconds since 1970 · good: the same, optional · unfinished: bool,
 //! which the first records lack.
-//! `backup_remote`, version 1: url · region · access key · secret: text.
+//! `backup_remote`, version 1: url · region · access key · secret: text. Version 2 is written only
+//! if it is needed, and appends session token: text, optional · virtual host: bool.
 
 use zeroize::Zeroizing;
 
@@ -18,13 +19,25 @@ pub(crate) fn decode_last(bytes: &[u8]) -> Result<LastBackup, RecordError> {
     Ok(LastBackup { made, good, unfinished })
 }
 
-pub(crate) fn encode_remote(Remote { url, region, key }: &Remote) -> Zeroizing<Vec<u8>> {
-    super::encode(1, &(url, region, &key.access_key, key.secret.expose()))
+pub(crate) fn encode_remote(remote: &Remote) -> Zeroizing<Vec<u8>> {
+    let Remote { url, region, key, session_token, virtual_host } = remote;
+    let first = (url, region, &key.access_key, key.secret.expose());
+    match (session_token.as_ref().map(Secret::expose), *virtual_host) {
+        (None, false) => super::encode(1, &first),
+        appended => super::encode(2, &(first, appended)),
+    }
 }
 
 pub(crate) fn decode_remote(bytes: &[u8]) -> Result<Remote, RecordError> {
-    let (url, region, access_key, secret): (_, _, _, Box<str>) = super::decode(bytes)?;
-    Ok(Remote { url, region, key: Credentials { access_key, secret: Secret::new(secret) } })
+    type First = (String, String, String, Box<str>);
+    let (first, (token, virtual_host)): (First, (Option<Box<str>>, bool)) =
+        match super::versioned(bytes, 2)? {
+            (1, record) => (super::parse(record)?, (None, false)),
+            (_, record) => super::parse(record)?,
+        };
+    let (url, region, access_key, secret) = first;
+    let key = Credentials { access_key, secret: Secret::new(secret) };
+    Ok(Remote { url, region, key, session_token: token.map(Secret::new), virtual_host })
 }
 
 #[cfg(test)]
@@ -41,6 +54,11 @@ mod tests {
         let bytes = b"\x01\x01u\x01r\x01a\x01s";
         let remote = decode_remote(bytes).expect("version 1");
         assert_eq!((&*remote.url, &*remote.region, remote.key.secret.expose()), ("u", "r", "s"));
+        assert_eq!(*encode_remote(&remote), bytes);
+        let bytes = b"\x02\x01u\x01r\x01a\x01s\x01\x01t\x01";
+        let remote = decode_remote(bytes).expect("version 2");
+        assert_eq!(remote.session_token.as_ref().map(Secret::expose), Some("t"));
+        assert!(remote.virtual_host);
         assert_eq!(*encode_remote(&remote), bytes);
     }
 }

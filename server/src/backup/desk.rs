@@ -18,10 +18,12 @@ use zeroize::Zeroizing;
 
 use super::service::{Backups, Service, now};
 use super::words::{self, Ended};
-use super::{jobs, s3};
+use super::{BRIEF_RETRY, jobs, s3};
 use crate::config::Location;
 
 const PASSPHRASE_MIN: usize = 12;
+/// The longest session token.
+const TOKEN_MAX: usize = 8 << 10;
 /// How long a listing waits for its target.
 const PATIENCE: Duration = Duration::from_secs(25);
 
@@ -50,13 +52,23 @@ impl Backups {
 }
 
 /// Tries a new way to S3, so that a typing error does not end the nightly backups.
-async fn probe(target: &Location, remote: &Remote) -> Result<(), BackupRefusal> {
+async fn probe(service: &Service, target: &Location, remote: &Remote) -> Result<(), BackupRefusal> {
     let Location::S3(bucket, prefix) = target else { return Ok(()) };
-    let target = s3::S3Target::new(remote, bucket, prefix).map_err(BackupRefusal::NotNow)?;
+    let target = s3::target(service.s3_access(remote, BRIEF_RETRY), bucket, prefix);
+    let target = target.map_err(BackupRefusal::NotNow)?;
     let listed = tokio::time::timeout(PATIENCE, target.list("")).await;
-    listed.unwrap_or_else(|late| Err(late.into())).map(drop).map_err(|error| {
-        BackupRefusal::NotNow(format!("endpoint and key were not kept, check them: {error}"))
-    })
+    let replaces_another = || {
+        let stored = service.book.remote().ok().flatten();
+        stored.is_some_and(|stored| stored.url != remote.url || stored.key != remote.key)
+    };
+    match listed.unwrap_or_else(|late| Err(late.into())) {
+        Ok(_) => Ok(()),
+        // Nothing that works is at stake, and the job can wait longer than this request.
+        Err(error) if s3::is_overloaded(&error) && !replaces_another() => Ok(()),
+        Err(error) => Err(BackupRefusal::NotNow(format!(
+            "endpoint and key were not kept, check them: {error}"
+        ))),
+    }
 }
 
 impl BackupDesk for Backups {
@@ -82,8 +94,10 @@ impl BackupDesk for Backups {
             let (tell, told) = oneshot::channel();
             jobs::apart(async move || {
                 let Ok(_turn) = service.listings.try_acquire() else { return };
+                let list =
+                    async { words::list(&service.repository_within(&target, BRIEF_RETRY)?).await };
                 // Whoever has asked may be gone.
-                let _ = tell.send(async { words::list(&service.repository(&target)?).await }.await);
+                let _ = tell.send(list.await);
             })?;
             let listed = match tokio::time::timeout(PATIENCE, told).await {
                 Ok(Ok(listed)) => listed.map_err(|error| error.to_string()),
@@ -165,7 +179,15 @@ impl BackupDesk for Backups {
         set: SetBackupRemote,
     ) -> BoxFuture<'_, Result<(), BackupRefusal>> {
         Box::pin(async move {
-            let SetBackupRemote { url, region, access_key, secret, target } = set;
+            let SetBackupRemote {
+                url,
+                region,
+                access_key,
+                secret,
+                session_token,
+                virtual_host,
+                target,
+            } = set;
             let url = s3::endpoint(&url).map_err(|why| BackupRefusal::Field("url", why))?.url();
             for (field, text) in
                 [("region", &*region), ("accessKey", &access_key), ("secret", secret.expose())]
@@ -175,10 +197,21 @@ impl BackupDesk for Backups {
                     return Err(BackupRefusal::Field(field, why));
                 }
             }
+            let session_token = session_token.map(|token| Secret::new(token.expose()));
+            let is_token = |token: &str| {
+                (1..=TOKEN_MAX).contains(&token.len())
+                    && token.bytes().all(|c| c.is_ascii_graphic())
+            };
+            if session_token.as_ref().is_some_and(|token| !is_token(token.expose())) {
+                let why = format!(
+                    "a session token has 1 to {TOKEN_MAX} printable characters, without spaces"
+                );
+                return Err(BackupRefusal::Field("sessionToken", why));
+            }
             let key = Credentials { access_key, secret: Secret::new(secret.expose()) };
-            let remote = Remote { url, region, key };
+            let remote = Remote { url, region, key, session_token, virtual_host };
             if target.is_some() {
-                probe(&self.target(target.as_deref())?, &remote).await?;
+                probe(&self.0, &self.target(target.as_deref())?, &remote).await?;
             }
             let stored = self.0.book.set_remote(&allowed, &remote).await;
             stored.map_err(|error| BackupRefusal::NotNow(error.to_string()))

@@ -8,23 +8,25 @@
 
 mod desk;
 mod jobs;
+mod key_file;
 mod s3;
 mod service;
 pub(crate) mod words;
 
 use std::sync::Arc;
 
-use coffer_access::Remote;
 use coffer_runtime::system_world;
 use coffer_storage_engine::backup::{FolderTarget, Repository};
 
+pub(crate) use self::key_file::{TargetKey, read_secret};
+pub(crate) use self::s3::{BRIEF_RETRY, S3Access};
 pub(crate) use self::service::Backups;
 use crate::config::Location;
 
 /// The backups at a location. Call it inside a tokio runtime.
 pub(crate) fn repository(
     location: &Location,
-    remote: Option<&Remote>,
+    access: Option<S3Access<'_>>,
 ) -> Result<Repository, String> {
     Ok(Repository::new(match location {
         Location::Folder(path) => {
@@ -32,7 +34,7 @@ pub(crate) fn repository(
         }
         Location::S3(bucket, prefix) => {
             let unknown = "it is not known where s3:// is: give --s3-url and --s3-key-file";
-            Arc::new(s3::S3Target::new(remote.ok_or(unknown)?, bucket, prefix)?)
+            Arc::new(s3::target(access.ok_or(unknown)?, bucket, prefix)?)
         }
     }))
 }

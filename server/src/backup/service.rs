@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use coffer_access::{Access, AccessError, BackupBook, LastBackup, People};
+use coffer_access::{Access, AccessError, BackupBook, LastBackup, People, Remote};
 use coffer_mgmt_api::JobState;
 use coffer_runtime::SystemClock;
 use coffer_storage_engine::Engine;
@@ -14,6 +14,7 @@ use tokio::sync::Semaphore;
 
 use super::jobs::Jobs;
 use super::words::{self, Ended};
+use super::{S3Access, TargetKey};
 use crate::config::{BackupSettings, Location, Settings};
 use crate::health::BackupHealth;
 
@@ -141,8 +142,23 @@ impl Service {
     }
 
     pub(super) fn repository(&self, target: &Location) -> Result<Repository, BackupError> {
+        self.repository_within(target, Duration::MAX)
+    }
+
+    /// The same, with requests to S3 that are retried for at most this long.
+    pub(super) fn repository_within(
+        &self,
+        target: &Location,
+        retry: Duration,
+    ) -> Result<Repository, BackupError> {
         let remote = self.book.remote().map_err(|error| BackupError::Store(error.to_string()))?;
-        super::repository(target, remote.as_ref()).map_err(BackupError::Store)
+        let access = remote.as_ref().map(|remote| self.s3_access(remote, retry));
+        super::repository(target, access).map_err(BackupError::Store)
+    }
+
+    pub(super) fn s3_access<'a>(&'a self, remote: &'a Remote, retry: Duration) -> S3Access<'a> {
+        let key_file = self.settings.s3_key_file.as_deref();
+        S3Access { remote, key_file, retry: retry.min(self.settings.s3_retry) }
     }
 
     pub(super) async fn back_up(
@@ -221,9 +237,11 @@ impl Service {
                 existing.is_some_and(|path| drives.any(|drive| path.starts_with(drive)))
             }
             Location::S3(bucket, _) => {
-                let remote = self.book.remote().ok().flatten();
-                let is_ours =
-                    remote.is_some_and(|it| self.access.key(&it.key.access_key).is_some());
+                let key = match &self.settings.s3_key_file {
+                    Some(file) => TargetKey::read(file).ok().map(|read| read.key),
+                    None => self.book.remote().ok().flatten().map(|remote| remote.key),
+                };
+                let is_ours = key.is_some_and(|key| self.access.key(&key.access_key).is_some());
                 is_ours && self.engine.bucket(bucket).is_ok()
             }
         }

@@ -19,6 +19,9 @@ pub(crate) struct BackupSettings {
     pub(crate) schedule: Option<Schedule>,
     pub(crate) keep: usize,
     pub(crate) hold_max: u64,
+    /// Replaces the stored key for `s3://`.
+    pub(crate) s3_key_file: Option<PathBuf>,
+    pub(crate) s3_retry: Duration,
 }
 
 impl BackupSettings {
@@ -34,6 +37,8 @@ impl BackupSettings {
             schedule,
             keep,
             hold_max: layers.value("backup.hold_max", value::size) as u64,
+            s3_key_file: layers.path("backup.s3_key_file"),
+            s3_retry: layers.value("backup.s3_retry", value::span),
         }
     }
 }
@@ -98,16 +103,28 @@ pub(crate) enum Schedule {
 
 impl Schedule {
     fn parse(text: &str) -> Result<Self, String> {
+        let lower = text.trim().to_ascii_lowercase();
         let daily = || {
-            let (hour, minute) = text.split_once(':')?;
+            let time = lower.strip_prefix("at ").unwrap_or(&lower);
+            let (hour, minute) = time.strip_suffix("utc").unwrap_or(time).trim().split_once(':')?;
             let (hour, minute): (u64, u64) = (hour.parse().ok()?, minute.parse().ok()?);
             (hour < 24 && minute < 60).then(|| Self::Daily(Duration::from_mins(hour * 60 + minute)))
         };
-        let spans = Duration::from_secs(1)..=DAY * 365;
-        let every = || value::span(text).ok().filter(|span| spans.contains(span)).map(Self::Every);
-        daily().or_else(every).ok_or_else(|| {
-            format!("{text:?} is neither a time of the day such as 02:30 nor a span such as 6 h")
-        })
+        if let Some(daily) = daily() {
+            return Ok(daily);
+        }
+        // The case of a span is kept, because `1M` is not `1m`.
+        let span = &text.trim()[if lower.starts_with("every ") { "every ".len() } else { 0 }..];
+        let why = match value::span(span) {
+            Ok(span) if (Duration::from_secs(1)..=DAY * 365).contains(&span) => {
+                return Ok(Self::Every(span));
+            }
+            Ok(_) => "a span is between a second and a year".to_owned(),
+            Err(why) => why,
+        };
+        Err(format!(
+            "{text:?} is neither a time of the day such as 02:30 nor a span such as 6 h ({why})"
+        ))
     }
 
     pub(crate) fn period(self) -> Duration {
@@ -145,7 +162,9 @@ mod tests {
             ("02:00", Some(25), 25, 26),
             ("02:00", Some(26), 27, 50),
             ("02:00", Some(26), 80, 80),
+            ("at 02:00 UTC", Some(26), 27, 50),
             ("6 h", Some(26), 27, 32),
+            ("Every 6 h", Some(26), 27, 32),
             ("6 h", Some(9_000), 27, 27),
         ] {
             let parsed = Schedule::parse(schedule).expect(schedule);

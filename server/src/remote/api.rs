@@ -12,8 +12,8 @@ use coffer_mgmt_api::{BODY_MAX, ENDPOINTS, Line, Needs};
 use hyper::Uri;
 use serde_json::Value;
 
+use super::call_error::CallError;
 use super::{RemoteArgs, runtime};
-use crate::dial::CallError;
 use crate::failure::Failure;
 use crate::output::print;
 

@@ -9,8 +9,9 @@ use coffer_mgmt_api::{
     VerifyBackups,
 };
 
-use super::job::{JobArgs, secret_in};
-use crate::backup::words;
+use super::job::{JobArgs, LONG_RETRY};
+use super::passphrase;
+use crate::backup::{BRIEF_RETRY, words};
 use crate::config::Location;
 use crate::failure::Failure;
 use crate::output::{json, print, utc};
@@ -73,7 +74,7 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
                     "write the flags after `coffer backup {word}`"
                 )));
             }
-            let passphrase = args.passphrase_file.as_deref().map(secret_in).transpose()?;
+            let passphrase = args.passphrase_file.as_deref().map(passphrase::read).transpose()?;
             let passphrase = passphrase.map(|text| Hidden::new(text.as_str()));
             let (job, take_over) = (&args.on.job, args.take_over);
             job.set_remote(true, args.on.named())?;
@@ -97,7 +98,9 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
 fn list(on: &TargetArgs) -> Result<(), Failure> {
     let listed = match &on.target {
         Some(target) if on.job.is_local()? => {
-            on.job.locally(target, async |repository, _| Ok(words::list(&repository).await?))?
+            on.job.locally(target, BRIEF_RETRY, async |repository, _| {
+                Ok(words::list(&repository).await?)
+            })?
         }
         _ => on.job.call(&ListBackups { target: on.named() })?,
     };
@@ -128,8 +131,9 @@ fn line(backup: Backup) -> String {
 fn verify(on: &TargetArgs) -> Result<(), Failure> {
     match &on.target {
         Some(target) if on.job.is_local()? => {
-            let verified =
-                on.job.locally(target, async |it, progress| Ok(it.verify(progress).await?))?;
+            let verified = on.job.locally(target, LONG_RETRY, async |it, progress| {
+                Ok(it.verify(progress).await?)
+            })?;
             on.job.end(words::verified(&verified))
         }
         _ => on.job.follow(on.job.call(&VerifyBackups { target: on.named() })?),

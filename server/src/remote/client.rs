@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use coffer_access::Credentials;
+use coffer_connectors::http::{HttpClient, Response};
 use coffer_mgmt_api::signature::{
     BODY_HEADER, DATE_HEADER, REGION, SERVICE, Signer, Unsigned, hash,
 };
@@ -14,12 +15,11 @@ use coffer_mgmt_api::{
 };
 use coffer_runtime::SystemClock;
 use coffer_types::Clock;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::{Bytes, Incoming};
+use hyper::body::Bytes;
 use hyper::header::{self, HeaderValue};
-use hyper::{Request, Response, StatusCode};
+use hyper::{Request, StatusCode};
 
-use crate::dial::{CallError, Dialer};
+use super::call_error::CallError;
 
 /// Time for a call, from connecting to the last byte of its answer.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -28,14 +28,14 @@ const ANSWER_MAX: usize = 4 << 20;
 
 /// Calls one server with one access key.
 pub(super) struct Client {
-    dialer: Dialer,
+    http: HttpClient,
     key: Credentials,
     patience: Duration,
 }
 
 impl Client {
-    pub(super) fn new(dialer: Dialer, key: Credentials) -> Self {
-        Self { dialer, key, patience: PATIENCE }
+    pub(super) fn new(http: HttpClient, key: Credentials) -> Self {
+        Self { http, key, patience: PATIENCE }
     }
 
     /// For calls that take longer than [`PATIENCE`].
@@ -55,7 +55,7 @@ impl Client {
         // An endpoint of Coffer, but of another version.
         let status = E::LINE.status;
         serde_json::from_slice(answer)
-            .map_err(|_| CallError::Stranger(self.dialer.endpoint.url(), status))
+            .map_err(|_| CallError::Stranger(self.http.endpoint().url(), status))
     }
 
     /// Sends a request to a path with its query. Returns the body of a success.
@@ -67,10 +67,11 @@ impl Client {
     ) -> Result<Bytes, CallError> {
         let request = self.request(method, path, body)?;
         let answered = tokio::time::timeout(self.patience, async {
-            let response = self.dialer.exchange(request).await?;
+            let response = self.http.send(request).await;
+            let response = response.map_err(|error| CallError::of_http(&self.http, error))?;
             self.read(response).await
         });
-        let slow = || CallError::Slow(self.dialer.endpoint.url(), self.patience.as_secs());
+        let slow = || CallError::Slow(self.http.endpoint().url(), self.patience.as_secs());
         answered.await.map_err(|_| slow())?
     }
 
@@ -79,8 +80,8 @@ impl Client {
         method: &str,
         path: &str,
         body: Vec<u8>,
-    ) -> Result<Request<Full<Bytes>>, CallError> {
-        let host = &self.dialer.endpoint.authority;
+    ) -> Result<Request<Bytes>, CallError> {
+        let host = &self.http.endpoint().authority;
         let unsigned = Unsigned { method, target: path, host, headers: &[], body: &hash(&body) };
         let signer = Signer::new(&self.key.access_key, self.key.secret.expose(), REGION, SERVICE);
         let signed = signer.sign(unsigned, SystemClock::new().wall()).ok_or(CallError::Key)?;
@@ -91,7 +92,6 @@ impl Client {
             .method(method)
             .uri(path)
             .header(header::HOST, host.as_str())
-            .header(header::USER_AGENT, concat!("coffer/", env!("CARGO_PKG_VERSION")))
             .header(DATE_HEADER, signed.date)
             .header(BODY_HEADER, signed.body)
             // The endpoints for signing in want it from everybody.
@@ -100,27 +100,23 @@ impl Client {
         if !body.is_empty() {
             request = request.header(header::CONTENT_TYPE, JSON_TYPE);
         }
-        request.body(Full::new(Bytes::from(body))).map_err(|_| CallError::Key)
+        request.body(Bytes::from(body)).map_err(|_| CallError::Key)
     }
 
-    async fn read(&self, response: Response<Incoming>) -> Result<Bytes, CallError> {
+    async fn read(&self, response: Response) -> Result<Bytes, CallError> {
         let status = response.status();
-        let stranger = || CallError::Stranger(self.dialer.endpoint.url(), status.as_u16());
+        let stranger = || CallError::Stranger(self.http.endpoint().url(), status.as_u16());
         if status == StatusCode::NO_CONTENT {
             return Ok(Bytes::new());
         }
-        let content_type = response.headers().get(header::CONTENT_TYPE).cloned();
-        let content_type = content_type.as_ref().map_or(&b""[..], HeaderValue::as_bytes);
+        let content_type = response.content_type();
         let is_problem = content_type == PROBLEM_TYPE.as_bytes();
         let is_answer = status.is_success() && content_type == JSON_TYPE.as_bytes();
         if !is_problem && !is_answer {
             return Err(stranger());
         }
-        let body = Limited::new(response.into_body(), ANSWER_MAX)
-            .collect()
-            .await
-            .map_err(|error| CallError::of_body(&self.dialer.endpoint, &*error))?
-            .to_bytes();
+        let body = response.bytes(ANSWER_MAX).await;
+        let body = body.map_err(|error| CallError::of_http(&self.http, error))?;
         if is_answer {
             return Ok(body);
         }

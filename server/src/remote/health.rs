@@ -3,15 +3,15 @@
 use std::path::Path;
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Full, Limited};
+use coffer_connectors::http::HttpClient;
+use coffer_connectors::tls::Trust;
 use hyper::body::Bytes;
 use hyper::{Request, header};
 use serde::Deserialize;
 
-use super::runtime;
+use super::call_error::CallError;
+use super::{connect, management_url, runtime};
 use crate::config::{ENDPOINT_VARIABLE, Settings, USUAL_DRIVE};
-use crate::dial::{CallError, Dialer, tls};
-use crate::endpoint::Endpoint;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::print;
@@ -39,10 +39,9 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
         Some(drive) => of(drive),
         None => std::env::var(ENDPOINT_VARIABLE).unwrap_or_else(|_| of(Path::new(USUAL_DRIVE))),
     };
-    let endpoint = Endpoint::parse(url)?;
-    let tls = endpoint.tls.then(tls::trusting_anybody).transpose()?;
-    let dialer = Dialer { address: endpoint.clone(), endpoint, tls };
-    let asked = runtime()?.block_on(async { tokio::time::timeout(PATIENCE, ask(&dialer)).await });
+    let endpoint = management_url(url)?;
+    let client = connect(endpoint.clone(), endpoint, Some(Trust::anybody()))?;
+    let asked = runtime()?.block_on(async { tokio::time::timeout(PATIENCE, ask(&client)).await });
     let (is_ready, body) = match asked {
         Ok(Err(CallError::Unreachable(_, why))) => {
             return Err(Failure::failed(format!(
@@ -66,10 +65,9 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
     if is_ready { Ok(()) } else { Err(Failure::failed(format!("not ready: {words}"))) }
 }
 
-async fn ask(dialer: &Dialer) -> Result<(bool, Bytes), CallError> {
-    let request = Request::get("/healthz").header(header::HOST, "localhost").body(Full::default());
-    let (head, body) = dialer.exchange(request.expect("constants")).await?.into_parts();
-    let body = Limited::new(body, 1 << 20).collect().await;
-    let body = body.map_err(|error| CallError::of_body(&dialer.endpoint, &*error))?;
-    Ok((head.status.is_success(), body.to_bytes()))
+async fn ask(client: &HttpClient) -> Result<(bool, Bytes), CallError> {
+    let failed = |error| CallError::of_http(client, error);
+    let request = Request::get("/healthz").header(header::HOST, "localhost").body(Bytes::new());
+    let response = client.send(request.expect("constants")).await.map_err(failed)?;
+    Ok((response.status().is_success(), response.bytes(1 << 20).await.map_err(failed)?))
 }

@@ -1,7 +1,7 @@
 //! What `coffer backup` and `coffer restore` share: the flags for S3, and showing a job.
 
 use std::io::{self, IsTerminal, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -9,18 +9,20 @@ use clap::Args;
 use coffer_access::Remote;
 use coffer_mgmt_api::{BackupJob, Endpoint, GetBackupState, Hidden, JobState, SetBackupRemote};
 use coffer_storage_engine::backup::{BackupError, Progress, Repository};
-use zeroize::Zeroizing;
 
 use super::client::Client;
 use super::{RemoteArgs, runtime};
 use crate::backup::words::{Ended, Pace};
+use crate::backup::{S3Access, TargetKey};
 use crate::config::Location;
 use crate::endpoints::DEFAULT_REGION;
-use crate::failure::{Failure, unreadable};
+use crate::failure::Failure;
 use crate::output::print;
-use crate::{backup, credentials, offline};
+use crate::{backup, offline};
 
 pub(super) const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// How long a verification without a server retries a request to S3.
+pub(super) const LONG_RETRY: Duration = Duration::from_mins(10);
 /// How often progress is written if it does not go to a terminal.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
@@ -30,12 +32,16 @@ pub(super) struct JobArgs {
     /// The endpoint of s3://. A server keeps it, sealed with its key, for all later commands
     #[arg(long, value_name = "URL", requires = "s3_key_file")]
     s3_url: Option<String>,
-    /// File with the access key for that endpoint, as ACCESS-KEY-ID:SECRET
+    /// File with the access key for that endpoint, as ACCESS-KEY-ID:SECRET or as a credentials file
+    /// of AWS, which may have a session token
     #[arg(long, value_name = "FILE", requires = "s3_url")]
     s3_key_file: Option<PathBuf>,
     /// Its region [default: us-east-1]
     #[arg(long, value_name = "REGION", requires = "s3_url")]
     s3_region: Option<String>,
+    /// Put the bucket into the host name of that endpoint instead of the path
+    #[arg(long, requires = "s3_url")]
+    s3_virtual_host: bool,
     /// Print the result as JSON
     #[arg(long)]
     pub(super) json: bool,
@@ -46,11 +52,16 @@ pub(super) struct JobArgs {
 impl JobArgs {
     fn remote(&self) -> Result<Option<Remote>, Failure> {
         let (Some(url), Some(file)) = (&self.s3_url, &self.s3_key_file) else { return Ok(None) };
-        let key = credentials::parse(&secret_in(file)?).ok_or_else(|| {
-            Failure::usage(format!("{} has to have one line, ACCESS-KEY-ID:SECRET", file.display()))
-        })?;
+        let TargetKey { key, session_token } =
+            TargetKey::read(file).map_err(|error| Failure::usage(error.to_string()))?;
         let region = self.s3_region.as_deref().unwrap_or(DEFAULT_REGION).to_owned();
-        Ok(Some(Remote { url: url.clone(), region, key }))
+        Ok(Some(Remote {
+            url: url.clone(),
+            region,
+            key,
+            session_token,
+            virtual_host: self.s3_virtual_host,
+        }))
     }
 
     /// Whether a target can be read without a server, and is to be: because none answers, or
@@ -64,7 +75,9 @@ impl JobArgs {
     /// Tells the server the way to S3, if one is given. Only a backup `replaces` the one that it has:
     /// the schedule depends on it. It has to lead to `target`.
     pub(super) fn set_remote(&self, replaces: bool, target: Option<String>) -> Result<(), Failure> {
-        let Some(Remote { url, region, key }) = self.remote()? else { return Ok(()) };
+        let Some(Remote { url, region, key, session_token, virtual_host }) = self.remote()? else {
+            return Ok(());
+        };
         let state = self.call(&GetBackupState {})?;
         match state.remote.filter(|_| !replaces) {
             Some(known) if known == url.trim_end_matches('/') => Ok(()),
@@ -75,7 +88,16 @@ impl JobArgs {
             None => {
                 let (secret, access_key) = (Hidden::new(key.secret.expose()), key.access_key);
                 let target = target.or(state.target);
-                self.call(&SetBackupRemote { url, region, access_key, secret, target })
+                let session_token = session_token.map(|token| Hidden::new(token.expose()));
+                self.call(&SetBackupRemote {
+                    url,
+                    region,
+                    access_key,
+                    secret,
+                    session_token,
+                    virtual_host,
+                    target,
+                })
             }
         }
     }
@@ -89,15 +111,20 @@ impl JobArgs {
         self.end(runtime()?.block_on(follow(&self.server.client()?, job))?)
     }
 
-    /// Works on a target in this process, and shows the progress.
+    /// Works on a target in this process, and shows the progress. Requests to S3 are retried for
+    /// `retry`.
     pub(super) fn locally<T>(
         &self,
         target: &Location,
+        retry: Duration,
         work: impl AsyncFnOnce(Repository, &Progress) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         offline::block_on(async {
-            let repository =
-                backup::repository(target, self.remote()?.as_ref()).map_err(Failure::usage)?;
+            let remote = self.remote()?;
+            // A pipe, as from `<(...)`, can be read only once.
+            let key_file = self.s3_key_file.as_deref().filter(|file| file.is_file());
+            let access = remote.as_ref().map(|remote| S3Access { remote, key_file, retry });
+            let repository = backup::repository(target, access).map_err(Failure::usage)?;
             let progress = Arc::<Progress>::default();
             let watched = Arc::clone(&progress);
             let watch = tokio::spawn(async move {
@@ -167,13 +194,6 @@ impl Drop for Line {
     fn drop(&mut self) {
         self.show("");
     }
-}
-
-/// The text of a file, without the end of its line.
-pub(super) fn secret_in(file: &Path) -> Result<Zeroizing<String>, Failure> {
-    let text =
-        std::fs::read_to_string(file).map_err(|error| Failure::usage(unreadable(file, &error)))?;
-    Ok(Zeroizing::new(Zeroizing::new(text).trim_end_matches(['\r', '\n']).to_owned()))
 }
 
 impl From<BackupError> for Failure {

@@ -9,6 +9,7 @@
 mod api;
 mod audit;
 mod backup;
+mod call_error;
 mod client;
 mod drive;
 mod drive_facts;
@@ -16,6 +17,7 @@ mod empty;
 mod health;
 mod job;
 mod keys;
+mod passphrase;
 mod registry;
 mod restore;
 mod scrub;
@@ -26,6 +28,9 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use coffer_access::Credentials;
+use coffer_connectors::endpoint::Endpoint;
+use coffer_connectors::http::HttpClient;
+use coffer_connectors::tls::Trust;
 use tokio::runtime::{Builder, Runtime};
 
 pub(crate) use self::api::{ApiArgs, api};
@@ -42,8 +47,6 @@ pub(crate) use self::status::{StatusArgs, status};
 
 use self::client::Client;
 use crate::config::{self, CA_VARIABLE, Flags, Settings};
-use crate::dial::{Dialer, tls};
-use crate::endpoint::Endpoint;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 
@@ -88,9 +91,9 @@ impl RemoteArgs {
         {
             return local_client(&loaded.settings, drive, key()?, ca);
         }
-        let endpoint = Endpoint::parse(self.endpoint.as_deref().unwrap_or(USUAL_ENDPOINT))?;
-        let (key, tls) = (key()?, endpoint.tls.then(|| tls::connector(ca)).transpose()?);
-        Ok(Client::new(Dialer { address: endpoint.clone(), endpoint, tls }, key))
+        let endpoint = management_url(self.endpoint.as_deref().unwrap_or(USUAL_ENDPOINT))?;
+        let (key, tls) = (key()?, endpoint.tls.then(|| trust(ca)).transpose()?);
+        Ok(Client::new(connect(endpoint.clone(), endpoint, tls)?, key))
     }
 }
 
@@ -103,12 +106,34 @@ fn local_client(
     ca: Option<&Path>,
 ) -> Result<Client, Failure> {
     let endpoints = Endpoints::find(settings, drive);
-    let endpoint = Endpoint::parse(&endpoints.management)?;
-    let address = Endpoint::parse(endpoints.nearest_management())?;
+    let endpoint = management_url(&endpoints.management)?;
+    let address = management_url(endpoints.nearest_management())?;
     let own = settings.tls.as_ref().filter(|own| ca.is_none_or(|ca| ca == own.cert));
-    let own = own.and_then(|own| tls::trusting_only(&own.cert).ok());
-    let tls = address.tls.then(|| own.map_or_else(|| tls::connector(ca), Ok)).transpose()?;
-    Ok(Client::new(Dialer { endpoint, address, tls }, key))
+    let own = own.and_then(|own| Trust::pinned(&own.cert).ok());
+    let tls = address.tls.then(|| own.map_or_else(|| trust(ca), Ok)).transpose()?;
+    Ok(Client::new(connect(endpoint, address, tls)?, key))
+}
+
+fn management_url(text: &str) -> Result<Endpoint, Failure> {
+    Endpoint::read(text).ok_or_else(|| {
+        Failure::usage(format!(
+            "{text:?} is not the URL of a management port: write it as http://127.0.0.1:9001, or \
+             with https://"
+        ))
+    })
+}
+
+/// The certificates in the file, or else those of this machine.
+fn trust(ca: Option<&Path>) -> Result<Trust, Failure> {
+    Ok(ca.map_or_else(Trust::system, Trust::file)?)
+}
+
+fn connect(
+    endpoint: Endpoint,
+    address: Endpoint,
+    trust: Option<Trust>,
+) -> Result<HttpClient, Failure> {
+    HttpClient::new(endpoint, address, trust).map_err(|error| Failure::from_error(&error))
 }
 
 /// One thread is enough for one request at a time.

@@ -16,7 +16,8 @@ use coffer_types::{BucketName, Timestamp};
 use zeroize::Zeroizing;
 
 use super::audit::time;
-use super::job::{JobArgs, secret_in};
+use super::job::JobArgs;
+use super::passphrase;
 use crate::backup::words::{self, Ended, SETTING};
 use crate::config::{Flags, Location, Settings};
 use crate::failure::Failure;
@@ -79,7 +80,8 @@ impl RestoreArgs {
         let values = self.store_key_file.iter().map(|file| ("store_key_file", vec![file.clone()]));
         let settings = load(&Flags { config: None, values: values.collect() }.without_root_key())?;
         let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
-        self.job.end(self.job.locally(&self.source, async |repository, progress| {
+        let retry = settings.backup.s3_retry;
+        self.job.end(self.job.locally(&self.source, retry, async |repository, progress| {
             self.whole(&repository.find(which).await?, settings, progress).await
         })?)
     }
@@ -93,7 +95,7 @@ impl RestoreArgs {
         if let Some(file) = &self.passphrase_file
             && backup.has_key()
         {
-            settings.store_key = Some(Zeroizing::new(*backup.key(&secret_in(file)?)?.as_bytes()));
+            settings.store_key = Some(Zeroizing::new(*passphrase::open(file, backup)?.as_bytes()));
         }
         let opens = settings.store_key.clone().map(|key| backup.opens_with(&StoreKey::new(key)));
         if opens != Some(true) && !self.without_store_key {

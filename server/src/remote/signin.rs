@@ -9,9 +9,9 @@ use std::path::Path;
 
 use coffer_mgmt_api::CreateSignInLink;
 
+use super::call_error::CallError;
 use super::{keys, local_client, runtime};
 use crate::config::Settings;
-use crate::dial::CallError;
 use crate::failure::Failure;
 use crate::output::print;
 use crate::shell::quoted;

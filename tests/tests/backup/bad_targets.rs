@@ -268,7 +268,7 @@ fn a_target_that_is_emptied_or_gone_half_way_gets_no_backup() {
     it.ends(Way::Open, "was removed from the target");
     it.site.run("backup list s3://far", 1, "there are no backups");
 
-    let mut it = Relayed::stalled("");
+    let mut it = Relayed::stalled("backup.s3_retry = \"1 s\"");
     it.far.server.kill();
     it.ends(Way::Open, "the target cannot be used");
     assert_eq!(it.site.server.figure("coffer_backup_exists"), 0);

@@ -18,6 +18,7 @@ fn objects_on_unplugged_drives_are_not_called_damaged() {
     for text in ["a drive is out of service", "will be retried", "prepared in advance", "too few"] {
         site.server.announce(text);
     }
+    site.server.announce("bucket/large");
     site.server.create_bucket("bucket");
     site.ok("PUT", "/bucket/large", &pattern(1, 900_000));
     // A stripe needs two of the three drives. Open files of a renamed directory would still be read.

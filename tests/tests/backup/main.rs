@@ -5,6 +5,8 @@ mod bucket;
 mod copies;
 mod damage;
 mod drives;
+mod files;
+mod remote;
 mod whole;
 
 use std::fs;

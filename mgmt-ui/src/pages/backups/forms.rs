@@ -80,7 +80,16 @@ fn question(form: &Form, [one, two, three, four]: &[Field; 4]) -> Option<Questio
         Form::Remote => {
             let (url, region, access_key) = (one.trimmed(), two.trimmed(), three.trimmed());
             let secret = Hidden::new(four.trimmed());
-            Question::of(&(), &SetBackupRemote { url, region, access_key, secret, target: None })
+            let remote = SetBackupRemote {
+                url,
+                region,
+                access_key,
+                secret,
+                session_token: None,
+                virtual_host: false,
+                target: None,
+            };
+            Question::of(&(), &remote)
         }
     })
 }

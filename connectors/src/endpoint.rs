@@ -1,35 +1,25 @@
 //! The URL of a port: scheme, host and port.
 
-use hyper::Uri;
+use std::net::IpAddr;
 
-use crate::failure::Failure;
+use hyper::Uri;
 
 /// A port, as people and clients reach it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Endpoint {
+pub struct Endpoint {
     /// Whether it speaks TLS.
-    pub(crate) tls: bool,
+    pub tls: bool,
     /// Its name or address, without the brackets of IPv6.
-    pub(crate) host: String,
+    pub host: String,
     /// Its port.
-    pub(crate) port: u16,
+    pub port: u16,
     /// Host and port as written in the URL, for the `Host` header.
-    pub(crate) authority: String,
+    pub authority: String,
 }
 
 impl Endpoint {
-    /// Reads the URL of a management port.
-    pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
-        Self::read(text).ok_or_else(|| {
-            Failure::usage(format!(
-                "{text:?} is not the URL of a management port: write it as \
-                 http://127.0.0.1:9001, or with https://"
-            ))
-        })
-    }
-
     /// Reads a URL that has a scheme and a host, perhaps a port, and nothing else.
-    pub(crate) fn read(text: &str) -> Option<Self> {
+    pub fn read(text: &str) -> Option<Self> {
         let uri: Uri = text.parse().ok()?;
         let tls = match uri.scheme_str()? {
             "http" => false,
@@ -57,8 +47,17 @@ impl Endpoint {
         Some(Self { tls, host, port, authority: authority.as_str().to_owned() })
     }
 
+    /// Whether it is on this machine, by its name alone.
+    pub fn is_loopback(&self) -> bool {
+        let host = self.host.trim_end_matches('.').to_ascii_lowercase();
+        match host.parse::<IpAddr>() {
+            Ok(address) => address.to_canonical().is_loopback() || address.is_unspecified(),
+            Err(_) => host == "localhost" || host.ends_with(".localhost"),
+        }
+    }
+
     /// The URL as it was written, without a slash at the end.
-    pub(crate) fn url(&self) -> String {
+    pub fn url(&self) -> String {
         format!("{}://{}", if self.tls { "https" } else { "http" }, self.authority)
     }
 }
@@ -75,14 +74,25 @@ mod tests {
             ("http://[::1]:9001", false, "::1", 9001),
             ("https://store", true, "store", 443),
         ] {
-            let endpoint = Endpoint::parse(text).expect(text);
+            let endpoint = Endpoint::read(text).expect(text);
             assert_eq!((endpoint.tls, &*endpoint.host, endpoint.port), (tls, host, port));
             assert_eq!(endpoint.url(), text.trim_end_matches('/'));
         }
     }
 
     #[test]
-    fn anything_else_is_refused_with_an_example() {
+    fn loopback_is_known_by_name_and_address() {
+        let is_loopback =
+            |host| Endpoint::read(&format!("http://{host}")).expect(host).is_loopback();
+        assert_eq!(
+            ["127.0.0.2:1", "[::1]", "LocalHost", "a.localhost"].map(is_loopback),
+            [true; 4]
+        );
+        assert_eq!(["192.0.2.1", "localhost.example"].map(is_loopback), [false; 2]);
+    }
+
+    #[test]
+    fn anything_else_is_rejected() {
         for text in [
             "",
             "127.0.0.1:9001",
@@ -94,8 +104,7 @@ mod tests {
             "http://user:secret@a",
             "http://a:99999",
         ] {
-            let failure = Endpoint::parse(text).expect_err(text);
-            assert!(failure.to_string().contains("http://127.0.0.1:9001"), "{text}");
+            assert_eq!(Endpoint::read(text), None, "{text}");
         }
     }
 }

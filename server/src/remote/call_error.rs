@@ -1,13 +1,10 @@
 //! Why a call to a running server failed: one sentence each, that says what to do.
 
-use std::error::Error;
-use std::io;
-
+use coffer_connectors::http::{Distrust, HttpClient, HttpError};
+use coffer_connectors::tls::TrustError;
 use coffer_mgmt_api::Problem;
-use tokio_rustls::rustls::{self, CertificateError, InvalidMessage};
 
-use crate::endpoint::Endpoint;
-use crate::failure::{Failure, chain};
+use crate::failure::Failure;
 
 /// A call that failed.
 #[derive(Debug, thiserror::Error)]
@@ -47,38 +44,27 @@ pub(crate) enum CallError {
          variables that it comes from"
     )]
     Key,
+    /// The request cannot be sent as it is.
+    #[error("the request cannot be sent ({0}): check the names in the command")]
+    Unsendable(String),
     /// The server refused.
     #[error("{}", told(.0))]
     Problem(Box<Problem>),
 }
 
 impl CallError {
-    /// From an error of a TLS handshake.
-    pub(crate) fn of_handshake(endpoint: &Endpoint, error: &io::Error) -> Self {
-        let inner = error.get_ref().and_then(|error| error.downcast_ref::<rustls::Error>());
-        match inner {
-            Some(rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType)) => {
-                Self::NotTls(endpoint.url())
-            }
-            Some(rustls::Error::InvalidCertificate(why)) => {
-                Self::Untrusted(endpoint.url(), distrust(why))
-            }
-            _ => Self::Broken(endpoint.url(), chain(error)),
+    /// Adds the advice of the command line to an error of the client.
+    pub(crate) fn of_http(client: &HttpClient, error: HttpError) -> Self {
+        let url = client.endpoint().url();
+        match error {
+            HttpError::Unreachable(why) => Self::Unreachable(client.address().url(), why),
+            HttpError::Broken(why) => Self::Broken(url, why),
+            HttpError::InvalidRequest(why) => Self::Unsendable(why),
+            HttpError::TooLong(_) => Self::Broken(url, error.to_string()),
+            HttpError::NotHttp => Self::NotHttp(url),
+            HttpError::NotTls => Self::NotTls(url),
+            HttpError::Untrusted(why) => Self::Untrusted(url, distrust(why)),
         }
-    }
-
-    /// From an error of the protocol.
-    pub(crate) fn of_http(endpoint: &Endpoint, error: &hyper::Error) -> Self {
-        if error.is_parse() {
-            Self::NotHttp(endpoint.url())
-        } else {
-            Self::Broken(endpoint.url(), chain(error))
-        }
-    }
-
-    /// From an error of an answer's body.
-    pub(crate) fn of_body(endpoint: &Endpoint, error: &dyn Error) -> Self {
-        Self::Broken(endpoint.url(), chain(error))
     }
 
     /// Whether the same call may succeed in a while: the server may be restarting or overloaded.
@@ -104,18 +90,23 @@ fn told(problem: &Problem) -> String {
 }
 
 /// What is wrong with a certificate, and what to do.
-fn distrust(why: &CertificateError) -> &'static str {
+fn distrust(why: Distrust) -> &'static str {
     match why {
-        CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-            "it is for another name; use a name or address that it contains"
+        Distrust::OtherName => "it is for another name; use a name or address that it contains",
+        Distrust::Expired => "it has expired; give the server a new one, or set the clock right",
+        Distrust::NotYetValid => "it is not valid yet; set the clock right",
+        Distrust::UnknownIssuer => "name the certificate of its issuer with --ca",
+    }
+}
+
+impl From<TrustError> for Failure {
+    fn from(error: TrustError) -> Self {
+        match error {
+            TrustError::File { .. } => Self::usage(format!("{error}: name a PEM file as --ca")),
+            TrustError::NoneInstalled => {
+                Self::failed(format!("{error}: name those of the server with --ca"))
+            }
         }
-        CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
-            "it has expired; give the server a new one, or set the clock right"
-        }
-        CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
-            "it is not valid yet; set the clock right"
-        }
-        _ => "name the certificate of its issuer with --ca",
     }
 }
 
@@ -150,7 +141,7 @@ mod tests {
         for stays in [
             CallError::NotHttp(at()),
             CallError::NotTls(at()),
-            CallError::Untrusted(at(), distrust(&CertificateError::UnknownIssuer)),
+            CallError::Untrusted(at(), distrust(Distrust::UnknownIssuer)),
             CallError::Stranger(at(), 200),
             CallError::Key,
             problem(401, "wrong-key"),
@@ -171,14 +162,11 @@ mod tests {
 
     #[test]
     fn errors_of_a_handshake_say_which_url_to_write() {
-        let endpoint = Endpoint::parse("https://127.0.0.1:9001").expect("valid");
-        let told = |error| CallError::of_handshake(&endpoint, &io::Error::other(error)).to_string();
-        let plain = rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType);
-        assert!(told(plain).contains("write http://"));
-        let unknown = rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer);
-        assert!(told(unknown).contains("--ca"));
-        let name = rustls::Error::InvalidCertificate(CertificateError::NotValidForName);
-        assert!(told(name).contains("another name"));
-        assert!(told(rustls::Error::DecryptError).contains("broke off"));
+        let endpoint = crate::remote::management_url("https://127.0.0.1:9001").expect("valid");
+        let client = HttpClient::new(endpoint.clone(), endpoint, None).expect("a client");
+        let told = |error| CallError::of_http(&client, error).to_string();
+        assert!(told(HttpError::NotTls).contains("write http://"));
+        assert!(told(Distrust::UnknownIssuer.into()).contains("--ca"));
+        assert!(told(Distrust::OtherName.into()).contains("another name"));
     }
 }

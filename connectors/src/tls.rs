@@ -5,70 +5,128 @@
 //! as an authority, and by the usual rules an authority's certificate is not accepted as that of a
 //! server.
 
-use std::path::Path;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::client::danger::{
-    HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
-};
-use tokio_rustls::rustls::client::{WebPkiServerVerifier, verify_server_name};
-use tokio_rustls::rustls::crypto::CryptoProvider;
-use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use tokio_rustls::rustls::server::ParsedCertificate;
-use tokio_rustls::rustls::{
+use coffer_types::text_file;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{WebPkiServerVerifier, verify_server_name};
+use rustls::crypto::CryptoProvider;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
     crypto,
 };
 
-use crate::failure::Failure;
+/// The variable with which OpenSSL, and we, find the certificates of a machine.
+const FILE_VARIABLE: &str = "SSL_CERT_FILE";
+/// Far more than all public authorities together.
+const FILE_MAX: u64 = 16 << 20;
 
-/// Connects to servers whose certificate is in the file `ca`, or was issued by one in it. Without a
-/// file, the certificates of this machine are used.
-pub(crate) fn connector(ca: Option<&Path>) -> Result<TlsConnector, Failure> {
-    let listed = match ca {
-        Some(file) => {
-            Listed::new(certificates(file)?).map_err(|why| no_certificates(file, &why))?
+/// Why there is nothing to trust.
+#[derive(Debug, thiserror::Error)]
+pub enum TrustError {
+    /// A file cannot be read, or has no certificates.
+    #[error("cannot read certificates from {} ({why})", file.display())]
+    File {
+        /// Which one.
+        file: PathBuf,
+        /// The cause.
+        why: String,
+    },
+    /// The machine has none.
+    #[error("this machine has no trusted certificates")]
+    NoneInstalled,
+}
+
+/// The servers that a client accepts.
+#[derive(Clone, Debug)]
+pub struct Trust(Verifier);
+
+#[derive(Clone, Debug)]
+enum Verifier {
+    Listed(Listed),
+    Unnamed(Unnamed),
+}
+
+impl Trust {
+    /// Servers whose certificate is in the PEM file, or was issued by one in it.
+    pub fn file(file: &Path) -> Result<Self, TrustError> {
+        let listed = Listed::new(certificates(file)?).map_err(|why| unreadable(file, &why))?;
+        Ok(Self(Verifier::Listed(listed)))
+    }
+
+    /// The same with the certificates of this machine. Those that cannot be parsed are ignored.
+    pub fn system() -> Result<Self, TrustError> {
+        let mut all = rustls_native_certs::load_native_certs().certs;
+        // The library skips what follows a byte order mark, and reads no UTF-16.
+        if let Some(file) = std::env::var_os(FILE_VARIABLE).filter(|file| !file.is_empty()) {
+            match certificates(file.as_ref()) {
+                Ok(named) => all.extend(named),
+                Err(error) if all.is_empty() => return Err(error),
+                Err(_) => {}
+            }
         }
-        None => Listed::new(of_this_machine()).map_err(|_| {
-            Failure::failed(
-                "this machine has no trusted certificates: name those of the server with --ca",
-            )
-        })?,
-    };
-    verified_by(listed)
-}
+        all.retain(|certificate| RootCertStore::empty().add(certificate.clone()).is_ok());
+        let listed = Listed::new(all).map_err(|_| TrustError::NoneInstalled)?;
+        Ok(Self(Verifier::Listed(listed)))
+    }
 
-/// Connects to the server that serves this very file, by whatever name.
-pub(crate) fn trusting_only(file: &Path) -> Result<TlsConnector, Failure> {
-    let pinned = Some(certificates(file)?.remove(0));
-    verified_by(Unnamed { pinned, algorithms: provider().signature_verification_algorithms })
-}
+    /// The server that serves this very file, by whatever name.
+    pub fn pinned(file: &Path) -> Result<Self, TrustError> {
+        Ok(Self::unnamed(Some(certificates(file)?.remove(0))))
+    }
 
-/// Connects to any server, as the probes of Kubernetes do. Only for requests without a secret: a
-/// certificate hardly ever names the loopback address.
-pub(crate) fn trusting_anybody() -> Result<TlsConnector, Failure> {
-    verified_by(Unnamed { pinned: None, algorithms: provider().signature_verification_algorithms })
+    /// Any server, as for the probes of Kubernetes. Only for requests without a secret: a
+    /// certificate hardly ever names the loopback address.
+    pub fn anybody() -> Self {
+        Self::unnamed(None)
+    }
+
+    /// No server: none has an empty certificate.
+    pub(crate) fn nobody() -> Self {
+        Self::unnamed(Some(Vec::new().into()))
+    }
+
+    fn unnamed(pinned: Option<CertificateDer<'static>>) -> Self {
+        let algorithms = provider().signature_verification_algorithms;
+        Self(Verifier::Unnamed(Unnamed { pinned, algorithms }))
+    }
+
+    /// Expects this name in certificates, whichever address is connected to.
+    pub(crate) fn for_host(mut self, host: &str) -> Self {
+        if let Verifier::Listed(listed) = &mut self.0 {
+            listed.name = ServerName::try_from(host.to_owned()).ok();
+        }
+        self
+    }
+
+    pub(crate) fn into_config(self) -> ClientConfig {
+        let verifier: Arc<dyn ServerCertVerifier> = match self.0 {
+            Verifier::Listed(listed) => Arc::new(listed),
+            Verifier::Unnamed(unnamed) => Arc::new(unnamed),
+        };
+        let mut config = ClientConfig::builder_with_provider(provider())
+            .with_safe_default_protocol_versions()
+            .expect("the default provider supports the default versions")
+            .dangerous()
+            .with_custom_certificate_verifier(verifier)
+            .with_no_client_auth();
+        config.alpn_protocols = vec![b"http/1.1".to_vec()];
+        config
+    }
 }
 
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(crypto::aws_lc_rs::default_provider())
 }
 
-fn verified_by(verifier: impl ServerCertVerifier + 'static) -> Result<TlsConnector, Failure> {
-    let mut config = ClientConfig::builder_with_provider(provider())
-        .with_safe_default_protocol_versions()
-        .map_err(|error| Failure::from_error(&error))?
-        .dangerous()
-        .with_custom_certificate_verifier(Arc::new(verifier))
-        .with_no_client_auth();
-    config.alpn_protocols = vec![b"http/1.1".to_vec()];
-    Ok(TlsConnector::from(Arc::new(config)))
-}
-
 /// Ignores names and issuers. It trusts the pinned certificate alone, or any if there is none.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Unnamed {
     pinned: Option<CertificateDer<'static>>,
     algorithms: crypto::WebPkiSupportedAlgorithms,
@@ -110,32 +168,38 @@ impl ServerCertVerifier for Unnamed {
     }
 }
 
-/// Those that cannot be read or parsed are ignored.
-fn of_this_machine() -> Vec<CertificateDer<'static>> {
-    let mut certificates = rustls_native_certs::load_native_certs().certs;
-    certificates.retain(|it| RootCertStore::empty().add(it.clone()).is_ok());
-    certificates
-}
-
-fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Failure> {
-    let read = CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let certificates = read.map_err(|error| no_certificates(file, &error))?;
+/// The certificates of a PEM file in any common encoding; at least one.
+fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, TrustError> {
+    let mut bytes = Vec::new();
+    let read: io::Result<_> =
+        File::open(file).and_then(|open| open.take(FILE_MAX).read_to_end(&mut bytes));
+    read.map_err(|error| unreadable(file, &error))?;
+    let text = match text_file::decode(&bytes) {
+        Ok(text) => text,
+        // Bundles have comments between their certificates, and those may be in any code page.
+        Err(text_file::DecodeError::InvalidUtf8 { .. }) => String::from_utf8_lossy(&bytes).into(),
+        Err(error) => return Err(unreadable(file, &error)),
+    };
+    let pem = text_file::normalize_pem(&text);
+    let parsed = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>();
+    let certificates = parsed.map_err(|error| unreadable(file, &error))?;
     if certificates.is_empty() {
-        return Err(no_certificates(file, &"it contains none"));
+        return Err(unreadable(file, &"it contains none"));
     }
     Ok(certificates)
 }
 
-fn no_certificates(file: &Path, why: &dyn std::fmt::Display) -> Failure {
-    let file = file.display();
-    Failure::usage(format!("cannot read certificates from {file} ({why}): name a PEM file as --ca"))
+fn unreadable(file: &Path, why: &dyn std::fmt::Display) -> TrustError {
+    TrustError::File { file: file.to_owned(), why: why.to_string() }
 }
 
 /// Trusts the certificates of a list, and those that they issued.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Listed {
     certificates: Vec<CertificateDer<'static>>,
     chains: Arc<WebPkiServerVerifier>,
+    /// Replaces the name that is connected to.
+    name: Option<ServerName<'static>>,
 }
 
 impl Listed {
@@ -147,7 +211,7 @@ impl Listed {
         let chains =
             WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider()).build();
         let chains = chains.map_err(|error| Error::General(error.to_string()))?;
-        Ok(Self { certificates, chains })
+        Ok(Self { certificates, chains, name: None })
     }
 }
 
@@ -160,6 +224,7 @@ impl ServerCertVerifier for Listed {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        let server_name = self.name.as_ref().unwrap_or(server_name);
         let judged = self.chains.verify_server_cert(
             end_entity,
             intermediates,
@@ -263,6 +328,22 @@ mod tests {
         let refused = judge(&file, &listed, NAME, 2015);
         assert!(matches!(refused, Err(CertificateError::NotValidYetContext { .. })), "{refused:?}");
         judge(&[other], &listed, NAME, 2025).expect_err("it is not in the file");
+    }
+
+    #[test]
+    fn a_file_has_the_same_certificates_in_any_encoding() {
+        let key = KeyPair::generate().expect("a key");
+        let certificate = parameters().self_signed(&key).expect("a certificate");
+        let windows = format!("\u{feff}{}", certificate.pem().replace('\n', "\r\n"));
+        let utf16 = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let latin1 = [b"# Z\xfcrich\n", certificate.pem().as_bytes()].concat();
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        for bytes in [windows.into_bytes(), utf16, latin1] {
+            std::fs::write(&file, bytes).expect("ours");
+            assert_eq!(certificates(file.path()).expect("read"), [certificate.der().clone()]);
+        }
+        std::fs::write(&file, b"\xff\xfe\0\0").expect("ours");
+        assert!(certificates(file.path()).expect_err("not read").to_string().contains("UTF-32"));
     }
 
     #[test]

@@ -1,0 +1,206 @@
+//! HTTP requests to one server, with or without TLS, and why they fail.
+//!
+//! [`HttpClient`] connects directly: it ignores proxy variables and does not follow redirects.
+
+use std::error::Error;
+use std::io::{self, ErrorKind};
+
+use bytes::Bytes;
+use reqwest::header::{CONTENT_TYPE, HOST, HeaderValue};
+use reqwest::redirect::Policy;
+use rustls::{CertificateError, InvalidMessage};
+
+use crate::endpoint::Endpoint;
+use crate::tls::Trust;
+
+/// Why a request got no complete response.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum HttpError {
+    /// Nothing listens there, or the host name does not resolve.
+    #[error("cannot connect: {0}")]
+    Unreachable(String),
+    /// The connection was made, and then failed.
+    #[error("the connection broke off: {0}")]
+    Broken(String),
+    /// The response is not HTTP.
+    #[error("the server does not speak plain HTTP")]
+    NotHttp,
+    /// The response is not TLS.
+    #[error("the server does not speak TLS")]
+    NotTls,
+    /// The server's certificate was rejected.
+    #[error("the certificate is not trusted: {0}")]
+    Untrusted(#[from] Distrust),
+    /// The body is longer than this many bytes.
+    #[error("the response is longer than {0} bytes")]
+    TooLong(usize),
+    /// The request cannot be sent as it is.
+    #[error("the request is not valid: {0}")]
+    InvalidRequest(String),
+}
+
+/// What is wrong with a certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Distrust {
+    /// It does not contain the server's name.
+    #[error("it is for another name")]
+    OtherName,
+    /// It is too old.
+    #[error("it has expired")]
+    Expired,
+    /// It is from the future.
+    #[error("it is not valid yet")]
+    NotYetValid,
+    /// No trusted certificate has issued it.
+    #[error("its issuer is unknown")]
+    UnknownIssuer,
+}
+
+impl From<&CertificateError> for Distrust {
+    fn from(error: &CertificateError) -> Self {
+        use CertificateError as Why;
+        match error {
+            Why::NotValidForName | Why::NotValidForNameContext { .. } => Self::OtherName,
+            Why::Expired | Why::ExpiredContext { .. } => Self::Expired,
+            Why::NotValidYet | Why::NotValidYetContext { .. } => Self::NotYetValid,
+            _ => Self::UnknownIssuer,
+        }
+    }
+}
+
+impl From<reqwest::Error> for HttpError {
+    fn from(error: reqwest::Error) -> Self {
+        // The URL is the caller's to report.
+        let error = error.without_url();
+        let (mut cause, mut was_connected): (&(dyn Error + 'static), _) =
+            (&error, !error.is_connect());
+        loop {
+            match cause.downcast_ref() {
+                Some(rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType)) => {
+                    return Self::NotTls;
+                }
+                Some(rustls::Error::InvalidCertificate(why)) => return Self::Untrusted(why.into()),
+                Some(_) => was_connected = true,
+                None => {}
+            }
+            if cause.downcast_ref().is_some_and(hyper::Error::is_parse) {
+                return Self::NotHttp;
+            }
+            // `source` of an I/O error skips the error that it wraps.
+            let next = match cause.downcast_ref::<io::Error>() {
+                Some(io) => {
+                    was_connected |=
+                        matches!(io.kind(), ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset);
+                    io.get_ref().map(|inner| inner as &(dyn Error + 'static))
+                }
+                None => cause.source(),
+            };
+            let Some(next) = next else { break };
+            cause = next;
+        }
+        match cause.to_string() {
+            why if error.is_builder() => Self::InvalidRequest(why),
+            why if was_connected => Self::Broken(why),
+            why => Self::Unreachable(why),
+        }
+    }
+}
+
+/// Sends requests to one server, each on a new connection.
+pub struct HttpClient {
+    endpoint: Endpoint,
+    address: Endpoint,
+    client: reqwest::Client,
+}
+
+impl HttpClient {
+    /// Connects to `address`, but expects the certificate of `endpoint` and names it as the host.
+    /// Without `trust`, only plain HTTP works.
+    pub fn new(
+        endpoint: Endpoint,
+        address: Endpoint,
+        trust: Option<Trust>,
+    ) -> Result<Self, HttpError> {
+        let trust = trust.unwrap_or_else(Trust::nobody).for_host(&endpoint.host);
+        let client = builder(trust).no_proxy().pool_max_idle_per_host(0).build()?;
+        Ok(Self { endpoint, address, client })
+    }
+
+    /// The name of the server.
+    pub fn endpoint(&self) -> &Endpoint {
+        &self.endpoint
+    }
+
+    /// Where it connects to.
+    pub fn address(&self) -> &Endpoint {
+        &self.address
+    }
+
+    /// Sends a request whose URI is a path with its query. The caller sets a timeout.
+    pub async fn send(&self, request: hyper::Request<Bytes>) -> Result<Response, HttpError> {
+        let (mut head, body) = request.into_parts();
+        if is_rewritten(head.uri.path()) {
+            let why = "its path has a backslash, or a segment `.` or `..`";
+            return Err(HttpError::InvalidRequest(why.to_owned()));
+        }
+        if let Ok(host) = HeaderValue::from_str(&self.endpoint.authority) {
+            head.headers.entry(HOST).or_insert(host);
+        }
+        let url = format!("{}{}", self.address.url(), head.uri);
+        let request = self.client.request(head.method, url).headers(head.headers).body(body);
+        Ok(Response(request.send().await?))
+    }
+}
+
+/// Whether parsing a URL would turn this path into that of another resource.
+fn is_rewritten(path: &str) -> bool {
+    let path = path.to_ascii_lowercase().replace("%2e", ".");
+    path.contains('\\') || path.split('/').any(|segment| matches!(segment, "." | ".."))
+}
+
+/// What all clients share. The TLS configuration is always ours, so the library loads none.
+pub(crate) fn builder(trust: Trust) -> reqwest::ClientBuilder {
+    reqwest::Client::builder()
+        .tls_backend_preconfigured(trust.into_config())
+        .redirect(Policy::none())
+        .user_agent(concat!("coffer/", env!("CARGO_PKG_VERSION")))
+}
+
+/// A response whose body has not been read yet.
+pub struct Response(pub(crate) reqwest::Response);
+
+impl Response {
+    /// Its status.
+    pub fn status(&self) -> hyper::StatusCode {
+        self.0.status()
+    }
+
+    /// Its content type; empty if it has none.
+    pub fn content_type(&self) -> &[u8] {
+        self.0.headers().get(CONTENT_TYPE).map_or(&[], HeaderValue::as_bytes)
+    }
+
+    /// Reads a body of at most `max` bytes.
+    pub async fn bytes(mut self, max: usize) -> Result<Bytes, HttpError> {
+        let announced = self.0.content_length().and_then(|len| usize::try_from(len).ok());
+        let mut body = Vec::with_capacity(announced.unwrap_or(0).min(max));
+        while let Some(chunk) = self.0.chunk().await? {
+            if chunk.len() > max - body.len() {
+                return Err(HttpError::TooLong(max));
+            }
+            body.extend_from_slice(&chunk);
+        }
+        Ok(body.into())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_paths_that_keep_their_segments_are_sent() {
+        assert_eq!(["/a/..", "/a/%2E%2e/b", "/./a", "/a\\b"].map(is_rewritten), [true; 4]);
+        assert_eq!(["/a/...", "/a/1.0", "/a/..%2Fb"].map(is_rewritten), [false; 3]);
+    }
+}

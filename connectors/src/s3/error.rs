@@ -1,0 +1,130 @@
+//! Why a request to S3 failed.
+
+use std::fmt::Display;
+use std::io::{self, ErrorKind};
+use std::time::Duration;
+
+use hyper::header::{HeaderMap, LOCATION};
+use serde::Deserialize;
+
+use crate::http::HttpError;
+use crate::tls::TrustError;
+
+/// The most characters of a server's text that an error keeps.
+const TEXT_MAX: usize = 300;
+
+/// Why a request to S3 failed. It becomes an [`io::Error`] of its [`kind`](Self::kind).
+#[derive(Debug, thiserror::Error)]
+pub enum S3Error {
+    /// There was no complete response.
+    #[error("{url}: {error}")]
+    Http {
+        /// The endpoint.
+        url: String,
+        /// What happened.
+        error: HttpError,
+    },
+    /// The response took too long.
+    #[error("{url} did not respond within {} s", after.as_secs())]
+    Timeout {
+        /// The endpoint.
+        url: String,
+        /// The timeout.
+        after: Duration,
+    },
+    /// The endpoint returned an error.
+    #[error("{} {}: {}", .0.status, .0.code, .0.message)]
+    Rejected(Box<Rejection>),
+    /// The response does not follow the protocol.
+    #[error("the response is not one of S3: {0}")]
+    InvalidResponse(String),
+    /// The key could not be loaded.
+    #[error("{0}")]
+    NoKey(io::Error),
+    /// The key or the region cannot be sent.
+    #[error(
+        "the access key id, its session token or the region has characters that are not allowed"
+    )]
+    InvalidKey,
+    /// Endpoint and bucket make no URL, as with a bucket in front of an IP address.
+    #[error("{0} is not a valid URL")]
+    InvalidUrl(String),
+    /// There is no certificate to trust.
+    #[error(transparent)]
+    Trust(#[from] TrustError),
+}
+
+/// An error response.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+pub struct Rejection {
+    /// Its HTTP status.
+    #[serde(skip)]
+    pub status: u16,
+    /// Such as `NoSuchKey`; empty if the body is no error of S3.
+    pub code: String,
+    /// The server's text, without control characters.
+    pub message: String,
+    /// The region of the bucket.
+    pub(super) region: Option<String>,
+    /// The host to use instead.
+    pub(super) endpoint: Option<String>,
+    /// The URL to use instead.
+    #[serde(skip)]
+    pub(super) location: Option<String>,
+}
+
+impl Rejection {
+    pub(super) fn parse(status: u16, headers: &HeaderMap, body: &[u8]) -> Self {
+        let parsed: Self = quick_xml::de::from_reader(body).unwrap_or_default();
+        let header = |name| Some(headers.get(name)?.to_str().ok()?.to_owned());
+        Self {
+            status,
+            code: printable(&parsed.code),
+            message: printable(&parsed.message),
+            region: header("x-amz-bucket-region").or(parsed.region),
+            endpoint: parsed.endpoint,
+            location: header(LOCATION.as_str()),
+        }
+    }
+}
+
+impl S3Error {
+    pub(super) fn invalid(why: &dyn Display) -> Self {
+        Self::InvalidResponse(printable(&why.to_string()))
+    }
+
+    /// What it means for a backup. An error of the kind `Other` may be temporary.
+    pub fn kind(&self) -> ErrorKind {
+        match self {
+            Self::Timeout { .. }
+            | Self::Http { error: HttpError::Unreachable(_) | HttpError::Broken(_), .. } => {
+                ErrorKind::Other
+            }
+            Self::Http { .. } | Self::InvalidResponse(_) | Self::Trust(_) => ErrorKind::InvalidData,
+            // Never the kind of the key file's error: `NotFound` would mean that a backup is damaged.
+            Self::NoKey(_) | Self::InvalidKey | Self::InvalidUrl(_) => ErrorKind::InvalidInput,
+            Self::Rejected(rejection) => match (rejection.status, rejection.code.as_str()) {
+                (404, "NoSuchKey") => ErrorKind::NotFound,
+                (416, _) => ErrorKind::UnexpectedEof,
+                (507, _) => ErrorKind::StorageFull,
+                (403, "AccessDenied") => ErrorKind::PermissionDenied,
+                (501 | 505, _) => ErrorKind::InvalidInput,
+                (408 | 429 | 500.., _)
+                | (_, "RequestTimeout" | "SlowDown" | "OperationAborted") => ErrorKind::Other,
+                _ => ErrorKind::InvalidInput,
+            },
+        }
+    }
+}
+
+impl From<S3Error> for io::Error {
+    fn from(error: S3Error) -> Self {
+        Self::new(error.kind(), error)
+    }
+}
+
+/// Text from another server ends up on a terminal.
+fn printable(text: &str) -> String {
+    text.chars().filter(|character| !character.is_control()).take(TEXT_MAX).collect()
+}

@@ -1,0 +1,127 @@
+//! The file with the access key for `s3://`. It has one line `ACCESS-KEY-ID:SECRET`, or the
+//! variables that tools for temporary keys write, in upper or lower case:
+//!
+//! ```text
+//! [default]
+//! aws_access_key_id = ...
+//! aws_secret_access_key = ...
+//! aws_session_token = ...
+//! ```
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use coffer_access::{Credentials, Secret};
+use coffer_connectors::s3::S3Key;
+use coffer_types::text_file::{self, DecodeError};
+use zeroize::Zeroizing;
+
+use crate::credentials;
+use crate::failure::unreadable;
+
+/// Enough for many profiles with session tokens.
+const FILE_MAX: usize = 128 << 10;
+
+/// An access key, which may be temporary.
+pub(crate) struct TargetKey {
+    pub(crate) key: Credentials,
+    pub(crate) session_token: Option<Secret>,
+}
+
+/// Why a key file cannot be used. It never quotes the file.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum KeyFileError {
+    #[error("{}", unreadable(.0, .1))]
+    Unreadable(PathBuf, io::Error),
+    #[error("cannot read {0}: {1}")]
+    Encoding(PathBuf, DecodeError),
+    #[error(
+        "{0} has to have one line, ACCESS-KEY-ID:SECRET, or aws_access_key_id and \
+         aws_secret_access_key in its only or its default profile"
+    )]
+    NoKey(PathBuf),
+}
+
+impl TargetKey {
+    pub(crate) fn read(file: &Path) -> Result<Self, KeyFileError> {
+        let bytes = read_secret(file, FILE_MAX)
+            .map_err(|error| KeyFileError::Unreadable(file.to_owned(), error))?;
+        let text = text_file::decode(&bytes)
+            .map_err(|error| KeyFileError::Encoding(file.to_owned(), error))?;
+        Self::parse(&Zeroizing::new(text)).ok_or_else(|| KeyFileError::NoKey(file.to_owned()))
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let lines = profile(text);
+        let value = |name: &str| {
+            lines.iter().find_map(|line| {
+                let (key, value) = line.strip_prefix("export ").unwrap_or(line).split_once('=')?;
+                let value = value.trim().trim_matches(['"', '\'']);
+                (key.trim().eq_ignore_ascii_case(name) && !value.is_empty()).then_some(value)
+            })
+        };
+        let Some(id) = value("aws_access_key_id") else {
+            return Some(Self { key: credentials::parse(text)?, session_token: None });
+        };
+        let secret = Secret::new(value("aws_secret_access_key")?);
+        let session_token = value("aws_session_token").map(Secret::new);
+        Some(Self { key: Credentials { access_key: id.to_owned(), secret }, session_token })
+    }
+}
+
+/// The bytes of a file or a pipe. The buffer never grows, so no copy of the secret is left behind.
+pub(crate) fn read_secret(file: &Path, max: usize) -> io::Result<Zeroizing<Vec<u8>>> {
+    let mut bytes = Zeroizing::new(Vec::with_capacity(max + 1));
+    if File::open(file)?.take(max as u64 + 1).read_to_end(&mut bytes)? > max {
+        return Err(io::ErrorKind::FileTooLarge.into());
+    }
+    Ok(bytes)
+}
+
+/// All lines, or those of the default profile if there are several.
+fn profile(text: &str) -> Vec<&str> {
+    let lines = text.lines().map(str::trim);
+    if lines.clone().filter(|line| line.starts_with('[')).count() < 2 {
+        return lines.collect();
+    }
+    let default = lines.skip_while(|line| *line != "[default]").skip(1);
+    default.take_while(|line| !line.starts_with('[')).collect()
+}
+
+impl From<TargetKey> for S3Key {
+    fn from(TargetKey { key, session_token }: TargetKey) -> Self {
+        let copy = |secret: &Secret| secret.expose().to_owned().into();
+        Self {
+            secret: copy(&key.secret),
+            token: session_token.as_ref().map(copy),
+            id: key.access_key,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parsed(text: &str) -> Option<String> {
+        let S3Key { id, secret, token } = TargetKey::parse(text)?.into();
+        Some(format!("{id} {} {}", *secret, token.as_deref().map_or("-", String::as_str)))
+    }
+
+    #[test]
+    fn keys_are_read_as_tools_write_them() {
+        let profile = "aws_access_key_id = A\naws_secret_access_key = s\naws_session_token = t==\n";
+        let other = "[other]\naws_access_key_id = B\naws_secret_access_key = x\n";
+        for (text, expected) in [
+            ("A:s:with=colon\n", Some("A s:with=colon -")),
+            (&format!("[any]\n{profile}"), Some("A s t==")),
+            (&format!("{other}[default]\n{profile}"), Some("A s t==")),
+            ("export AWS_ACCESS_KEY_ID=A\nexport AWS_SECRET_ACCESS_KEY='s'\n", Some("A s -")),
+            (&format!("{other}[any]\n{profile}"), None),
+            ("aws_access_key_id = A\n", None),
+        ] {
+            assert_eq!(parsed(text).as_deref(), expected, "{text}");
+        }
+    }
+}

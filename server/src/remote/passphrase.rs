@@ -1,0 +1,61 @@
+//! Passphrase files. The passphrase is the text of the file without its final line breaks, whatever
+//! the encoding and the line endings.
+//!
+//! Earlier versions took the bytes as they were, so a byte order mark (BOM) or CRLF became part of the
+//! passphrase. Those readings are still tried on a backup.
+
+use std::path::Path;
+
+use coffer_storage_engine::backup::{Backup, BackupError};
+use coffer_storage_engine::format::store_key::StoreKey;
+use coffer_types::text_file;
+use zeroize::Zeroizing;
+
+use crate::backup::read_secret;
+use crate::failure::{Failure, unreadable};
+
+/// Stops a path such as `/dev/zero` from using all memory.
+const FILE_MAX: usize = 1 << 20;
+
+type Passphrase = Zeroizing<String>;
+
+/// The passphrase for a new backup.
+pub(super) fn read(file: &Path) -> Result<Passphrase, Failure> {
+    decode(file, &bytes_of(file)?)
+}
+
+/// The store key of a backup.
+pub(super) fn open(file: &Path, backup: &Backup) -> Result<StoreKey, Failure> {
+    let bytes = bytes_of(file)?;
+    let decoded = decode(file, &bytes);
+    let mut candidates = decoded.as_deref().map(|text| spellings(text)).unwrap_or_default();
+    let as_it_is = str::from_utf8(&bytes).ok().map(trimmed);
+    candidates.extend(as_it_is.filter(|text| !candidates.contains(text)));
+    match candidates.iter().find_map(|passphrase| backup.key(passphrase).ok()) {
+        Some(key) => Ok(key),
+        None => Err(decoded.err().unwrap_or_else(|| BackupError::Passphrase.into())),
+    }
+}
+
+/// A passphrase, and what earlier versions made of it if an editor on Windows had saved the file.
+fn spellings(text: &str) -> Vec<Passphrase> {
+    let mut all = vec![Zeroizing::new(text.to_owned())];
+    all.extend(text.contains('\n').then(|| Zeroizing::new(text.replace('\n', "\r\n"))));
+    let marked: Vec<_> = all.iter().map(|text| ["\u{feff}", text].concat().into()).collect();
+    all.extend(marked);
+    all
+}
+
+fn decode(file: &Path, bytes: &[u8]) -> Result<Passphrase, Failure> {
+    let text = text_file::decode(bytes)
+        .map_err(|error| Failure::usage(format!("cannot read {}: {error}", file.display())))?;
+    Ok(trimmed(&Zeroizing::new(text)))
+}
+
+fn trimmed(text: &str) -> Passphrase {
+    Zeroizing::new(text.trim_end_matches(['\r', '\n']).to_owned())
+}
+
+fn bytes_of(file: &Path) -> Result<Zeroizing<Vec<u8>>, Failure> {
+    read_secret(file, FILE_MAX).map_err(|error| Failure::usage(unreadable(file, &error)))
+}
