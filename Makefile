@@ -8,7 +8,7 @@ SHELL := /usr/bin/env bash
 .DEFAULT_GOAL := help
 .PHONY: help run release console toolchain test test-rust test-clients test-console pictures \
         record-packages test-more-clients test-small-drive test-all soak fuzz bench check fmt clippy tidy doc deny \
-        tools clean-tools image test-image test-deploy
+        ruff tools clean-tools image test-image test-deploy
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
 
@@ -22,6 +22,7 @@ VENV      := $(TOOLS)/venv
 
 CARGO_DENY_VERSION := 0.20.2
 CARGO_FUZZ_VERSION := 0.13.2
+RUFF_VERSION       := 0.17.8
 VERSITYGW_VERSION  := v1.7.0
 HELM_VERSION       := v3.19.0
 
@@ -90,7 +91,14 @@ toolchain:
 
 # --- Checking --------------------------------------------------------------------------------
 
-check: fmt clippy tidy doc deny
+check: fmt clippy tidy doc deny ruff
+
+ruff: $(TOOLS)/ruff-$(RUFF_VERSION)/bin/ruff
+	$< check --no-cache
+
+$(TOOLS)/ruff-$(RUFF_VERSION)/bin/ruff:
+	$(PYTHON) -m venv $(TOOLS)/ruff-$(RUFF_VERSION)
+	$(@D)/python -m pip install --quiet --disable-pip-version-check ruff==$(RUFF_VERSION)
 
 fmt: toolchain
 	cargo fmt --all --check

@@ -55,9 +55,7 @@ RELEASES = {
 def content(name, length):
     """Bytes that compress well, although no two blocks of 4 KiB are equal."""
     tag = hashlib.sha256(name.encode()).hexdigest()[:8]
-    blocks = (
-        f"{tag}{at:x}".encode().ljust(4096, b".") for at in range(length // 4096 + 1)
-    )
+    blocks = (f"{tag}{at:x}".encode().ljust(4096, b".") for at in range(length // 4096 + 1))
     return b"".join(blocks)[:length]
 
 
@@ -87,9 +85,7 @@ class SampleStore(Store):
         return self.signed(Request(method, path, body, headers or {})).expect(200, 204)
 
     def expect(self, path, port="s3", status=200, **checks):
-        self.expected["requests"].append(
-            {"port": port, "path": path, "status": status, **checks}
-        )
+        self.expected["requests"].append({"port": port, "path": path, "status": status, **checks})
 
     def expect_elements(self, path, *names):
         response = self.call("GET", path)
@@ -106,25 +102,17 @@ class SampleStore(Store):
     def put(self, path, length, headers=None):
         data = content(f"{path}{length}", length)
         version = self.call("PUT", path, data, headers).headers["x-amz-version-id"]
-        self.expect_object(
-            f"{path}?versionId={version}" if version else path, data, headers or {}
-        )
+        self.expect_object(f"{path}?versionId={version}" if version else path, data, headers or {})
         return data
 
     def begin_upload(self, path, lengths, headers):
-        upload = elements(
-            self.call("POST", f"{path}?uploads=", b"", headers), "UploadId"
-        )[0]
+        upload = elements(self.call("POST", f"{path}?uploads=", b"", headers), "UploadId")[0]
         query = f"uploadId={urllib.parse.quote(upload, safe='')}"
         data, completion = b"", ""
         for number, length in enumerate(lengths, 1):
             part = content(f"{path}{number}", length)
-            etag = self.call(
-                "PUT", f"{path}?partNumber={number}&{query}", part
-            ).headers["etag"]
-            completion += (
-                f"<Part><PartNumber>{number}</PartNumber><ETag>{etag}</ETag></Part>"
-            )
+            etag = self.call("PUT", f"{path}?partNumber={number}&{query}", part).headers["etag"]
+            completion += f"<Part><PartNumber>{number}</PartNumber><ETag>{etag}</ETag></Part>"
             data += part
         completion = f"<CompleteMultipartUpload>{completion}</CompleteMultipartUpload>"
         return f"{path}?{query}", completion, data
@@ -173,17 +161,11 @@ def write_objects(store, phase):
 
 def write_uploads(store):
     headers = {"x-amz-meta-sent": "in parts"}
-    upload, completion, data = store.begin_upload(
-        "/plain/parts", [5 << 20, 1234], headers
-    )
+    upload, completion, data = store.begin_upload("/plain/parts", [5 << 20, 1234], headers)
     store.call("POST", upload, completion.encode())
     store.expect_object("/plain/parts", data, headers)
-    store.expect(
-        "/plain/parts?partNumber=2", status=206, sha256=archives.sha256(data[5 << 20 :])
-    )
-    upload, completion, data = store.begin_upload(
-        "/plain/unfinished", [200_000], headers
-    )
+    store.expect("/plain/parts?partNumber=2", status=206, sha256=archives.sha256(data[5 << 20 :]))
+    upload, completion, data = store.begin_upload("/plain/unfinished", [200_000], headers)
     store.expect_elements(upload, "PartNumber", "ETag", "Size")
     # A later version may list the id in another form, as long as it accepts this one.
     store.expect_elements("/plain?uploads=", "Key", "Initiated")
@@ -194,9 +176,7 @@ def write_uploads(store):
         "headers": headers,
     }
     result["sha256"] = archives.sha256(data)
-    store.expected["uploads"].append(
-        {"path": upload, "completion": completion, "result": result}
-    )
+    store.expected["uploads"].append({"path": upload, "completion": completion, "result": result})
 
 
 def policy(*statements):
@@ -216,15 +196,11 @@ def write_users(store):
     create("policies", name="no-large", text=policy(reading("Deny", "plain/*/large")))
     create("groups", name="readers", policies=["early"])
     anna = store.user("anna", "no-large", groups=["readers"], password=PASSWORD)
-    limited = store.key(
-        about="one object", policy=policy(reading("Allow", "plain/late/small"))
-    )
+    limited = store.key(about="one object", policy=policy(reading("Allow", "plain/late/small")))
     revoked = store.key(user="anna")
     store.manage("DELETE", f"access-keys/{revoked.access}").expect(204)
     number = store.manage("GET", "me").json()["accountNumber"]
-    shared = reading(
-        "Allow", "versioned/*", Principal={"AWS": f"arn:aws:iam::{number}:user/anna"}
-    )
+    shared = reading("Allow", "versioned/*", Principal={"AWS": f"arn:aws:iam::{number}:user/anna"})
     store.call("PUT", "/versioned?policy=", policy(shared).encode())
     store.expect("/versioned?policy=", json=json.loads(policy(shared)))
     for key, path, status in [
@@ -252,11 +228,7 @@ def write_users(store):
 def lasting(value):
     """Without the dates that a request or a start changes."""
     if isinstance(value, dict):
-        changing = (
-            ("used", "created", "changed")
-            if value.get("source") == "start"
-            else ("used",)
-        )
+        changing = ("used", "created", "changed") if value.get("source") == "start" else ("used",)
         return {name: lasting(x) for name, x in value.items() if name not in changing}
     return [lasting(x) for x in value] if isinstance(value, list) else value
 
@@ -272,9 +244,7 @@ def write_packages(store):
             for blob in getattr(repository, "blobs", {}).get(artifact, []):
                 path = repository.blob("greet", archives.digest(blob))
                 store.expect(path, "registry", sha256=archives.sha256(blob))
-        store.expect(
-            repository.index("greet"), "registry", send=kind.ACCEPT, contains=versions
-        )
+        store.expect(repository.index("greet"), "registry", send=kind.ACCEPT, contains=versions)
         store.expected.setdefault("repositories", []).append(repository.name)
 
 
@@ -324,9 +294,7 @@ def pack(name, expected):
     neutral = ["--sort=name", "--mtime=@0", "--owner=0", "--group=0", "--numeric-owner"]
     archive = ["--sparse", "-I", "xz -6", "-cf", HERE / "stores" / f"{name}.tar.xz"]
     subprocess.run(["tar", *neutral, *archive, *files], cwd=DIRECTORY, check=True)
-    text = json.dumps(
-        {"root": ROOT._asdict(), **expected}, indent=1, ensure_ascii=False
-    )
+    text = json.dumps({"root": ROOT._asdict(), **expected}, indent=1, ensure_ascii=False)
     (HERE / "stores" / f"{name}.json").write_text(text + "\n")
 
 
