@@ -59,9 +59,8 @@ pub struct Limits {
     pub checkpoint_log_bytes: u64,
     /// Cache of one index.
     pub index_cache: usize,
-    /// Length of an index file up to which a start verifies every page of it: redb verifies nothing
-    /// when it reads. A longer one is verified while the store serves, because a start that
-    /// reads it whole takes too long.
+    /// Length of an index file up to which a start verifies every page of it. Pages of a longer one
+    /// are verified when they are read, and all of them in the background after the start.
     pub index_check_max: u64,
     /// How much log may be held for dumps. A group is dumped when the log that waits for its next
     /// dump is more than half of this, and more than the size of its newest dump.

@@ -181,7 +181,7 @@ impl Call<'_> {
         let terms = &self.asker.repository.terms;
         let seconds = match lifetime {
             Lifetime::Permanent => Some(365 * DAY),
-            Lifetime::OfVersion => Some(DAY).filter(|_| !terms.may_replace),
+            Lifetime::OfVersion => (!terms.may_replace).then_some(DAY),
             Lifetime::Moving => None,
         };
         let mut found = self.object(reader, path).await?;

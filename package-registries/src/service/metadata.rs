@@ -65,7 +65,9 @@ impl Call<'_> {
             [header::RANGE, header::IF_MATCH].iter().any(|it| self.head.headers.contains_key(it));
         if needs_stored_bytes || !negotiate::wants_gzip(&self.head.headers) {
             let mut found = self.object(reader, path).await?.map(|(answer, _)| answer);
-            found.iter_mut().for_each(|answer| vary(answer, "accept-encoding"));
+            if let Some(answer) = &mut found {
+                vary(answer, "accept-encoding");
+            }
             return Ok(found);
         }
         let Some(rendered) = reader.rendered(path).await? else { return Ok(None) };

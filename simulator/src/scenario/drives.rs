@@ -105,7 +105,9 @@ pub(super) fn failure_during_catch_up(rig: &mut Rig) -> Checked {
     })?;
     rig.may_accept_loss = drives == 2;
     others.truncate(if members as u64 == drives && site.chance(1, 2) { parity } else { 1 });
-    others.iter().for_each(|root| site.lose(root));
+    for root in &others {
+        site.lose(root);
+    }
     if site.chance(2, 3) {
         rig.attempt(async |store| {
             store.sleep(site.delay(23)).await;
@@ -149,7 +151,9 @@ pub(super) fn outage(rig: &mut Rig) -> Checked {
     rig.parity = parity;
     create(rig, drives)?;
     let (lost, starts) = (site.sample(site.drives(), failing), rig.starts());
-    lost.iter().for_each(|root| site.lose(root));
+    for root in lost {
+        site.lose(root);
+    }
     rig.step(async |store| {
         store.mixed_writes(site.between(0, 5)).await?;
         for root in &lost {

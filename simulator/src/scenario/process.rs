@@ -267,7 +267,9 @@ impl Process {
     /// Deletes all keys with a prefix, in one command for each bucket.
     pub(super) async fn drop_prefix(&self, prefix: &str) -> Checked<bool> {
         let keys = self.site.ledger.borrow().present(prefix);
-        keys.iter().for_each(|key| self.site.ledger.borrow_mut().begin(key, None));
+        for key in &keys {
+            self.site.ledger.borrow_mut().begin(key, None);
+        }
         for bucket in BUCKETS.map(|name| BucketRef::from(bucket_name(name))) {
             let drop = async {
                 self.engine.drop_prefix(&bucket, prefix, self.engine.moment(&bucket)?).await
@@ -279,7 +281,9 @@ impl Process {
             }
         }
         if !self.site.world.watch().is_over() {
-            keys.iter().for_each(|key| self.site.ledger.borrow_mut().acknowledge(key, None));
+            for key in &keys {
+                self.site.ledger.borrow_mut().acknowledge(key, None);
+            }
         }
         Ok(true)
     }

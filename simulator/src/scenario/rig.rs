@@ -93,6 +93,7 @@ impl Rig {
     }
 
     /// Runs a step that a power cut may interrupt; it is then repeated after a restart.
+    #[allow(clippy::needless_pass_by_value, reason = "callers pass closure literals")]
     pub(super) fn step<T>(&mut self, step: impl AsyncFn(&Process) -> Checked<T>) -> Checked<T> {
         loop {
             if let Some(done) = self.attempt(&step)? {
@@ -277,12 +278,16 @@ impl Rig {
         let ring = site.sample(members.clone(), members.len());
         for first in 0..ring.len().min(LOSSES_TRIED) {
             let lost: Vec<_> = ring.iter().cycle().skip(first).take(parity).collect();
-            lost.iter().for_each(|root| site.lose(root));
+            for root in &lost {
+                site.lose(root);
+            }
             self.uninterrupted(async |store| store.verify().await)?;
             self.end_process(Restart::PowerCut);
             site.disk().restore(&image);
             site.ledger.replace(ledger.clone());
-            lost.iter().for_each(|root| site.bring_back(root));
+            for root in &lost {
+                site.bring_back(root);
+            }
         }
         site.drives_are_sound.set(were_sound);
         Ok(())

@@ -58,8 +58,8 @@ impl CheckpointState {
         frozen + index.status().active.bytes as u64
     }
 
-    /// Whether an index may still have rot from before the start. A checkpoint would give that a
-    /// valid checksum.
+    /// Whether the background check of an index is still to end. Until then, pages that nothing has
+    /// read may have rot from before the start.
     pub(crate) fn is_unchecked(&self, index: &Index) -> bool {
         index.was_unchecked() && !self.checked.is_on()
     }

@@ -8,27 +8,29 @@ use coffer_tests::{Keys, Request, Response, Server, Signer, Visitor, audit, mana
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-pub struct Expected(Value);
+pub(crate) struct Expected(Value);
 
 impl Expected {
-    pub fn read(path: &Path) -> Self {
+    pub(crate) fn read(path: &Path) -> Self {
         let this =
             Self(serde_json::from_slice(&std::fs::read(path).expect("a file")).expect("JSON"));
         assert!(list(&this.0["requests"]).len() > 30 && !list(&this.0["uploads"]).is_empty());
         this
     }
 
-    pub fn drives(&self) -> u64 {
+    pub(crate) fn drives(&self) -> u64 {
         self.0["drives"].as_u64().expect("a number")
     }
 
-    pub fn root(&self) -> Keys {
+    pub(crate) fn root(&self) -> Keys {
         keys(&self.0["root"])
     }
 
     /// Checks a store that was not written to.
-    pub fn verify(&self, server: &Server) {
-        list(&self.0["requests"]).iter().for_each(|request| check(server, request));
+    pub(crate) fn verify(&self, server: &Server) {
+        for request in list(&self.0["requests"]) {
+            check(server, request);
+        }
         for (user, password) in texts(&self.0["passwords"]) {
             Visitor::signed_in(server, user, password);
         }
@@ -44,7 +46,7 @@ impl Expected {
         }
     }
 
-    pub fn complete_uploads(&self, server: &Server) {
+    pub(crate) fn complete_uploads(&self, server: &Server) {
         for upload in list(&self.0["uploads"]) {
             let body = text(&upload["completion"]).as_bytes();
             let response = server.call(&request("POST", upload).length(body.len()), body);
@@ -53,7 +55,7 @@ impl Expected {
     }
 
     /// Checks the bytes of all objects and packages, after [`Self::complete_uploads`].
-    pub fn verify_objects(&self, server: &Server) {
+    pub(crate) fn verify_objects(&self, server: &Server) {
         let stored = list(&self.0["requests"]).iter().filter(|it| it["sha256"].is_string());
         let completed = list(&self.0["uploads"]).iter().map(|upload| &upload["result"]);
         stored.chain(completed).for_each(|request| check(server, request));

@@ -145,7 +145,8 @@ impl SegmentPool {
         self.note_refusal();
         let mut state = self.state();
         state.space.note_shared();
-        state.unusable = state.free.clone();
+        let State { unusable, free, .. } = &mut *state;
+        unusable.clone_from(free);
         state.account_free();
         drop(state);
         self.delete_unusable();

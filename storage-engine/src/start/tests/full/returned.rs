@@ -79,7 +79,9 @@ fn free_segments_of_an_earlier_process_are_returned() {
     let pool = store.drives().first().pool().clone();
     let take = |_| pool.acquire(Stream::Bulk, WriteClass::Normal, 1).expect("a segment");
     let taken: Vec<_> = (0..80).map(take).collect();
-    taken.iter().for_each(|segment| pool.give_back(segment).expect("given back"));
+    for segment in &taken {
+        pool.give_back(segment).expect("given back");
+    }
     let newest = pool.generation();
     drop((taken, pool, store));
 
