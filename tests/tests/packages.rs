@@ -46,7 +46,7 @@ fn repositories() {
 
 #[test]
 fn real_shapes() {
-    package_script("real_shapes.py").passes(17, LIMIT);
+    package_script("real_shapes.py").passes(18, LIMIT);
 }
 
 #[test]

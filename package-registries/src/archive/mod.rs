@@ -5,6 +5,7 @@
 //! two contents, and archives with too many entries or bytes.
 
 mod links;
+mod padded;
 mod tarball;
 mod zip;
 
@@ -14,16 +15,17 @@ use std::io::{self, BufReader, Read};
 use std::sync::OnceLock;
 
 use bytes::Bytes;
-use bzip2::bufread::MultiBzDecoder;
+use bzip2::bufread::BzDecoder;
 use coffer_storage_engine::changes::Staged;
 use coffer_storage_engine::object::get::ByteRange;
 use coffer_storage_engine::object::{ObjectError, ReadCondition};
-use flate2::bufread::MultiGzDecoder;
+use flate2::bufread::GzDecoder;
 use futures::TryStreamExt;
 use rawzip::RangeReader;
 use sha2::{Digest, Sha256};
 
 use self::links::Links;
+use self::padded::Padded;
 use crate::failure::{Failure, quoted};
 use crate::shared::Shared;
 use crate::store::Reader;
@@ -162,8 +164,14 @@ impl Source<'_> {
         let mut walk = Walk::new(rules, left);
         let packed = || BufReader::new(RangeReader::new(zip::Cached::new(self), 0..self.size));
         match rules.packing {
-            Packing::Tarball => tarball::walk(MultiGzDecoder::new(packed()), &mut walk)?,
-            Packing::Bzip2Tarball => tarball::walk(MultiBzDecoder::new(packed()), &mut walk)?,
+            Packing::Tarball => {
+                let unpacked = Padded::new(packed(), GzDecoder::new, GzDecoder::into_inner);
+                tarball::walk(unpacked, &mut walk)?;
+            }
+            Packing::Bzip2Tarball => {
+                let unpacked = Padded::new(packed(), BzDecoder::new, BzDecoder::into_inner);
+                tarball::walk(unpacked, &mut walk)?;
+            }
             Packing::Zip | Packing::ZippedFolder => zip::walk(self, &mut walk)?,
         }
         walk.links.check_targets()?;

@@ -44,11 +44,45 @@ pub(super) fn walk(unpacked: impl Read, walk: &mut Walk) -> io::Result<()> {
     Ok(())
 }
 
-fn take(entry: tar::Entry<'_, impl Read>, walk: &mut Walk) -> io::Result<()> {
+/// Unpackers differ in which of several names or sizes of an entry they use, so all must agree with
+/// the ones that are checked.
+fn check_pax_records(entry: &mut tar::Entry<'_, impl Read>) -> io::Result<()> {
+    let kind = entry.header().entry_type();
+    let is_own = !kind.is_pax_global_extensions() && !kind.is_pax_local_extensions();
+    let (path, size) = (entry.path_bytes().into_owned(), entry.size().to_string());
+    let target = entry.link_name_bytes().unwrap_or_default().into_owned();
+    for record in entry.pax_extensions()?.into_iter().flatten() {
+        let agrees = match record {
+            Ok(record) => match record.key_bytes() {
+                b"path" => is_own && record.value_bytes() == path,
+                b"linkpath" => is_own && record.value_bytes() == target,
+                b"size" => is_own && record.value_bytes() == size.as_bytes(),
+                key => !key.starts_with(b"GNU.sparse."),
+            },
+            // The library cannot parse a value with a line feed. Binary extended attributes have
+            // them, but so could a hidden link target.
+            Err(_) => !kind.is_symlink() && !kind.is_hard_link(),
+        };
+        if !agrees {
+            return Err(wrong("its pax headers contradict an entry".into()));
+        }
+    }
+    Ok(())
+}
+
+fn take(mut entry: tar::Entry<'_, impl Read>, walk: &mut Walk) -> io::Result<()> {
     let (kind, size, raw) =
         (entry.header().entry_type(), entry.size(), entry.path_bytes().into_owned());
+    if matches!(kind, EntryType::XGlobalHeader | EntryType::XHeader) {
+        // Its records are read into memory.
+        if size > HEADERS_MAX {
+            return Err(wrong("a header in it is too long".into()));
+        }
+        walk.spend(size)?;
+    }
+    check_pax_records(&mut entry)?;
     if kind == EntryType::XGlobalHeader {
-        return walk.skip(size, entry);
+        return Ok(());
     }
     // Before POSIX, only the slash at the end of its name marked a directory.
     let kind = if kind.is_file() && raw.ends_with(b"/") { EntryType::Directory } else { kind };
@@ -108,6 +142,8 @@ mod tests {
             ("x", file, b"", "not in the folder"),
             ("p/l", EntryType::Symlink, b"", "a link"),
             ("p/l", EntryType::Link, b"", "a link"),
+            ("global", EntryType::XGlobalHeader, b"13 path=../x\n", "contradict"),
+            ("global", EntryType::XGlobalHeader, b"15 linkpath=/x\n", "contradict"),
             ("././@LongLink", EntryType::GNULongName, &long, "too long"),
         ] {
             let told = walked(&[("p/m", file, b""), (name, kind, bytes)], 9 << 20);

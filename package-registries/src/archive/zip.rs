@@ -70,6 +70,9 @@ pub(super) fn walk(source: &Source<'_>, walk: &mut Walk) -> io::Result<()> {
                 walk.symbolic_link(&path, &target)?;
             }
             Some(path) => walk.file(&path, size, bytes)?,
+            None if listed.mode().is_symlink() => {
+                return Err(wrong(format!("{} is a link outside the package", name())));
+            }
             None => walk.skip(size, bytes)?,
         }
     }

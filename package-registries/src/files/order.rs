@@ -55,7 +55,8 @@ pub(super) fn rank(version: &str) -> Rank {
         numbers.pop();
     }
     let is_pre_release = version.contains('~')
-        || semver::Version::parse(version).is_ok_and(|it| !it.pre.is_empty())
+        // After a year, the suffix of a date is a build number or a commit.
+        || semver::Version::parse(version).is_ok_and(|it| !it.pre.is_empty() && it.major < 1_000)
         || suffix.iter().any(|it| matches!(it, Token::Word(it) if PRE_RELEASE.contains(&&**it)))
         // Python's `1.0a1` and `1.0b2`; OpenSSL's `1.1.1a` is a release.
         || matches!(&suffix[..], [Token::Word(it), Token::Number { .. }] if it == "a" || it == "b");
@@ -77,6 +78,7 @@ mod tests {
         for ascending in [
             "1 1.2 1.9 v1.9.1 1.10 1.10.0.1 2 10",
             "2025.12.31 2026.01.05 2026.1.10 2026.10",
+            "2026.09.30-1 2026.10.09-5 2026.10.10-6",
             "2026-01-09 2026-1-10 2026-02-01",
             "build-9 build-10 Build-11",
             "r99 r100 0.1",

@@ -103,6 +103,12 @@ class Python(Case):
         links += tar_head("tool-1.0/copy", 0, tarfile.LNKTYPE, "tool-1.0/README.md")
         self.upload("tool-1.0.tar.gz", tgz(files, links)).expect(200)
 
+    def test_zeros_may_follow_the_compressed_stream(self):
+        data = tgz(archives.sdist_files("tool", "1.0")) + bytes(9000)
+        self.upload("tool-1.0.tar.gz", data + b"x").expect(400)
+        self.upload("tool-1.0.tar.gz", data).expect(200)
+        self.assert_served("tool", "tool-1.0.tar.gz", data)
+
     def test_links_in_a_zip(self):
         for target, status in [("../x", 400), ("PKG-INFO", 200)]:
             data = io.BytesIO(zipped(archives.sdist_files("tool", "1.0")))

@@ -1,0 +1,39 @@
+//! Decompresses streams in a row, of which the last may be followed by zeros: bsdtar pads its output
+//! to whole blocks, and the public registries serve such files.
+
+use std::io::{self, BufRead, Read};
+
+use super::wrong;
+
+/// Reads the streams of `R` with one decoder `D` after the other.
+pub(super) struct Padded<R, D> {
+    /// `None` at the end.
+    decoder: Option<D>,
+    open: fn(R) -> D,
+    close: fn(D) -> R,
+}
+
+impl<R: BufRead, D: Read> Padded<R, D> {
+    /// `open` makes a decoder for one stream, and `close` returns the input that follows it.
+    pub(super) fn new(packed: R, open: fn(R) -> D, close: fn(D) -> R) -> Self {
+        Self { decoder: Some(open(packed)), open, close }
+    }
+}
+
+impl<R: BufRead, D: Read> Read for Padded<R, D> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while let Some(decoder) = &mut self.decoder {
+            let read = decoder.read(buffer)?;
+            if read > 0 || buffer.is_empty() {
+                return Ok(read);
+            }
+            let mut rest = (self.close)(self.decoder.take().expect("it was just read"));
+            if rest.fill_buf()?.first().is_some_and(|byte| *byte != 0) {
+                self.decoder = Some((self.open)(rest));
+            } else if rest.bytes().find(|byte| !matches!(byte, Ok(0))).transpose()?.is_some() {
+                return Err(wrong("something follows its end".into()));
+            }
+        }
+        Ok(0)
+    }
+}
