@@ -139,7 +139,7 @@ pub(crate) fn of_listed(part: &CompletedPart) -> Result<Vec<ChecksumValue>, Fail
     ];
     let mut listed = Vec::new();
     for (algorithm, value) in values {
-        if let Some(value) = value {
+        if let Some(value) = value.as_ref().filter(|value| !value.trim().is_empty()) {
             let decoded = base64_simd::STANDARD.decode_to_vec(value.trim().as_bytes()).ok();
             let sum = decoded.and_then(|bytes| ChecksumValue::new(algorithm, &bytes).ok());
             listed.push(sum.ok_or_else(|| wrong_checksum(value))?);

@@ -108,7 +108,11 @@ fn replace_parameter(uri: &mut Uri, name: &str, value: &str) {
     let is_named = |raw: &str| decode(raw.split('=').next().unwrap_or_default()) == name.as_bytes();
     let query = uri.query().unwrap_or_default().split('&');
     let parameters: Vec<_> = query.map(|raw| if is_named(raw) { &new } else { raw }).collect();
-    *uri = presigned::with_query(uri, &parameters);
+    // Encoding can make it longer than a URI may be. The library then rejects the request as it is.
+    let len = uri.path().len() + parameters.iter().map(|raw| raw.len() + 1).sum::<usize>();
+    if len < usize::from(u16::MAX) {
+        *uri = presigned::with_query(uri, &parameters);
+    }
 }
 
 fn is_same(computed: &str, claimed: &str) -> bool {
@@ -141,5 +145,19 @@ impl WhiteSpace {
             _ => value.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).collect(),
         };
         words.join(&b' ')
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_parameter_that_would_outgrow_a_uri_stays_as_it_is() {
+        let mut uri = Uri::from_static("/bucket?a=1&b=2");
+        replace_parameter(&mut uri, "a", &"!".repeat(22_000));
+        assert_eq!(uri, "/bucket?a=1&b=2");
+        replace_parameter(&mut uri, "a", "!");
+        assert_eq!(uri, "/bucket?a=%21&b=2");
     }
 }
