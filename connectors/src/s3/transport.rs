@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use hyper::header::{CONTENT_LENGTH, CONTENT_RANGE, ETAG, HeaderValue, RANGE};
+use hyper::header::{CONTENT_LENGTH, CONTENT_RANGE, ETAG, HeaderValue, LAST_MODIFIED, RANGE};
 use hyper::{Method, StatusCode};
 use object_store::ClientOptions;
 use object_store::client::{
@@ -85,6 +85,11 @@ impl Transport {
         }
         // The library requires these headers, which proxies and small servers may leave out.
         headers.insert(CONTENT_LENGTH, body.len().into());
+        // It rejects date formats and unknown lengths that HTTP allows. Neither value is used here.
+        headers.remove(LAST_MODIFIED);
+        if let Some(range) = headers.get(CONTENT_RANGE).and_then(with_known_length) {
+            headers.insert(CONTENT_RANGE, range);
+        }
         if head.method == Method::PUT {
             headers.entry(ETAG).or_insert(HeaderValue::from_static("\"\""));
         }
@@ -96,6 +101,13 @@ impl Transport {
         (*response.status_mut(), *response.headers_mut()) = (status, headers);
         Ok(response)
     }
+}
+
+/// Turns `bytes 0-9/*` into `bytes 0-9/10`; `None` for any other range.
+fn with_known_length(range: &HeaderValue) -> Option<HeaderValue> {
+    let range = range.to_str().ok()?.strip_suffix("/*")?;
+    let last: u64 = range.rsplit_once('-')?.1.parse().ok()?;
+    format!("{range}/{}", last.checked_add(1)?).try_into().ok()
 }
 
 /// A server may send a whole file with status 200 if the range covers all of it.

@@ -16,6 +16,7 @@ use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 use zeroize::Zeroizing;
 
+use super::key_file::TargetKey;
 use super::service::{Backups, Service, now};
 use super::words::{self, Ended};
 use super::{BRIEF_RETRY, jobs, s3};
@@ -207,6 +208,16 @@ impl BackupDesk for Backups {
                     "a session token has 1 to {TOKEN_MAX} printable characters, without spaces"
                 );
                 return Err(BackupRefusal::Field("sessionToken", why));
+            }
+            if let Some(file) = &self.0.settings.s3_key_file
+                && TargetKey::read(file).is_ok_and(|own| own.key.access_key != access_key)
+            {
+                let why = format!(
+                    "the server signs with the key in backup.s3_key_file ({}): put the new key \
+                     there, or remove that setting",
+                    file.display()
+                );
+                return Err(BackupRefusal::Field("accessKey", why));
             }
             let key = Credentials { access_key, secret: Secret::new(secret.expose()) };
             let remote = Remote { url, region, key, session_token, virtual_host };

@@ -72,7 +72,7 @@ impl<'a> Writer<'a> {
             };
             let path = format!("{LOCKS}/{name}");
             if self.lineage.has_left(lock) {
-                target.remove(&path).await?;
+                self.remove_old_lock(&path).await;
                 continue;
             }
             let text = if_whole(self.repository.unverified(&path, 0..len).await)?;
@@ -82,10 +82,17 @@ impl<'a> Writer<'a> {
             {
                 return Err(BackupError::Locked(path));
             }
-            target.remove(&path).await?;
+            self.remove_old_lock(&path).await;
         }
         self.renewed = Some(now);
         Ok(())
+    }
+
+    /// A key that may not delete still makes backups. Nobody prunes with it, so the lock is harmless.
+    async fn remove_old_lock(&self, path: &str) {
+        if let Err(error) = self.repository.target.remove(path).await {
+            tracing::debug!(%error, path, "an old lock stays in the target");
+        }
     }
 
     /// Fails if the lock was taken away: what this writer knows of the target is outdated then.
