@@ -2,10 +2,10 @@
 //!
 //! A store that grew by `coffer drive add` is often still started with only its first drive, which
 //! knows where the others are. When that disk is replaced, the start sees one empty directory. So
-//! before a store is created, other directories are searched for a drive whose store has a member
-//! at one of the named paths.
+//! before a store is created, other directories are searched for a drive whose store has or had
+//! a member at one of the named paths.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 use coffer_storage_engine::drive::layout::DrivePaths;
 use coffer_storage_engine::drive::mount_table::{self, Mount};
 use coffer_storage_engine::format::identity::Identity;
+use coffer_storage_engine::format::roster::Roster;
 
 use crate::config::Settings;
 use crate::drive_files::names;
@@ -39,17 +40,26 @@ pub(crate) fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failur
     }
     let configured = search(settings.overridden_drives.iter().cloned(), named, only);
     if !configured.is_empty() {
-        return Ok(named.iter().cloned().chain(configured).collect());
+        // An empty directory replaces a lost member, but must not bring a drained one back.
+        let is_member = |drive: &&PathBuf| configured.iter().any(|it| it.has_member_at(drive));
+        let replacements = named.iter().filter(is_member).cloned();
+        return Ok(replacements.chain(configured.iter().map(|it| it.path.clone())).collect());
+    }
+    let is_set = |key| settings.shown.iter().any(|it| it.key == key && it.source.is_some());
+    if settings.create_store && is_set("create_store") {
+        return Ok(named.clone());
     }
     // These are never opened: any user could have put a directory there.
     let parents = named.iter().filter_map(|drive| Some(absolute(drive).parent()?.to_owned()));
     let found = search(parents.chain(mount_points()), named, with_entries);
     if !found.is_empty() {
+        let found: Vec<_> = found.into_iter().map(|drive| drive.path).collect();
         let (empty, others) = (names(named), names(&found));
         return Err(Failure::failed(format!(
             "{empty} holds no store, but the store on {others} had a drive there, so no new store \
-             was created. If a disk is not mounted, mount it. If it was replaced, name all drives, \
-             on the command line or as `drives` in the settings. To begin anew, empty {others} too"
+             was created. If a disk is not mounted, mount it. If it was replaced or drained, name \
+             all drives, on the command line or as `drives` in the settings. To begin anew, set \
+             create_store to true"
         )));
     }
     if !settings.create_store {
@@ -71,20 +81,46 @@ fn any_holds_a_store(drives: &[PathBuf]) -> bool {
     results.take_while(|holds| !holds).count() < drives.len()
 }
 
-/// The drives in or below `places` whose store has a member at one of the `named` paths.
+/// A drive that is where its store last saw it. Any other is a copy, or was set aside.
+struct FoundDrive {
+    path: PathBuf,
+    roster: Roster,
+}
+
+impl FoundDrive {
+    fn at(path: &Path) -> Option<Self> {
+        let Identity { drive, roster, .. } = read_identity(path)?;
+        let (path, slot) = (absolute(path), roster.slot(drive)?);
+        (roster.has(slot) && path == Path::new(&roster.names([slot])))
+            .then_some(Self { path, roster })
+    }
+
+    fn has_member_at(&self, path: &Path) -> bool {
+        let path = absolute(path);
+        self.roster.slots().any(|slot| path == Path::new(&self.roster.names([slot])))
+    }
+
+    /// Whether its store has, or ever had, a drive at one of these absolute paths.
+    fn knows_one_of(&self, paths: &[PathBuf]) -> bool {
+        self.roster.seats.iter().any(|seat| paths.iter().any(|path| path == Path::new(&seat.path)))
+    }
+}
+
+/// The drives in or below `places` whose store has or had a drive at one of the `named` paths.
 fn search(
     places: impl Iterator<Item = PathBuf>,
     named: &[PathBuf],
     candidates: fn(PathBuf) -> Vec<PathBuf>,
-) -> Vec<PathBuf> {
+) -> Vec<FoundDrive> {
     let places: BTreeSet<_> = places.collect();
     let named: Vec<_> = named.iter().map(|drive| absolute(drive)).collect();
     let found = in_parallel(places.into_iter().collect(), move |place| {
-        let mut drives = candidates(place);
-        drives.retain(|drive| has_member_at(drive, &named));
-        drives
+        let drives = candidates(place).into_iter().filter_map(|path| FoundDrive::at(&path));
+        drives.filter(|drive| drive.knows_one_of(&named)).collect::<Vec<_>>()
     });
-    found.flatten().map(|drive| absolute(&drive)).collect::<BTreeSet<_>>().into_iter().collect()
+    let by_path: BTreeMap<_, _> =
+        found.flatten().map(|drive| (drive.path.clone(), drive)).collect();
+    by_path.into_values().collect()
 }
 
 fn only(place: PathBuf) -> Vec<PathBuf> {
@@ -102,16 +138,6 @@ fn mount_points() -> Vec<PathBuf> {
     let table = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
     let is_local = |mount: &Mount| LOCAL_TYPES.contains(&mount.kind.as_str());
     mount_table::parse(&table).filter(is_local).map(|mount| mount.point).collect()
-}
-
-/// Whether the directory is a drive of a store that has another member at one of these paths. A
-/// drive that is not where its store last saw it is a copy, or was set aside, and does not count.
-fn has_member_at(drive: &Path, paths: &[PathBuf]) -> bool {
-    let Some(Identity { drive: id, roster, .. }) = read_identity(drive) else { return false };
-    let path_of = |slot| PathBuf::from(roster.names([slot]));
-    let is_in_place =
-        roster.slot(id).is_some_and(|slot| roster.has(slot) && path_of(slot) == absolute(drive));
-    is_in_place && roster.slots().any(|slot| paths.contains(&path_of(slot)))
 }
 
 fn read_identity(drive: &Path) -> Option<Identity> {

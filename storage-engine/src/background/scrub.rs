@@ -183,13 +183,23 @@ fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError
     Ok(Some(running))
 }
 
-/// Reads all copies of indexes, dumps and log, and has damaged ones replaced. Blocks.
+/// Reads all copies of indexes, dumps, store key and log, and has damaged ones replaced. Blocks.
 pub(super) fn verify_metadata(store: &Store) -> Result<(), JobError> {
     for group in all_groups() {
         store.index(group).mirror().scrub(|| !store.is_closing())?;
         store.drives().serving().iter().try_for_each(|it| verify_dumps(store, it.pool(), group))?;
     }
+    store.drives().serving().iter().try_for_each(|drive| keep_key(store, drive))?;
     verify_log(store)
+}
+
+/// Writes the store key to one of several drives again if it is damaged or gone.
+fn keep_key(store: &Store, drive: &LocalDrive) -> Result<(), JobError> {
+    if store.drives().is_many() && store.local().keeps_key {
+        let (world, root) = (drive.pool().world(), drive.paths().root());
+        MemberFolder { world, root, limits: store.limits() }.keep_key(store.key())?;
+    }
+    Ok(())
 }
 
 /// Reads the index of a group, and its dumps.
@@ -204,10 +214,7 @@ fn verify_drives(store: &Store) -> Result<(), JobError> {
     verify_log(store)?;
     verify_headers(store);
     for drive in store.drives().serving() {
-        if store.drives().is_many() && store.local().keeps_key {
-            let (world, root) = (drive.pool().world(), drive.paths().root());
-            MemberFolder { world, root, limits: store.limits() }.keep_key(store.key())?;
-        }
+        keep_key(store, &drive)?;
         index_check::of_drive(store, &drive);
     }
     Ok(())

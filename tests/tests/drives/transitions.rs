@@ -135,6 +135,7 @@ fn a_drain_repairs_the_copy_that_stays() {
         let content = pattern(3, len);
         assert_eq!(site.ask("PUT", "key", &content).status, 200);
         site.rot_in_place("a", &content[1_000..1_064]);
+        site.shell("echo rot > a/store.key");
         site.run("drive drain b", 0, "It has left the store");
         site.server.kill();
         site.destroy("b");
@@ -198,6 +199,27 @@ fn replacing_the_only_named_drive_creates_no_new_store() {
     site.server.stop();
     site.shell("echo 'create_store = false' > strict.toml");
     refuses(&site, "new --config strict.toml", "create_store is false");
+}
+
+#[test]
+fn erasing_a_drained_first_drive_creates_no_new_store() {
+    let mut site = Site::on("a");
+    assert_eq!(site.ask("PUT", "key", b"precious").status, 200);
+    site.shell("mkdir b");
+    site.run("drive add b", 0, "");
+    site.until_healthy(2);
+    site.run("drive drain a", 0, "It has left the store");
+    site.server.stop();
+    site.shell("rm -r a && mkdir a");
+    refuses(&site, "a", "/b had a drive there");
+    site.settings = format!("drives = [\"{}\"]", site.at("b").display());
+    site.serve("a");
+    site.has("key", b"precious");
+    site.until_healthy(1);
+    site.server.stop();
+    "create_store = true".clone_into(&mut site.settings);
+    site.serve("a");
+    assert_eq!(site.ask("GET", "key", b"").status, 404);
 }
 
 #[test]
