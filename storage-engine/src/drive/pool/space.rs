@@ -195,8 +195,14 @@ impl SpaceAccount {
 
     /// Whether a segment may be created for the pool, ahead of its use.
     pub(super) fn may_grow(&self) -> bool {
-        let left = if self.is_in_place() { 0 } else { self.reserve() };
+        // Where free segments do not count, the pool must not take the last space from uploads.
+        let left = if self.is_in_place() { 0 } else { self.reserve() + 2 * self.segment_len };
         self.creatable(self.outside()) > left
+    }
+
+    /// Whether uploads lack space while free segments, which they cannot count on, hold some.
+    pub(super) fn is_starved_by_pool(&self) -> bool {
+        !self.is_in_place() && self.capacity() < self.reserve() + self.segment_len
     }
 
     /// Whether the file system has room for a new segment and for the headers that follow.
