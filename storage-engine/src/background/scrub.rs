@@ -183,13 +183,17 @@ fn step(store: &Store, mut running: Running) -> Result<Option<Running>, JobError
     Ok(Some(running))
 }
 
-/// Reads all copies of indexes, dumps, store key and log, and has damaged ones replaced. Blocks.
+/// Reads the indexes, dumps, store keys and log that a drain leaves, and has damaged ones replaced.
+/// Blocks.
 pub(super) fn verify_metadata(store: &Store) -> Result<(), JobError> {
+    // A drive is often drained because it is failing, and its own files must not hold that up.
+    let mut staying = store.drives().serving();
+    staying.retain(|drive| !store.drives().members().roster.is_draining(drive.slot()));
     for group in all_groups() {
         store.index(group).mirror().scrub(|| !store.is_closing())?;
-        store.drives().serving().iter().try_for_each(|it| verify_dumps(store, it.pool(), group))?;
+        staying.iter().try_for_each(|drive| verify_dumps(store, drive.pool(), group))?;
     }
-    store.drives().serving().iter().try_for_each(|drive| keep_key(store, drive))?;
+    staying.iter().try_for_each(|drive| keep_key(store, drive))?;
     verify_log(store)
 }
 

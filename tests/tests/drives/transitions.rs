@@ -145,6 +145,19 @@ fn a_drain_repairs_the_copy_that_stays() {
 }
 
 #[test]
+fn unreadable_dumps_on_a_drive_do_not_hold_up_its_drain() {
+    let mut site = Site::on("a b");
+    site.server.announce("dump");
+    site.until_healthy(2);
+    assert_eq!(site.ask("PUT", "key", b"kept").status, 200);
+    // A link to itself cannot be opened, like a file with a damaged inode.
+    site.shell("cd b/dump && ln -s group-1-00000000000000ff.dump group-1-00000000000000ff.dump");
+    site.run("drive drain b --no-wait", 0, "");
+    site.until_healthy(1);
+    site.has("key", b"kept");
+}
+
+#[test]
 fn three_drives_with_parity_two_say_what_stops_writes_and_accept_a_new_drive() {
     for is_restarted in [false, true] {
         let mut site = Site::with("a b c", "parity = 2");

@@ -91,7 +91,8 @@ impl Mover {
             store.extents().doubt_unfinished();
         }
         self.look_at_damage()?;
-        verify::metadata_for_drain(store).await?;
+        // An error only keeps the drained drive from leaving; healing and moving go on.
+        let verified = verify::metadata_for_drain(store).await;
         let is_paused = store.drives().members().pace() == 0;
         let is_resumed = std::mem::replace(&mut self.was_paused, is_paused) && !is_paused;
         let is_due = self.retry_at.is_some_and(|at| is_resumed || at <= self.now());
@@ -108,7 +109,7 @@ impl Mover {
             });
             update.await?;
         }
-        Ok(())
+        verified
     }
 
     fn end_pass(&self) {

@@ -18,7 +18,7 @@ pub(super) fn has_batches(
     // Opened anew, which also finds a file that was deleted while the pool has it open.
     let path = pool.paths().segment(header.segment);
     let file = match pool.world().file_system.open(&path, OpenMode::Read) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
+        Err(error) if error.kind() != io::ErrorKind::ResourceBusy => return Ok(false),
         opened => opened?,
     };
     file.drop_cache()?;
