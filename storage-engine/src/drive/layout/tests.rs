@@ -229,8 +229,8 @@ fn damaged_newer_and_strange_identities_are_refused_with_words() {
     newer[4] = 9;
     newer.truncate(newer.len() - 8);
     assert!(words(&refuse(crate::format::seal(newer))).contains("newer program"));
-    let features = Identity { incompatible: 8, ..identity.clone() };
-    assert!(words(&refuse(features.encode())).contains("0x8"));
+    let features = Identity { incompatible: 1 << 40, ..identity.clone() };
+    assert!(words(&refuse(features.encode())).contains("0x10000000000"));
     let mut roster = identity.roster.clone();
     roster.drives = vec![DriveId::from_bytes([9; 16])];
     let foreign = Identity { roster: roster.clone(), ..identity.clone() };
