@@ -36,7 +36,7 @@ pub(super) struct Service {
     /// Listings at once: each has a thread, and keeps it if the target hangs.
     pub(super) listings: Semaphore,
     access: Arc<Access>,
-    settings: BackupSettings,
+    pub(super) settings: BackupSettings,
     /// The settings that are not at their defaults, a line each.
     set: Vec<String>,
     known: Mutex<Known>,

@@ -151,7 +151,7 @@ pub(super) fn outage(rig: &mut Rig) -> Checked {
     rig.parity = parity;
     create(rig, drives)?;
     let (lost, starts) = (site.sample(site.drives(), failing), rig.starts());
-    for root in lost {
+    for root in &lost {
         site.lose(root);
     }
     rig.step(async |store| {
