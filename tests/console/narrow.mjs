@@ -29,8 +29,9 @@ walk("somebody with one folder lands there, and works there", async (open) => {
   assert.deepEqual(await links.allInnerTexts(), ["Buckets", "Connect"]);
   await look(page, "empty");
 
-  // A file in parts is first looked for, which is refused, too.
-  expect(page, /status of 403 .*\/(uploads\?.*|s3\/photos\/bert%2Ffilm.mov)$/);
+  // A file in parts is first looked for: its uploads may not be listed, and the object is missing.
+  expect(page, /status of 403 .*\/uploads\?.*$/);
+  expect(page, /status of 404 .*\/s3\/photos\/bert%2Ffilm.mov$/);
   const file = { name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("first") };
   const film = { name: "film.mov", mimeType: "video/quicktime", buffer: Buffer.alloc(9 << 20, 7) };
   await page.getByLabel("Upload", { exact: true }).setInputFiles([file, film]);

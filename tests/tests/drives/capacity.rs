@@ -43,12 +43,18 @@ fn grown_when_full() -> Option<(Site, Volumes)> {
     let volumes =
         Volumes::mount(&folder, &[("a", 80), ("b", 80), ("c", 80), ("d", 400), ("e", 400)])?;
     let mut site = Site::within(folder, "a b c", "");
-    site.server.announce("full");
+    expect_rejections(&mut site);
     let stored = (0..300).take_while(|number| accepts(&site, &format!("old{number}"))).count();
     assert!((50..200).contains(&stored), "{stored}");
     site.run("drive add d", 0, "");
     site.run("drive add e", 0, "parity stays at 1");
     Some((site, volumes))
+}
+
+/// Besides "full": an upload that loses its shards to drives that fill up is told to try again.
+fn expect_rejections(site: &mut Site) {
+    site.server.announce("full");
+    site.server.announce("SlowDown");
 }
 
 fn accepts(site: &Site, key: &str) -> bool {
@@ -60,11 +66,12 @@ fn large_drives_added_to_full_ones_give_space() {
     let Some((mut site, _volumes)) = grown_when_full() else { return };
     // More than would fit with parity 2.
     for number in 0..150 {
-        assert!(accepts(&site, &format!("new{number}")), "{number}");
+        let key = format!("new{number}");
+        assert!((0..5).any(|_| accepts(&site, &key)), "{key}");
     }
     site.server.stop();
     site.serve("a b c d e");
-    site.server.announce("full");
+    expect_rejections(&mut site);
     let status = site.until_healthy(5);
     assert_eq!((&status["parity"], &status["sharedDevices"]), (&json!(1), &json!([])));
     site.run("empty bucket --yes", 0, "");
@@ -77,7 +84,7 @@ fn a_full_store_reaches_the_parity_that_is_asked_for_by_moving_shards_first() {
     site.server.stop();
     "parity = 2".clone_into(&mut site.settings);
     site.serve("a b c d e");
-    site.server.announce("full");
+    expect_rejections(&mut site);
     assert_eq!(site.until_healthy(5)["parity"], 2);
     site.until(|_| accepts(&site, "new"));
     assert!(site.ask("GET", "old0", b"").body == vec![7; 1 << 20], "other bytes");
