@@ -63,6 +63,8 @@ walk("a policy is written, and the second of two people sees both versions", asy
   await dialogOf(page).getByRole("button", { name: "Delete" }).click();
   await page.getByRole("alert").filter({ hasText: /painters|attached/ }).waitFor();
   await call(page, "DELETE", "/api/v1/groups/painters");
+  // The page may refresh the policy between its deletion and the navigation.
+  expect(page, /status of 404 .*\/policies\/own-folder$/);
   await page.getByRole("button", { name: "Delete" }).click();
   await dialogOf(page).getByRole("button", { name: "Delete" }).click();
   await heading(page, "Policies");
