@@ -195,14 +195,20 @@ impl SpaceAccount {
 
     /// Whether a segment may be created for the pool, ahead of its use.
     pub(super) fn may_grow(&self) -> bool {
-        // Where free segments do not count, the pool must not take the last space from uploads.
-        let left = if self.is_in_place() { 0 } else { self.reserve() + 2 * self.segment_len };
-        self.creatable(self.outside()) > left
+        let left = if self.is_in_place() { 0 } else { self.reserve() };
+        let for_uploads = if self.yields_to_uploads() { 2 * self.segment_len } else { 0 };
+        self.creatable(self.outside()) > left + for_uploads
+    }
+
+    /// Whether the pool leaves the last space to uploads, which cannot count on its free segments.
+    /// Where overwriting is known to take space it does not: deletes need those segments there.
+    fn yields_to_uploads(&self) -> bool {
+        !self.is_in_place() && !self.is_reuse_costly()
     }
 
     /// Whether uploads lack space while free segments, which they cannot count on, hold some.
     pub(super) fn is_starved_by_pool(&self) -> bool {
-        !self.is_in_place() && self.capacity() < self.reserve() + self.segment_len
+        self.yields_to_uploads() && self.capacity() < self.reserve() + self.segment_len
     }
 
     /// Whether the file system has room for a new segment and for the headers that follow.
