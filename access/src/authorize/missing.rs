@@ -1,4 +1,4 @@
-//! The 403-or-404 rule: a caller is told that an object is missing only if a listing that the
+//! The 403-or-404 rule: a caller learns that an object is missing only if a listing that the
 //! caller may request would show the same.
 //!
 //! AWS asks for `s3:ListBucket` on the bucket. That alone would deny it to users whose permission

@@ -36,7 +36,7 @@ impl Failure {
         Self::new(StatusCode::CONFLICT, "replayed", "The request was already used", detail)
     }
 
-    /// No more signatures can be remembered for now.
+    /// The limit of remembered signatures is reached; older ones have to expire first.
     pub(crate) fn too_many_signatures() -> Self {
         let detail = "too many requests without up_to came in the last hours: send up_to, which \
                       GET /api/v1/buckets/BUCKET/sweeps returns";

@@ -1,4 +1,4 @@
-//! A policy that somebody writes: its text, its first mistake or its warnings, and the names of actions.
+//! A policy being edited: its text, its first error or its warnings, and the names of actions.
 
 use coffer_mgmt_api::{CheckPolicy, ListActions, Mistake};
 use coffer_types::BucketName;
