@@ -13,7 +13,6 @@ COPY . .
 RUN --mount=type=cache,id=coffer-crates,target=/usr/local/cargo/registry \
     --mount=type=cache,id=coffer-target,target=/src/target \
     target="$(uname -m)-unknown-linux-musl" \
- && cargo run --locked --package xtask -- dist \
  && cargo build --locked --release --package coffer --target "$target" \
  && install -D --strip "target/$target/release/coffer" /out/usr/local/bin/coffer \
  && install -D -m 644 /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/ca-certificates.crt \

@@ -1,4 +1,4 @@
-# Coffer's commands. Everything here works from a fresh clone with git, make, a C compiler, rustup,
+# Coffer's commands. Everything here works from a fresh clone with git, make, C and C++ compilers, rustup,
 # curl and Python 3; clients in Go, JavaScript and Java are tested if Go, npm and Maven are
 # installed, and the console if npm, Chromium and nginx are. Nothing needs root, and only the
 # toolchain is installed outside this folder. CARGO_TARGET_DIR is respected.
@@ -6,9 +6,10 @@
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help run release console toolchain test test-rust test-clients test-console pictures \
-        record-packages test-more-clients test-small-drive test-all soak fuzz bench check fmt clippy tidy doc deny \
-        ruff tools clean-tools image test-image test-deploy
+.PHONY: help run release package toolchain build-tests test test-rust test-clients test-console \
+        pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
+        bench check fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
+        test-image test-deploy
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
 
@@ -20,13 +21,16 @@ IMAGE     ?= coffer
 PYTHON    ?= python3
 VENV      := $(TOOLS)/venv
 
-CARGO_DENY_VERSION := 0.20.2
+CARGO_DEB_VERSION  := 3.8.0
+CARGO_DENY_VERSION := 0.19.0
 CARGO_FUZZ_VERSION := 0.13.2
 RUFF_VERSION       := 0.17.8
 VERSITYGW_VERSION  := v1.7.0
 HELM_VERSION       := v3.19.0
 
 JOBS := $(shell nproc)
+# The black-box tests spend much of their time waiting, so more run at once than there are cores.
+TEST_THREADS ?= $(shell echo $$(($(JOBS) + 1)))
 
 # How much the simulator runs: seeds in `make test`, and power cuts in `make soak`, a twentieth of
 # them at least in each of the places where it cuts. Then for how many seconds each fuzz target
@@ -44,31 +48,28 @@ FUZZ_GATEWAY := xml chunks range query headers
 FUZZ_STORED  := $(filter-out $(FUZZ_GATEWAY),$(patsubst fuzz/fuzz_targets/%.rs,%,$(wildcard fuzz/fuzz_targets/*.rs)))
 
 help:
-	@echo 'make run       build (about 9 minutes the first time) and start a store in $(DATA)'
+	@echo 'make run       build, and start a store in $(DATA)'
 	@echo 'make release   the optimised binary: $(TARGET)/release/coffer'
+	@echo 'make package   a tarball and a Debian package in $(TARGET)/package'
 	@echo 'make image     the container image $(IMAGE); make test-image tries it'
-	@echo 'make check     formatting, clippy, repository rules, doc links, licences'
-	@echo 'make test      all tests, some simulated power cuts, real clients (up to 30 minutes)'
-	@echo 'make test-all  check, test, more clients, a small drive, chart, unit and proxies, soak'
+	@echo 'make check     formatting, linters, repository rules, doc links, licences'
+	@echo 'make test      unit tests, simulated power cuts, real clients, the console in a browser'
+	@echo 'make test-all  check, test, more clients, a small drive, deployment, installation, soak'
 	@echo 'make soak      $(SOAK_CUTS) simulated power cuts, then the fuzz targets'
 	@echo 'make bench     measure every performance goal; fails if one is missed'
 
 # --- Running ---------------------------------------------------------------------------------
 
-# The profile of the server, so that what both need is built once.
-run: XTASK := --profile quick
-run: console
+run: toolchain
 	cargo build --locked --profile quick --package coffer
 	exec $(TARGET)/quick/coffer serve $(DATA)
 
-# Packs the console if anything in it has changed. What is built after this contains it; a server
-# that is built without it says so on its first page.
-console: toolchain
-	cargo run --locked $(XTASK) --package xtask -- dist
-
-release: console
+release: toolchain
 	cargo build --locked --release --package coffer
 	@echo 'built $(TARGET)/release/coffer'
+
+package: $(TOOLS)/bin/cargo-deb-$(CARGO_DEB_VERSION) release
+	deploy/package.sh $(TARGET)/release/coffer $< $(TARGET)/package
 
 with_docker = docker info >/dev/null 2>&1 || { \
 	  echo 'No docker daemon answers, so there is no image: start one, and run this again.'; exit; }
@@ -91,7 +92,14 @@ toolchain:
 
 # --- Checking --------------------------------------------------------------------------------
 
-check: fmt clippy tidy doc deny ruff
+check: fmt ruff biome shellcheck deny clippy doc tidy
+
+biome: $(TOOLS)/lint/.installed
+	@$(call without,npm); \
+	$(TOOLS)/lint/node_modules/.bin/biome lint --error-on-warnings --no-errors-on-unmatched
+
+shellcheck:
+	@$(call without,shellcheck); tests/lint/shellcheck.sh
 
 ruff: $(TOOLS)/ruff-$(RUFF_VERSION)/bin/ruff
 	$< check --no-cache
@@ -121,41 +129,65 @@ doc: toolchain
 deny: $(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION)
 	$< --manifest-path Cargo.toml check bans licenses sources
 
-# Built without optimisation: building it takes longer than checking a few hundred crates.
+# With micromamba, large tools are taken prebuilt from conda-forge. Otherwise they are compiled.
+MICROMAMBA := $(shell command -v micromamba)
+
+# $(call prebuilt,PACKAGE=VERSION,PROGRAM) installs the program as the target of the rule.
+prebuilt = $(MICROMAMBA) create --yes --quiet --prefix $(TOOLS)/conda/$(2) --override-channels \
+	  --channel conda-forge $(1); \
+	mkdir -p $(@D); ln -sf ../conda/$(2)/bin/$(2) $@
+
+# $(call compiled,CRATE,VERSION), without optimisation: that would take longer than it saves.
+compiled = CARGO_TARGET_DIR=$(TOOLS)/build cargo install --locked --debug --force --root $(TOOLS) \
+	  $(1)@$(2); \
+	rm -rf $(TOOLS)/build; mv $(TOOLS)/bin/$(1) $@
+
 $(TOOLS)/bin/cargo-deny-$(CARGO_DENY_VERSION): | toolchain
-	CARGO_TARGET_DIR=$(TOOLS)/build cargo install --locked --debug --root $(TOOLS) \
-	  cargo-deny@$(CARGO_DENY_VERSION)
-	rm -rf $(TOOLS)/build
-	mv $(TOOLS)/bin/cargo-deny $@
+ifdef MICROMAMBA
+	$(call prebuilt,cargo-deny=$(CARGO_DENY_VERSION),cargo-deny)
+else
+	$(call compiled,cargo-deny,$(CARGO_DENY_VERSION))
+endif
+
+$(TOOLS)/bin/cargo-deb-$(CARGO_DEB_VERSION): | toolchain
+	$(call compiled,cargo-deb,$(CARGO_DEB_VERSION))
 
 # --- Testing ---------------------------------------------------------------------------------
 
-# Binaries and tests are built by one command: cargo would give each its own features of shared
-# crates, and build those crates twice.
-BUILD_ALL := cargo build --locked --workspace --bins --tests
+# Every target names the whole workspace: for a part of it, cargo would choose other features of
+# shared crates, and compile those crates again.
+build-tests: toolchain
+	cargo build --locked --workspace --bins --tests
 
-# Unit and property tests, the conformance suites, and real clients against the real binary
-# (coffer-tests); then the simulator with a fixed number of seeds.
-test: console tools
-	$(BUILD_ALL)
-	cargo test --locked --workspace --no-fail-fast
-	$(TARGET)/debug/simulator --seeds 0..$(TEST_SEEDS) --jobs $(JOBS)
-	$(TARGET)/debug/simulator --seeds 0..$(TEST_DRIVE_SEEDS) --jobs $(JOBS) --drives 1..8
-	$(TARGET)/debug/simulator --seeds 0..$(TEST_SCENARIO_SEEDS) --jobs $(JOBS) --scenario all
+CARGO_TEST := cargo test --locked --workspace --no-fail-fast
+BLACKBOX   := $(CARGO_TEST) --test blackbox -- --test-threads $(TEST_THREADS)
+SUMMARY    := 2>&1 | $(TARGET)/debug/xtask summary
+
+# $(call simulate,NAME,ARGUMENTS) counts as one test in the summary.
+simulate = if $(TARGET)/debug/simulator --jobs $(JOBS) $(2); then echo 'PASSED: simulator, $(1)'; \
+	  else echo 'FAILED: simulator, $(1)'; fi
+
+# Unit and property tests, the conformance suites, and real clients against the real binary; then
+# the simulator with a fixed number of seeds. A failure does not stop the later steps.
+test: tools build-tests
+	@{ $(CARGO_TEST) -- --test-threads $(TEST_THREADS) || echo 'FAILED: cargo test'; \
+	  $(call simulate,power cuts,--seeds 0..$(TEST_SEEDS)); \
+	  $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
+	  $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
+	  echo 'NOT RUN: make $(SLOW_TESTS) (in make test-all), and make test-image'; \
+	} $(SUMMARY)
 
 # Without the black-box tests; needs nothing but the toolchain.
 test-rust: toolchain
-	cargo test --locked --workspace --exclude coffer-tests --no-fail-fast
+	$(CARGO_TEST) --exclude coffer-tests
 
-# Only the black-box tests.
-test-clients: console tools
-	$(BUILD_ALL)
-	cargo test --locked --package coffer-tests --no-fail-fast
+# Only the black-box tests, or those whose names contain ONLY.
+test-clients: tools build-tests
+	$(BLACKBOX) $(ONLY) $(SUMMARY)
 
 # Only the console in a real browser. Each page is photographed.
-test-console: console tools
-	$(BUILD_ALL)
-	cargo test --locked --package coffer-tests --test console --no-fail-fast
+test-console: tools build-tests
+	$(BLACKBOX) console:: $(SUMMARY)
 	@echo 'pictures of all pages: $(TARGET)/screenshots/index.html'
 
 # Replaces the pictures in the README by those of today's console.
@@ -166,33 +198,34 @@ pictures: test-console
 	cp $(PICTURES:%=$(TARGET)/screenshots/%.png) docs/pictures/
 
 # Clients that take too long to install to be tested in every run.
-test-more-clients: toolchain tools $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
+test-more-clients: tools build-tests $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
                    $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed \
-                   $(TOOLS)/npm12/.installed
-	$(BUILD_ALL)
-	cargo test --locked --workspace --test more_clients --no-fail-fast
+                   $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed
+	$(CARGO_TEST) --test more_clients $(SUMMARY)
 
 # Records anew what package tools send, and what they are answered.
-record-packages: toolchain tools
-	$(BUILD_ALL)
+record-packages: tools build-tests
 	cd tests/clients/packages && COFFER=$(TARGET)/debug/coffer TOOLS=$(TOOLS) \
 	  $(VENV)/bin/python -B record.py
 
 # Tests a full drive, on a file system of 2 GiB in memory.
-test-small-drive: toolchain $(VENV)/.installed
-	$(BUILD_ALL)
+test-small-drive: build-tests $(VENV)/.installed
 	COFFER_BIN=$(TARGET)/debug/coffer tests/small_drive.sh $(TARGET)/debug/small_drive
 	COFFER=$(TARGET)/debug/coffer tests/small_drive.sh $(VENV)/bin/python -B \
 	  tests/clients/packages/full_drive.py
 
 DEPLOY_TESTS := cd tests/deploy && PATH="$(TOOLS)/deploy/bin:$(TOOLS)/bin:$$PATH:/usr/sbin" \
-  COFFER_BIN=$(TARGET)/debug/coffer IMAGE=$(IMAGE) python -B -m unittest --verbose
+  COFFER_BIN=$(TARGET)/debug/coffer IMAGE=$(IMAGE) PACKAGES=$(TARGET)/package \
+  TOOLCHAIN=$(TOOLCHAIN) python -B -m unittest --verbose
 
 # The chart, the unit with docs/operations, the proxies and the alerts. What needs a program that is
 # missing, or root, is skipped with a message.
-test-deploy: console $(TOOLS)/deploy/.installed $(TOOLS)/bin/helm
-	$(BUILD_ALL)
+test-deploy: build-tests $(TOOLS)/deploy/.installed $(TOOLS)/bin/helm
 	$(DEPLOY_TESTS) chart service proxies monitoring
+
+# Installs the tarball, the Debian package, and the last commit with `cargo install --git`.
+test-install: package build-tests $(TOOLS)/deploy/.installed
+	$(DEPLOY_TESTS) install
 
 test-image:
 	@$(with_docker); $(MAKE) --no-print-directory image $(TOOLS)/deploy/.installed; \
@@ -204,12 +237,22 @@ $(TOOLS)/bin/helm:
 	CGO_ENABLED=0 GOBIN=$(@D) go install helm.sh/helm/v3/cmd/helm@$(HELM_VERSION)
 
 # `make bench` is not included: its results depend on the machine, and a person has to judge them.
-test-all: check test test-more-clients test-small-drive test-deploy soak
+SLOW_TESTS := test-more-clients test-small-drive test-deploy test-install soak
+test-all: check test $(SLOW_TESTS)
 
 # The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
-tools: $(VENV)/.installed $(TOOLS)/rust/.installed $(TOOLS)/js/.installed \
-       $(TOOLS)/console/.installed $(TOOLS)/go/rclone $(TOOLS)/go/mc \
-       $(TOOLS)/pypi/.installed $(TOOLS)/npm/.installed
+tools: $(VENV)/.installed $(TOOLS)/js/.installed $(TOOLS)/console/.installed \
+       $(TOOLS)/bin/rclone $(TOOLS)/bin/mc $(TOOLS)/pypi/.installed $(TOOLS)/npm/.installed
+
+ifdef MICROMAMBA
+$(TOOLS)/bin/rclone:
+	$(call prebuilt,rclone=1.73.3,rclone)
+$(TOOLS)/bin/mc:
+	$(call prebuilt,minio-client=2025.08.13.08.35.41,mc)
+else
+$(TOOLS)/bin/rclone $(TOOLS)/bin/mc: $(TOOLS)/bin/%: $(TOOLS)/go/%
+	mkdir -p $(@D); ln -sf ../go/$* $@
+endif
 
 # Recreated when the pinned requirements change, so that no leftover can make a test pass.
 $(VENV)/.installed: tests/requirements.txt
@@ -235,16 +278,17 @@ $(TOOLS)/rust/.installed: $(wildcard tests/clients/rust/Cargo.* tests/clients/ru
 
 # If the tool that builds a client is missing, its test is skipped with a message. In CI this fails.
 without = if ! command -v $(1) >/dev/null; then \
-	  echo '$(1) is missing; clients that need it are not tested' >&2; \
+	  echo '$(1) is missing; the checks that need it are skipped' >&2; \
 	  [[ "$${CI:-}" != true ]]; exit; \
 	fi
 
 $(TOOLS)/js/.installed: tests/clients/js/package.json tests/clients/js/package-lock.json
 $(TOOLS)/console/.installed: tests/console/package.json tests/console/package-lock.json
+$(TOOLS)/lint/.installed: tests/lint/package.json tests/lint/package-lock.json
 $(TOOLS)/npm/.installed: $(wildcard tests/clients/packages/npm/package*.json)
 $(TOOLS)/yarn/.installed: $(wildcard tests/clients/packages/yarn/package*.json)
 $(TOOLS)/npm12/.installed: $(wildcard tests/clients/packages/npm12/package*.json)
-$(patsubst %,$(TOOLS)/%/.installed,js console npm npm12 yarn):
+$(patsubst %,$(TOOLS)/%/.installed,js console lint npm npm12 yarn):
 	@$(call without,npm); \
 	rm -rf $(@D); mkdir -p $(@D); cp $^ $(@D); \
 	npm --prefix $(@D) ci --no-audit --no-fund --ignore-scripts --loglevel=error; \
@@ -299,16 +343,13 @@ fuzz-%:
 	@env -u MAKEFLAGS $(TOOLS)/bin/cargo-fuzz-$(CARGO_FUZZ_VERSION) fuzz run --sanitizer none $* -- \
 	  -max_total_time=$(if $(filter $*,$(FUZZ_GATEWAY)),$(FUZZ_GATEWAY_SECONDS),$(FUZZ_SECONDS)) \
 	  $(patsubst %,-dict=%,$(wildcard fuzz/words/$*.dict)) -len_control=20 -print_final_stats=1 \
-	  > fuzz/target/$*.log 2>&1 && failed= || failed=yes; \
-	grep -vE '^#|NEW_(FUNC|PC)|# Uses:' fuzz/target/$*.log; \
-	grep -E '^#[0-9]' fuzz/target/$*.log | sed -n '1p; $$p'; \
+	  > $(TARGET)/fuzz-$*.log 2>&1 && failed= || failed=yes; \
+	grep -vE '^#|NEW_(FUNC|PC)|# Uses:' $(TARGET)/fuzz-$*.log; \
+	grep -E '^#[0-9]' $(TARGET)/fuzz-$*.log | sed -n '1p; $$p'; \
 	[[ -z $$failed ]]
 
 $(TOOLS)/bin/cargo-fuzz-$(CARGO_FUZZ_VERSION): | toolchain
-	CARGO_TARGET_DIR=$(TOOLS)/build cargo install --locked --debug --root $(TOOLS) \
-	  cargo-fuzz@$(CARGO_FUZZ_VERSION)
-	rm -rf $(TOOLS)/build
-	mv $(TOOLS)/bin/cargo-fuzz $@
+	$(call compiled,cargo-fuzz,$(CARGO_FUZZ_VERSION))
 
 VERSITYGW := $(TOOLS)/bin/versitygw-$(VERSITYGW_VERSION)
 

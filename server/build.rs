@@ -1,52 +1,59 @@
-//! Puts the packed console into the binary: writes the table of its files, which
-//! `src/console.rs` includes. Without a packed console the server is built without one.
+//! Embeds the console: writes `console.rs`, the table of its files, for the server to include.
+//! Without the feature `console` the table is empty, and no WebAssembly is built.
 
 use std::error::Error;
-use std::fmt::Write;
 use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 use std::{env, fs};
 
-fn main() -> Result<(), Box<dyn Error>> {
-    let manifest = PathBuf::from(env::var("CARGO_MANIFEST_DIR")?);
-    let root = manifest.parent().ok_or("the server lies one folder below the root")?;
-    let dist = root.join("mgmt-ui/dist");
-    println!("cargo::rerun-if-changed={}", dist.display());
-    // `made-from` is written last: without it, packing was interrupted.
-    let table = if dist.join("made-from").exists() {
-        table(&dist)?
-    } else {
-        println!("cargo::warning=this server has no console; `cargo xtask dist` packs it");
-        "const PACKED: Option<Packed> = None;\n".to_owned()
-    };
-    fs::write(Path::new(&env::var("OUT_DIR")?).join("console.rs"), table)?;
-    Ok(())
+fn main() -> ExitCode {
+    match write_table() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("error: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
 }
 
-fn table(dist: &Path) -> Result<String, Box<dyn Error>> {
-    let assets = dist.join("assets");
-    let mut names = Vec::new();
-    for entry in fs::read_dir(&assets)? {
-        let name = entry?.file_name().into_string().map_err(|_| "a name that is not text")?;
-        names.extend(name.strip_suffix(".br").map(str::to_owned));
+fn write_table() -> Result<(), Box<dyn Error>> {
+    let server = PathBuf::from(env::var("CARGO_MANIFEST_DIR")?);
+    let workspace = server.parent().ok_or("the server is not inside its workspace")?;
+    let out_dir = PathBuf::from(env::var("OUT_DIR")?);
+    // These choose the console's dependencies. Cargo also copies them into `coffer.d`, from which
+    // the black-box tests learn whether the binary is stale.
+    for manifest in ["Cargo.toml", "Cargo.lock", "mgmt-ui/Cargo.toml", "server/Cargo.toml"] {
+        watch(&workspace.join(manifest));
     }
-    names.sort();
-    let mut table = String::from("const PACKED: Option<Packed> = Some(Packed {\n");
-    let index = literal(&dist.join("index.html"))?;
-    writeln!(table, "    index: include_bytes!({index}),\n    assets: &[")?;
-    for name in names {
-        let br = literal(&assets.join(format!("{name}.br")))?;
-        let gz = literal(&assets.join(format!("{name}.gz")))?;
-        let path = format!("/assets/{name}");
-        writeln!(table, "        Asset {{\n            path: {path:?},")?;
-        writeln!(table, "            br: include_bytes!({br}),")?;
-        writeln!(table, "            gz: include_bytes!({gz}),\n        }},")?;
-    }
-    table.push_str("    ],\n});\n");
-    Ok(table)
+    let table = format!("const PACKED: Option<Packed> = {};\n", console(workspace, &out_dir)?);
+    Ok(fs::write(out_dir.join("console.rs"), table)?)
 }
 
-/// A path as a string in Rust.
-fn literal(path: &Path) -> Result<String, &'static str> {
-    let path = path.to_str().ok_or("the path of the sources is not UTF-8")?;
-    Ok(format!("{path:?}"))
+#[cfg(feature = "console")]
+fn console(workspace: &Path, out_dir: &Path) -> Result<String, Box<dyn Error>> {
+    use coffer_console_build::{Build, Mode};
+
+    // `OUT_DIR` is below `<target>/<profile>/build`. All profiles share `<target>/wasm`, so that
+    // `make run`, clippy and the tests compile the console once.
+    let profile_dir = out_dir.ancestors().find(|dir| dir.ends_with("build")).and_then(Path::parent);
+    let target_dir = profile_dir.and_then(Path::parent).unwrap_or(out_dir).join("wasm");
+    // Cargo reports `release` for every profile that inherits from it, so look at the level.
+    let is_release = matches!(env::var("OPT_LEVEL")?.as_str(), "3" | "s" | "z");
+    let mode = if is_release { Mode::Release } else { Mode::Fast };
+
+    let console = Build { workspace, target_dir: &target_dir, mode }.run()?;
+    for input in &console.inputs {
+        watch(input);
+    }
+    Ok(format!("Some({})", console.expression))
+}
+
+#[cfg(not(feature = "console"))]
+#[expect(clippy::unnecessary_wraps, reason = "the signature of the variant with a console")]
+fn console(_workspace: &Path, _out_dir: &Path) -> Result<String, Box<dyn Error>> {
+    Ok("None".to_owned())
+}
+
+fn watch(file: &Path) {
+    println!("cargo::rerun-if-changed={}", file.display());
 }

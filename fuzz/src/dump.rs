@@ -52,9 +52,7 @@ fn read(bytes: &[u8]) -> Option<(DumpHeader, Vec<Row>, DumpSummary)> {
 fn write(header: &DumpHeader, rows: &[Row]) -> (Vec<u8>, DumpSummary) {
     let mut writer = DumpWriter::new(Vec::new(), header).expect("memory takes all");
     for (table, key, value) in rows {
-        writer
-            .push(*table, key, value)
-            .expect("a row that was read fits");
+        writer.push(*table, key, value).expect("a row that was read fits");
     }
     writer.finish().expect("memory takes all")
 }
@@ -72,27 +70,16 @@ fn written(rest: &[u8]) {
     let mut source = Source(rest);
     let mut keys = std::collections::BTreeMap::new();
     while !source.is_empty() {
-        let (table, key_len, value_len) = (
-            u16::from(source.byte() & 1),
-            source.below(40),
-            source.below(400),
-        );
-        let (key, value) = (
-            source.up_to(key_len).to_vec(),
-            source.up_to(value_len).to_vec(),
-        );
+        let (table, key_len, value_len) =
+            (u16::from(source.byte() & 1), source.below(40), source.below(400));
+        let (key, value) = (source.up_to(key_len).to_vec(), source.up_to(value_len).to_vec());
         keys.insert((table, key), value);
     }
-    let rows: Vec<Row> = keys
-        .into_iter()
-        .map(|((table, key), value)| (table, key, value))
-        .collect();
+    let rows: Vec<Row> =
+        keys.into_iter().map(|((table, key), value)| (table, key, value)).collect();
     let (bytes, summary) = write(&header(), &rows);
     let (header_again, rows_again, summary_again) = read(&bytes).expect("what was written is read");
-    assert_eq!(
-        (header_again, rows_again, summary_again),
-        (header(), rows, summary)
-    );
+    assert_eq!((header_again, rows_again, summary_again), (header(), rows, summary));
 }
 
 /// Blocks whose fields are the input's and whose checksums are right.
@@ -111,11 +98,7 @@ fn framed(rest: &[u8]) -> Vec<u8> {
         block[11] = source.byte() % 3;
         block[15] = source.byte();
         let raw_len = source.below(1 << 12);
-        let stored_len = if block[11] == 0 {
-            raw_len
-        } else {
-            source.below(raw_len + 1)
-        };
+        let stored_len = if block[11] == 0 { raw_len } else { source.below(raw_len + 1) };
         let stored = source.up_to(stored_len);
         block[16..20].copy_from_slice(&u32::try_from(raw_len).expect("small").to_be_bytes());
         block[20..24].copy_from_slice(&u32::try_from(stored.len()).expect("small").to_be_bytes());

@@ -70,9 +70,7 @@ fn sweep(target: fn(&[u8])) {
         let len = round % 700;
         let bytes: Vec<u8> = (0..len)
             .map(|_| {
-                state = state
-                    .wrapping_mul(6_364_136_223_846_793_005)
-                    .wrapping_add(1);
+                state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
                 // Lengths and kinds are small numbers.
                 let byte = (state >> 56) as u8;
                 if round % 3 == 0 { byte } else { byte & 0x0f }

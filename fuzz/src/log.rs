@@ -21,10 +21,7 @@ fn segment() -> SegmentRef {
     SegmentRef {
         drive: DriveId::from_bytes([7; 16]),
         segment: 3,
-        generation: Generation {
-            counter: 5,
-            random: 0x0123_4567_89ab_cdef,
-        },
+        generation: Generation { counter: 5, random: 0x0123_4567_89ab_cdef },
     }
 }
 
@@ -56,29 +53,18 @@ pub fn record(data: &[u8]) {
 fn rebuild(view: &RecordView<'_>) {
     let mut builder = BatchBuilder::new(Stream::Log, segment());
     builder.push_parts(view.head(), &[view.payload_unverified()]);
-    let fields = BatchFields {
-        term: 1,
-        first_sequence: 9,
-        durable_sequence: 8,
-        previous: 0,
-    };
+    let fields = BatchFields { term: 1, first_sequence: 9, durable_sequence: 8, previous: 0 };
     let sealed = builder.seal(&fields);
     let bytes = builder.to_vec();
     assert_eq!(bytes.len(), sealed.len);
     let head = BatchHead::parse(&bytes, &segment()).expect("what was built parses");
-    assert_eq!(
-        (head.last_sequence, head.checksum),
-        (sealed.last_sequence, sealed.checksum)
-    );
+    assert_eq!((head.last_sequence, head.checksum), (sealed.last_sequence, sealed.checksum));
     let batch = BatchView::new(&head, &bytes, &segment()).expect("it is whole");
     batch.verify().expect("what was built is intact");
     let (sequence, placed) = batch.records().next().expect("it has a record");
     let placed = placed.expect("the record is intact");
     assert_eq!((sequence, placed.record.head()), (9, view.head()));
-    assert_eq!(
-        placed.record.payload_unverified(),
-        view.payload_unverified()
-    );
+    assert_eq!(placed.record.payload_unverified(), view.payload_unverified());
     assert_eq!(placed.payload_offset, builder.payload_offset(&sealed, 0));
 }
 
@@ -88,11 +74,7 @@ fn framed_record(fixed: &[u8], payload: &[u8], intact: bool) -> Vec<u8> {
     let mut bytes = vec![0; RECORD_FIXED];
     put(&mut bytes, 0, fixed);
     put(&mut bytes, 0, b"CREC\x01");
-    let length = |len: usize| {
-        u32::try_from(len)
-            .expect("a fuzzer's input is small")
-            .to_le_bytes()
-    };
+    let length = |len: usize| u32::try_from(len).expect("a fuzzer's input is small").to_le_bytes();
     put(&mut bytes, 8, &length(header_len(payload.len())));
     put(&mut bytes, 12, &length(payload.len()));
     for checksum in block_checksums(payload) {
@@ -119,11 +101,7 @@ pub fn batch(data: &[u8]) {
 }
 
 fn check_batch(bytes: &[u8]) {
-    let SegmentRef {
-        drive,
-        segment: number,
-        generation,
-    } = segment();
+    let SegmentRef { drive, segment: number, generation } = segment();
     let of_this_life = BatchHead::parse(bytes, &segment());
     let Ok(head) = BatchHead::parse_any_generation(bytes, drive, number) else {
         assert!(of_this_life.is_err(), "a life is stricter than any life");
@@ -132,11 +110,7 @@ fn check_batch(bytes: &[u8]) {
     assert_eq!(of_this_life.is_ok(), head.generation == generation);
     assert!(head.records() > 0 && head.len.is_multiple_of(PAGE));
     assert!(head.durable_sequence < head.first_sequence);
-    let own = SegmentRef {
-        drive,
-        segment: number,
-        generation: head.generation,
-    };
+    let own = SegmentRef { drive, segment: number, generation: head.generation };
     let Ok(view) = BatchView::new(&head, bytes, &own) else {
         return;
     };
@@ -171,11 +145,7 @@ fn framed_batch(rest: &[u8], frame_records: bool) -> Vec<u8> {
     for number in 0..count {
         let offset = bytes.len();
         let entry = u32::try_from(offset).expect("small").to_le_bytes();
-        let entry = if source.byte() == 0xff {
-            [source.byte(); 4]
-        } else {
-            entry
-        };
+        let entry = if source.byte() == 0xff { [source.byte(); 4] } else { entry };
         put(&mut bytes, BATCH_FIXED + 4 * number, &entry);
         let (fixed, len) = (source.up_to(RECORD_FIXED), source.below(300));
         let payload = source.up_to(len);
@@ -197,17 +167,9 @@ fn framed_batch(rest: &[u8], frame_records: bool) -> Vec<u8> {
 
 /// Sets the checksum of a head, and the fields without which the parser would not even look at it.
 fn seal_head(bytes: &mut [u8], count: usize, head: usize, len: u32, checksums: &[u8], variant: u8) {
-    let SegmentRef {
-        drive,
-        segment: number,
-        mut generation,
-    } = segment();
+    let SegmentRef { drive, segment: number, mut generation } = segment();
     put(bytes, 0, b"CBAT\x01");
-    put(
-        bytes,
-        6,
-        &u16::try_from(count).expect("at most 8").to_le_bytes(),
-    );
+    put(bytes, 6, &u16::try_from(count).expect("at most 8").to_le_bytes());
     // One in eight batches has another generation of the segment.
     generation.counter += u64::from(variant & 7 == 7);
     put(bytes, 8, &generation.counter.to_le_bytes());
@@ -218,19 +180,10 @@ fn seal_head(bytes: &mut [u8], count: usize, head: usize, len: u32, checksums: &
         put(bytes, 48, &u64::from(variant).min(99).to_le_bytes());
     }
     put(bytes, 64, &len.to_le_bytes());
-    put(
-        bytes,
-        68,
-        &u32::try_from(head).expect("small").to_le_bytes(),
-    );
+    put(bytes, 68, &u32::try_from(head).expect("small").to_le_bytes());
     let digest = coffer_storage_engine::format::crc64(checksums).to_le_bytes();
     put(bytes, head - 16, &digest);
-    let seed = SegmentRef {
-        drive,
-        segment: number,
-        generation,
-    }
-    .seed();
+    let seed = SegmentRef { drive, segment: number, generation }.seed();
     let checksum = seed.crc64(&bytes[..head - 8]).to_le_bytes();
     put(bytes, head - 8, &checksum);
 }

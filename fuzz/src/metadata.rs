@@ -36,10 +36,7 @@ pub fn document(data: &[u8]) {
     if mode < 2 {
         coffer_access::fuzzing::records(&versioned(mode, rest));
     } else {
-        assert_eq!(
-            fuzzing::sealed(&[7; 32], b"name", &versioned(1, rest)),
-            None
-        );
+        assert_eq!(fuzzing::sealed(&[7; 32], b"name", &versioned(1, rest)), None);
     }
 }
 
@@ -120,9 +117,7 @@ mod tests {
                 bytes[0] = 1;
                 bytes
             });
-            let found = smallest
-                .filter(|bytes| fuzzing::row(kind, bytes).is_some())
-                .count();
+            let found = smallest.filter(|bytes| fuzzing::row(kind, bytes).is_some()).count();
             assert_eq!(found, 1, "row kind {kind}");
         }
     }

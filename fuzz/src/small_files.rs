@@ -12,11 +12,7 @@ pub fn identity(data: &[u8]) {
     let Some((mode, rest)) = split_mode(data, 2) else {
         return;
     };
-    let bytes = if mode == 0 {
-        rest.to_vec()
-    } else {
-        sealed(rest, *b"CDRV")
-    };
+    let bytes = if mode == 0 { rest.to_vec() } else { sealed(rest, *b"CDRV") };
     if let Ok(identity) = Identity::parse(&bytes) {
         assert_eq!(identity.encode(), bytes);
     }
@@ -69,15 +65,9 @@ fn check_slots(pages: &[u8]) {
     };
     let second = usize::try_from(SLOT_OFFSETS[1]).expect("a page");
     let slots = [pages, pages.get(second..).unwrap_or_default()].map(SegmentHeader::parse_slot);
-    assert!(
-        slots.contains(&Ok(header)),
-        "what counts is one of the slots"
-    );
+    assert!(slots.contains(&Ok(header)), "what counts is one of the slots");
     for other in slots.into_iter().flatten() {
-        assert!(
-            other.generation.counter <= header.generation.counter,
-            "the newer slot counts"
-        );
+        assert!(other.generation.counter <= header.generation.counter, "the newer slot counts");
     }
     assert_eq!(SegmentHeader::parse_slot(&header.encode()), Ok(header));
 }

@@ -2,10 +2,13 @@
 
 use std::env;
 use std::io::Read;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::OnceLock;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+
+use crate::freshness::changed_source;
 
 /// What a finished command printed.
 #[derive(Debug)]
@@ -67,18 +70,23 @@ fn follow(mut stream: impl Read + Send + 'static) -> JoinHandle<Vec<u8>> {
     })
 }
 
-fn path() -> PathBuf {
-    if let Some(named) = env::var_os("COFFER_BIN") {
-        return PathBuf::from(named);
-    }
+fn path() -> &'static Path {
+    static BINARY: OnceLock<PathBuf> = OnceLock::new();
+    BINARY.get_or_init(|| env::var_os("COFFER_BIN").map_or_else(built_binary, PathBuf::from))
+}
+
+fn built_binary() -> PathBuf {
     // The test binary is in <target>/<profile>/deps.
     let test = env::current_exe().expect("the path of this test");
     let profile = test.ancestors().nth(2).expect("two folders above the test");
     let binary = profile.join("coffer");
-    assert!(
-        binary.exists(),
-        "{} is missing; run `make test-clients`, or `cargo build --workspace --bins` first",
-        binary.display()
-    );
+    assert!(binary.exists(), "{} is missing; run `make test-clients`", binary.display());
+    if let Some(source) = changed_source(&binary) {
+        panic!(
+            "{} is stale, because {} has changed; run `make test-clients`",
+            binary.display(),
+            source.display()
+        );
+    }
     binary
 }

@@ -11,12 +11,13 @@
 //! - [`client_script`] runs a script with the pinned clients of `make tools`.
 //!
 //! `COFFER_BIN` names the binary. The default is the `coffer` that was built in the same target
-//! folder as the tests.
+//! folder as the tests, which is rejected if it is older than one of its sources.
 
 mod binary;
 mod connection;
 mod dates;
 mod drive;
+mod freshness;
 mod payload;
 mod python;
 mod server;
@@ -31,7 +32,7 @@ pub use dates::{http_date, iso_date, parse_http_date, parse_iso_date};
 pub use drive::{Segment, SegmentUse, bytes_in, files_in, flip_a_byte, offline, segments};
 pub use payload::{base64, crc32_header, pattern};
 pub use python::{
-    Script, Talk, client_if_any, client_program, client_script, installed, package_script,
+    Script, Talk, client_if_any, client_program, client_script, installed, package_script, skip,
     tests_in, with_client, with_server,
 };
 pub use server::{Keys, Launch, Server, free_port, plain_get};

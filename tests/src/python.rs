@@ -5,6 +5,7 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::iter;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::thread;
 use std::time::Duration;
 
 use crate::{Keys, Launch, Server, coffer, run_for_output};
@@ -193,12 +194,17 @@ pub fn client_if_any(name: &str, made: &str) -> Option<PathBuf> {
     if found.is_none() {
         let ci = env::var("CI").is_ok_and(|ci| ci == "true");
         assert!(!ci, "{name} is neither in .tools/ nor on PATH, and CI has to test it");
-        // Written directly to standard error: the test runner hides the output of a test that
-        // passes.
-        let line = format!("SKIPPED: {name} is neither in .tools/ nor on PATH\n");
-        io::stderr().write_all(line.as_bytes()).expect("standard error");
+        skip(&format!("{name} is neither in .tools/ nor on PATH"));
     }
     found
+}
+
+/// Reports that the current test is skipped, for the summary at the end of `make test`.
+pub fn skip(reason: &str) {
+    // The harness names the thread after the test. It hides what a passing test prints with
+    // `eprintln!`, so write to the stream itself.
+    let line = format!("SKIPPED: {}: {reason}\n", thread::current().name().unwrap_or("a test"));
+    io::stderr().write_all(line.as_bytes()).expect("standard error");
 }
 
 fn tools() -> PathBuf {

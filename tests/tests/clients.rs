@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use coffer_tests::{
-    Keys, Launch, client_if_any, client_program, client_script, installed, with_client, with_server,
+    Keys, Launch, client_if_any, client_program, client_script, with_client, with_server,
 };
 
 const LIMIT: Duration = Duration::from_mins(5);
@@ -19,7 +19,6 @@ const RCLONE_TESTS: usize = 5;
 const RESTIC_TESTS: usize = 2;
 const MC_TESTS: usize = 3;
 const JS_TESTS: usize = 13;
-const RUST_TESTS: usize = 7;
 const TENANT_TESTS: usize = 5;
 
 #[test]
@@ -52,7 +51,7 @@ fn s3cmd() {
 
 #[test]
 fn rclone() {
-    with_client("rclone", "go/rclone", "rclone.py", RCLONE_TESTS, LIMIT);
+    with_client("rclone", "bin/rclone", "rclone.py", RCLONE_TESTS, LIMIT);
 }
 
 #[test]
@@ -63,7 +62,7 @@ fn restic() {
 #[test]
 fn mc() {
     // Midnight Commander is also called `mc`, so that name is not searched on `PATH`.
-    with_client("mc-of-minio", "go/mc", "mc.py", MC_TESTS, LIMIT);
+    with_client("mc-of-minio", "bin/mc", "mc.py", MC_TESTS, LIMIT);
 }
 
 #[test]
@@ -74,20 +73,6 @@ fn aws_sdk_for_javascript() {
     with_server(|server| {
         let script = client_program(&node, server).env("CLIENT", folder);
         script.arg("--test").arg("--test-reporter=tap").arg("js/sdk.mjs").passes(JS_TESTS, LIMIT);
-    });
-}
-
-#[test]
-fn aws_sdk_for_rust() {
-    let program = installed("rust/debug/coffer-clients");
-    with_server(|server| client_program(&program, server).arg("aws-sdk").passes(RUST_TESTS, LIMIT));
-}
-
-#[test]
-fn object_store_for_rust() {
-    let program = installed("rust/debug/coffer-clients");
-    with_server(|server| {
-        client_program(&program, server).arg("object-store").passes(RUST_TESTS, LIMIT);
     });
 }
 

@@ -1,12 +1,11 @@
 //! More real clients at their default settings, in `make test-more-clients` only: installing them
 //! takes longer than `make test` may.
 
-use std::io::{self, Write};
 use std::process::Command;
 use std::time::Duration;
 
 use coffer_tests::{
-    client_if_any, client_program, installed, package_script, with_client, with_server,
+    client_if_any, client_program, installed, package_script, skip, with_client, with_server,
 };
 
 const LIMIT: Duration = Duration::from_mins(5);
@@ -14,6 +13,7 @@ const LIMIT: Duration = Duration::from_mins(5);
 /// How many tests each script has. If fewer run, the script has lost some.
 const FRAME_TESTS: usize = 6;
 const LITESTREAM_TESTS: usize = 1;
+const RUST_TESTS: usize = 7;
 const JAVA_TESTS: usize = 11;
 const CONFORMANCE_TESTS: usize = 2;
 const IMAGE_TESTS: usize = 3;
@@ -27,6 +27,20 @@ fn pyarrow_pandas_and_smart_open() {
     let python = installed("more/bin/python");
     with_server(|server| {
         client_program(&python, server).arg("more/frames.py").passes(FRAME_TESTS, LIMIT);
+    });
+}
+
+#[test]
+fn aws_sdk_for_rust() {
+    let program = installed("rust/debug/coffer-clients");
+    with_server(|server| client_program(&program, server).arg("aws-sdk").passes(RUST_TESTS, LIMIT));
+}
+
+#[test]
+fn object_store_for_rust() {
+    let program = installed("rust/debug/coffer-clients");
+    with_server(|server| {
+        client_program(&program, server).arg("object-store").passes(RUST_TESTS, LIMIT);
     });
 }
 
@@ -74,8 +88,7 @@ fn podman_and_buildah() {
 #[test]
 fn docker() {
     if !Command::new("docker").arg("info").output().is_ok_and(|info| info.status.success()) {
-        // Written directly, because the test runner hides the output of a test that passes.
-        io::stderr().write_all(b"SKIPPED: no docker daemon answers\n").expect("standard error");
+        skip("no docker daemon is running");
         return;
     }
     package_script("with_images.py").arg("Docker").passes(DOCKER_TESTS, LIMIT);

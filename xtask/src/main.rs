@@ -3,9 +3,9 @@
 //! `tidy` checks what neither rustc nor clippy sees: crate arrows, module docs, sizes, forbidden
 //! words and calls. It prints one line per finding and exits 1 if there is any.
 //! `interface` prints the names that tidy compares with a snapshot in `tests/interface/`.
-//! `dist` builds and packs the console, which the server's build then puts into its binary.
+//! `summary` copies the output of test runs, and ends it with the totals and what was skipped.
 
-mod dist;
+mod summary;
 mod tidy;
 
 use std::ffi::OsString;
@@ -16,7 +16,7 @@ use anyhow::{Context, Result};
 
 const USAGE: &str = "usage: cargo xtask tidy [ROOT]
        cargo xtask interface SNAPSHOT [ROOT]
-       cargo xtask dist";
+       cargo xtask summary < TEST-OUTPUT";
 
 fn main() -> Result<ExitCode> {
     let arguments: Vec<OsString> = std::env::args_os().skip(1).collect();
@@ -26,9 +26,9 @@ fn main() -> Result<ExitCode> {
         [Some("tidy"), _] => run_tidy(Path::new(&arguments[1])),
         [Some("interface"), Some(file)] => print_interface(&repository_root()?, file),
         [Some("interface"), Some(file), _] => print_interface(Path::new(&arguments[2]), file),
-        [Some("dist")] => {
-            dist::run(&repository_root()?)?;
-            Ok(ExitCode::SUCCESS)
+        [Some("summary")] => {
+            let passed = summary::run(std::io::stdin().lock(), std::io::stdout().lock())?;
+            Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
         }
         _ => {
             eprintln!("{USAGE}");

@@ -7,7 +7,7 @@ use std::{fs, thread};
 
 use coffer_tests::{files_in, pattern};
 
-use crate::{Site, flip, until};
+use crate::backup::{Site, flip, until};
 
 #[test]
 fn what_is_no_target_of_this_store_is_left_alone() {

@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use crate::Site;
+use crate::backup::Site;
 
 #[test]
 fn a_bucket_that_was_deleted_comes_back_while_clients_write() {

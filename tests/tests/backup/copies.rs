@@ -1,6 +1,6 @@
 //! Copies of a store's volume must not pass for the original; a store that has moved goes on.
 
-use crate::Site;
+use crate::backup::Site;
 
 /// A stopped store with one backup in `b`, which keeps one.
 fn backed_up() -> Site {

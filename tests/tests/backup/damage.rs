@@ -5,7 +5,7 @@ use std::os::unix::fs::FileExt;
 
 use coffer_tests::{files_in, pattern};
 
-use crate::{Site, flip, until};
+use crate::backup::{Site, flip, until};
 
 /// In the log lines of the scrub, and of compaction, which may meet the same bytes.
 const DAMAGE: &str = "damaged";

@@ -4,7 +4,7 @@ use std::fs;
 
 use coffer_tests::{Launch, files_in, pattern};
 
-use crate::{Site, start};
+use crate::backup::{Site, start};
 
 #[test]
 fn objects_on_unplugged_drives_are_not_called_damaged() {

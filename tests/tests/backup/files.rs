@@ -5,7 +5,7 @@ use std::fs;
 use coffer_tests::manage;
 use serde_json::json;
 
-use crate::{Site, until};
+use crate::backup::{Site, until};
 
 const PASSPHRASE: &str = "twelve l\u{e9}tters or more";
 

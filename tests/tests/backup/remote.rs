@@ -7,7 +7,7 @@ use std::{fs, thread};
 
 use coffer_tests::run_for_output;
 
-use crate::{PATIENCE, Site};
+use crate::backup::{PATIENCE, Site};
 
 /// A proxy that responds to one request with an empty listing. Returns its URL, and that request.
 fn proxy() -> (String, mpsc::Receiver<String>) {

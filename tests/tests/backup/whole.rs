@@ -6,7 +6,7 @@ use std::{fs, thread};
 use coffer_tests::{Keys, Request, Signer, bytes_in, flip_a_byte, manage, pattern};
 use serde_json::json;
 
-use crate::{Site, until};
+use crate::backup::{Site, until};
 
 /// The key of a user who may only read.
 fn reader(site: &Site) -> Keys {
@@ -168,7 +168,7 @@ fn a_command_with_the_environment_of_the_server_finds_it() {
     let site = Site::new();
     let mut command = coffer_tests::coffer();
     command.env("COFFER_DRIVES", site.at("data")).arg("backup").arg(site.at("b"));
-    let output = coffer_tests::run_for_output(&mut command, crate::PATIENCE);
+    let output = coffer_tests::run_for_output(&mut command, crate::backup::PATIENCE);
     assert_eq!(output.code, Some(0), "{output:?}");
 }
 

@@ -3,7 +3,7 @@
 
 use coffer_tests::{Keys, Request, Signer};
 
-use crate::{Battery, refused};
+use crate::bad_input::{Battery, refused};
 
 #[test]
 fn a_request_must_be_signed_by_somebody_known_and_rightly() {
@@ -23,7 +23,7 @@ fn a_request_must_be_signed_by_somebody_known_and_rightly() {
         (late, "RequestTimeTooSkewed"),
         (early, "RequestTimeTooSkewed"),
     ] {
-        for request in [Request::new("GET", "/bucket"), crate::put(4)] {
+        for request in [Request::new("GET", "/bucket"), crate::bad_input::put(4)] {
             let mut connection = server.connect();
             connection.send(&signer.head(&request)).expect("sent");
             // The server may refuse before it has read the body.
@@ -78,7 +78,8 @@ fn an_unsigned_or_half_signed_request_is_refused() {
 #[test]
 fn a_change_after_signing_is_noticed() {
     let battery = Battery::new();
-    let head = battery.server.signer().head(&crate::put(4).header("x-amz-meta-colour", "blue"));
+    let head =
+        battery.server.signer().head(&crate::bad_input::put(4).header("x-amz-meta-colour", "blue"));
     let head = String::from_utf8(head).expect("ASCII");
     for (from, to) in [
         ("/bucket/key", "/bucket/kez"),

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use coffer_tests::{Request, pattern};
 
-use crate::{Battery, put, refused, refused_or_cut};
+use crate::bad_input::{Battery, put, refused, refused_or_cut};
 
 const IMPATIENT: &str = "[limits]\nidle_timeout = \"1 s\"\nheader_timeout = \"1 s\"\n";
 

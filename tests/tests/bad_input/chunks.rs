@@ -3,7 +3,7 @@
 
 use coffer_tests::{Request, crc32_header, pattern};
 
-use crate::{Battery, refused, refused_or_cut};
+use crate::bad_input::{Battery, refused, refused_or_cut};
 
 const SIGNED: &str = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD";
 const TRAILER: &str = "STREAMING-UNSIGNED-PAYLOAD-TRAILER";

@@ -2,7 +2,7 @@
 
 use coffer_tests::{Request, crc32_header};
 
-use crate::{Battery, exchange, put, refused};
+use crate::bad_input::{Battery, exchange, put, refused};
 
 #[test]
 fn what_is_no_http_gets_400_or_is_cut() {

@@ -5,7 +5,7 @@ use std::io;
 
 use coffer_tests::{Connection, Keys, Request, Response, Signer};
 
-use crate::{Battery, put, refused};
+use crate::bad_input::{Battery, put, refused};
 
 /// A signed head as text.
 fn head(battery: &Battery, request: &Request) -> String {

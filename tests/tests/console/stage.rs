@@ -8,7 +8,7 @@ use coffer_tests::{
     installed, manage, pattern, plain_get, tests_in,
 };
 
-use crate::pictures;
+use crate::console::pictures;
 
 const USER: (&str, &str) = ("anna", "correct horse battery");
 /// The name in `tests/console/browser.mjs` that Chromium finds without a name server.

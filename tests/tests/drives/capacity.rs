@@ -21,7 +21,7 @@ impl Volumes {
             let mut mount = Command::new("mount");
             mount.args(["-t", "tmpfs", "-o", &format!("size={mebibytes}m"), "none"]).arg(&path);
             if !mount.output().is_ok_and(|output| output.status.success()) {
-                eprintln!("SKIPPED: this user cannot mount file systems");
+                coffer_tests::skip("this user cannot mount file systems");
                 return None;
             }
             mounted.0.push(path);

@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use coffer_tests::{Keys, Launch, Request, Server, Signer, assert_problem, free_port, plain_get};
 
-use crate::{assert_probes, empty, empty_now, fill, keys, moment, raw, s3, signer, until_swept};
+use crate::empty::{
+    assert_probes, empty, empty_now, fill, keys, moment, raw, s3, signer, until_swept,
+};
 
 const PATH: &str = "/api/v1/buckets/data/empty";
 

@@ -2,7 +2,7 @@
 
 use coffer_tests::{Keys, Launch, Request, Server, coffer, free_port, run_for_output};
 
-use crate::{PATIENCE, assert_gone, command, fill, keys, s3, until_swept};
+use crate::empty::{PATIENCE, assert_gone, command, fill, keys, s3, until_swept};
 
 /// A versioned bucket with objects, old versions, a delete marker and open uploads in two folders.
 fn filled(server: &Server) {

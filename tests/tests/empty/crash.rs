@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use coffer_tests::{Launch, Server, offline};
 
-use crate::{assert_gone, empty_now, fill, keys, s3, sweeps, until_swept};
+use crate::empty::{assert_gone, empty_now, fill, keys, s3, sweeps, until_swept};
 
 const OBJECTS: usize = 10_000;
 /// A sweep may be over before the test sees it; then the test tries again.

@@ -4,7 +4,7 @@ use std::thread;
 
 use coffer_tests::{Launch, Request, Response, Server, assert_problem, audit, free_port};
 
-use crate::{fill, keys, raw, s3, signer};
+use crate::empty::{fill, keys, raw, s3, signer};
 
 /// A signed request, kept so that the same bytes can be sent again.
 struct Recorded {

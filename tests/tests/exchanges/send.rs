@@ -8,8 +8,8 @@
 
 use coffer_tests::{ChunkSigner, Keys, Request, Response, Server, Signer};
 
-use crate::names::Names;
-use crate::story::Asked;
+use crate::exchanges::names::Names;
+use crate::exchanges::story::Asked;
 
 const SIGNED_CHUNKS: &str = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD";
 const SIGNED_CHUNKS_TRAILER: &str = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER";

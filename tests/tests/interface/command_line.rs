@@ -5,7 +5,7 @@ use std::fs;
 
 use coffer_tests::{coffer, run_for_output};
 
-use crate::{TIMEOUT, assert_kept, assert_listed};
+use crate::interface::{TIMEOUT, assert_kept, assert_listed};
 
 #[test]
 fn commands_and_flags_are_kept() {

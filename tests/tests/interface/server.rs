@@ -9,7 +9,7 @@ use coffer_tests::{Connection, Launch, Server, base64, coffer, plain_get, remote
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::{TIMEOUT, assert_kept, assert_listed, released};
+use crate::interface::{TIMEOUT, assert_kept, assert_listed, released};
 
 fn start(drives: &[&str]) -> (TempDir, Server) {
     let folder = tempfile::tempdir().expect("a directory");

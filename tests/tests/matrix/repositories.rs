@@ -4,11 +4,11 @@
 use coffer_tests::{Request, Server, manage};
 use serde_json::json;
 
-use crate::{Line, make};
+use crate::matrix::{Line, make};
 
 pub(crate) const REPOSITORIES: &str = "/api/v1/repositories";
 
-/// The value of the placeholder and the body, as [`crate::valid`] gives them. Each request is about
+/// The value of the placeholder and the body, as [`crate::matrix::valid`] gives them. Each request is about
 /// a repository of its own.
 pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
     let name = format!("repository-{number}");

@@ -4,7 +4,7 @@
 use coffer_tests::{Keys, Request, Response, Server, Signer, Visitor, crc32_header, manage};
 use serde_json::{Value, json};
 
-use crate::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
+use crate::matrix::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
 
 const OPERATIONS: &str = include_str!("operations.txt");
 const DOCUMENTED: &str = include_str!("../../../docs/s3-compatibility.md");

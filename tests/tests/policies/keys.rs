@@ -3,7 +3,7 @@
 use coffer_tests::{Launch, Request, Signer, manage};
 use serde_json::{Value, json};
 
-use crate::{Auth, Fixture, document, request};
+use crate::policies::{Auth, Fixture, document, request};
 
 /// Every way to read from the bucket.
 const ALL: &str = "Header Presigned HeaderV2 PresignedV2 Anonymous ConsoleS3 ConsoleApi Api Try";

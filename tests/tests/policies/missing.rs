@@ -3,7 +3,7 @@
 use coffer_tests::{crc32_header, manage};
 use serde_json::{Value, json};
 
-use crate::{Fixture, request};
+use crate::policies::{Fixture, request};
 
 /// Lets anna do everything with all objects, but list only under this condition.
 fn allow_listing_if(fixture: &Fixture, condition: &Value) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use coffer_tests::{Launch, coffer, run_for_output};
 use serde_json::{Value, json};
 
-use crate::{Fixture, document, request};
+use crate::policies::{Fixture, document, request};
 
 fn assert_warns(value: &Value, about: &str) {
     let warning = value["warnings"][0].as_str().unwrap_or_default();

@@ -2,7 +2,7 @@
 
 use coffer_tests::{Visitor, assert_problem};
 
-use crate::{ANNA, PASSWORD, anna, who, with_anna};
+use crate::signing_in::{ANNA, PASSWORD, anna, who, with_anna};
 
 const MEMORY_MAX: u64 = 32 << 20;
 

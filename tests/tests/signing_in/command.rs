@@ -5,7 +5,7 @@ use std::process::{Command, Output, Stdio};
 
 use coffer_tests::{Launch, Server, Visitor, assert_problem, coffer};
 
-use crate::{ANNA, PASSWORD, follow, with_anna};
+use crate::signing_in::{ANNA, PASSWORD, follow, with_anna};
 
 fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).expect("text")

@@ -4,7 +4,7 @@ use std::fs;
 
 use coffer_tests::{Keys, Launch, Server, Visitor, assert_problem, manage};
 
-use crate::{ANNA, PASSWORD, anna, follow, link, who, with_anna};
+use crate::signing_in::{ANNA, PASSWORD, anna, follow, link, who, with_anna};
 
 const HEX: &str = "0123456789abcdef";
 

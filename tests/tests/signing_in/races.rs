@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use coffer_tests::{Keys, Request, Server, Signer, Visitor};
 
-use crate::{PASSWORD, anna, create_user, follow, link, with_anna};
+use crate::signing_in::{PASSWORD, anna, create_user, follow, link, with_anna};
 
 /// Passwords are checked two at a time, and 32 more may wait. Everybody else is refused.
 const SERVED_MIN: usize = 34;

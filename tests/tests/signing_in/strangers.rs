@@ -5,7 +5,7 @@ use std::fs;
 
 use coffer_tests::{Launch, Request, Server, Visitor, assert_problem, manage};
 
-use crate::{ANNA, PASSWORD, anna, create_user, who, with_anna};
+use crate::signing_in::{ANNA, PASSWORD, anna, create_user, who, with_anna};
 
 /// Requests that would change or reveal something if the cookie were enough.
 const WISHES: [(&str, &str, &str); 6] = [

@@ -38,12 +38,14 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("package-registries", &["access", "front", "storage-engine", "types"]),
     ("cluster", &["storage-engine", "types"]),
     ("connectors", &["types", "storage-engine", "access", "mgmt-server"]),
+    ("console-build", &[]),
     ("mgmt-api", &["types"]),
     ("mgmt-ui", &["mgmt-api", "types"]),
     ("mgmt-server", &["mgmt-api", "cluster", "access", "storage-engine", "types"]),
     (
         "server",
         &[
+            "console-build",
             "types",
             "storage-engine",
             "runtime",

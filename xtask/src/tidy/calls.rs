@@ -16,6 +16,7 @@ const SHELLS: &[&str] = &[
     "storage-engine/src/drive/os_file.rs",
     "cluster/src/transport/",
     "connectors/",
+    "console-build/",
     "runtime/",
     "server/",
     // The simulator's command line: it uses arguments, the real clock and threads, but the worlds

@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use coffer_tests::{Launch, client_if_any, coffer};
 
-use crate::proxy::Proxy;
-use crate::stage::{Stage, browser};
+use crate::console::proxy::Proxy;
+use crate::console::stage::{Stage, browser};
 
 /// How many tests each script has. If fewer run, the script has lost some.
 const WELCOME_TESTS: usize = 1;

@@ -12,7 +12,7 @@ use std::time::Duration;
 use coffer_tests::{Launch, Request, Server, coffer, pattern, run_for_output};
 use tempfile::TempDir;
 
-use crate::expected::Expected;
+use crate::released::expected::Expected;
 
 /// One archive, unpacked.
 struct Sample {

@@ -18,8 +18,8 @@ use std::path::{Path, PathBuf};
 use coffer_tests::{Launch, Request, Response, Server, Signer};
 use tempfile::TempDir;
 
-use crate::names::Names;
-use crate::story::{Story, stories};
+use crate::exchanges::names::Names;
+use crate::exchanges::story::{Story, stories};
 
 /// If fewer exchanges than this are played, some were lost.
 const PLAYED_MIN: usize = 660;

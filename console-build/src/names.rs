@@ -10,38 +10,39 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use sha2::{Digest, Sha256};
 
+/// The paths of the [`Sources`] in `mgmt-ui`.
+pub(crate) const SOURCE_FILES: [&str; 3] =
+    ["style/console.css", "static/index.html", "static/boot.js"];
+
 /// The files that are not compiled.
 #[derive(Debug)]
-pub(super) struct Sources {
+pub(crate) struct Sources {
     /// The stylesheet.
-    pub(super) css: String,
+    pub(crate) css: String,
     /// The page that every address gets.
-    pub(super) index: String,
+    pub(crate) index: String,
     /// The script that starts the module.
-    pub(super) boot: String,
+    pub(crate) boot: String,
 }
 
 impl Sources {
     /// Reads them from the folder of the crate.
-    pub(super) fn read(folder: &Path) -> Result<Self> {
+    pub(crate) fn read(folder: &Path) -> Result<Self> {
         let read = |name: &str| {
             fs::read_to_string(folder.join(name)).with_context(|| format!("mgmt-ui/{name}"))
         };
-        Ok(Self {
-            css: read("style/console.css")?,
-            index: read("static/index.html")?,
-            boot: read("static/boot.js")?,
-        })
+        let [css, index, boot] = SOURCE_FILES.map(read);
+        Ok(Self { css: css?, index: index?, boot: boot? })
     }
 
     /// All of them, always in the same order.
-    pub(super) fn all(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &str> {
         [&self.css, &self.index, &self.boot].into_iter().map(String::as_str)
     }
 }
 
 /// The SHA-256 of several parts as text. Where one ends and the next begins counts as well.
-pub(super) fn digest(parts: &[&[u8]]) -> String {
+pub(crate) fn digest(parts: &[&[u8]]) -> String {
     let mut hash = Sha256::new();
     for part in parts {
         hash.update((part.len() as u64).to_le_bytes());
@@ -55,14 +56,14 @@ pub(super) fn digest(parts: &[&[u8]]) -> String {
 }
 
 /// The name of a file with this content, as `app-0123456789abcdef.wasm`.
-pub(super) fn name(stem: &str, kind: &str, content: &[u8]) -> String {
+pub(crate) fn name(stem: &str, kind: &str, content: &[u8]) -> String {
     let digest = digest(&[content]);
     format!("{stem}-{}.{kind}", &digest[..16])
 }
 
 /// Puts values into the places of a template, which are written as `{{name}}`. Every value has to
 /// have a place, and every place a value.
-pub(super) fn fill(template: &str, values: &[(&str, &str)]) -> Result<String> {
+pub(crate) fn fill(template: &str, values: &[(&str, &str)]) -> Result<String> {
     let mut text = template.to_owned();
     for (name, value) in values {
         let place = format!("{{{{{name}}}}}");

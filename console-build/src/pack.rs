@@ -11,31 +11,32 @@ use brotli::enc::backward_references::BrotliEncoderMode::{
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use super::names::{Sources, fill, name};
+use crate::Mode;
+use crate::names::{Sources, fill, name};
 
 /// Everything that is served.
 #[derive(Debug)]
-pub(super) struct Site {
+pub(crate) struct Site {
     /// The page.
-    pub(super) index: String,
+    pub(crate) index: String,
     /// What it loads.
-    pub(super) assets: Vec<Packed>,
+    pub(crate) assets: Vec<Packed>,
 }
 
 /// One file in both compressions.
 #[derive(Debug)]
-pub(super) struct Packed {
+pub(crate) struct Packed {
     /// Its name below `/assets/`.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// With Brotli.
-    pub(super) br: Vec<u8>,
+    pub(crate) br: Vec<u8>,
     /// With gzip.
-    pub(super) gz: Vec<u8>,
+    pub(crate) gz: Vec<u8>,
 }
 
 impl Site {
     /// Names and compresses the files, and writes their names where they are loaded.
-    pub(super) fn new(sources: &Sources, glue: &str, module: &[u8]) -> Result<Self> {
+    pub(crate) fn new(sources: &Sources, glue: &str, module: &[u8], mode: Mode) -> Result<Self> {
         let css = name("console", "css", sources.css.as_bytes());
         let js = name("app", "js", glue.as_bytes());
         let wasm = name("app", "wasm", module);
@@ -44,40 +45,41 @@ impl Site {
         let values = [("css", css.as_str()), ("boot", &boot), ("js", &js), ("wasm", &wasm)];
         let index = fill(&sources.index, &values)?;
         let assets = vec![
-            Packed::new(css, sources.css.as_bytes())?,
-            Packed::new(boot, script.as_bytes())?,
-            Packed::new(js, glue.as_bytes())?,
-            Packed::new(wasm, module)?,
+            Packed::new(css, sources.css.as_bytes(), mode)?,
+            Packed::new(boot, script.as_bytes(), mode)?,
+            Packed::new(js, glue.as_bytes(), mode)?,
+            Packed::new(wasm, module, mode)?,
         ];
         Ok(Self { index, assets })
     }
 }
 
 impl Packed {
-    fn new(name: String, content: &[u8]) -> Result<Self> {
-        let br = brotli(content).with_context(|| name.clone())?;
-        let gz = gzip(content).with_context(|| name.clone())?;
+    fn new(name: String, content: &[u8], mode: Mode) -> Result<Self> {
+        let br = brotli(content, mode).with_context(|| name.clone())?;
+        let gz = gzip(content, mode).with_context(|| name.clone())?;
         Ok(Self { name, br, gz })
     }
 }
 
-fn brotli(mut content: &[u8]) -> Result<Vec<u8>> {
+fn brotli(mut content: &[u8], mode: Mode) -> Result<Vec<u8>> {
     // The encoder takes the module for text, which makes it 1.4 % larger.
     let is_module = content.starts_with(b"\0asm");
-    let best = BrotliEncoderParams {
+    let parameters = BrotliEncoderParams {
         mode: if is_module { BROTLI_FORCE_MSB_PRIOR } else { BROTLI_MODE_GENERIC },
-        quality: 11,
+        quality: if mode == Mode::Release { 11 } else { 5 },
         lgwin: 24,
         size_hint: content.len(),
         ..BrotliEncoderParams::default()
     };
     let mut packed = Vec::new();
-    brotli::BrotliCompress(&mut content, &mut packed, &best)?;
+    brotli::BrotliCompress(&mut content, &mut packed, &parameters)?;
     Ok(packed)
 }
 
-fn gzip(content: &[u8]) -> Result<Vec<u8>> {
-    let mut packed = GzEncoder::new(Vec::new(), Compression::best());
+fn gzip(content: &[u8], mode: Mode) -> Result<Vec<u8>> {
+    let level = if mode == Mode::Release { Compression::best() } else { Compression::fast() };
+    let mut packed = GzEncoder::new(Vec::new(), level);
     packed.write_all(content)?;
     Ok(packed.finish()?)
 }
@@ -95,7 +97,8 @@ mod tests {
             index: "{{css}} {{boot}} {{js}} {{wasm}}".to_owned(),
             boot: "import('{{js}}', '{{wasm}}')".to_owned(),
         };
-        let site = Site::new(&sources, "export default 1", &vec![0; 100_000]).expect("packed");
+        let site = Site::new(&sources, "export default 1", &vec![0; 100_000], Mode::Release)
+            .expect("packed");
         let names: Vec<&str> = site.assets.iter().map(|asset| asset.name.as_str()).collect();
         assert_eq!(site.index, names.join(" "));
 

@@ -10,8 +10,8 @@ mod s3;
 use coffer_tests::{Keys, Launch, Request, Response, Server, Visitor, coffer, manage};
 use serde_json::{Value, json};
 
-use crate::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
-use crate::repositories::REPOSITORIES;
+use crate::matrix::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
+use crate::matrix::repositories::REPOSITORIES;
 
 const BUCKET: &str = "data";
 /// A bucket that nobody empties, and the object in it.

@@ -1,0 +1,33 @@
+//! The black-box suites of `make test`, one module each. `make test-clients ONLY=drives::` runs one.
+
+mod access_keys;
+mod audit;
+mod backup;
+mod bad_input;
+mod buckets;
+mod clients;
+mod console;
+mod drives;
+mod empty;
+mod exchanges;
+mod first_start;
+mod folder;
+mod interface;
+mod kill_nine;
+mod matrix;
+mod model;
+mod names_and_proxies;
+mod offline;
+mod open_files;
+mod packages;
+mod people;
+mod policies;
+mod readme;
+mod rebuild;
+mod released;
+mod saved_files;
+mod shutdown;
+mod signing_in;
+mod slow_clients;
+mod unread_log;
+mod uploads;

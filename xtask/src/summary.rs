@@ -1,0 +1,129 @@
+//! `cargo xtask summary`: copies the output of `make test`, and ends it with what failed, what was
+//! skipped, and one line of totals.
+//!
+//! It reads the result lines of Rust's test harness, and these markers:
+//!
+//! - `SKIPPED: TEST: REASON`, from a test that returned early. The harness counts it as passed.
+//! - `PASSED: STEP` and `FAILED: STEP`, from a step of the Makefile without a harness.
+//! - `NOT RUN: WHAT`, for suites that belong to another make target.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufRead, Write};
+
+#[derive(Debug, Default)]
+struct Totals {
+    passed: usize,
+    failed: usize,
+    ignored: usize,
+    failures: BTreeSet<String>,
+    /// The reason for each skipped test.
+    skipped: BTreeMap<String, String>,
+    not_run: Vec<String>,
+}
+
+/// Returns whether tests ran and none failed.
+pub(crate) fn run(input: impl BufRead, mut output: impl Write) -> io::Result<bool> {
+    let mut totals = Totals::default();
+    for line in input.split(b'\n') {
+        let line = line?;
+        let line = String::from_utf8_lossy(&line);
+        if line.starts_with("NOT RUN: ") {
+            totals.not_run.push(line.into_owned());
+        } else {
+            writeln!(output, "{line}")?;
+            totals.count(&line);
+        }
+    }
+    totals.write(&mut output)?;
+    Ok(totals.failed == 0 && totals.passed > 0)
+}
+
+impl Totals {
+    fn count(&mut self, line: &str) {
+        // A test writes this itself, so it may land in the middle of a line of the harness.
+        if let Some((_, skip)) = line.split_once("SKIPPED: ") {
+            let (test, reason) = skip.split_once(": ").unwrap_or((skip, ""));
+            self.skipped.insert(test.to_owned(), reason.to_owned());
+        } else if let Some(result) = line.strip_prefix("test result: ") {
+            self.passed += number_before(result, " passed");
+            self.failed += number_before(result, " failed");
+            self.ignored += number_before(result, " ignored");
+        } else if let Some(test) = line.strip_suffix(" ... FAILED") {
+            self.failures.insert(test.trim_start_matches("test ").to_owned());
+        } else if line.starts_with("PASSED: ") {
+            self.passed += 1;
+        } else if let Some(step) = line.strip_prefix("FAILED: ") {
+            self.failed += 1;
+            self.failures.insert(step.to_owned());
+        }
+    }
+
+    fn write(&self, output: &mut impl Write) -> io::Result<()> {
+        writeln!(output)?;
+        for line in &self.not_run {
+            writeln!(output, "{line}")?;
+        }
+        for (test, reason) in &self.skipped {
+            writeln!(output, "SKIPPED: {test}: {reason}")?;
+        }
+        for failure in &self.failures {
+            writeln!(output, "FAILED: {failure}")?;
+        }
+        let passed = self.passed.saturating_sub(self.skipped.len());
+        let skipped = self.skipped.len() + self.ignored;
+        writeln!(output, "total: {passed} passed, {} failed, {skipped} skipped", self.failed)
+    }
+}
+
+fn number_before(text: &str, word: &str) -> usize {
+    let number = text.split_once(word).and_then(|(before, _)| before.rsplit(' ').next());
+    number.and_then(|number| number.parse().ok()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn summarize(input: &str) -> (bool, String) {
+        let mut output = Vec::new();
+        let passed = run(input.as_bytes(), &mut output).expect("in memory");
+        let output = String::from_utf8(output).expect("text");
+        (passed, output.rsplit("\n\n").next().expect("a summary").to_owned())
+    }
+
+    #[test]
+    fn skipped_tests_are_named_and_not_counted_as_passed() {
+        let (passed, summary) = summarize(
+            "NOT RUN: the soak\n\
+             test a ... SKIPPED: clients::mc: no mc\n\
+             SKIPPED: clients::mc: no mc\n\
+             test result: ok. 3 passed; 0 failed; 0 ignored; 0 measured\n\
+             test result: ok. 10 passed; 0 failed; 1 ignored; 0 measured\n\
+             PASSED: simulator\n",
+        );
+        assert!(passed);
+        assert_eq!(
+            summary,
+            "NOT RUN: the soak\nSKIPPED: clients::mc: no mc\ntotal: 13 passed, 0 failed, 2 skipped\n"
+        );
+    }
+
+    #[test]
+    fn failed_tests_and_steps_are_named() {
+        let (passed, summary) = summarize(
+            "test a::b ... FAILED\n\
+             test result: FAILED. 2 passed; 1 failed; 0 ignored\n\
+             FAILED: simulator\n",
+        );
+        assert!(!passed);
+        assert_eq!(
+            summary,
+            "FAILED: a::b\nFAILED: simulator\ntotal: 2 passed, 2 failed, 0 skipped\n"
+        );
+    }
+
+    #[test]
+    fn a_run_without_tests_fails() {
+        assert!(!summarize("error: could not compile\n").0);
+    }
+}
