@@ -1,42 +1,102 @@
-//! Runs the lines of the README's first upload as they are printed there, in a folder like the one
-//! after `make run`. Only the address of the server and the folder for copies are replaced. Also
-//! checks that the links of all pages lead to files.
+//! Runs the upload commands of the README and of the getting-started guide as they are printed,
+//! replacing only the server's address and the directory for copies. Also checks that the links of
+//! all pages lead to files and headings.
 
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use coffer_tests::{Launch, coffer, files_in, installed, run_for_output};
 
-const PATIENCE: Duration = Duration::from_mins(4);
-const SECTION: &str = "## Your first upload";
-/// The fewest lines that the section must have. If there are fewer, some were not found.
-const LINES_MIN: usize = 9;
+const TIMEOUT: Duration = Duration::from_mins(4);
+/// The directories whose Markdown pages are checked.
+const PAGE_DIRECTORIES: [&str; 9] = [
+    "",
+    "benches",
+    "docs",
+    "docs/decisions",
+    "docs/monitoring",
+    "docs/operations",
+    "docs/reference",
+    "helm",
+    "tests/interface",
+];
 
 #[test]
 fn the_lines_of_the_first_upload_work_as_pasted() {
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the repository");
-    let text = fs::read_to_string(repository.join("README.md")).expect("a README");
+    let output = run_section("README.md", "## First upload", 4);
+    let is_listed = |line: &str| line.starts_with("20") && line.ends_with(" README.md");
+    assert!(output.lines().any(is_listed), "{output}");
+}
+
+#[test]
+fn the_uploads_of_the_guide_work_as_pasted() {
+    let output = run_section("docs/getting-started.md", "## Upload from the command line", 9);
+    assert_eq!(output.matches("HTTP/1.1 200").count(), 2, "{output}");
+}
+
+#[test]
+fn links_and_pictures_lead_to_files_and_headings() {
+    let files = PAGE_DIRECTORIES.map(|directory| files_in(&repository().join(directory))).concat();
+    let mut broken = Vec::new();
+    let mut anchor_count = 0;
+    for page in files.iter().filter(|path| path.extension().is_some_and(|kind| kind == "md")) {
+        let text = fs::read_to_string(page).expect("readable");
+        for link in local_links(&text) {
+            anchor_count += usize::from(link.contains('#'));
+            if !resolves(page, link) {
+                broken.push(format!("{}: {link}", page.display()));
+            }
+        }
+    }
+    assert!(anchor_count > 10, "only {anchor_count} links to headings were found");
+    // `make pictures` creates the screenshots of the console.
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+#[test]
+fn a_link_to_a_missing_file_or_heading_is_found() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let page = directory.path().join("page.md");
+    let text = "# Top\n## When `df` is full, or not\n## Top\n```sh\n# comment\n```\n";
+    fs::write(&page, text).expect("writable");
+    for link in ["page.md", "#top", "#top-1", "page.md#when-df-is-full-or-not"] {
+        assert!(resolves(&page, link), "{link}");
+    }
+    for link in ["other.md", "other.md#top", "#top-2", "#Top", "page.md#comment"] {
+        assert!(!resolves(&page, link), "{link}");
+    }
+}
+
+fn repository() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the repository").to_owned()
+}
+
+/// Runs the shell commands of a section against a new server, and returns their output. Fewer
+/// than `min_lines` commands means that some were not found.
+fn run_section(page: &str, section: &str, min_lines: usize) -> String {
+    let text = fs::read_to_string(repository().join(page)).expect("the page exists");
     let folder = tempfile::tempdir().expect("a folder");
     let at = |name: &str| folder.path().join(name);
     // Files that the lines expect in the current folder.
     for name in ["README.md", "storage-engine"] {
-        symlink(repository.join(name), at(name)).expect("ours");
+        symlink(repository().join(name), at(name)).expect("ours");
     }
-    fs::create_dir_all(at("target/quick")).expect("ours");
-    symlink(coffer().get_program(), at("target/quick/coffer")).expect("ours");
+    fs::create_dir(at("bin")).expect("ours");
+    symlink(coffer().get_program(), at("bin/coffer")).expect("ours");
     fs::create_dir(at("tmp")).expect("ours");
 
     let launch = Launch { keys: None, json_log: false, ..Launch::on(&at("data")) };
     let mut server = launch.start();
-    let lines = lines_of(&text, SECTION)
+    let lines = lines_of(&text, section)
         .replace("http://127.0.0.1:9000", &server.endpoint())
         .replace("/tmp/", &format!("{}/", at("tmp").display()));
-    assert!(lines.lines().count() >= LINES_MIN, "{lines}");
+    assert!(lines.lines().count() >= min_lines, "{lines}");
     let aws = installed("venv").join("bin");
-    let path = format!("{}:{}", aws.display(), std::env::var("PATH").expect("a PATH"));
+    let inherited = std::env::var("PATH").expect("a PATH");
+    let path = format!("{}:{}:{inherited}", at("bin").display(), aws.display());
     let mut shell = Command::new("bash");
     shell
         .args(["-euxo", "pipefail", "-c", &lines])
@@ -53,33 +113,10 @@ fn the_lines_of_the_first_upload_work_as_pasted() {
     {
         shell.env_remove(name);
     }
-    let output = run_for_output(&mut shell, PATIENCE);
+    let output = run_for_output(&mut shell, TIMEOUT);
     assert_eq!(output.code, Some(0), "{lines}\n{}", output.text);
-    assert_eq!(output.text.matches("HTTP/1.1 200").count(), 2, "{}", output.text);
     server.stop();
-}
-
-#[test]
-fn links_and_pictures_lead_to_files() {
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the repository");
-    let folders = ["", "docs", "docs/decisions", "docs/monitoring", "docs/operations", "helm"];
-    let pages = folders.map(|folder| files_in(&repository.join(folder))).concat();
-    let mut broken = Vec::new();
-    let mut count = 0;
-    for page in pages.iter().filter(|path| path.extension().is_some_and(|kind| kind == "md")) {
-        let text = fs::read_to_string(page).expect("readable");
-        let beside = page.parent().expect("a folder");
-        for target in text.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next()) {
-            let elsewhere = target.is_empty() || target.contains(':');
-            count += usize::from(!elsewhere);
-            if !elsewhere && !beside.join(target).exists() {
-                broken.push(format!("{}: {target}", page.display()));
-            }
-        }
-    }
-    assert!(count > 10, "only {count} links were found");
-    // `make pictures` takes those of the console.
-    assert!(broken.is_empty(), "{}", broken.join("\n"));
+    output.text
 }
 
 /// The shell commands that a section shows.
@@ -88,4 +125,46 @@ fn lines_of(text: &str, section: &str) -> String {
     let section = after.split("\n## ").next().expect("there is a first part");
     let blocks = section.split("```sh\n").skip(1);
     blocks.filter_map(|block| block.split("```").next()).collect()
+}
+
+/// The lines of a page that are outside fenced code blocks.
+fn prose(text: &str) -> impl Iterator<Item = &str> {
+    text.split("\n```").step_by(2).flat_map(str::lines)
+}
+
+/// The targets of all links and images, except those with a scheme.
+fn local_links(text: &str) -> impl Iterator<Item = &str> {
+    prose(text)
+        .flat_map(|line| line.split("](").skip(1))
+        .filter_map(|rest| rest.split(')').next())
+        .filter(|link| !link.contains(':'))
+}
+
+/// Whether a link on `page` leads to an existing file, and to a heading if it has an anchor.
+fn resolves(page: &Path, link: &str) -> bool {
+    let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+    let target = if file.is_empty() { page.to_owned() } else { page.with_file_name(file) };
+    if anchor.is_empty() {
+        return target.exists();
+    }
+    fs::read_to_string(target).is_ok_and(|text| anchors(&text).iter().any(|known| known == anchor))
+}
+
+/// The anchors that GitHub gives the headings: lower case, without punctuation, with hyphens for
+/// spaces, and numbered from the second heading of the same name.
+fn anchors(text: &str) -> Vec<String> {
+    let mut anchors = Vec::new();
+    for line in prose(text).filter(|line| line.starts_with('#')) {
+        let title = line.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+        let name: String =
+            title.chars().filter(|&c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect();
+        let mut anchor = name.clone();
+        let mut repeat = 0;
+        while anchors.contains(&anchor) {
+            repeat += 1;
+            anchor = format!("{name}-{repeat}");
+        }
+        anchors.push(anchor);
+    }
+    anchors
 }
