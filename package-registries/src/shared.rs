@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_access::{Access, People, Repository, Store};
-use coffer_front::budget::Budget;
+use coffer_http_common::budget::Budget;
 use coffer_storage_engine::ports::World;
 use coffer_types::{PackageFormat, Timestamp};
 use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};

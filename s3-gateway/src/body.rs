@@ -13,7 +13,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::Bytes;
-use coffer_front::Gathered;
+use coffer_http_common::Gathered;
 use coffer_storage_engine::ports::Runtime;
 use futures::future::{BoxFuture, FutureExt};
 use hyper::body::{Body, Frame, SizeHint};
@@ -21,7 +21,7 @@ use s3s::StdError;
 
 use crate::error::BodyFailure;
 use crate::request::RequestState;
-use coffer_front::budget::{Claim, DOCUMENT_MAX, FREE, Holding};
+use coffer_http_common::budget::{Claim, DOCUMENT_MAX, FREE, Holding};
 
 /// How long a document may take to arrive once it has its room, because others may be waiting for
 /// that room.
@@ -178,7 +178,7 @@ mod tests {
     use http_body_util::{BodyExt, StreamBody};
 
     use super::*;
-    use coffer_front::budget::Budget;
+    use coffer_http_common::budget::Budget;
 
     /// A runtime that has only timers, which end when the test says so.
     #[derive(Debug, Default)]

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use coffer_front::budget::{Budget, UPLOAD_BUDGET};
+use coffer_http_common::budget::{Budget, UPLOAD_BUDGET};
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{Clock, Rand};
 

@@ -1,7 +1,7 @@
 //! Entry points for fuzz targets: this crate's parsers of what clients send. Not part of its public
 //! API.
 
-use coffer_front::budget;
+use coffer_http_common::budget;
 use coffer_types::RequestId;
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 

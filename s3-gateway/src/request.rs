@@ -13,7 +13,7 @@ use hyper::http::Extensions;
 
 use crate::error::BodyFailure;
 use crate::operation::{OPERATIONS, Support};
-use coffer_front::budget::{Budget, Claim};
+use coffer_http_common::budget::{Budget, Claim};
 
 /// Somebody who is signed in to the console, in the extensions of a request. The server has checked
 /// the session. Their uploads may have parts of any size, because a proxy may limit what a browser

@@ -35,7 +35,7 @@ use crate::workarounds::refusals::{self, Refused};
 use crate::workarounds::reread::{Probing, Rewrite, Route};
 use crate::workarounds::signature::{self, Payload, Signed};
 use crate::workarounds::{lenient_xml, normalize, resign};
-use coffer_front::budget::{Budget, DOCUMENT_MAX, OBJECT_MAX};
+use coffer_http_common::budget::{Budget, DOCUMENT_MAX, OBJECT_MAX};
 
 /// The most bytes of all headers together.
 const HEADERS_MAX: usize = 16 << 10;

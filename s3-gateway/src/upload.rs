@@ -18,7 +18,7 @@ use crate::request::RequestState;
 use crate::workarounds::chunks::{Chain, ChunkReader, SignedChunks};
 use crate::workarounds::lent::Lent;
 use crate::workarounds::mend::ToldLength;
-use coffer_front::budget::{Claim, FREE, Holding, Recall};
+use coffer_http_common::budget::{Claim, FREE, Holding, Recall};
 
 /// What the headers of a request say about the body that follows.
 pub(crate) struct Announced {

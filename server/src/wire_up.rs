@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
-use coffer_front::budget::Budget;
+use coffer_http_common::budget::Budget;
 use coffer_mgmt_api::{Place, Setting};
 use coffer_mgmt_server::{Api, ManagementApi};
 use coffer_package_registries::{Outcome, Registries, RegistriesConfig};

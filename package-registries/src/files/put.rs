@@ -1,7 +1,7 @@
 //! Putting a plain file.
 
 use coffer_access::action;
-use coffer_front::conditions::Comparison;
+use coffer_http_common::conditions::Comparison;
 use coffer_storage_engine::object::TagCondition;
 use coffer_storage_engine::object::body::ExpectedDigests;
 use coffer_types::{ChecksumAlgorithm, ChecksumValue};

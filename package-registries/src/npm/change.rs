@@ -103,7 +103,7 @@ pub(super) async fn put(
     if !may_delete {
         call.asker.authorize(action::PublishPackage, Some(package))?;
     }
-    let text = body.document(coffer_front::budget::DOCUMENT_MAX, "the document").await?;
+    let text = body.document(coffer_http_common::budget::DOCUMENT_MAX, "the document").await?;
     // The audit names this action. A change of owners comes without versions.
     let writer = if may_delete && json::parse::<Edited>(&text, "the document")?.versions.is_some() {
         call.asker.write(action::DeletePackage, Some(package))?

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use coffer_access::action;
-use coffer_front::budget::{DOCUMENT_MAX, FREE};
+use coffer_http_common::budget::{DOCUMENT_MAX, FREE};
 use coffer_storage_engine::changes::Staged;
 use coffer_types::ChecksumAlgorithm;
 use futures::{TryStreamExt, stream};

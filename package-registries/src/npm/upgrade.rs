@@ -102,7 +102,7 @@ pub(crate) async fn upgrade(edit: &mut Edit<'_>, mut budget: u64) -> Result<(), 
             }
         }
         version.details = Some(json::raw(&manifest));
-        coffer_front::yield_now().await;
+        coffer_http_common::yield_now().await;
     }
     result
 }

@@ -33,7 +33,7 @@ pub(super) async fn tags_after(
             tags.truncate(most);
             return Ok((tags, more));
         }
-        coffer_front::yield_now().await;
+        coffer_http_common::yield_now().await;
     }
 }
 

@@ -149,7 +149,7 @@ impl Image<'_> {
                 kept_until,
                 files,
             });
-            coffer_front::yield_now().await;
+            coffer_http_common::yield_now().await;
         }
         Ok((versions, tags.len().saturating_sub(SHOWN_MAX)))
     }

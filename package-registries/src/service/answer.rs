@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
-use coffer_front::conditions::{self, Comparison};
+use coffer_http_common::conditions::{self, Comparison};
 use coffer_storage_engine::object::{
     ObjectError, RangeCondition, ReadCondition, TagCondition, VersionInfo,
 };

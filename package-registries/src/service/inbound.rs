@@ -7,8 +7,8 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use coffer_front::Gathered;
-use coffer_front::budget::{Claim, FREE, Holding};
+use coffer_http_common::Gathered;
+use coffer_http_common::budget::{Claim, FREE, Holding};
 use futures::future::{BoxFuture, poll_fn};
 use futures::{FutureExt, Stream, StreamExt, TryStreamExt};
 use http_body_util::combinators::UnsyncBoxBody;

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use coffer_front::conditions::Comparison;
+use coffer_http_common::conditions::Comparison;
 use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::object::{ETag, ObjectError, ReadCondition, TagCondition, VersionInfo};
 use futures::TryStreamExt;

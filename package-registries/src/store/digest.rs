@@ -158,7 +158,7 @@ impl Reader {
         while let Some(piece) = read.body.try_next().await? {
             hasher.update(&piece);
             // Bytes from the cache are always ready, and others want to be served meanwhile.
-            coffer_front::yield_now().await;
+            coffer_http_common::yield_now().await;
         }
         Ok((hasher.finish(), read.info))
     }

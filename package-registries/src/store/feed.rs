@@ -4,7 +4,7 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use coffer_front::budget::{Budget, Claim, FREE, Holding, Recall};
+use coffer_http_common::budget::{Budget, Claim, FREE, Holding, Recall};
 use coffer_storage_engine::changes::Staged;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_types::ChecksumAlgorithm;

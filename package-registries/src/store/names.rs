@@ -73,7 +73,7 @@ impl Asker {
             if after.is_none() || paths.len() >= 1_000 {
                 return Ok(Page { next: after.and(paths.last().cloned()), paths });
             }
-            coffer_front::yield_now().await;
+            coffer_http_common::yield_now().await;
         }
     }
 

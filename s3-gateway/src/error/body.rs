@@ -8,7 +8,7 @@ use s3s::stream::aws_chunked_stream::AwsChunkedStreamError;
 use s3s::stream::upload_stream::UploadStreamError;
 
 use super::{Code, Failure};
-use coffer_front::budget::{DOCUMENT_MAX, OBJECT_MAX};
+use coffer_http_common::budget::{DOCUMENT_MAX, OBJECT_MAX};
 
 /// Why a body did not end cleanly.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

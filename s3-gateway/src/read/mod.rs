@@ -9,7 +9,7 @@ mod target;
 
 use std::borrow::Cow;
 
-use coffer_front::conditions::{self, Comparison};
+use coffer_http_common::conditions::{self, Comparison};
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::{

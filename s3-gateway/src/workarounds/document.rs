@@ -110,7 +110,7 @@ mod tests {
     use hyper::header::{HeaderName, HeaderValue};
 
     use super::*;
-    use coffer_front::budget::Budget;
+    use coffer_http_common::budget::Budget;
 
     fn check(header: Option<(&'static str, &'static str)>, digest: Digest) -> Result<(), Code> {
         let state = RequestState::new(RequestId(1), false, Budget::new(1 << 20), None);

@@ -125,7 +125,7 @@ mod tests {
     use coffer_types::RequestId;
 
     use super::*;
-    use coffer_front::budget::Budget;
+    use coffer_http_common::budget::Budget;
 
     fn state() -> std::sync::Arc<RequestState> {
         RequestState::new(RequestId(1), false, Budget::new(1 << 20), None)

@@ -11,7 +11,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use coffer_front::budget::DOCUMENT_MAX;
+use coffer_http_common::budget::DOCUMENT_MAX;
 use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, HeaderMap};
 use hyper::http::Extensions;
 use hyper::http::request::Parts;

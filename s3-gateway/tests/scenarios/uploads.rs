@@ -260,7 +260,8 @@ async fn user_metadata_is_limited_and_survives() {
 #[tokio::test]
 async fn uploads_wait_for_their_share_of_the_budget() {
     let stand =
-        super::stand(|config| config.budget = coffer_front::budget::Budget::new(64 << 10)).await;
+        super::stand(|config| config.budget = coffer_http_common::budget::Budget::new(64 << 10))
+            .await;
     assert_eq!(stand.main.put("/photos").send().await.status, 200);
     let body = text(40 << 10);
     let puts = (0..32).map(|at| {
@@ -274,7 +275,8 @@ async fn uploads_wait_for_their_share_of_the_budget() {
 #[tokio::test]
 async fn uploads_that_hold_still_half_way_keep_no_other_waiting() {
     let stand =
-        super::stand(|config| config.budget = coffer_front::budget::Budget::new(512 << 10)).await;
+        super::stand(|config| config.budget = coffer_http_common::budget::Budget::new(512 << 10))
+            .await;
     assert_eq!(stand.main.put("/photos").send().await.status, 200);
     let body = text(200 << 10);
     let (go_on, goes_on) = oneshot::channel::<()>();
