@@ -14,7 +14,7 @@ use coffer_types::Timestamp;
 use futures::FutureExt;
 use futures::future::{AbortHandle, Abortable};
 
-use super::words::{Ended, Pace};
+use super::messages::{Ended, Pace};
 
 /// Jobs that are remembered.
 const KEPT: usize = 10;

@@ -17,7 +17,7 @@ use coffer_connectors::s3::S3Key;
 use coffer_types::text_file::{self, DecodeError};
 use zeroize::Zeroizing;
 
-use crate::credentials;
+use crate::config::parse_credentials;
 use crate::failure::unreadable;
 
 /// Enough for many profiles with session tokens.
@@ -62,7 +62,7 @@ impl TargetKey {
             })
         };
         let Some(id) = value("aws_access_key_id") else {
-            return Some(Self { key: credentials::parse(text)?, session_token: None });
+            return Some(Self { key: parse_credentials(text)?, session_token: None });
         };
         let secret = Secret::new(value("aws_secret_access_key")?);
         let session_token = value("aws_session_token").map(Secret::new);

@@ -2,16 +2,16 @@
 //! knows ([`coffer_storage_engine::backup`]).
 //!
 //! ```text
-//! management API ─► desk ─┬─► Backups ─► a job on a thread of its own ─► engine ─► folder, or s3
+//! management API ─► api ──┬─► Backups ─► a job on a thread of its own ─► engine ─► folder, or s3
 //!               schedule ─┘       └─► Life: the last good one, for health and metrics
 //! ```
 
-mod desk;
+mod api;
 mod jobs;
 mod key_file;
+pub(crate) mod messages;
 mod s3;
 mod service;
-pub(crate) mod words;
 
 use std::sync::Arc;
 

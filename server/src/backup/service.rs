@@ -13,10 +13,11 @@ use coffer_types::{Clock, Timestamp};
 use tokio::sync::Semaphore;
 
 use super::jobs::Jobs;
-use super::words::{self, Ended};
+use super::messages::{self, Ended};
 use super::{S3Access, TargetKey};
 use crate::config::{BackupSettings, Location, Settings};
-use crate::health::BackupHealth;
+use crate::observability::health::BackupHealth;
+use crate::units;
 
 /// A scheduled backup that has failed is tried again after this time, at the latest.
 const RETRY: Duration = Duration::from_mins(15);
@@ -64,7 +65,7 @@ impl Backups {
             book: BackupBook::new(engine.clone(), Arc::clone(&access), people),
             jobs: Jobs::default(),
             listings: Semaphore::new(4),
-            set: set.map(|it| format!("{}{} = {}", words::SETTING, it.key, it.value)).collect(),
+            set: set.map(|it| format!("{}{} = {}", messages::SETTING, it.key, it.value)).collect(),
             settings: settings.backup.clone(),
             engine,
             access,
@@ -118,7 +119,7 @@ impl Backups {
         let most = self.0.settings.schedule.map_or(WEEK, |schedule| 2 * schedule.period() + RETRY);
         let overdue = age_seconds.filter(|age| *age > most.as_secs());
         let overdue =
-            overdue.map(|age| format!("the last good backup is {} old", words::span(age)));
+            overdue.map(|age| format!("the last good backup is {} old", units::span(age)));
         let newest = known.last.iter().max_by_key(|(_, last)| last.made);
         let damaged = newest.filter(|(_, last)| last.good != Some(last.made));
         let damaged =
@@ -202,7 +203,7 @@ impl Service {
         let time = made.summary.time;
         let good = (made.summary.lacking == 0).then_some(time).or_else(|| self.last(target)?.good);
         self.note(target, LastBackup { made: time, good, unfinished: false }).await;
-        Ok(words::made(&made))
+        Ok(messages::made(&made))
     }
 
     pub(super) async fn verify(
@@ -215,7 +216,7 @@ impl Service {
         let newest = match &verified {
             Ok(verified) => verified.whole.last().copied(),
             Err(BackupError::NoBackup) => None,
-            Err(_) => return verified.map(|it| words::verified(&it)),
+            Err(_) => return verified.map(|it| messages::verified(&it)),
         };
         if let Some(last) = self.last(target) {
             let good = match newest {
@@ -224,7 +225,7 @@ impl Service {
             };
             self.note(target, LastBackup { good: good.min(Some(last.made)), ..last }).await;
         }
-        verified.map(|it| words::verified(&it))
+        verified.map(|it| messages::verified(&it))
     }
 
     /// Whether a backup would go into the drive's folder, or into a bucket of this very store.

@@ -6,6 +6,7 @@
 //! Nothing is guessed: an unknown key, a text that is not understood, and values that contradict
 //! each other are all reported at once, each with the place it was written.
 
+mod access_key;
 mod backup;
 mod env;
 mod file;
@@ -13,7 +14,6 @@ mod layers;
 mod settings;
 mod shown;
 mod table;
-mod text;
 mod validate;
 mod value;
 
@@ -23,20 +23,22 @@ mod tests;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+pub(crate) use access_key::parse_credentials;
 pub(crate) use backup::{BackupSettings, Location};
 pub(crate) use layers::{Origin, Problem};
-pub(crate) use settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
+pub(crate) use settings::{ListenerLimits, LogFormat, Pace, PackageSettings, Settings, TlsFiles};
 #[cfg(test)]
 pub(crate) use table::SETTINGS;
 pub(crate) use table::{
     ACCESS_VARIABLE, CA_VARIABLE, ENDPOINT_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE,
     SECRET_VARIABLE,
 };
-pub(crate) use text::{ReadError, read_text};
-pub(crate) use value::size;
+pub(crate) use value::{is_host_name, size};
 
 use layers::Layers;
 use table::{CONFIG_VARIABLE, Setting};
+
+use crate::text_file::read_text;
 
 /// The folder that commands other than `serve` use if none is named or configured.
 pub(crate) const USUAL_DRIVE: &str = "./data";

@@ -5,13 +5,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use coffer_access::{BootstrapAccount, Credentials};
+use coffer_connectors::endpoint::Endpoint;
 use coffer_storage_engine::audit::Retention;
 use coffer_types::Network;
 use zeroize::Zeroizing;
 
 use super::BackupSettings;
-use crate::body::Pace;
-use crate::endpoint::Endpoint;
 
 /// Certificate and key of the listeners.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,6 +47,15 @@ pub(crate) struct ListenerLimits {
     pub(crate) upload_rate: u64,
     /// Time for running requests to finish at shutdown.
     pub(crate) shutdown_grace: Duration,
+}
+
+/// How slowly a client may send a body.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Pace {
+    /// How long the client may send nothing.
+    pub(crate) idle: Duration,
+    /// Minimum bytes per second, over a minute; 0 for no minimum.
+    pub(crate) least_rate: u64,
 }
 
 /// The settings of the package registries.

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use coffer_access::{BootstrapAccount, Credentials, ROOT_NAME, RefusedCredentials};
+use coffer_connectors::endpoint::Endpoint;
 use coffer_storage_engine::Protection;
 use coffer_storage_engine::audit::Retention;
 use coffer_storage_engine::drive::placement::PARITY_MAX;
@@ -19,11 +20,9 @@ use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
 use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
-use super::text::{read_bytes, read_text};
-use super::{BackupSettings, shown, value};
-use crate::endpoint::Endpoint;
+use super::{BackupSettings, parse_credentials, shown, value};
 use crate::failure::unreadable;
-use crate::{credentials, known_names};
+use crate::text_file::{read_bytes, read_text};
 
 /// Parses and checks everything. Returns the settings and what is allowed but unwise.
 pub(super) fn settings(
@@ -170,7 +169,7 @@ fn root_in_file(
             ));
         }
         let text = read_text(file).map_err(|error| error.describe(file))?;
-        let root = credentials::parse(&text).ok_or_else(|| {
+        let root = parse_credentials(&text).ok_or_else(|| {
             format!("{} has to have one line, ACCESS-KEY-ID:SECRET", file.display())
         })?;
         root.check().map_err(|refused| format!("{}: {refused}", file.display()))?;
@@ -301,7 +300,7 @@ fn names(layers: &mut Layers, key: &'static str, url: Option<&Endpoint>) -> Vec<
     let name = |text: &str| {
         let name = text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase();
         let refused = || format!("{text:?} is not a name such as console.example.com");
-        if known_names::is_name(&name) { Ok(name) } else { Err(refused()) }
+        if value::is_host_name(&name) { Ok(name) } else { Err(refused()) }
     };
     let mut names = layers.each(key, name);
     names.extend(url.and_then(|url| name(&url.host).ok()));

@@ -3,12 +3,11 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use coffer_connectors::endpoint::Endpoint;
 use coffer_storage_engine::format::store_key::StoreKey;
 use coffer_types::quantity::{parse_duration, parse_size};
 use coffer_types::text_file;
 use zeroize::Zeroizing;
-
-use crate::endpoint::Endpoint;
 
 /// An IP address and a port.
 pub(crate) fn address(text: &str) -> Result<SocketAddr, String> {
@@ -26,6 +25,16 @@ pub(crate) fn url(text: &str) -> Result<Endpoint, String> {
     Endpoint::read(text).ok_or_else(|| {
         format!("{text:?} is not a URL of scheme, host and port such as https://s3.example.com")
     })
+}
+
+/// Whether this can be the name of a host. Underscores are not allowed in host names by DNS, but
+/// many containers have them.
+pub(crate) fn is_host_name(text: &str) -> bool {
+    let label = |label: &str| {
+        let allowed = |c: u8| c.is_ascii_alphanumeric() || c == b'-' || c == b'_';
+        (1..=63).contains(&label.len()) && label.bytes().all(allowed)
+    };
+    text.len() <= 253 && text.split('.').all(label)
 }
 
 /// `true` or `false`.

@@ -8,7 +8,7 @@ use super::source::{Repository, Source};
 
 /// The table of endpoints. The rule applies to repositories that have one.
 const TABLE: &str = "mgmt-api/src/endpoint.rs";
-const CLIENTS: [&str; 2] = ["mgmt-ui/src/", "server/src/remote/"];
+const CLIENTS: [&str; 2] = ["mgmt-ui/src/", "server/src/cli/remote/"];
 
 pub(super) fn check(repository: &Repository) -> Vec<Finding> {
     let names = ENDPOINTS.iter().map(|line| line.name);
@@ -64,7 +64,7 @@ mod tests {
             )
             .with("mgmt-ui/src/a.rs", "use coffer_mgmt_api::{Called, Line};\n")
             .with("mgmt-ui/src/b.rs", "use crate::parts::Forgotten;\n// Forgotten\n")
-            .with("server/src/remote/c.rs", tests)
+            .with("server/src/cli/remote/c.rs", tests)
             .with("server/src/d.rs", "use coffer_mgmt_api::Forgotten;\n");
         let findings = check_names(&tree.read(), &["Called", "Tested", "Forgotten"]);
         let found = ["mgmt-api/src/endpoint.rs:3: caller", "mgmt-api/src/endpoint.rs:4: caller"];
@@ -74,7 +74,7 @@ mod tests {
     #[test]
     fn a_command_is_a_caller_too() {
         let call = "fn f() { call(&coffer_mgmt_api::Called {}); }\n";
-        let tree = Tree::new().with(TABLE, "").with("server/src/remote/a.rs", call);
+        let tree = Tree::new().with(TABLE, "").with("server/src/cli/remote/a.rs", call);
         assert_eq!(check_names(&tree.read(), &["Called"]), []);
     }
 

@@ -23,8 +23,8 @@ mod callers;
 mod calls;
 mod door;
 pub(crate) mod interface;
+mod layers;
 mod order;
-mod rooms;
 mod shape;
 mod source;
 #[cfg(test)]
@@ -74,7 +74,7 @@ pub(crate) fn check(root: &Path) -> Result<Report> {
     let mut findings = repository.unreadable.clone();
     findings.extend(arrows::check(&repository));
     findings.extend(door::check(&repository));
-    findings.extend(rooms::check(&repository));
+    findings.extend(layers::check(&repository));
     findings.extend(shape::check(&repository));
     findings.extend(words::check(&repository));
     findings.extend(calls::check(&repository));

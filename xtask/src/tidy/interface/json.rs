@@ -25,11 +25,15 @@ struct Document {
 
 const DOCUMENTS: [Document; 6] = [
     Document { label: "problem", place: "mgmt-api/src/", name: "Problem" },
-    Document { label: "/healthz", place: "server/src/health", name: "Health" },
+    Document { label: "/healthz", place: "server/src/observability/health", name: "Health" },
     Document { label: "coffer api --json", place: ENDPOINTS, name: "Line" },
     Document { label: "coffer check --json", place: "server/src/", name: "CheckReport" },
-    Document { label: "coffer empty --json", place: "server/src/remote/empty", name: "Told" },
-    Document { label: "coffer status --json", place: "server/src/remote/status", name: "Status" },
+    Document { label: "coffer empty --json", place: "server/src/cli/remote/empty", name: "Told" },
+    Document {
+        label: "coffer status --json",
+        place: "server/src/cli/remote/status",
+        name: "Status",
+    },
 ];
 
 /// Lines such as `GET /api/v1/me 200 .server.region string`.

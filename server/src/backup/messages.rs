@@ -1,0 +1,174 @@
+//! Progress and results in words, the same for the console and the command line.
+
+use std::time::Instant;
+
+use coffer_mgmt_api::{Backup, Backups, JobState};
+use coffer_storage_engine::backup::{
+    BackupError, Made, Repository, RestoredObjects, Stage, Summary, Verified,
+};
+
+use crate::units::{bytes, span, utc};
+
+/// Problems and keys that a message names.
+const NAMED: usize = 10;
+const LACKS: &str = "It lacks objects that the store could not read";
+
+/// What the notes of a backup about settings begin with; the others are about people.
+pub(crate) const SETTING: &str = "setting ";
+
+/// How a job has ended.
+pub(crate) type Ended = (JobState, String);
+
+/// Watches the progress of a job, to tell its rate.
+#[derive(Default)]
+pub(crate) struct Pace {
+    /// When the present stage was first seen, and its bytes then.
+    first: Option<(Stage, Instant, u64)>,
+}
+
+impl Pace {
+    pub(crate) fn tell(&mut self, (stage, done, expected): (Stage, u64, u64)) -> String {
+        self.first.take_if(|(seen, ..)| *seen != stage);
+        let (_, since, before) = *self.first.get_or_insert((stage, Instant::now(), done));
+        let millis = u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let rate = done.saturating_sub(before).saturating_mul(1_000).checked_div(millis);
+        progress_line(stage, done, expected, rate.unwrap_or(0))
+    }
+}
+
+fn progress_line(stage: Stage, done: u64, expected: u64, rate: u64) -> String {
+    let mut parts = vec![match stage {
+        Stage::Preparing => return "Looking at the target".to_owned(),
+        Stage::Pruning => return "Removing old backups".to_owned(),
+        Stage::Rows => format!("Metadata: {}", bytes(done)),
+        Stage::Bytes => format!("Data: {}", bytes(done)),
+    }];
+    let left = expected.checked_sub(done).filter(|left| *left > 0);
+    parts.extend(left.map(|_| format!(" of {}", bytes(expected))));
+    if rate > 0 {
+        parts.push(format!(", {}/s", bytes(rate)));
+        parts.extend(left.map(|left| format!(", {} left", span(left.div_ceil(rate)))));
+    }
+    parts.concat()
+}
+
+/// What a backup holds.
+pub(crate) fn holds(number: u64, summary: &Summary) -> String {
+    let Summary { time, buckets, objects, .. } = *summary;
+    let (time, size) = (utc(time), bytes(summary.bytes));
+    format!("Backup {number} of {time} (buckets: {buckets}, objects: {objects}, {size})")
+}
+
+pub(super) fn made(made: &Made) -> Ended {
+    let Made { number, summary, has_key, not_pruned, unavailable, protected, is_versioned } = made;
+    let (backup, copied) = (holds(*number, summary), bytes(summary.written));
+    let with = if *has_key { "with" } else { "without" };
+    let mut text = vec![format!("{backup} is made, {with} the store key; {copied} were copied.")];
+    // Damage is reported once the drives are back: only then is it known which objects it concerns.
+    if *unavailable > 0 {
+        text.push(
+            "It lacks objects that cannot be read while drives are offline: bring back the drives \
+             that `coffer status` names, then back up again."
+                .to_owned(),
+        );
+    } else if summary.lacking > 0 {
+        text.push(
+            "It lacks objects that were damaged in the store: the console or `coffer check` names \
+             them; delete or replace them."
+                .to_owned(),
+        );
+    }
+    text.extend(not_pruned.iter().map(|why| format!("Older backups were not removed: {why}.")));
+    let state = if text.len() == 1 { JobState::Done } else { JobState::Damaged };
+    if *protected > 0 {
+        text.push(format!(
+            "Backups kept from before the store moved to this volume: {protected}. If no other \
+             copy of it is in use, `coffer backup --take-over` prunes them."
+        ));
+    }
+    if *is_versioned {
+        text.push(
+            "The bucket is versioned, so pruning frees space only if a lifecycle rule expires \
+             noncurrent versions."
+                .to_owned(),
+        );
+    }
+    (state, text.join(" "))
+}
+
+pub(crate) fn verified(verified: &Verified) -> Ended {
+    let Verified { whole, damaged, problems, .. } = verified;
+    if problems.is_empty() {
+        let (count, read) = (whole.len(), bytes(verified.bytes));
+        return (JobState::Done, format!("All backups are whole ({count}); {read} were read."));
+    }
+    let text = format!(
+        "Damaged backups: {:?}; whole: {:?}. Make a new one: it copies again what is damaged. \
+         Problems ({}): {}.",
+        Vec::from_iter(damaged),
+        Vec::from_iter(whole),
+        problems.len(),
+        problems[..problems.len().min(NAMED)].join("; "),
+    );
+    (JobState::Damaged, text)
+}
+
+pub(super) fn restored(
+    number: u64,
+    summary: &Summary,
+    done: &RestoredObjects,
+    has_policy: Option<bool>,
+) -> Ended {
+    let RestoredObjects { restored, same, left_out, newer, damaged, damaged_keys } = done;
+    let from = format!("backup {number} of {}", utc(summary.time));
+    let mut text = vec![format!("From {from}. Keys restored: {restored}.")];
+    text.extend((*same > 0).then(|| format!("There already: {same}.")));
+    text.extend((*newer > 0).then(|| format!("Changed since, and left as they are: {newer}.")));
+    text.extend((*left_out > 0).then(|| format!("Versions that did not come back: {left_out}.")));
+    if newer + left_out > 0 {
+        text.push("A restore under a new name brings everything.".to_owned());
+    }
+    text.extend(has_policy.map(|has| {
+        let how = if has { "in effect" } else { "not in effect: check who may use the bucket" };
+        format!("The bucket policy of the backup is {how}.")
+    }));
+    if restored + same + newer + damaged == 0 {
+        text.push("It has no such keys: check the prefix, or choose an older backup.".to_owned());
+    }
+    if *damaged == 0 {
+        return (JobState::Done, text.join(" "));
+    }
+    let keys: Vec<_> =
+        damaged_keys.iter().take(NAMED).map(coffer_types::ObjectKey::as_str).collect();
+    text.push(format!("Damaged in the backup: {damaged}, among them {keys:?}; try an older one."));
+    (JobState::Damaged, text.join(" "))
+}
+
+pub(crate) async fn list(repository: &Repository) -> Result<Backups, BackupError> {
+    let shown = |(number, summary): (u64, Result<Summary, BackupError>)| match summary {
+        Ok(Summary { time, objects, bytes, written, lacking, .. }) => {
+            let problem = (lacking > 0).then(|| LACKS.to_owned());
+            Backup { number, time: Some(time), objects, bytes, written, problem }
+        }
+        Err(error) => Backup { number, problem: Some(error.to_string()), ..Backup::default() },
+    };
+    Ok(Backups { backups: repository.list().await?.into_iter().map(shown).collect() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_tells_only_what_it_knows() {
+        let line = |done, expected, rate| {
+            progress_line(Stage::Bytes, done << 20, expected << 20, rate << 20)
+        };
+        assert_eq!(
+            line(4_u64, 604_u64, 2_u64),
+            "Data: 4.0 MiB of 604.0 MiB, 2.0 MiB/s, 5 min left"
+        );
+        assert_eq!(line(4, 8, 0), "Data: 4.0 MiB of 8.0 MiB");
+        assert_eq!(line(4, 3, 2), "Data: 4.0 MiB, 2.0 MiB/s");
+    }
+}

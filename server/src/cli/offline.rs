@@ -1,0 +1,99 @@
+//! `coffer check`, `rebuild-index` and `reset-store-key`: check or repair a drive that no server is
+//! using.
+
+use std::future::Future;
+
+use coffer_access::Forgotten;
+
+use crate::cli::output::print;
+use crate::cli::serve;
+use crate::config::Settings;
+use crate::failure::Failure;
+use crate::host::owner;
+use crate::wiring::{self, CheckReport};
+
+/// Checks everything on the drive.
+pub(crate) fn check(settings: &Settings, json: bool) -> Result<(), Failure> {
+    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
+    let report = block_on(wiring::check(settings))??;
+    print(&told(&report, json)?)?;
+    match report.problems.len() {
+        0 => Ok(()),
+        1 => Err(Failure::found("1 problem was found")),
+        many => Err(Failure::found(format!("{many} problems were found"))),
+    }
+}
+
+/// Rebuilds the index.
+pub(crate) fn rebuild_index(settings: &Settings) -> Result<(), Failure> {
+    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
+    let rebuilt = block_on(wiring::rebuild_index(settings))??;
+    let drive = crate::host::drive_files::names(&settings.drives);
+    let first = format!("The index of {drive} was rebuilt from its dumps and its log.\n");
+    print(&rebuilt.iter().fold(first, |text, line| text + "  " + line + "\n"))
+}
+
+/// Replaces a store key that is lost.
+pub(crate) fn reset_store_key(settings: &Settings, yes: bool) -> Result<(), Failure> {
+    if !yes {
+        return Err(Failure::usage(
+            "this deletes all users and access keys, even if the old key is found later; buckets, \
+             objects, groups and policies stay. Add --yes if the store key is lost for good",
+        ));
+    }
+    settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
+    let Some(Forgotten { access_keys, users }) = block_on(wiring::reset_store_key(settings))??
+    else {
+        return Err(Failure::failed("the key of this store is not lost; nothing was deleted"));
+    };
+    print(&format!(
+        "The store has a new key: keep a copy of it apart from the data.\nUsers deleted: {users}; \
+         `coffer audit --topic identity` has those that were changed while it was kept.\n\
+         Access keys deleted: {}\n\
+         The next start makes a new root key, unless one is configured.\n",
+        access_keys.join(", ")
+    ))
+}
+
+fn told(report: &CheckReport, json: bool) -> Result<String, Failure> {
+    if json {
+        let text = serde_json::to_string_pretty(report);
+        return text.map(|text| text + "\n").map_err(|error| Failure::from_error(&error));
+    }
+    let examined = report.examined.iter().map(|(what, number)| format!("  {number:>12} {what}\n"));
+    let problems = report.problems.iter().map(|problem| format!("WRONG: {problem}\n"));
+    let clean = report.problems.is_empty().then(|| "Nothing is wrong.\n".to_owned());
+    let notes = report.notes.iter().map(|note| format!("Note: {note}\n"));
+    Ok(examined.chain(problems).chain(clean).chain(notes).collect())
+}
+
+pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Failure> {
+    let runtime = serve::runtime()?;
+    let done = runtime.block_on(work);
+    // The process ends with this call; see `serve::run`.
+    std::mem::forget(runtime);
+    Ok(done)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_report_is_told_in_words_and_as_json() {
+        let report = CheckReport {
+            examined: vec![("records".to_owned(), 12)],
+            problems: vec!["bucket/key: block 3 is rotten".to_owned()],
+            notes: vec!["it can only be read".to_owned()],
+        };
+        let words = told(&report, false).expect("told");
+        for line in ["12 records\n", "WRONG: bucket/key: block 3", "Note: it can only be read\n"] {
+            assert!(words.contains(line), "{words}");
+        }
+        let json = told(&report, true).expect("told");
+        let value: serde_json::Value = serde_json::from_str(&json).expect("JSON");
+        assert_eq!(value["problems"][0], "bucket/key: block 3 is rotten");
+        let clean = told(&CheckReport::default(), false).expect("told");
+        assert_eq!(clean, "Nothing is wrong.\n");
+    }
+}

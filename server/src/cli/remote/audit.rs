@@ -1,0 +1,92 @@
+//! `coffer audit`: who did what, the newest first, one entry on each line.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use coffer_mgmt_api::{AuditEntry, ListAuditEntries};
+use coffer_types::{AuditTopic, Timestamp};
+
+use super::{RemoteArgs, runtime};
+use crate::cli::output::{self, print};
+use crate::failure::Failure;
+use crate::units::utc;
+
+/// Which entries. Texts match any part of their field, without case.
+#[derive(Args)]
+pub(crate) struct AuditArgs {
+    /// Only identity, buckets, packages, settings, sessions or refusals
+    #[arg(long, value_parser = topic)]
+    topic: Option<AuditTopic>,
+    /// Only of this user, access key or session; a part of the name is enough
+    #[arg(long, value_name = "NAME")]
+    who: Option<String>,
+    /// Only actions with this in their name, as in DeleteUser
+    #[arg(long, value_name = "TEXT")]
+    action: Option<String>,
+    /// Only targets with this in their name, as in bucket/photos
+    #[arg(long, value_name = "TEXT")]
+    target: Option<String>,
+    /// Only from this client address; a part of it is enough
+    #[arg(long)]
+    address: Option<String>,
+    /// Not before this time, as in 2026-12-24 (UTC) or 2026-12-24T18:00+01:00
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    since: Option<Timestamp>,
+    /// Before this time
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    until: Option<Timestamp>,
+    /// Print at most so many entries [default: all]
+    #[arg(long, value_name = "NUMBER")]
+    limit: Option<usize>,
+    /// Print JSON lines, with the state before and after
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    remote: RemoteArgs,
+}
+
+/// Carries the command out.
+pub(crate) fn audit(args: AuditArgs) -> Result<(), Failure> {
+    let AuditArgs { topic, who, action, target, address, since, until, limit, json, remote } = args;
+    let mut list =
+        ListAuditEntries { topic, who, action, target, address, since, until, after: None };
+    let (client, runtime) = (remote.client()?, runtime()?);
+    let mut left = limit.unwrap_or(usize::MAX);
+    loop {
+        let page = runtime.block_on(client.call(&(), &list))?;
+        let lines = page.entries.iter().take(left).map(if json { output::json } else { as_text });
+        print(&lines.collect::<String>())?;
+        left = left.saturating_sub(page.entries.len());
+        list.after = page.next;
+        if list.after.is_none() || left == 0 {
+            return Ok(());
+        }
+    }
+}
+
+fn as_text(entry: &AuditEntry) -> String {
+    let time = utc(entry.time);
+    let nobody = if entry.request_id.is_some() { "(anonymous)" } else { "(server)" };
+    let who = entry.user.as_deref().or(entry.access_key.as_deref()).unwrap_or(nobody);
+    let address = entry.address.as_deref().unwrap_or("-");
+    // A stranger chooses the key of an object, and must not write to the terminal with it.
+    let (action, target) = (&entry.action, entry.target.escape_debug());
+    let mut line = format!("{time}  {who:<20}  {address:<15}  {action:<24}  {target}");
+    if entry.count > 1 {
+        write!(line, "  {} times", entry.count).expect("a string takes every text");
+    }
+    line.extend(entry.refused.iter().flat_map(|why| ["  refused: ", why]));
+    line + "\n"
+}
+
+fn topic(text: &str) -> Result<AuditTopic, String> {
+    let names = || AuditTopic::ALL.map(AuditTopic::as_str).join(", ");
+    AuditTopic::named(text).ok_or_else(|| format!("the topics are {}", names()))
+}
+
+pub(super) fn time(text: &str) -> Result<Timestamp, &'static str> {
+    let in_utc = |_| jiff::tz::Offset::UTC.to_timestamp(text.parse()?);
+    let time = text.parse::<jiff::Timestamp>().or_else(in_utc);
+    let time = time.map_err(|_| "write it as in 2026-12-24 or 2026-12-24T18:00+01:00")?;
+    Ok(Timestamp::from_millis(time.as_millisecond().try_into().unwrap_or(0)))
+}

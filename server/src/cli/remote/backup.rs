@@ -1,0 +1,155 @@
+//! `coffer backup [TARGET]`, and `coffer backup list | verify | status | cancel`. The first two of
+//! these also work without a server, which is when they are needed most.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    Backup, BackupState, CancelBackupJob, CreateBackup, GetBackupState, Hidden, ListBackups,
+    VerifyBackups,
+};
+
+use super::job::{JobArgs, LONG_RETRY};
+use super::passphrase;
+use crate::backup::{BRIEF_RETRY, messages};
+use crate::cli::output::{json, print};
+use crate::config::Location;
+use crate::failure::Failure;
+use crate::units::{bytes, utc};
+
+#[derive(Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct BackupArgs {
+    #[command(subcommand)]
+    other: Option<Other>,
+    /// Let the store key go along, under the passphrase in this file; once for a target is enough
+    #[arg(long, value_name = "FILE")]
+    passphrase_file: Option<PathBuf>,
+    /// Use the target although it was emptied, or another copy of this store has made the last
+    /// backup there
+    #[arg(long)]
+    take_over: bool,
+    #[command(flatten)]
+    on: TargetArgs,
+}
+
+#[derive(Subcommand)]
+enum Other {
+    /// List the backups in a target, the newest first; works without a server, too
+    List(TargetArgs),
+    /// Read every byte of every backup; exit code 3 if one is damaged; works without a server, too
+    Verify(TargetArgs),
+    /// Show the schedule, and the last jobs of the server
+    Status(JobArgs),
+    /// Stop the server's running backup, verification or restore; Ctrl-C stops only the waiting
+    Cancel(JobArgs),
+}
+
+#[derive(Args)]
+struct TargetArgs {
+    /// A folder on the server's machine, or s3://bucket/prefix [default: backup.target, or that of
+    /// the last backup]
+    #[arg(value_parser = Location::typed)]
+    target: Option<Location>,
+    #[command(flatten)]
+    job: JobArgs,
+}
+
+impl TargetArgs {
+    fn named(&self) -> Option<String> {
+        self.target.as_ref().map(Location::to_string)
+    }
+}
+
+/// Carries the command out.
+pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
+    match args.other {
+        None => {
+            // `coffer backup --json list` would otherwise make a backup into a folder `list`.
+            let commands = ["list", "verify", "status", "cancel"];
+            if let Some(word) =
+                commands.iter().find(|it| Location::typed(it).ok() == args.on.target)
+            {
+                return Err(Failure::usage(format!(
+                    "write the flags after `coffer backup {word}`"
+                )));
+            }
+            let passphrase = args.passphrase_file.as_deref().map(passphrase::read).transpose()?;
+            let passphrase = passphrase.map(|text| Hidden::new(text.as_str()));
+            let (job, take_over) = (&args.on.job, args.take_over);
+            job.set_remote(true, args.on.named())?;
+            job.follow(job.call(&CreateBackup {
+                target: args.on.named(),
+                passphrase,
+                take_over,
+            })?)
+        }
+        Some(Other::List(on)) => list(&on),
+        Some(Other::Verify(on)) => verify(&on),
+        Some(Other::Status(job)) => {
+            job.set_remote(false, None)?;
+            let state = job.call(&GetBackupState {})?;
+            print(&if job.json { json(&state) } else { status(state) })
+        }
+        Some(Other::Cancel(job)) => job.call(&CancelBackupJob {}),
+    }
+}
+
+fn list(on: &TargetArgs) -> Result<(), Failure> {
+    let listed = match &on.target {
+        Some(target) if on.job.is_local()? => {
+            on.job.locally(target, BRIEF_RETRY, async |repository, _| {
+                Ok(messages::list(&repository).await?)
+            })?
+        }
+        _ => on.job.call(&ListBackups { target: on.named() })?,
+    };
+    if on.job.json {
+        return print(&json(&listed));
+    }
+    if listed.backups.is_empty() {
+        return Err(Failure::failed("there are no backups: check the target, or make one"));
+    }
+    let head = "number  time                       objects        size      copied\n".to_owned();
+    print(
+        &listed
+            .backups
+            .into_iter()
+            .fold(head, |text, backup| text + line(backup).trim_end() + "\n"),
+    )
+}
+
+fn line(backup: Backup) -> String {
+    let Backup { number, objects, .. } = backup;
+    let figures = backup.time.map(|time| {
+        let (size, copied) = (bytes(backup.bytes), bytes(backup.written));
+        format!("{}  {objects:>12}  {size:>10}  {copied:>10}  ", utc(time))
+    });
+    format!("{number:>6}  {}{}", figures.unwrap_or_default(), backup.problem.unwrap_or_default())
+}
+
+fn verify(on: &TargetArgs) -> Result<(), Failure> {
+    match &on.target {
+        Some(target) if on.job.is_local()? => {
+            let verified = on.job.locally(target, LONG_RETRY, async |it, progress| {
+                Ok(it.verify(progress).await?)
+            })?;
+            on.job.end(messages::verified(&verified))
+        }
+        _ => on.job.follow(on.job.call(&VerifyBackups { target: on.named() })?),
+    }
+}
+
+fn status(BackupState { target, next, remote, jobs }: BackupState) -> String {
+    let facts = [
+        ("Target", target),
+        ("Next backup", next.map(|it| utc(it).to_string())),
+        ("S3 endpoint", remote),
+    ];
+    let facts =
+        facts.map(|(name, value)| format!("{name:<13}{}\n", value.as_deref().unwrap_or("none")));
+    let jobs = jobs.iter().map(|job| {
+        format!("{}  {:?}  {}: {}\n", utc(job.began), job.state, job.title, job.message)
+    });
+    facts.into_iter().chain(jobs).collect()
+}

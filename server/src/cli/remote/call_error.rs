@@ -1,0 +1,172 @@
+//! Why a call to a running server failed: one sentence each, that says what to do.
+
+use coffer_connectors::http::{Distrust, HttpClient, HttpError};
+use coffer_connectors::tls::TrustError;
+use coffer_mgmt_api::Problem;
+
+use crate::failure::Failure;
+
+/// A call that failed.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CallError {
+    /// No server listens there, or the host name does not resolve.
+    #[error(
+        "no server answers at {0} ({1}): start it, or name the URL of its management port with \
+         --endpoint"
+    )]
+    Unreachable(String, String),
+    /// No answer within the time.
+    #[error(
+        "{0} did not answer within {1} s: see whether the server is overloaded, then try again"
+    )]
+    Slow(String, u64),
+    /// The answer is not HTTP.
+    #[error("{0} does not speak plain HTTP: if it speaks TLS, write https://, and check the port")]
+    NotHttp(String),
+    /// The answer is not TLS.
+    #[error("{0} does not speak TLS: if the server has no certificate, write http://")]
+    NotTls(String),
+    /// The certificate is not trusted.
+    #[error("the certificate of {0} is not trusted: {1}")]
+    Untrusted(String, &'static str),
+    /// A response, but not from the management API.
+    #[error(
+        "{0} answered with status {1}, but is not the management port of Coffer: name that port \
+         with --endpoint; it is 9001 unless configured otherwise"
+    )]
+    Stranger(String, u16),
+    /// The connection broke off.
+    #[error("the connection to {0} broke off ({1}): try again, and see the server's log")]
+    Broken(String, String),
+    /// The key cannot be sent in a header.
+    #[error(
+        "the access key has characters that cannot be sent in a request: check the file or the \
+         variables that it comes from"
+    )]
+    Key,
+    /// The request cannot be sent as it is.
+    #[error("the request cannot be sent ({0}): check the names in the command")]
+    Unsendable(String),
+    /// The server refused.
+    #[error("{}", told(.0))]
+    Problem(Box<Problem>),
+}
+
+impl CallError {
+    /// Adds the advice of the command line to an error of the client.
+    pub(crate) fn of_http(client: &HttpClient, error: HttpError) -> Self {
+        let url = client.endpoint().url();
+        match error {
+            HttpError::Unreachable(why) => Self::Unreachable(client.address().url(), why),
+            HttpError::Broken(why) => Self::Broken(url, why),
+            HttpError::InvalidRequest(why) => Self::Unsendable(why),
+            HttpError::TooLong(_) => Self::Broken(url, error.to_string()),
+            HttpError::NotHttp => Self::NotHttp(url),
+            HttpError::NotTls => Self::NotTls(url),
+            HttpError::Untrusted(why) => Self::Untrusted(url, distrust(why)),
+        }
+    }
+
+    /// Whether the same call may succeed in a while: the server may be restarting or overloaded.
+    pub(crate) fn may_pass(&self) -> bool {
+        match self {
+            Self::Unreachable(..) | Self::Slow(..) | Self::Broken(..) => true,
+            Self::Problem(problem) => problem.status == 503,
+            _ => false,
+        }
+    }
+
+    /// Whether the server says that there is no such bucket.
+    pub(crate) fn no_bucket(&self) -> bool {
+        matches!(self, Self::Problem(problem) if problem.kind.ends_with(":no-such-bucket"))
+    }
+}
+
+/// A problem in one line.
+fn told(problem: &Problem) -> String {
+    let Problem { detail, hint, request_id, .. } = problem;
+    let hint = hint.as_ref().map(|hint| format!(": {hint}")).unwrap_or_default();
+    format!("{detail}{hint} (request {request_id})")
+}
+
+/// What is wrong with a certificate, and what to do.
+fn distrust(why: Distrust) -> &'static str {
+    match why {
+        Distrust::OtherName => "it is for another name; use a name or address that it contains",
+        Distrust::Expired => "it has expired; give the server a new one, or set the clock right",
+        Distrust::NotYetValid => "it is not valid yet; set the clock right",
+        Distrust::UnknownIssuer => "name the certificate of its issuer with --ca",
+    }
+}
+
+impl From<TrustError> for Failure {
+    fn from(error: TrustError) -> Self {
+        match error {
+            TrustError::File { .. } => Self::usage(format!("{error}: name a PEM file as --ca")),
+            TrustError::NoneInstalled => {
+                Self::failed(format!("{error}: name those of the server with --ca"))
+            }
+        }
+    }
+}
+
+impl From<CallError> for Failure {
+    fn from(error: CallError) -> Self {
+        Self::failed(error.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_may_pass_is_waited_for() {
+        let at = || "http://127.0.0.1:9001".to_owned();
+        let problem = |status, kind: &str| {
+            let kind = format!("urn:coffer:problem:{kind}");
+            let (title, detail) = (String::new(), "a sentence".to_owned());
+            let (request_id, hint, field) = ("7".to_owned(), None, None);
+            let problem = Problem { kind, title, status, detail, request_id, hint, field };
+            CallError::Problem(Box::new(problem))
+        };
+        for passes in [
+            CallError::Unreachable(at(), "refused".to_owned()),
+            CallError::Slow(at(), 30),
+            CallError::Broken(at(), "reset".to_owned()),
+            problem(503, "unavailable"),
+        ] {
+            assert!(passes.may_pass(), "{passes}");
+        }
+        for stays in [
+            CallError::NotHttp(at()),
+            CallError::NotTls(at()),
+            CallError::Untrusted(at(), distrust(Distrust::UnknownIssuer)),
+            CallError::Stranger(at(), 200),
+            CallError::Key,
+            problem(401, "wrong-key"),
+            problem(404, "no-such-bucket"),
+        ] {
+            assert!(!stays.may_pass(), "{stays}");
+        }
+        assert!(problem(404, "no-such-bucket").no_bucket());
+        assert!(!problem(404, "no-such-endpoint").no_bucket());
+        assert_eq!(problem(401, "wrong-key").to_string(), "a sentence (request 7)");
+        let CallError::Problem(mut hinting) = problem(401, "link-over") else {
+            panic!("no problem")
+        };
+        hinting.hint = Some("ask for a new one".to_owned());
+        let told = CallError::Problem(hinting).to_string();
+        assert_eq!(told, "a sentence: ask for a new one (request 7)");
+    }
+
+    #[test]
+    fn errors_of_a_handshake_say_which_url_to_write() {
+        let endpoint = crate::cli::remote::management_url("https://127.0.0.1:9001").expect("valid");
+        let client = HttpClient::new(endpoint.clone(), endpoint, None).expect("a client");
+        let told = |error| CallError::of_http(&client, error).to_string();
+        assert!(told(HttpError::NotTls).contains("write http://"));
+        assert!(told(Distrust::UnknownIssuer.into()).contains("--ca"));
+        assert!(told(Distrust::OtherName.into()).contains("another name"));
+    }
+}

@@ -1,0 +1,138 @@
+//! `coffer drive`: the drives of a running server.
+
+use std::path::{Path, PathBuf};
+use std::thread;
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{AddDrive, CancelDrain, Drain, DrainDrive, ListDrives, SetPace};
+
+use super::drive_facts::{PAUSED, facts, progress};
+use super::job::{LOOK_EVERY, Line};
+use super::status::{StatusArgs, table};
+use crate::cli::output::{json, print};
+use crate::failure::Failure;
+use crate::observability::overview;
+use crate::units::bytes;
+
+const NAME_ALL_DRIVES: &str = "list every drive in the server's settings, so that a start finds \
+                               the store whichever disk is lost";
+
+#[derive(Subcommand)]
+pub(crate) enum DriveCommand {
+    /// Show each drive, and how well they protect what is stored
+    List(StatusArgs),
+    /// Take an empty folder into service; if a drive is missing, in its place
+    Add {
+        /// The folder, on the server's machine
+        path: PathBuf,
+        #[command(flatten)]
+        args: StatusArgs,
+    },
+    /// Move everything off a drive, and wait until it has left the store
+    Drain(DrainArgs),
+    /// Slow down, speed up or pause healing, draining and balancing; last copies never wait
+    Pace {
+        /// Their share of the time while clients are served, 33 at first; 0 pauses them
+        #[arg(value_parser = clap::value_parser!(u8).range(..=100))]
+        percent: u8,
+        #[command(flatten)]
+        args: StatusArgs,
+    },
+}
+
+#[derive(Args)]
+pub(crate) struct DrainArgs {
+    /// The folder, on the server's machine
+    path: PathBuf,
+    /// Only say what it would mean
+    #[arg(long, group = "instead")]
+    preview: bool,
+    /// Keep a drive that is being drained; Ctrl-C ends only the waiting
+    #[arg(long, group = "instead")]
+    cancel: bool,
+    /// Return at once; `coffer status` shows the progress
+    #[arg(long, group = "instead")]
+    no_wait: bool,
+    #[command(flatten)]
+    args: StatusArgs,
+}
+
+impl DriveCommand {
+    /// Carries the command out.
+    pub(crate) fn run(&self) -> Result<(), Failure> {
+        let args = match self {
+            Self::List(args) => args,
+            Self::Add { path, args } => {
+                args.server.call(&AddDrive { path: absolute(path)? }).map(|()| args)?
+            }
+            Self::Drain(DrainArgs { path, cancel: true, args, .. }) => {
+                args.server.call(&CancelDrain { path: absolute(path)? }).map(|()| args)?
+            }
+            Self::Drain(drain) => return drain.run(),
+            Self::Pace { percent, args } => {
+                args.server.call(&SetPace { percent: *percent }).map(|()| args)?
+            }
+        };
+        let drives = args.server.call(&ListDrives {})?;
+        if args.json {
+            return print(&json(&drives));
+        }
+        let mut facts = facts(&drives);
+        facts.extend(overview::shared_devices(&drives).map(|warning| ("Warning", warning)));
+        if matches!(self, Self::Add { .. }) {
+            facts.push(("Next", NAME_ALL_DRIVES.to_owned()));
+        }
+        print(&table(&facts))
+    }
+}
+
+impl DrainArgs {
+    fn run(&self) -> Result<(), Failure> {
+        let (StatusArgs { server, json: is_json }, path) = (&self.args, absolute(&self.path)?);
+        let drain = server.call(&DrainDrive { path: path.clone(), preview: self.preview })?;
+        let Drain { bytes: stored, parity_before, parity_after, gains } = &drain;
+        let gains =
+            gains.iter().map(|it| format!("  {} gets about {}\n", it.path, bytes(it.bytes)));
+        let told = format!(
+            "{path} has about {}. Drives that may be lost: {parity_before} with it, {parity_after} \
+             without.\n{}",
+            bytes(*stored),
+            gains.collect::<String>()
+        );
+        print(&if *is_json { json(&drain) } else { told })?;
+        if self.preview || self.no_wait {
+            return Ok(());
+        }
+        let mut line = Line::new();
+        loop {
+            let all = server.call(&ListDrives {})?;
+            let Some(drive) = all.drives.iter().rfind(|drive| drive.path == path) else { break };
+            if !drive.leaving {
+                return Err(Failure::failed("the drain was cancelled"));
+            }
+            if all
+                .redundancy
+                .is_some_and(|it| it.counted && (all.lacks_room || it.unreadable.extents > 0))
+            {
+                return Err(Failure::found(
+                    "not everything can be moved yet, so keep the drive: see `coffer status`",
+                ));
+            }
+            let waits =
+                if all.pace == 0 { PAUSED } else { "waiting for counts, dumps and backups" };
+            line.show(&all.moving.map_or_else(|| waits.to_owned(), progress));
+            thread::sleep(LOOK_EVERY);
+        }
+        drop(line);
+        if *is_json {
+            Ok(())
+        } else {
+            print("It has left the store: delete it, and take it out of the server's settings.\n")
+        }
+    }
+}
+
+fn absolute(path: &Path) -> Result<String, Failure> {
+    let path = std::path::absolute(path).map_err(|error| Failure::usage(error.to_string()))?;
+    Ok(path.components().collect::<PathBuf>().to_string_lossy().into_owned())
+}

@@ -1,0 +1,73 @@
+//! `coffer health`: the readiness probe, for images that have neither a shell nor curl.
+
+use std::path::Path;
+use std::time::Duration;
+
+use coffer_connectors::http::HttpClient;
+use coffer_connectors::tls::Trust;
+use hyper::body::Bytes;
+use hyper::{Request, header};
+use serde::Deserialize;
+
+use super::call_error::CallError;
+use super::{connect, management_url, runtime};
+use crate::cli::output::print;
+use crate::config::{ENDPOINT_VARIABLE, Settings, USUAL_DRIVE};
+use crate::failure::Failure;
+use crate::host::address_file::Endpoints;
+
+/// Less than the image's `HEALTHCHECK` waits, so that its log has the reason.
+const PATIENCE: Duration = Duration::from_secs(4);
+
+/// The part of `/healthz` that is put into words.
+#[derive(Deserialize)]
+struct Health {
+    state: String,
+    write_refusal: Option<String>,
+    damaged: u64,
+}
+
+/// Carries the command out; the drive `is_named` on its line, or only by the settings.
+/// `/healthz` has the status of `/readyz`, and says why.
+pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<(), Failure> {
+    let of = |drive: &Path| Endpoints::find(settings, drive).nearest_management().to_owned();
+    let url = &match crate::host::drive_files::best(&settings.drives) {
+        // The usual port may be that of another store.
+        Some(drive) if is_named && !Endpoints::are_published(drive) => {
+            return Err(Failure::failed(format!("no server is ready on {}", drive.display())));
+        }
+        Some(drive) => of(drive),
+        None => std::env::var(ENDPOINT_VARIABLE).unwrap_or_else(|_| of(Path::new(USUAL_DRIVE))),
+    };
+    let endpoint = management_url(url)?;
+    let client = connect(endpoint.clone(), endpoint, Some(Trust::anybody()))?;
+    let asked = runtime()?.block_on(async { tokio::time::timeout(PATIENCE, ask(&client)).await });
+    let (is_ready, body) = match asked {
+        Ok(Err(CallError::Unreachable(_, why))) => {
+            return Err(Failure::failed(format!(
+                "no server answers at {url} ({why}): start it, or name the folder of its drive"
+            )));
+        }
+        Ok(answer) => answer?,
+        Err(_) => return Err(CallError::Slow(url.to_owned(), PATIENCE.as_secs()).into()),
+    };
+    let Health { state, write_refusal, damaged } = serde_json::from_slice(&body).map_err(|_| {
+        Failure::failed(format!("{url} is not Coffer: name the folder of the server's drive"))
+    })?;
+    let damage = (damaged > 0).then(|| format!("reports of damage: {damaged}, see the console"));
+    let words = [state].into_iter().chain(write_refusal).chain(damage);
+    let words = words.collect::<Vec<_>>().join("; ");
+    if json {
+        print(&format!("{}\n", String::from_utf8_lossy(&body)))?;
+    } else if is_ready {
+        print(&format!("{words}\n"))?;
+    }
+    if is_ready { Ok(()) } else { Err(Failure::failed(format!("not ready: {words}"))) }
+}
+
+async fn ask(client: &HttpClient) -> Result<(bool, Bytes), CallError> {
+    let failed = |error| CallError::of_http(client, error);
+    let request = Request::get("/healthz").header(header::HOST, "localhost").body(Bytes::new());
+    let response = client.send(request.expect("constants")).await.map_err(failed)?;
+    Ok((response.status().is_success(), response.bytes(1 << 20).await.map_err(failed)?))
+}

@@ -1,0 +1,204 @@
+//! What `coffer backup` and `coffer restore` share: the flags for S3, and showing a job.
+
+use std::io::{self, IsTerminal, Write};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+use coffer_access::Remote;
+use coffer_mgmt_api::{BackupJob, Endpoint, GetBackupState, Hidden, JobState, SetBackupRemote};
+use coffer_storage_engine::backup::{BackupError, Progress, Repository};
+
+use super::client::Client;
+use super::{RemoteArgs, runtime};
+use crate::backup;
+use crate::backup::messages::{Ended, Pace};
+use crate::backup::{S3Access, TargetKey};
+use crate::cli::offline;
+use crate::cli::output::print;
+use crate::config::Location;
+use crate::failure::Failure;
+use crate::host::address_file::DEFAULT_REGION;
+
+pub(super) const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// How long a verification without a server retries a request to S3.
+pub(super) const LONG_RETRY: Duration = Duration::from_mins(10);
+/// How often progress is written if it does not go to a terminal.
+const LOG_EVERY: Duration = Duration::from_secs(10);
+
+/// How the server and the target are reached, and how the result is shown.
+#[derive(Args)]
+pub(super) struct JobArgs {
+    /// The endpoint of s3://. A server keeps it, sealed with its key, for all later commands
+    #[arg(long, value_name = "URL", requires = "s3_key_file")]
+    s3_url: Option<String>,
+    /// File with the access key for that endpoint, as ACCESS-KEY-ID:SECRET or as a credentials file
+    /// of AWS, which may have a session token
+    #[arg(long, value_name = "FILE", requires = "s3_url")]
+    s3_key_file: Option<PathBuf>,
+    /// Its region [default: us-east-1]
+    #[arg(long, value_name = "REGION", requires = "s3_url")]
+    s3_region: Option<String>,
+    /// Put the bucket into the host name of that endpoint instead of the path
+    #[arg(long, requires = "s3_url")]
+    s3_virtual_host: bool,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub(super) json: bool,
+    #[command(flatten)]
+    server: RemoteArgs,
+}
+
+impl JobArgs {
+    fn remote(&self) -> Result<Option<Remote>, Failure> {
+        let (Some(url), Some(file)) = (&self.s3_url, &self.s3_key_file) else { return Ok(None) };
+        let TargetKey { key, session_token } =
+            TargetKey::read(file).map_err(|error| Failure::usage(error.to_string()))?;
+        let region = self.s3_region.as_deref().unwrap_or(DEFAULT_REGION).to_owned();
+        Ok(Some(Remote {
+            url: url.clone(),
+            region,
+            key,
+            session_token,
+            virtual_host: self.s3_virtual_host,
+        }))
+    }
+
+    /// Whether a target can be read without a server, and is to be: because none answers, or
+    /// because its way to S3 must not be replaced by one that is only looked at.
+    pub(super) fn is_local(&self) -> Result<bool, Failure> {
+        let (None, Ok(client)) = (&self.s3_url, self.server.client()) else { return Ok(true) };
+        let asked = runtime()?.block_on(client.call(&(), &GetBackupState {}));
+        Ok(asked.is_err_and(|error| error.may_pass()))
+    }
+
+    /// Tells the server the way to S3, if one is given. Only a backup `replaces` the one that it has:
+    /// the schedule depends on it. It has to lead to `target`.
+    pub(super) fn set_remote(&self, replaces: bool, target: Option<String>) -> Result<(), Failure> {
+        let Some(Remote { url, region, key, session_token, virtual_host }) = self.remote()? else {
+            return Ok(());
+        };
+        let state = self.call(&GetBackupState {})?;
+        match state.remote.filter(|_| !replaces) {
+            Some(known) if known == url.trim_end_matches('/') => Ok(()),
+            Some(known) => Err(Failure::usage(format!(
+                "the server has one endpoint for s3://, {known}: leave --s3-url out, or change it \
+                 in the console"
+            ))),
+            None => {
+                let (secret, access_key) = (Hidden::new(key.secret.expose()), key.access_key);
+                let target = target.or(state.target);
+                let session_token = session_token.map(|token| Hidden::new(token.expose()));
+                self.call(&SetBackupRemote {
+                    url,
+                    region,
+                    access_key,
+                    secret,
+                    session_token,
+                    virtual_host,
+                    target,
+                })
+            }
+        }
+    }
+
+    pub(super) fn call<E: Endpoint<At = ()>>(&self, request: &E) -> Result<E::Answer, Failure> {
+        self.server.call(request)
+    }
+
+    /// Shows a job of the server until it ends.
+    pub(super) fn follow(&self, job: BackupJob) -> Result<(), Failure> {
+        self.end(runtime()?.block_on(follow(&self.server.client()?, job))?)
+    }
+
+    /// Works on a target in this process, and shows the progress. Requests to S3 are retried for
+    /// `retry`.
+    pub(super) fn locally<T>(
+        &self,
+        target: &Location,
+        retry: Duration,
+        work: impl AsyncFnOnce(Repository, &Progress) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        offline::block_on(async {
+            let remote = self.remote()?;
+            // A pipe, as from `<(...)`, can be read only once.
+            let key_file = self.s3_key_file.as_deref().filter(|file| file.is_file());
+            let access = remote.as_ref().map(|remote| S3Access { remote, key_file, retry });
+            let repository = backup::repository(target, access).map_err(Failure::usage)?;
+            let progress = Arc::<Progress>::default();
+            let watched = Arc::clone(&progress);
+            let watch = tokio::spawn(async move {
+                let (mut line, mut pace) = (Line::new(), Pace::default());
+                loop {
+                    tokio::time::sleep(LOOK_EVERY).await;
+                    line.show(&pace.tell(watched.read()));
+                }
+            });
+            let done = work(repository, &progress).await;
+            watch.abort();
+            // It has cleared its line when it has ended.
+            let _ = watch.await;
+            done
+        })?
+    }
+
+    pub(super) fn end(&self, (state, message): Ended) -> Result<(), Failure> {
+        if self.json {
+            print(&format!("{}\n", serde_json::json!({ "state": state, "message": message })))?;
+        }
+        match state {
+            JobState::Done if self.json => Ok(()),
+            JobState::Done => print(&format!("{message}\n")),
+            JobState::Damaged => Err(Failure::found(message)),
+            JobState::Running | JobState::Failed => Err(Failure::failed(message)),
+        }
+    }
+}
+
+async fn follow(client: &Client, mut job: BackupJob) -> Result<Ended, Failure> {
+    let mut line = Line::new();
+    while job.state == JobState::Running {
+        line.show(&job.message);
+        tokio::time::sleep(LOOK_EVERY).await;
+        let jobs = client.call(&(), &GetBackupState {}).await?.jobs;
+        job = jobs.into_iter().find(|other| other.began == job.began).ok_or_else(|| {
+            Failure::failed(
+                "the server was restarted meanwhile: run this again, it goes on from there",
+            )
+        })?;
+    }
+    Ok((job.state, job.message))
+}
+
+/// Progress on standard error. Nobody may be reading it.
+pub(super) struct Line {
+    logged: Instant,
+}
+
+impl Line {
+    pub(super) fn new() -> Self {
+        Self { logged: Instant::now() }
+    }
+
+    pub(super) fn show(&mut self, text: &str) {
+        if io::stderr().is_terminal() {
+            let _ = write!(io::stderr(), "\r{text}\x1b[K");
+        } else if self.logged.elapsed() >= LOG_EVERY && !text.is_empty() {
+            self.logged = Instant::now();
+            let _ = writeln!(io::stderr(), "{text}");
+        }
+    }
+}
+
+impl Drop for Line {
+    fn drop(&mut self) {
+        self.show("");
+    }
+}
+
+impl From<BackupError> for Failure {
+    fn from(error: BackupError) -> Self {
+        Self::failed(error.to_string())
+    }
+}

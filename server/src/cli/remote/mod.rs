@@ -1,0 +1,143 @@
+//! Commands that talk to a running server, over the management API.
+//!
+//! ```text
+//! arguments ─► endpoint, access key, trust ─► Client ─► mgmt-api: sign ─► the management port
+//!                                               └─► answer, or one sentence that says what to do
+//! ```
+//! Secrets come from a file or the environment, never from the command line, which others can read.
+
+mod api;
+mod audit;
+mod backup;
+mod call_error;
+mod client;
+mod drive;
+mod drive_facts;
+mod empty;
+mod health;
+mod job;
+mod keys;
+mod passphrase;
+mod registry;
+mod restore;
+mod scrub;
+mod signin;
+mod status;
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use coffer_access::Credentials;
+use coffer_connectors::endpoint::Endpoint;
+use coffer_connectors::http::HttpClient;
+use coffer_connectors::tls::Trust;
+use tokio::runtime::{Builder, Runtime};
+
+pub(crate) use self::api::{ApiArgs, api};
+pub(crate) use self::audit::{AuditArgs, audit};
+pub(crate) use self::backup::{BackupArgs, backup};
+pub(crate) use self::drive::DriveCommand;
+pub(crate) use self::empty::{EmptyArgs, empty};
+pub(crate) use self::health::health;
+pub(crate) use self::registry::RegistryArgs;
+pub(crate) use self::restore::RestoreArgs;
+pub(crate) use self::scrub::{ScrubArgs, scrub};
+pub(crate) use self::signin::signin;
+pub(crate) use self::status::{StatusArgs, status};
+
+use self::client::Client;
+use crate::config::{self, CA_VARIABLE, Flags, Settings};
+use crate::failure::Failure;
+use crate::host::address_file::Endpoints;
+
+/// The URL of the management port if none is given.
+const USUAL_ENDPOINT: &str = "http://127.0.0.1:9001";
+/// The variable of the setting `drives`.
+const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
+
+/// Which server, and who asks.
+#[derive(Args)]
+struct RemoteArgs {
+    /// URL of the management port [default: that of the server on COFFER_DRIVES, else port 9001 of
+    /// this machine]
+    #[arg(long, value_name = "URL", env = config::ENDPOINT_VARIABLE, global = true)]
+    endpoint: Option<String>,
+    /// File with the access key, such as ./data/credentials, or its folder [default: the key in
+    /// COFFER_ACCESS_KEY and COFFER_SECRET_KEY, else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY]
+    #[arg(long, value_name = "FILE", global = true)]
+    credentials: Option<PathBuf>,
+    /// PEM file with the certificates to trust [default: those that this machine trusts]
+    #[arg(long, value_name = "FILE", env = CA_VARIABLE, global = true)]
+    ca: Option<PathBuf>,
+}
+
+impl RemoteArgs {
+    fn call<E: coffer_mgmt_api::Endpoint<At = ()>>(
+        &self,
+        request: &E,
+    ) -> Result<E::Answer, Failure> {
+        Ok(runtime()?.block_on(self.client()?.call(&(), request))?)
+    }
+
+    fn client(&self) -> Result<Client, Failure> {
+        let key = || keys::find(self.credentials.as_deref(), |name| std::env::var(name).ok());
+        let ca = self.ca.as_deref();
+        // Inside a container, commands have the environment of the server.
+        if self.endpoint.is_none()
+            && std::env::var_os(DRIVES_VARIABLE).is_some()
+            && let loaded = config::load(&Flags::default().without_root_key(), std::env::vars_os())
+                .map_err(|problems| Failure::usage(config::lines(&problems)))?
+            && let Some(drive) = crate::host::drive_files::best(&loaded.settings.drives)
+        {
+            return local_client(&loaded.settings, drive, key()?, ca);
+        }
+        let endpoint = management_url(self.endpoint.as_deref().unwrap_or(USUAL_ENDPOINT))?;
+        let (key, tls) = (key()?, endpoint.tls.then(|| trust(ca)).transpose()?);
+        Ok(Client::new(connect(endpoint.clone(), endpoint, tls)?, key))
+    }
+}
+
+/// A client of the server on a drive of this machine. It asks for the name that people use, but
+/// connects to the listener: that name may lead to a proxy, or nowhere.
+fn local_client(
+    settings: &Settings,
+    drive: &Path,
+    key: Credentials,
+    ca: Option<&Path>,
+) -> Result<Client, Failure> {
+    let endpoints = Endpoints::find(settings, drive);
+    let endpoint = management_url(&endpoints.management)?;
+    let address = management_url(endpoints.nearest_management())?;
+    let own = settings.tls.as_ref().filter(|own| ca.is_none_or(|ca| ca == own.cert));
+    let own = own.and_then(|own| Trust::pinned(&own.cert).ok());
+    let tls = address.tls.then(|| own.map_or_else(|| trust(ca), Ok)).transpose()?;
+    Ok(Client::new(connect(endpoint, address, tls)?, key))
+}
+
+fn management_url(text: &str) -> Result<Endpoint, Failure> {
+    Endpoint::read(text).ok_or_else(|| {
+        Failure::usage(format!(
+            "{text:?} is not the URL of a management port: write it as http://127.0.0.1:9001, or \
+             with https://"
+        ))
+    })
+}
+
+/// The certificates in the file, or else those of this machine.
+fn trust(ca: Option<&Path>) -> Result<Trust, Failure> {
+    Ok(ca.map_or_else(Trust::system, Trust::file)?)
+}
+
+fn connect(
+    endpoint: Endpoint,
+    address: Endpoint,
+    trust: Option<Trust>,
+) -> Result<HttpClient, Failure> {
+    HttpClient::new(endpoint, address, trust).map_err(|error| Failure::from_error(&error))
+}
+
+/// One thread is enough for one request at a time.
+fn runtime() -> Result<Runtime, Failure> {
+    let runtime = Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| Failure::failed(format!("timers cannot be started: {error}")))
+}

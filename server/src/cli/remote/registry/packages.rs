@@ -1,0 +1,81 @@
+//! The commands about packages.
+
+use coffer_mgmt_api::{DeletePackage, GetPackage, ListPackages, RestorePackage, YankPackage};
+use coffer_types::RepositoryName;
+use coffer_types::package::{Package, PackageLine};
+
+use super::{RegistryArgs, Which, one_line};
+use crate::failure::Failure;
+
+use crate::units::{bytes, utc};
+
+impl RegistryArgs {
+    pub(super) fn search(
+        &self,
+        text: &str,
+        repository: Option<RepositoryName>,
+    ) -> Result<(), Failure> {
+        let found = self.call(&(), &ListPackages { text: text.to_owned(), repository })?;
+        let line = |PackageLine { repository, name, latest, description }: &PackageLine| {
+            one_line(&format!("{repository}  {name}  {latest}  {description}")) + "\n"
+        };
+        let end = match (found.more, found.packages.is_empty()) {
+            (true, _) => "There are more: search for a longer part of the name.\n",
+            (false, true) => "No package was found.\n",
+            (false, false) => "",
+        };
+        self.print(&found, || found.packages.iter().map(line).collect::<String>() + end)
+    }
+
+    pub(super) fn package(&self, repository: &RepositoryName, name: &str) -> Result<(), Failure> {
+        let package = self.call(repository, &GetPackage { name: name.to_owned(), new: false })?;
+        self.print(&package, || shown(&package))
+    }
+
+    pub(super) fn yank(&self, which: &Which, reason: Option<String>) -> Result<(), Failure> {
+        let state = if reason.is_some() { "yanked" } else { "not yanked any more" };
+        let (name, version) = (which.package.clone(), which.version.clone());
+        self.call(&which.name, &YankPackage { name, version, reason })?;
+        self.is(which, state)
+    }
+
+    pub(super) fn remove(&self, which: &Which) -> Result<(), Failure> {
+        let (name, version) = (which.package.clone(), which.version.clone());
+        self.call(&which.name, &DeletePackage { name, version })?;
+        self.is(which, "deleted; for a while, coffer registry restore brings it back")
+    }
+
+    pub(super) fn restore(&self, which: &Which, digest: Option<String>) -> Result<(), Failure> {
+        let (name, version) = (which.package.clone(), which.version.clone());
+        self.call(&which.name, &RestorePackage { name, version, digest })?;
+        self.is(which, "restored")
+    }
+
+    fn is(&self, which: &Which, state: &str) -> Result<(), Failure> {
+        self.done(&format!("{} {} is {state}.", which.package, which.version))
+    }
+}
+
+fn shown(package: &Package) -> String {
+    let mut lines =
+        vec![format!("{}  {}", package.name, package.description), package.install.clone()];
+    if !package.owners.is_empty() {
+        lines.push(format!("owners: {}", package.owners.join(", ")));
+    }
+    for version in &package.versions {
+        let state = match (version.kept_until, &version.yanked) {
+            (Some(until), _) => format!("  deleted, kept until {}", utc(until)),
+            (None, Some(reason)) => format!("  yanked {reason}"),
+            (None, None) => String::new(),
+        };
+        let (published, by) = (utc(version.published), &version.by);
+        lines.extend([String::new(), format!("{}  {published}  by {by}{state}", version.version)]);
+        for file in &version.files {
+            lines.push(format!("  {}  {}  {}", file.digest, bytes(file.size), file.path));
+        }
+    }
+    if package.more > 0 {
+        lines.extend([String::new(), format!("{} older ones are left out.", package.more)]);
+    }
+    lines.iter().map(|line| one_line(line) + "\n").collect()
+}

@@ -1,0 +1,181 @@
+//! `coffer restore SOURCE DRIVE...` makes a whole store, without a server. `coffer restore SOURCE
+//! --bucket NAME` asks a running one.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use coffer_access::LastBackup;
+use coffer_mgmt_api::{JobState, RestoreBucket};
+use coffer_runtime::system_world;
+use coffer_storage_engine::backup::{Backup, Progress, Which};
+use coffer_storage_engine::documents::DocumentError;
+use coffer_storage_engine::format::store_key::StoreKey;
+use coffer_storage_engine::metadata::MetadataError;
+use coffer_storage_engine::{Engine, EngineConfig};
+use coffer_types::{BucketName, Timestamp};
+use zeroize::Zeroizing;
+
+use super::audit::time;
+use super::job::JobArgs;
+use super::passphrase;
+use crate::backup::messages::{self, Ended, SETTING};
+use crate::config::{Flags, Location, Settings};
+use crate::failure::Failure;
+use crate::host::owner;
+use crate::host::shell::quoted;
+use crate::wiring;
+
+#[derive(Args)]
+pub(crate) struct RestoreArgs {
+    /// Where the backups are: a folder, or s3://bucket/prefix
+    #[arg(value_parser = Location::typed)]
+    source: Location,
+    /// Empty folders for the whole store, one for each drive; any number, whatever the original had
+    #[arg(required_unless_present = "bucket")]
+    drive: Vec<PathBuf>,
+    /// Take the newest backup that is not later, as in 2026-12-24T18:00 (UTC) [default: the newest]
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    at: Option<Timestamp>,
+    /// Take the backup with this number
+    #[arg(long, conflicts_with = "at")]
+    number: Option<u64>,
+    /// The store key: a copy of store.key, or its 64 hexadecimal digits. It is written to DRIVE
+    #[arg(long, value_name = "FILE", group = "key")]
+    store_key_file: Option<String>,
+    /// The passphrase under which the store key went along
+    #[arg(long, value_name = "FILE", group = "key")]
+    passphrase_file: Option<PathBuf>,
+    /// The store key is lost: restore all but users and access keys, and list those
+    #[arg(long, group = "key")]
+    without_store_key: bool,
+    /// Restore what can be read of a damaged backup; `coffer check` then names what is missing
+    #[arg(long)]
+    accept_loss: bool,
+    /// Bring only this bucket back, into the running server. Nothing that is there is replaced
+    #[arg(long, value_name = "NAME", value_parser = BucketName::parse, conflicts_with_all = ["drive", "key", "accept_loss"])]
+    bucket: Option<BucketName>,
+    /// Only its keys that begin with this
+    #[arg(long, conflicts_with = "drive")]
+    prefix: Option<String>,
+    /// Into a bucket of this name, instead of its own
+    #[arg(long = "as", value_name = "NAME", value_parser = BucketName::parse, conflicts_with = "drive")]
+    into: Option<BucketName>,
+    #[command(flatten)]
+    job: JobArgs,
+}
+
+impl RestoreArgs {
+    /// Carries the command out. Only a whole store needs the settings that `load` reads.
+    pub(crate) fn run(
+        self,
+        load: impl FnOnce(&Flags) -> Result<Settings, Failure>,
+    ) -> Result<(), Failure> {
+        let Self { number, at, .. } = self;
+        if let Some(bucket) = self.bucket {
+            let (target, prefix) = (Some(self.source.to_string()), self.prefix.unwrap_or_default());
+            let restore = RestoreBucket { target, number, at, bucket, prefix, into: self.into };
+            self.job.set_remote(false, Some(self.source.to_string()))?;
+            return self.job.follow(self.job.call(&restore)?);
+        }
+        self.drive.iter().try_for_each(|drive| owner::check_folder(drive))?;
+        let values = self.store_key_file.iter().map(|file| ("store_key_file", vec![file.clone()]));
+        let settings = load(&Flags { config: None, values: values.collect() }.without_root_key())?;
+        let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
+        let retry = settings.backup.s3_retry;
+        self.job.end(self.job.locally(&self.source, retry, async |repository, progress| {
+            self.whole(&repository.find(which).await?, settings, progress).await
+        })?)
+    }
+
+    async fn whole(
+        &self,
+        backup: &Backup,
+        mut settings: Settings,
+        progress: &Progress,
+    ) -> Result<Ended, Failure> {
+        if let Some(file) = &self.passphrase_file
+            && backup.has_key()
+        {
+            settings.store_key = Some(Zeroizing::new(*passphrase::open(file, backup)?.as_bytes()));
+        }
+        let opens = settings.store_key.clone().map(|key| backup.opens_with(&StoreKey::new(key)));
+        if opens != Some(true) && !self.without_store_key {
+            return Err(ask_for_key(opens.is_some(), backup.has_key()));
+        }
+        // A key that the settings name stays away from the drive, as it does for a server.
+        let writes_key = self.store_key_file.is_some() || self.passphrase_file.is_some();
+        let config =
+            EngineConfig { drives: self.drive.clone(), ..wiring::engine_config(&settings) };
+        let accepting = EngineConfig { accept_loss: self.accept_loss, ..config.clone() };
+        let lacking =
+            backup.restore_drives(accepting, writes_key, &system_world(), progress).await?;
+        let made = backup.summary().time;
+        let last = LastBackup { made, good: (lacking == 0).then_some(made), unfinished: false };
+        self.first_start(config, last).await.map_err(|error| Failure::from_error(&*error))?;
+        Ok(told(backup, &self.drive, opens == Some(true), lacking))
+    }
+
+    /// Proves that the store opens, and removes what its key does not.
+    async fn first_start(
+        &self,
+        config: EngineConfig,
+        last: LastBackup,
+    ) -> Result<(), Box<dyn std::error::Error>> {
+        let (engine, _) = Engine::open(config, system_world()).await?;
+        coffer_access::forget_secrets(&engine).await?;
+        match last.store(&engine, &self.source.to_string()).await {
+            // A store that fills its drives is whole without this note.
+            Err(DocumentError::Metadata(MetadataError::DriveFull)) => {}
+            stored => stored?,
+        }
+        Ok(engine.close().await?)
+    }
+}
+
+fn ask_for_key(was_given: bool, went_along: bool) -> Failure {
+    let what = if was_given {
+        "this is not the store key of the backup"
+    } else {
+        "the store key is needed"
+    };
+    let or = if went_along {
+        ", or the passphrase under which it went along with --passphrase-file"
+    } else {
+        ""
+    };
+    Failure::usage(format!(
+        "{what}: name your copy of store.key with --store-key-file{or}. If it is lost, \
+         --without-store-key restores all but users and access keys; nothing was changed"
+    ))
+}
+
+fn told(backup: &Backup, drives: &[PathBuf], has_secrets: bool, lacking: u64) -> Ended {
+    let drives: Vec<_> = drives.iter().map(|drive| quoted(&drive.to_string_lossy())).collect();
+    let (summary, drive) = (backup.summary(), drives.join(" "));
+    let mut lines = vec![format!("{} is restored.", messages::holds(backup.number, summary))];
+    let mut list = |head: &str, of_settings: bool| {
+        let notes = summary.notes.iter().filter(|note| note.starts_with(SETTING) == of_settings);
+        lines.push(head.to_owned());
+        lines.extend(notes.map(|note| {
+            format!("  {}", note.trim_start_matches(SETTING).replace(char::is_control, " "))
+        }));
+    };
+    list("The settings of its server were:", true);
+    if !has_secrets {
+        list(
+            "It has a new store key, and its start makes a new root key. To be made again:",
+            false,
+        );
+    }
+    lines.push(format!("Start it with: coffer serve {drive}"));
+    lines.push(
+        "If it replaces the old store, `coffer backup --take-over` goes on with its backups."
+            .to_owned(),
+    );
+    if lacking == 0 {
+        return (JobState::Done, lines.join("\n"));
+    }
+    lines
+        .push(format!("The bytes of some objects are missing: `coffer check {drive}` names them."));
+    (JobState::Damaged, lines.join("\n"))
+}

@@ -1,0 +1,52 @@
+//! `coffer scrub`: asks a running server for a pass of the scrub, and shows its status afterwards.
+
+use std::thread;
+
+use clap::Args;
+use coffer_mgmt_api::{BeginScrub, CancelScrub, GetScrub};
+use coffer_storage_engine::backup::Stage;
+
+use super::job::{LOOK_EVERY, Line};
+use super::status::{StatusArgs, status};
+use crate::backup::messages::Pace;
+use crate::failure::Failure;
+
+#[derive(Args)]
+pub(crate) struct ScrubArgs {
+    /// End the running pass instead; Ctrl-C ends only the waiting
+    #[arg(long)]
+    cancel: bool,
+    /// Return at once; `coffer status` shows the progress
+    #[arg(long, conflicts_with = "cancel")]
+    no_wait: bool,
+    #[command(flatten)]
+    status: StatusArgs,
+}
+
+/// Carries the command out.
+pub(crate) fn scrub(args: &ScrubArgs) -> Result<(), Failure> {
+    let server = &args.status.server;
+    if args.cancel {
+        return server.call(&CancelScrub {});
+    }
+    let mut scrub = server.call(&BeginScrub {})?;
+    if args.no_wait {
+        return Ok(());
+    }
+    let (before, mut line, mut pace) = (scrub.last, Line::new(), Pace::default());
+    while let Some(pass) = scrub.running.filter(|_| scrub.last == before) {
+        line.show(&pace.tell((Stage::Bytes, pass.done, pass.expected)));
+        thread::sleep(LOOK_EVERY);
+        scrub = server.call(&GetScrub {})?;
+    }
+    drop(line);
+    let Some(pass) = scrub.last.filter(|_| scrub.last != before) else {
+        return Err(Failure::failed("the scrub was stopped before its end: see `coffer status`"));
+    };
+    status(&args.status)?;
+    if pass.damaged > 0 {
+        let text = "the scrub found damage in what was deleted or mended since: check the drive";
+        return Err(Failure::found(text));
+    }
+    Ok(())
+}

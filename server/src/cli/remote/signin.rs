@@ -1,0 +1,36 @@
+//! `coffer signin [DRIVE]`: prints a link that opens the console of a running server and signs in,
+//! once.
+//!
+//! The link names the URL that people use. The command itself connects to the listener on this
+//! machine: inside a container, for example, the public name often leads nowhere.
+
+use std::io::{self, Write};
+use std::path::Path;
+
+use coffer_mgmt_api::CreateSignInLink;
+
+use super::call_error::CallError;
+use super::{keys, local_client, runtime};
+use crate::cli::output::print;
+use crate::config::Settings;
+use crate::failure::Failure;
+use crate::host::shell::quoted;
+
+/// Carries the command out. Only the link goes to standard output, so that
+/// `xdg-open "$(coffer signin)"` opens it.
+pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Result<(), Failure> {
+    let key = keys::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok())?;
+    let client = local_client(settings, drive, key, ca)?;
+    let asked = runtime()?.block_on(client.call(&(), &CreateSignInLink {}));
+    let link = asked.map_err(|error| match error {
+        // Its own advice is for commands that can be given the URL.
+        CallError::Unreachable(url, why) => Failure::failed(format!(
+            "no server answers at {url} ({why}): start it with `coffer serve {}`, then try again",
+            quoted(&drive.to_string_lossy())
+        )),
+        other => other.into(),
+    })?;
+    // If nobody can read it, the link is still worth printing.
+    let _ = writeln!(io::stderr(), "This link signs you in once, within 15 minutes:");
+    print(&format!("{}\n", link.url.expose()))
+}

@@ -1,0 +1,326 @@
+//! `coffer serve`, from startup to shutdown.
+//!
+//! ```text
+//! folder checked ─► ports bound ─► probes answer ─► engine opens ─► S3 answers ─► announced
+//!      signal ─► ready: 503 ─► no new connections ─► requests finish ─► engine closes ─► exit 0
+//! ```
+//! The ports are bound first, so that a second start fails before it touches the drive, and so that
+//! probes are answered while a long log is replayed.
+
+use std::io::IsTerminal;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
+
+use coffer_access::{People, Secret};
+use coffer_types::{AccountId, Rand};
+use rustix::fs::{Access, access};
+use tokio::runtime::{Builder, Runtime};
+use tokio::task::JoinHandle;
+use tokio_rustls::TlsAcceptor;
+
+use crate::cli::banner::{self, Console, KeyPlace, Started};
+use crate::config::{ListenerLimits, Settings};
+use crate::failure::Failure;
+use crate::host::address_file::Endpoints;
+use crate::host::drive_files::DriveFiles;
+use crate::host::memory;
+use crate::host::new_store;
+use crate::host::open_files::{self, Shares};
+use crate::host::owner;
+use crate::host::shutdown::{Stage, Stopper, Stopping, hear_signals, stages};
+use crate::host::stdio::{LAST_WORDS, Outlet};
+use crate::http::allowed_hosts::KnownNames;
+use crate::http::forwarded::Senders;
+use crate::http::listener::Listener;
+use crate::http::tls::Certificate;
+use crate::observability::health::Life;
+use crate::observability::metrics::Metrics;
+use crate::observability::supervisor;
+use crate::routes::console_assets;
+use crate::routes::management::{Management, ManagementConfig};
+use crate::routes::s3::{DoorConfig, S3Door};
+use crate::routes::status_page::Addresses;
+use crate::wiring::{self, Gateway, Store};
+use coffer_runtime::SystemRand;
+
+/// Threads for blocking work: reads that miss the page cache, digests of large bodies.
+const BLOCKING_THREADS: usize = 64;
+/// Time for connections to notice that they are cut.
+const CUT_GRACE: Duration = Duration::from_secs(1);
+
+/// The runtime of every command: a worker for each core.
+pub(crate) fn runtime() -> Result<Runtime, Failure> {
+    let cores = thread::available_parallelism().map_or(2, usize::from);
+    let runtime = Builder::new_multi_thread()
+        .worker_threads(cores)
+        .max_blocking_threads(BLOCKING_THREADS)
+        .thread_name("coffer")
+        .enable_all()
+        .build()
+        .map_err(|error| Failure::failed(format!("threads cannot be started: {error}")))?;
+    runtime.block_on(async { open_files::outlive_size_limit() });
+    Ok(runtime)
+}
+
+/// Serves until a signal asks to stop.
+pub(crate) fn run(settings: &Settings, log: &Outlet) -> Result<(), Failure> {
+    look_at_all(&settings.drives)?;
+    let settings = &Settings { drives: new_store::drives_to_open(settings)?, ..settings.clone() };
+    let shares = open_files::share(memory::connections(settings.limits.connections))?;
+    memory::check();
+    let runtime = runtime()?;
+    let served = runtime.block_on(serve(settings, shares, log));
+    // The engine is closed by now, and the process ends after this call. Dropping the runtime would
+    // take the timers away from writers that have not noticed that yet.
+    std::mem::forget(runtime);
+    served
+}
+
+/// One of several folders may be unusable: the engine knows whether it can do without.
+fn look_at_all(drives: &[PathBuf]) -> Result<(), Failure> {
+    let unnamed = Failure::usage(
+        "name the folder for the data: coffer serve DRIVE, as in coffer serve ./data (or set \
+         drives in coffer.toml, or COFFER_DRIVES)",
+    );
+    drives.iter().map(|drive| look_at(drive)).reduce(Result::or).unwrap_or(Err(unnamed))?;
+    drives.iter().try_for_each(|drive| owner::check_drive(drive))
+}
+
+/// Refuses an unusable folder early and with a clear message. The engine would only report an error
+/// of the file system.
+fn look_at(drive: &Path) -> Result<(), Failure> {
+    let refuse = |error: std::io::Error| Failure::drive(drive, &error);
+    match std::fs::metadata(drive) {
+        Ok(found) if !found.is_dir() => Err(refuse(std::io::ErrorKind::NotADirectory.into())),
+        Ok(_) => access(drive, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK)
+            .map_err(|error| refuse(error.into())),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+            let parent = drive.parent().filter(|parent| !parent.as_os_str().is_empty());
+            let parent = parent.unwrap_or(Path::new("."));
+            access(parent, Access::WRITE_OK | Access::EXEC_OK).map_err(|error| refuse(error.into()))
+        }
+        Err(error) => Err(refuse(error)),
+    }
+}
+
+struct Ports {
+    s3: Listener,
+    management: Listener,
+    s3_address: SocketAddr,
+    management_address: SocketAddr,
+}
+
+async fn serve(settings: &Settings, shares: Shares, log: &Outlet) -> Result<(), Failure> {
+    let limits = settings.limits;
+    let mut stop = hear_signals(limits.shutdown_grace, settings.tls.is_some(), log.clone())
+        .map_err(|error| Failure::failed(format!("signals cannot be handled: {error}")))?;
+    let (stop_s3, stopping_s3) = stages();
+    let (stop_management, stopping_management) = stages();
+    let tls = tls(settings, &stopping_s3)?;
+    let ports = bind(settings, shares, tls.as_ref()).await?;
+
+    let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
+    let life = Arc::new(Life::begin());
+    let metrics = Arc::new(Metrics::new(Arc::clone(&life)).counting_dropped(log.dropped()));
+    let requests = Arc::clone(metrics.requests());
+    let (door, api) = fronts(settings, &endpoints, &life, &metrics);
+    let connections = metrics.management_connections();
+    let management =
+        tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
+    let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&door), metrics.s3_connections(), stopping_s3));
+
+    let opened = wiring::open(settings).await?;
+    let drives = &opened.engine.drive_folders();
+    let drive = drives.first().unwrap_or(&settings.drives[0]);
+    let (handlers, upkeep) = opened.management(&endpoints, &life, requests);
+    api.open(handlers);
+    let vitals = opened.vitals();
+    let Store { engine, gateway, backups, people, root, root_key, report, took, .. } = opened;
+    let (own, is_configured) = (engine.clone(), settings.root.is_some());
+    let files = DriveFiles { engine: own, endpoints: endpoints.clone(), root_key, is_configured };
+    let remove_files = files.keep()?;
+    stop.in_order_from_now();
+    let expiry = tokio::spawn(gateway.registries.clone().keep_up());
+    door.open(gateway);
+    life.serving(vitals); // last: whoever sees that the store is ready sends requests at once
+    let out = tell(&Started {
+        drive,
+        others: drives.len().saturating_sub(1),
+        endpoints: &endpoints,
+        console: way_to_console(&people, root, &endpoints.management).await,
+        key: KeyPlace::of(settings),
+        exposed: exposed(settings),
+        exec: supervisor::exec(),
+        program: &std::env::args().next().unwrap_or_else(|| "coffer".to_owned()),
+        report: &report,
+        took,
+    });
+    supervisor::ready(Arc::clone(&life));
+    let schedule = tokio::spawn(backups.clone().follow_schedule());
+
+    let signal = stop.wait().await;
+    tracing::info!(signal, "stopping: running requests finish first");
+    life.stop();
+    supervisor::stopping();
+    schedule.abort();
+    expiry.abort();
+    backups.stop();
+    drain(&stop_s3, s3, limits.shutdown_grace).await;
+    drop(door);
+    upkeep.finish().await;
+    // While the drives are still locked: later, they could be the files of the next server.
+    remove_files.await;
+    let closed = engine.close().await;
+    drain(&stop_management, management, CUT_GRACE).await;
+    closed.map_err(|error| Failure::from_error(&error))?;
+    if let Some(out) = out {
+        out.flush(LAST_WORDS);
+    }
+    tracing::info!("stopped");
+    Ok(())
+}
+
+/// What answers on the two ports, at first only to probes.
+fn fronts(
+    settings: &Settings,
+    endpoints: &Endpoints,
+    life: &Arc<Life>,
+    metrics: &Arc<Metrics>,
+) -> (Arc<S3Door<Gateway>>, Arc<Management<Gateway>>) {
+    let senders = senders(settings, settings.tls.is_some());
+    let door = S3Door::new(door_config(settings, &senders), Arc::clone(life), Arc::clone(metrics));
+    let (door, life, metrics) = (Arc::new(door), Arc::clone(life), Arc::clone(metrics));
+    let config = management_config(settings, &senders);
+    let api = Management::new(Arc::clone(&door), life, metrics, addresses(endpoints), config);
+    (door, Arc::new(api))
+}
+
+/// The listeners that other machines may reach, and that do not speak TLS.
+fn exposed(settings: &Settings) -> Vec<SocketAddr> {
+    let all = [settings.s3_listen, settings.management_listen].into_iter();
+    all.filter(|address| settings.tls.is_none() && !address.ip().is_loopback()).collect()
+}
+
+/// What the status page says about the S3 port.
+fn addresses(endpoints: &Endpoints) -> Addresses {
+    let s3 = endpoints.s3.clone();
+    Addresses { tls: s3.starts_with("https:"), s3 }
+}
+
+/// How both ports learn where requests come from.
+fn senders(settings: &Settings, tls: bool) -> Arc<Senders> {
+    Arc::new(Senders { tls, proxies: settings.trusted_proxies.clone() })
+}
+
+/// What the start message says about the console at this URL. It has a link only for a terminal,
+/// and only as long as nobody can sign in with a password.
+async fn way_to_console(people: &People, root: AccountId, url: &str) -> Console {
+    if !console_assets::is_built() {
+        return Console::Missing;
+    }
+    if people.has_users(root) {
+        return Console::SignIn;
+    }
+    if !std::io::stdout().is_terminal() {
+        return Console::Command;
+    }
+    match people.welcome_link().await {
+        Ok(link) => {
+            let url = coffer_mgmt_server::sign_in_url(url, &link);
+            Console::Link(Secret::new(url.expose()))
+        }
+        Err(error) => {
+            tracing::warn!(%error, "there is no link to the console: run `coffer signin`");
+            Console::Command
+        }
+    }
+}
+
+/// Prints the start message, which may not be read by anyone, and logs that the server is ready.
+fn tell(started: &Started<'_>) -> Option<Outlet> {
+    let out = Outlet::to(std::io::stdout()).ok();
+    if let Some(out) = &out {
+        out.push(banner::text(started));
+    }
+    let Endpoints { s3, management, .. } = started.endpoints;
+    tracing::info!(s3, management, replayed = started.report.replayed_commands, "ready");
+    out
+}
+
+fn door_config(settings: &Settings, senders: &Arc<Senders>) -> DoorConfig {
+    DoorConfig {
+        domains: settings.domains.clone(),
+        header_bytes: settings.limits.header_bytes,
+        pace: settings.limits.pace(),
+        first_request: SystemRand.next_u64(),
+        senders: Arc::clone(senders),
+    }
+}
+
+fn management_config(settings: &Settings, senders: &Arc<Senders>) -> ManagementConfig {
+    ManagementConfig {
+        pace: settings.limits.pace(),
+        first_request: SystemRand.next_u64(),
+        senders: Arc::clone(senders),
+        names: KnownNames::new(settings.management_names.clone()),
+    }
+}
+
+fn tls(settings: &Settings, stopping: &Stopping) -> Result<Option<TlsAcceptor>, Failure> {
+    let Some(files) = &settings.tls else {
+        return Ok(None);
+    };
+    let certificate =
+        Certificate::load(files.clone()).map_err(|error| Failure::from_error(&error))?;
+    let acceptor = certificate.acceptor().map_err(|error| Failure::from_error(&error))?;
+    let stopping = stopping.clone();
+    tokio::spawn(async move {
+        if let Err(error) = certificate.follow(stopping).await {
+            tracing::error!(
+                %error,
+                "the certificate will not be reloaded: restart the server when it changes"
+            );
+        }
+    });
+    Ok(Some(acceptor))
+}
+
+async fn bind(
+    settings: &Settings,
+    shares: Shares,
+    tls: Option<&TlsAcceptor>,
+) -> Result<Ports, Failure> {
+    let limits = ListenerLimits { connections: shares.s3, ..settings.limits };
+    let s3 = take(settings.s3_listen, "--listen", tls, limits).await?;
+    let limits = ListenerLimits { connections: shares.management, ..limits };
+    let management = take(settings.management_listen, "--management-listen", tls, limits).await?;
+    let (s3, s3_address) = s3;
+    let (management, management_address) = management;
+    Ok(Ports { s3, management, s3_address, management_address })
+}
+
+async fn take(
+    address: SocketAddr,
+    flag: &str,
+    tls: Option<&TlsAcceptor>,
+    limits: ListenerLimits,
+) -> Result<(Listener, SocketAddr), Failure> {
+    let refuse = |error: std::io::Error| Failure::bind(address, flag, &error);
+    let listener = Listener::bind(address, tls.cloned(), limits).await.map_err(refuse)?;
+    let bound = listener.address().map_err(refuse)?;
+    Ok((listener, bound))
+}
+
+/// Stops a port: running requests may finish within the grace, then they are cut.
+async fn drain(stop: &Stopper, mut port: JoinHandle<()>, grace: Duration) {
+    stop.advance(Stage::Draining);
+    if tokio::time::timeout(grace, &mut port).await.is_err() {
+        stop.advance(Stage::Cut);
+        if tokio::time::timeout(CUT_GRACE, port).await.is_err() {
+            tracing::warn!("a connection did not close in time");
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The server's own files on the drives: `credentials` and `endpoints`. Each drive has both, so that
+//! commands find the server whichever is left.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
+
+use coffer_access::Credentials;
+use coffer_storage_engine::Engine;
+use coffer_storage_engine::drive::layout::DrivePaths;
+
+use crate::failure::Failure;
+use crate::host::address_file::{Endpoints, Published};
+use crate::host::credentials;
+
+/// How soon a drive that has joined gets the files, and how long their removal is waited for.
+const SECOND: Duration = Duration::from_secs(1);
+
+/// The first drive on which a server runs, else the first that is there, else the first.
+pub(crate) fn best(drives: &[PathBuf]) -> Option<&Path> {
+    let lacks = |it: &&Path| (!Endpoints::are_published(it), !DrivePaths::new(it).id().exists());
+    drives.iter().map(PathBuf::as_path).min_by_key(lacks)
+}
+
+/// Folders in a sentence.
+pub(crate) fn names(drives: &[PathBuf]) -> String {
+    drives.iter().map(|drive| drive.to_string_lossy()).collect::<Vec<_>>().join(", ")
+}
+
+/// What the files say.
+pub(crate) struct DriveFiles {
+    pub(crate) engine: Engine,
+    pub(crate) endpoints: Endpoints,
+    pub(crate) root_key: Credentials,
+    /// A key that is configured is not written.
+    pub(crate) is_configured: bool,
+}
+
+type Written = BTreeMap<PathBuf, Option<Published>>;
+
+impl DriveFiles {
+    /// Writes the files, now and whenever a drive comes into service. Awaiting the result ends that,
+    /// and removes `endpoints`.
+    pub(crate) fn keep(self) -> Result<impl Future<Output = ()>, Failure> {
+        let mut written = Written::new();
+        self.write(&mut written)?;
+        let (stop, stopped) = mpsc::sync_channel::<()>(0);
+        let following = tokio::task::spawn_blocking(move || {
+            while stopped.recv_timeout(SECOND) == Err(RecvTimeoutError::Timeout) {
+                if let Err(error) = self.write(&mut written) {
+                    tracing::warn!(%error, "a drive lacks the credentials file");
+                }
+            }
+            written.into_values().flatten().for_each(Published::remove);
+        });
+        Ok(async move {
+            drop(stop);
+            // A file that is left is not locked any more, and so it is ignored.
+            let _ = tokio::time::timeout(SECOND, following).await;
+        })
+    }
+
+    /// Fails if the only drive cannot get the credentials file.
+    fn write(&self, written: &mut Written) -> Result<(), Failure> {
+        let drives = self.engine.drive_folders();
+        written.retain(|drive, _| drives.contains(drive));
+        for drive in &drives {
+            if let Some(published) = written.get_mut(drive) {
+                // The drive may have been full.
+                *published = published.take().or_else(|| self.endpoints.publish(drive).ok());
+                continue;
+            }
+            let published = written.entry(drive.clone()).or_default();
+            match credentials::agree(drive, &self.root_key, self.is_configured) {
+                Err(error) if drives.len() == 1 => return Err(Failure::from_error(&error)),
+                Err(error) => tracing::warn!(%error, "a drive lacks the credentials file"),
+                Ok(()) => {}
+            }
+            match self.endpoints.publish(drive) {
+                Ok(file) => *published = Some(file),
+                Err(error) => tracing::warn!(
+                    %error,
+                    "the server's addresses could not be written to the drive, so `coffer env` uses \
+                     the settings instead"
+                ),
+            }
+        }
+        Ok(())
+    }
+}

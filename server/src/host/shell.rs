@@ -1,0 +1,103 @@
+//! Text for a POSIX shell, and `coffer env`, which prints what SDKs read from their environment,
+//! and where the management port is.
+
+use std::path::Path;
+
+use coffer_access::Credentials;
+
+use crate::config::{ENDPOINT_VARIABLE, Settings};
+use crate::failure::Failure;
+use crate::host::address_file::Endpoints;
+use crate::host::credentials;
+
+/// A word as a shell reads it back, in quotes only where it needs them.
+pub(crate) fn quoted(text: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "%+,-./:=@_".contains(c);
+    if !text.is_empty() && text.chars().all(plain) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
+
+/// The lines of `coffer env`.
+pub(crate) fn exports(settings: &Settings, drive: &Path) -> Result<String, Failure> {
+    let root = match &settings.root {
+        Some(root) => root.clone(),
+        None => credentials::read(drive)
+            .map_err(|error| Failure::from_error(&error))?
+            .ok_or_else(|| no_credentials(drive))?,
+    };
+    Ok(export_lines(&root, &Endpoints::find(settings, drive)))
+}
+
+fn no_credentials(drive: &Path) -> Failure {
+    let drive = drive.display();
+    Failure::failed(format!(
+        "there is no credentials file in {drive}: name the folder of a store that has been \
+         started, as in coffer env ./data; if its server gets the root key from \
+         COFFER_ROOT_KEY_FILE, or COFFER_ROOT_ACCESS_KEY and COFFER_ROOT_SECRET_KEY, set them here, \
+         too"
+    ))
+}
+
+/// A session token that is still set would make every signature invalid, so it is unset. Old SDKs
+/// read the region only from `AWS_DEFAULT_REGION`.
+fn export_lines(root: &Credentials, endpoints: &Endpoints) -> String {
+    let Endpoints { s3, management, region, .. } = endpoints;
+    let mut lines = String::new();
+    for (name, value) in [
+        ("AWS_ACCESS_KEY_ID", root.access_key.as_str()),
+        ("AWS_SECRET_ACCESS_KEY", root.secret.expose()),
+        ("AWS_ENDPOINT_URL", s3),
+        ("AWS_REGION", region),
+        ("AWS_DEFAULT_REGION", region),
+        (ENDPOINT_VARIABLE, management),
+    ] {
+        lines.push_str("export ");
+        lines.push_str(name);
+        lines.push('=');
+        lines.push_str(&quoted(value));
+        lines.push('\n');
+    }
+    lines.push_str("unset AWS_SESSION_TOKEN\n");
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use coffer_access::Secret;
+
+    use super::*;
+
+    #[test]
+    fn a_shell_reads_back_what_was_quoted() {
+        for text in ["plain", "", "two words", "it's", "$HOME", "a\"b\\c", "`x`", "é*?"] {
+            let script = format!("printf %s {}", quoted(text));
+            let output = Command::new("sh").args(["-c", &script]).output().expect("a shell");
+            assert_eq!(String::from_utf8_lossy(&output.stdout), text);
+        }
+    }
+
+    #[test]
+    fn exports_are_what_sdks_read() {
+        let root = Credentials { access_key: "AK".to_owned(), secret: Secret::new("s'e$c") };
+        let endpoints = Endpoints {
+            s3: "http://127.0.0.1:9000".to_owned(),
+            management: "http://127.0.0.1:9001".to_owned(),
+            region: "eu-1".to_owned(),
+            local: None,
+        };
+        let lines = export_lines(&root, &endpoints);
+        let script = format!(
+            "AWS_SESSION_TOKEN=old; {lines} printf '%s|' \"$COFFER_ENDPOINT\" \"$AWS_ACCESS_KEY_ID\" \
+             \"$AWS_SECRET_ACCESS_KEY\" \"$AWS_ENDPOINT_URL\" \"$AWS_REGION\" \
+             \"$AWS_DEFAULT_REGION\" \"$AWS_SESSION_TOKEN\""
+        );
+        let output = Command::new("sh").args(["-c", &script]).output().expect("a shell");
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(text, "http://127.0.0.1:9001|AK|s'e$c|http://127.0.0.1:9000|eu-1|eu-1||");
+    }
+}

@@ -1,0 +1,438 @@
+//! The state of the process, and the probes that report it.
+//!
+//! ```text
+//! Starting ──engine open──► Serving ◄──► Degraded ──► Failed     live: all but Failed
+//!     │                        │            │            │       ready: Serving or Degraded
+//!     └────────────────────────┴────────────┴────────────┴──► Stopping
+//! ```
+//! Degraded means that something was damaged or that the drive is full; reads and deletes continue,
+//! so it stays ready. Failed means that nothing is written until the next start, which reads what
+//! is really on the drive. A drive whose folder was moved, deleted or unmounted has failed, too,
+//! but then the process still reports that it is alive, because a restart would create a new store
+//! in that place. The health response says why the drive failed.
+//!
+//! With several drives the store is degraded while some are away or anything lacks shards or copies.
+//! It has failed, but is alive, for as long as more are away than its parity covers.
+//!
+//! The probes for `live` and `ready` read no file, and wait for no lock that is held during file
+//! access, so a slow drive does not look like a dead process.
+
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use coffer_mgmt_api::Drives;
+use coffer_storage_engine::StartReport;
+use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
+use coffer_types::Timestamp;
+use hyper::{Response, StatusCode};
+use serde::{Serialize, Serializer};
+
+use crate::http::body::ResponseBody;
+use crate::http::response;
+
+/// Reads the engine's exact figures; an error is returned as text.
+pub(crate) type ReadStatus = Box<dyn Fn() -> Result<EngineStatus, String> + Send + Sync>;
+
+/// Returns the reason if nothing is written until the next start.
+pub(crate) type ReadFailure = Box<dyn Fn() -> Option<EngineFailure> + Send + Sync>;
+
+/// What is known once the engine is open.
+pub(crate) struct Vitals {
+    /// The engine's figures, read again for each answer.
+    pub(crate) status: ReadStatus,
+    /// Why nothing is written until the next start, if that is so.
+    pub(crate) failure: ReadFailure,
+    /// How backups stand.
+    pub(crate) backup: Box<dyn Fn() -> BackupHealth + Send + Sync>,
+    /// What the start found.
+    pub(crate) report: StartReport,
+    /// How long the start took.
+    pub(crate) start_took: Duration,
+}
+
+/// The state of this process, from its start to its end.
+pub(crate) struct Life {
+    begun: Instant,
+    vitals: OnceLock<Vitals>,
+    stopping: AtomicBool,
+    /// How many requests ended in a panic.
+    panics: AtomicUsize,
+}
+
+/// The current state of the process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum State {
+    /// The engine is not open yet.
+    Starting,
+    /// Everything works.
+    Serving,
+    /// It serves, but something is damaged or refused.
+    Degraded,
+    /// Nothing is written until the next start.
+    Failed,
+    /// No new work.
+    Stopping,
+}
+
+/// Everything that the health endpoint, the status page and the console report.
+#[derive(Debug, Serialize)]
+pub(crate) struct Health {
+    /// The current state of the process.
+    pub(crate) state: State,
+    /// The version of the program.
+    pub(crate) version: &'static str,
+    /// Seconds since the process began.
+    pub(crate) uptime_seconds: u64,
+    /// Why writes are refused, if they are.
+    pub(crate) write_refusal: Option<String>,
+    /// Number of damages that were found at startup or since then.
+    pub(crate) damaged: usize,
+    /// Those damages in words. They may name keys, so only somebody who is signed in gets them.
+    #[serde(serialize_with = "without_names")]
+    pub(crate) damage: Vec<String>,
+    /// What the start did.
+    pub(crate) start: Option<StartHealth>,
+    /// The drive and its contents.
+    pub(crate) store: Option<StoreHealth>,
+    /// Each drive, and how well they protect what is stored.
+    pub(crate) protection: Option<Drives>,
+    /// How backups stand.
+    pub(crate) backup: Option<BackupHealth>,
+}
+
+/// One entry for each damage, so that scripts can count them. The real texts may name keys.
+fn without_names<S: Serializer>(damage: &[String], out: S) -> Result<S::Ok, S::Error> {
+    out.collect_seq(damage.iter().map(|_| "damage was found: `coffer status` describes it"))
+}
+
+/// How backups stand.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct BackupHealth {
+    /// The moment that the last good backup shows; `None` if there is none.
+    #[serde(skip)]
+    pub(crate) good: Option<Timestamp>,
+    /// How long ago that was.
+    pub(crate) age_seconds: Option<u64>,
+    /// Whether the last backup has failed, is damaged, or is overdue.
+    pub(crate) failing: bool,
+    /// The same in words. They name the target, so only somebody who is signed in gets them.
+    #[serde(skip)]
+    pub(crate) problem: Option<String>,
+}
+
+/// What the start did.
+#[derive(Debug, Serialize)]
+pub(crate) struct StartHealth {
+    /// Whether this start made the store.
+    pub(crate) formatted: bool,
+    /// Commands replayed from the log.
+    pub(crate) replayed_commands: u64,
+    /// Bytes of the log that were read.
+    pub(crate) replayed_bytes: u64,
+    /// Indexes that were rebuilt.
+    pub(crate) rebuilt_indexes: Vec<String>,
+    /// Other files that were missing or damaged and were written again.
+    pub(crate) mended: Vec<String>,
+    /// How long it took.
+    pub(crate) milliseconds: u64,
+    /// Why the clock seemed to be wrong at startup, if it did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) clock: Option<String>,
+}
+
+/// The drive and its contents.
+#[derive(Debug, Serialize)]
+pub(crate) struct StoreHealth {
+    /// Bytes of the drive's file system.
+    pub(crate) drive_total: u64,
+    /// Bytes still available there, and in the free segments of the store.
+    pub(crate) drive_available: u64,
+    /// Bytes that something refers to.
+    pub(crate) live_bytes: u64,
+    /// Buckets.
+    pub(crate) buckets: u64,
+    /// Keys with a current version.
+    pub(crate) objects: u64,
+    /// Logical bytes of all versions.
+    pub(crate) bytes: u64,
+    /// When the last pass of the scrub began that has read everything.
+    pub(crate) scrubbed: Option<Timestamp>,
+}
+
+impl Life {
+    /// A process that begins now.
+    pub(crate) fn begin() -> Self {
+        Self {
+            begun: Instant::now(),
+            vitals: OnceLock::new(),
+            stopping: AtomicBool::new(false),
+            panics: AtomicUsize::new(0),
+        }
+    }
+
+    /// The engine is open. Called once.
+    pub(crate) fn serving(&self, vitals: Vitals) {
+        assert!(self.vitals.set(vitals).is_ok(), "an engine opens once");
+    }
+
+    /// No new work from now on.
+    pub(crate) fn stop(&self) {
+        self.stopping.store(true, Ordering::Relaxed);
+    }
+
+    /// A request ended in a panic.
+    pub(crate) fn note_panic(&self) {
+        self.panics.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// A sentence about the requests that ended in a panic, if there were any.
+    fn panics(&self) -> Option<String> {
+        let count = self.panics.load(Ordering::Relaxed);
+        (count > 0).then(|| {
+            format!(
+                "{count} requests failed with a panic, which the server's log describes: restart \
+                 the server, it then checks its indexes and rebuilds damaged ones"
+            )
+        })
+    }
+
+    /// Whether requests can be served.
+    pub(crate) fn is_ready(&self) -> bool {
+        self.vitals.get().is_some_and(|vitals| (vitals.failure)().is_none())
+            && !self.stopping.load(Ordering::Relaxed)
+    }
+
+    /// Whether the engine has failed and a restart would help.
+    pub(crate) fn needs_restart(&self) -> bool {
+        let failure = self.vitals.get().and_then(|vitals| (vitals.failure)());
+        failure.is_some_and(|failure| failure.restart_mends)
+            && !self.stopping.load(Ordering::Relaxed)
+    }
+
+    /// Time since the process began.
+    pub(crate) fn uptime(&self) -> Duration {
+        self.begun.elapsed()
+    }
+
+    /// The engine's figures, if it is open and they can be read, and the number of damages. Both
+    /// come from one reading, because a reading takes a lock that writes need.
+    pub(crate) fn figures(&self) -> (Option<EngineStatus>, usize) {
+        let Some(vitals) = self.vitals.get() else { return (None, 0) };
+        let status = (vitals.status)();
+        let damaged = self.damage(vitals, &status).len();
+        (status.ok(), damaged)
+    }
+
+    /// Describes each damage: those that the start found, those found since then, and figures that
+    /// cannot be read.
+    fn damage(&self, vitals: &Vitals, status: &Result<EngineStatus, String>) -> Vec<String> {
+        let mut damage = vitals.report.damage.clone();
+        match status {
+            Ok(status) => damage.extend_from_slice(&status.damage),
+            Err(error) => {
+                damage.push(format!("the store's statistics cannot be read: {error}"));
+            }
+        }
+        damage.extend(self.panics());
+        damage
+    }
+
+    /// How backups stand, once the engine is open.
+    pub(crate) fn backup(&self) -> Option<BackupHealth> {
+        self.vitals.get().map(|vitals| (vitals.backup)())
+    }
+
+    /// Collects everything.
+    pub(crate) fn health(&self) -> Health {
+        let vitals = self.vitals.get();
+        let status = vitals.map(|vitals| (vitals.status)());
+        let damage = vitals.zip(status.as_ref());
+        let damage = damage.map(|(vitals, status)| self.damage(vitals, status)).unwrap_or_default();
+        let status = status.and_then(Result::ok);
+        let failure = vitals.and_then(|vitals| (vitals.failure)());
+        let has_failed = failure.is_some();
+        let refusal = || status.as_ref().and_then(|status| status.write_refusal.clone());
+        let write_refusal = failure.map(|failure| failure.why).or_else(refusal);
+        let protection = status.as_ref().map(coffer_mgmt_server::shown_drives);
+        let is_exposed = protection.as_ref().is_some_and(|it| it.redundancy.is_some() && !it.safe);
+        let state = if self.stopping.load(Ordering::Relaxed) {
+            State::Stopping
+        } else if vitals.is_none() {
+            State::Starting
+        } else if has_failed {
+            State::Failed
+        } else if write_refusal.is_some() || !damage.is_empty() || is_exposed {
+            State::Degraded
+        } else {
+            State::Serving
+        };
+        Health {
+            state,
+            version: env!("CARGO_PKG_VERSION"),
+            uptime_seconds: self.uptime().as_secs(),
+            write_refusal,
+            damaged: damage.len(),
+            damage,
+            start: vitals.map(StartHealth::of),
+            store: status.as_ref().map(StoreHealth::of),
+            protection,
+            backup: self.backup(),
+        }
+    }
+}
+
+impl StartHealth {
+    fn of(vitals: &Vitals) -> Self {
+        Self {
+            formatted: vitals.report.formatted,
+            replayed_commands: vitals.report.replayed_commands,
+            replayed_bytes: vitals.report.replayed_bytes,
+            rebuilt_indexes: vitals.report.rebuilt_indexes.clone(),
+            mended: vitals.report.mended.clone(),
+            milliseconds: u64::try_from(vitals.start_took.as_millis()).unwrap_or(u64::MAX),
+            clock: vitals.report.clock.clone(),
+        }
+    }
+}
+
+impl StoreHealth {
+    fn of(status: &EngineStatus) -> Self {
+        Self {
+            drive_total: status.drive_total,
+            drive_available: status.drive_available + status.drive_reusable,
+            live_bytes: status.live_bytes,
+            buckets: status.buckets,
+            objects: status.totals.objects,
+            bytes: status.totals.bytes,
+            scrubbed: status.scrub.last.map(|pass| pass.began),
+        }
+    }
+}
+
+/// The probe for `live`: it fails if a restart would help.
+pub(crate) fn live(life: &Life) -> Response<ResponseBody> {
+    if life.needs_restart() {
+        let text = "no writes until the server is restarted; the health endpoint says why\n";
+        response::text(StatusCode::SERVICE_UNAVAILABLE, text)
+    } else {
+        response::text(StatusCode::OK, "alive\n")
+    }
+}
+
+/// The probe for `ready`: it succeeds while the store is open and has not failed, until the process
+/// is stopping.
+pub(crate) fn ready(life: &Life) -> Response<ResponseBody> {
+    if life.is_ready() {
+        response::text(StatusCode::OK, "ready\n")
+    } else {
+        response::text(StatusCode::SERVICE_UNAVAILABLE, "not ready\n")
+    }
+}
+
+/// Everything as JSON, with status 503 while the process is starting, failed or stopping. Nobody
+/// has to sign in for it, so it has no names of what is stored.
+pub(crate) fn health(life: &Life) -> Response<ResponseBody> {
+    let mut health = life.health();
+    for drive in health.protection.iter_mut().flat_map(|all| &mut all.drives) {
+        (drive.path, drive.why) = Default::default();
+    }
+    let status = match health.state {
+        State::Serving | State::Degraded => StatusCode::OK,
+        State::Starting | State::Failed | State::Stopping => StatusCode::SERVICE_UNAVAILABLE,
+    };
+    let json = serde_json::to_vec(&health).expect("plain fields always become JSON");
+    response::with_type(status, "application/json", json)
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+
+    /// Vitals of an engine that reports `status`.
+    pub(crate) fn vitals(status: EngineStatus, damage: &[&str]) -> Vitals {
+        let damage = damage.iter().map(ToString::to_string).collect();
+        Vitals {
+            status: Box::new(move || Ok(status.clone())),
+            failure: Box::new(|| None),
+            backup: Box::new(BackupHealth::default),
+            report: StartReport { replayed_commands: 42, damage, ..StartReport::default() },
+            start_took: Duration::from_millis(7),
+        }
+    }
+
+    #[test]
+    fn states_follow_the_life_of_the_process() {
+        let life = Life::begin();
+        assert_eq!(life.health().state, State::Starting);
+        assert_eq!(ready(&life).status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(health(&life).status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(live(&life).status(), StatusCode::OK);
+
+        life.serving(vitals(EngineStatus::default(), &[]));
+        assert_eq!(life.health().state, State::Serving);
+        assert_eq!(life.health().start.expect("started").replayed_commands, 42);
+        assert_eq!(ready(&life).status(), StatusCode::OK);
+
+        life.stop();
+        assert_eq!(life.health().state, State::Stopping);
+        assert_eq!(ready(&life).status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(live(&life).status(), StatusCode::OK);
+    }
+
+    #[test]
+    fn an_engine_that_needs_another_start_is_neither_ready_nor_alive() {
+        let life = Life::begin();
+        let mut failed = vitals(EngineStatus::default(), &[]);
+        let failure = EngineFailure { why: "a flush failed".to_owned(), restart_mends: true };
+        failed.failure = Box::new(move || Some(failure.clone()));
+        life.serving(failed);
+        let told = life.health();
+        assert_eq!(
+            (told.state, told.write_refusal.as_deref()),
+            (State::Failed, Some("a flush failed"))
+        );
+        for answer in [live(&life), ready(&life), health(&life)] {
+            assert_eq!(answer.status(), StatusCode::SERVICE_UNAVAILABLE);
+        }
+        life.stop();
+        assert_eq!(live(&life).status(), StatusCode::OK, "it ends anyway");
+    }
+
+    #[test]
+    fn damage_and_refusals_are_told_but_do_not_stop_reads() {
+        let full = EngineStatus {
+            write_refusal: Some("the drive is full".to_owned()),
+            ..EngineStatus::default()
+        };
+        let cases = [vitals(full, &[]), vitals(EngineStatus::default(), &["bucket/key: rot"])];
+        for vitals in cases {
+            let life = Life::begin();
+            life.serving(vitals);
+            assert_eq!(life.health().state, State::Degraded);
+            assert_eq!(ready(&life).status(), StatusCode::OK);
+            assert_eq!(health(&life).status(), StatusCode::OK);
+        }
+    }
+
+    #[test]
+    fn names_of_keys_are_not_told_to_everybody() {
+        let life = Life::begin();
+        life.serving(vitals(EngineStatus::default(), &["bucket/secret-plan: rot"]));
+        let public = serde_json::to_string(&life.health()).expect("JSON");
+        assert!(!public.contains("secret-plan") && public.contains("\"damaged\":1"), "{public}");
+        assert_eq!(life.health().damage, ["bucket/secret-plan: rot"]);
+    }
+
+    #[test]
+    fn figures_that_cannot_be_read_are_a_damage() {
+        let life = Life::begin();
+        let mut broken = vitals(EngineStatus::default(), &[]);
+        broken.status = Box::new(|| Err("the index is gone".to_owned()));
+        life.serving(broken);
+        let health = life.health();
+        assert_eq!(health.state, State::Degraded);
+        assert!(health.damage[0].contains("the index is gone"));
+    }
+}

@@ -1,0 +1,54 @@
+//! Log lines: where they go, how they look, which are written.
+//!
+//! Lines go to standard error; standard output is for the results of commands. No code logs a
+//! secret or a signature, and a running server never waits for a log that is not read.
+
+use std::io::{self, IsTerminal};
+use std::panic;
+use std::time::Duration;
+
+use tracing_subscriber::EnvFilter;
+use tracing_subscriber::fmt;
+use tracing_subscriber::prelude::*;
+use tracing_subscriber::util::TryInitError;
+
+use crate::config::LogFormat;
+use crate::host::stdio::Outlet;
+
+/// How long a panic waits until it is written: the process may end with it.
+const PANIC_PATIENCE: Duration = Duration::from_millis(100);
+
+/// Begins logging. `level` was checked by the configuration.
+pub(crate) fn begin(format: LogFormat, level: &str, log: &Outlet) -> Result<(), TryInitError> {
+    // The protocol library logs every refused request as an error, and the access log has them
+    // already.
+    let filter = EnvFilter::new(format!("s3s=off,{level}"));
+    let lines = log.clone();
+    let lines = fmt::layer().with_writer(move || lines.clone());
+    match format {
+        LogFormat::Text => {
+            let colours = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
+            tracing_subscriber::registry()
+                .with(filter)
+                .with(lines.with_ansi(colours))
+                .try_init()?;
+        }
+        LogFormat::Json => {
+            let lines = lines.json().flatten_event(true).with_span_list(false);
+            tracing_subscriber::registry().with(filter).with(lines).try_init()?;
+        }
+    }
+    tell_panics(log.clone());
+    Ok(())
+}
+
+/// A panic is a defect: it is logged like everything else, instead of being printed directly.
+fn tell_panics(log: Outlet) {
+    panic::set_hook(Box::new(move |panic| {
+        let place = panic.location().map(ToString::to_string).unwrap_or_default();
+        let text = panic.payload_as_str().unwrap_or("no message");
+        let thread = std::thread::current().name().unwrap_or("unnamed").to_owned();
+        tracing::error!(place, thread, "panicked: {text}");
+        log.flush(PANIC_PATIENCE);
+    }));
+}

@@ -1,0 +1,388 @@
+//! Metrics for Prometheus: requests by operation, connections, and the engine's own.
+
+use std::fmt::{self, Debug};
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_mgmt_api::{DriveInfo, Drives};
+use coffer_storage_engine::engine::EngineStatus;
+use hyper::{Response, StatusCode};
+use prometheus_client::collector::Collector;
+use prometheus_client::encoding::{
+    DescriptorEncoder, EncodeLabelSet, EncodeMetric, NoLabelSet, text,
+};
+use prometheus_client::metrics::MetricType;
+use prometheus_client::metrics::counter::{ConstCounter, Counter};
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::ConstGauge;
+use prometheus_client::registry::Registry;
+
+use crate::http::body::ResponseBody;
+use crate::http::connection_metrics::Connections;
+use crate::http::response;
+use crate::observability::health::Life;
+use crate::observability::traffic::{Counters, Totals};
+
+/// Upper bounds of the latency classes in microseconds: 0.1 ms to 25 s.
+const LATENCY_CLASSES: [u64; 14] = [
+    100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000,
+    5_000_000, 25_000_000,
+];
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct Operation {
+    op: &'static str,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct Outcome {
+    op: &'static str,
+    status: u16,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct Refusal {
+    op: &'static str,
+    code: &'static str,
+}
+
+/// All figures of the process.
+pub(crate) struct Metrics {
+    registry: Registry,
+    requests: Arc<Counters>,
+    s3_connections: Connections,
+    management_connections: Connections,
+    registry_errors: Family<Refusal, Counter>,
+}
+
+impl Metrics {
+    /// Figures that begin at zero; the engine's are read from `life` at each scrape.
+    pub(crate) fn new(life: Arc<Life>) -> Self {
+        let mut registry = Registry::with_prefix("coffer");
+        let requests = Arc::default();
+        registry.register_collector(Box::new(RequestFigures(Arc::clone(&requests))));
+        let (s3_connections, management_connections) = <(Connections, Connections)>::default();
+        s3_connections.register(&mut registry, "s3");
+        management_connections.register(&mut registry, "management");
+        registry.register_collector(Box::new(EngineFigures(life)));
+        let registry_errors = Family::<Refusal, Counter>::default();
+        let about = "Errors that package tools were answered with, by operation and code";
+        registry.register("registry_errors", about, registry_errors.clone());
+        Self { registry, requests, s3_connections, management_connections, registry_errors }
+    }
+
+    pub(crate) fn count_registry_error(&self, op: &'static str, code: &'static str) {
+        self.registry_errors.get_or_create(&Refusal { op, code }).inc();
+    }
+
+    /// Adds the number of log lines that were dropped because they were not read.
+    #[must_use]
+    pub(crate) fn counting_dropped(mut self, lines: Counter) -> Self {
+        let about = "Log lines dropped because standard error was not read";
+        self.registry.register("log_dropped_lines", about, lines);
+        self
+    }
+
+    /// Counts S3 requests.
+    pub(crate) fn requests(&self) -> &Arc<Counters> {
+        &self.requests
+    }
+
+    /// The connections to the S3 port, for its listener.
+    pub(crate) fn s3_connections(&self) -> Connections {
+        self.s3_connections.clone()
+    }
+
+    /// The connections to the management port, for its listener.
+    pub(crate) fn management_connections(&self) -> Connections {
+        self.management_connections.clone()
+    }
+
+    /// The answer to a scrape.
+    pub(crate) fn answer(&self) -> Response<ResponseBody> {
+        let mut out = String::new();
+        match text::encode(&mut out, &self.registry) {
+            Ok(()) => response::with_type(
+                StatusCode::OK,
+                "application/openmetrics-text; version=1.0.0; charset=utf-8",
+                out,
+            ),
+            Err(fmt::Error) => {
+                response::text(StatusCode::INTERNAL_SERVER_ERROR, "the metrics cannot be written\n")
+            }
+        }
+    }
+}
+
+/// Reads the counters of requests at each scrape.
+#[derive(Debug)]
+struct RequestFigures(Arc<Counters>);
+
+impl Collector for RequestFigures {
+    fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
+        let (totals, mut put) = (self.0.totals(), Put { encoder: &mut encoder });
+        put.statuses(&totals)?;
+        put.latencies(&totals)?;
+        let received = totals.values().map(|total| total.received).sum();
+        put.counter("s3_received_bytes", "Bytes of request bodies", received)?;
+        let sent = totals.values().map(|total| total.sent).sum();
+        put.counter("s3_sent_bytes", "Bytes of response bodies", sent)
+    }
+}
+
+/// Reads the engine's figures at each scrape.
+struct EngineFigures(Arc<Life>);
+
+impl Debug for EngineFigures {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("EngineFigures")
+    }
+}
+
+impl Collector for EngineFigures {
+    fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
+        let mut put = Put { encoder: &mut encoder };
+        put.gauge("ready", "1 if the server is ready for requests", u64::from(self.0.is_ready()))?;
+        put.gauge("uptime_seconds", "Seconds since the process began", self.0.uptime().as_secs())?;
+        let (status, damaged) = self.0.figures();
+        let damaged = u64::try_from(damaged).unwrap_or(u64::MAX);
+        put.gauge("damaged", "Damage reports, from startup and since then", damaged)?;
+        if let Some(backup) = self.0.backup() {
+            put.gauge(
+                "backup_exists",
+                "1 if there is a good backup",
+                backup.good.is_some().into(),
+            )?;
+            let about = "1 if the last backup has failed, is damaged or is overdue";
+            put.gauge("backup_failing", about, backup.failing.into())?;
+            if let Some(age) = backup.age_seconds {
+                put.gauge("backup_age_seconds", "Age of the last good backup", age)?;
+            }
+        }
+        match status {
+            Some(status) => put.engine(&status),
+            None => Ok(()),
+        }
+    }
+}
+
+struct Put<'a, 'e> {
+    encoder: &'a mut DescriptorEncoder<'e>,
+}
+
+impl Put<'_, '_> {
+    fn statuses(&mut self, totals: &Totals) -> Result<(), fmt::Error> {
+        let (name, about) = ("s3_requests", "S3 requests by operation and status");
+        let mut family = self.encoder.encode_descriptor(name, about, None, MetricType::Counter)?;
+        for (op, total) in totals {
+            for (&status, &count) in &total.statuses {
+                ConstCounter::new(count).encode(family.encode_family(&Outcome { op, status })?)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn latencies(&mut self, totals: &Totals) -> Result<(), fmt::Error> {
+        let (name, kind) = ("s3_request_seconds", MetricType::Histogram);
+        let about = "Time from a request's header to the last byte of its response";
+        let mut family = self.encoder.encode_descriptor(name, about, None, kind)?;
+        let bounds =
+            LATENCY_CLASSES.map(|micros| (Duration::from_micros(micros).as_secs_f64(), micros));
+        for (op, total) in totals {
+            let (mut classes, mut count) = (Vec::new(), 0);
+            for (seconds, micros) in bounds.into_iter().chain([(f64::MAX, u64::MAX)]) {
+                let within = total.latency.within(micros);
+                classes.push((seconds, within - count));
+                count = within;
+            }
+            let (labels, sum) = (Operation { op }, total.took.as_secs_f64());
+            family
+                .encode_family(&labels)?
+                .encode_histogram::<NoLabelSet>(sum, count, &classes, None)?;
+        }
+        Ok(())
+    }
+
+    fn engine(&mut self, status: &EngineStatus) -> Result<(), fmt::Error> {
+        let scrubbed = status.scrub.last.map_or(0, |pass| pass.began.as_secs());
+        let refused = u64::from(status.write_refusal.is_some());
+        for (name, about, value) in [
+            ("writes_refused", "1 while writes are refused or delayed", refused),
+            ("drive_total_bytes", "Size of the drive's file system", status.drive_total),
+            ("drive_available_bytes", "Free space on the drive", status.drive_available),
+            ("drive_reusable_bytes", "Free space within the store's files", status.drive_reusable),
+            (
+                "drive_reserved_bytes",
+                "Free space kept for deletes and dumps",
+                status.drive_reserved,
+            ),
+            ("segments_log", "Segments of the log", status.segments_log),
+            ("segments_bulk", "Segments that hold large objects", status.segments_bulk),
+            ("segments_free", "Free segments, ready for use", status.segments_free),
+            ("live_bytes", "Stored bytes that are in use", status.live_bytes),
+            (
+                "scrub_running",
+                "1 during a pass of the scrub",
+                status.scrub.running.is_some().into(),
+            ),
+            ("scrub_last_timestamp_seconds", "When its last complete pass began, or 0", scrubbed),
+            ("buckets", "Buckets", status.buckets),
+            ("objects", "Keys with a current version", status.totals.objects),
+            ("versions", "Versions, including current ones", status.totals.versions),
+            ("delete_markers", "Delete markers", status.totals.delete_markers),
+            ("object_bytes", "Logical bytes of all versions", status.totals.bytes),
+        ] {
+            self.gauge(name, about, value)?;
+        }
+        for (name, about, value) in [
+            ("commands_applied", "Commands applied since startup", status.commands_applied),
+            ("log_flushes", "Flushes of the log since startup", status.log_flushes),
+            ("checkpoints", "Checkpoints since startup", status.checkpoints),
+            ("dumps", "Dumps since startup", status.dumps),
+            ("returned_bytes", "Space returned to the file system", status.returned_bytes),
+            ("moved_bytes", "Shards written to heal, drain or balance", status.safety.moved),
+        ] {
+            self.counter(name, about, value)?;
+        }
+        self.drives(&coffer_mgmt_server::shown_drives(status))
+    }
+
+    fn drives(&mut self, all: &Drives) -> Result<(), fmt::Error> {
+        type Figure = fn(&DriveInfo) -> u64;
+        self.gauge(
+            "parity",
+            "How many drives the store is meant to be able to lose",
+            all.parity.into(),
+        )?;
+        self.gauge("safe", "1 while it can", all.safe.into())?;
+        self.gauge(
+            "write_tolerance",
+            "How many more drives may fail before writes stop",
+            all.write_tolerance.into(),
+        )?;
+        self.gauge(
+            "drives_on_shared_devices",
+            "Drives that are on the same disk as another drive",
+            all.shared_devices.iter().flatten().count() as u64,
+        )?;
+        self.gauge("pace_percent", "How fast shards are moved; 0 while paused", all.pace.into())?;
+        self.gauge("usable_bytes", "What still fits with that parity", all.usable)?;
+        let figures: [(_, _, Figure); _] = [
+            ("member_in_service", "1 while a drive is read and written", |it| {
+                it.state.serves().into()
+            }),
+            ("member_total_bytes", "Size of a drive", |it| it.total),
+            ("member_available_bytes", "Free space of a drive", |it| it.available),
+            ("member_stored_bytes", "Shards on a drive", |it| it.stored),
+            ("member_damaged", "Damaged fragments on a drive, up to 1000", |it| it.damaged),
+            ("member_flush_microseconds", "Recent flushes of a drive", |it| it.latency_micros),
+        ];
+        for (name, about, figure) in figures {
+            self.gauges(
+                (name, about),
+                "slot",
+                all.drives.iter().map(|it| (it.slot.to_string(), figure(it))),
+            )?;
+        }
+        let Some(it) = all.redundancy else { return Ok(()) };
+        let levels = [
+            ("full", it.full),
+            ("reduced", it.reduced),
+            ("last_copy", it.last_copy),
+            ("unreadable", it.unreadable),
+        ];
+        let objects = levels.map(|(level, tally)| (level.to_owned(), tally.objects));
+        self.gauges(("redundancy_objects", "Objects at the last count"), "level", objects)?;
+        let extents = levels.map(|(level, tally)| (level.to_owned(), tally.extents));
+        self.gauges(("redundancy_extents", "Extents at the last count"), "level", extents)?;
+        let bytes = levels.map(|(level, tally)| (level.to_owned(), tally.bytes));
+        self.gauges(("redundancy_bytes", "Their bytes"), "level", bytes)
+    }
+
+    fn gauges(
+        &mut self,
+        (name, about): (&str, &str),
+        label: &str,
+        values: impl IntoIterator<Item = (String, u64)>,
+    ) -> Result<(), fmt::Error> {
+        let mut family = self.encoder.encode_descriptor(name, about, None, MetricType::Gauge)?;
+        values.into_iter().try_for_each(|(which, value)| {
+            let value = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
+            value.encode(family.encode_family(&[(label, which)])?)
+        })
+    }
+
+    fn gauge(&mut self, name: &str, about: &str, value: u64) -> Result<(), fmt::Error> {
+        let value = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
+        let encoder = self.encoder.encode_descriptor(name, about, None, MetricType::Gauge)?;
+        value.encode(encoder)
+    }
+
+    fn counter(&mut self, name: &str, about: &str, value: u64) -> Result<(), fmt::Error> {
+        let encoder = self.encoder.encode_descriptor(name, about, None, MetricType::Counter)?;
+        ConstCounter::new(value).encode(encoder)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use http_body_util::BodyExt;
+
+    use super::*;
+    use crate::observability::health::tests::vitals;
+    use crate::observability::traffic::Ended;
+
+    async fn scrape(metrics: &Metrics) -> String {
+        let response = metrics.answer();
+        assert_eq!(response.status(), StatusCode::OK);
+        let bytes = response.into_body().collect().await.expect("read").to_bytes();
+        String::from_utf8(bytes.to_vec()).expect("text")
+    }
+
+    #[tokio::test]
+    async fn a_scrape_shows_requests_and_the_engine() {
+        let life = Arc::new(Life::begin());
+        let metrics = Metrics::new(Arc::clone(&life));
+        let early = scrape(&metrics).await;
+        assert!(early.contains("coffer_ready 0\n") && !early.contains("coffer_objects"));
+
+        let mut status = EngineStatus { log_flushes: 9, ..EngineStatus::default() };
+        status.totals.objects = 3;
+        life.serving(vitals(status, &[]));
+        let (operation, took) = ("PutObject", Duration::from_millis(2));
+        metrics.requests().count(Ended { operation, status: 200, took, received: 4_096, sent: 0 });
+        let text = scrape(&metrics).await;
+        for line in [
+            "coffer_ready 1\n",
+            "coffer_objects 3\n",
+            "coffer_log_flushes_total 9\n",
+            "coffer_s3_requests_total{op=\"PutObject\",status=\"200\"} 1\n",
+            "coffer_s3_request_seconds_bucket{le=\"0.0025\",op=\"PutObject\"} 1\n",
+            "coffer_s3_request_seconds_bucket{le=\"0.001\",op=\"PutObject\"} 0\n",
+            "coffer_s3_request_seconds_bucket{le=\"+Inf\",op=\"PutObject\"} 1\n",
+            "coffer_s3_received_bytes_total 4096\n",
+        ] {
+            assert!(text.contains(line), "{line} in {text}");
+        }
+        assert!(text.ends_with("# EOF\n"));
+    }
+
+    #[tokio::test]
+    async fn a_scrape_reads_the_engine_once_and_counts_all_damage() {
+        let life = Arc::new(Life::begin());
+        let metrics = Metrics::new(Arc::clone(&life));
+        let readings = Arc::new(AtomicU64::new(0));
+        let counted = Arc::clone(&readings);
+        let mut vitals = vitals(EngineStatus::default(), &["found by the start"]);
+        vitals.status = Box::new(move || {
+            counted.fetch_add(1, Ordering::Relaxed);
+            let damage = vec!["found by a read".to_owned()];
+            Ok(EngineStatus { damage, ..EngineStatus::default() })
+        });
+        life.serving(vitals);
+        assert!(scrape(&metrics).await.contains("coffer_damaged 2\n"));
+        assert_eq!(readings.load(Ordering::Relaxed), 1);
+    }
+}

@@ -1,0 +1,10 @@
+//! What the server reports about itself: health, metrics, logs and traffic history.
+
+pub(crate) mod access_log;
+pub(crate) mod health;
+pub(crate) mod logging;
+pub(crate) mod metrics;
+pub(crate) mod overview;
+pub(crate) mod process;
+pub(crate) mod supervisor;
+pub(crate) mod traffic;

@@ -1,0 +1,136 @@
+//! What the management API learns about the process, and the periodic work behind that: samples of
+//! the traffic, and the upkeep of the audit.
+
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use coffer_access::{Audit, Authorized, Server, action};
+use coffer_mgmt_api::{ListMetrics, Metrics, Overview, Setting, Settings};
+use coffer_mgmt_server::Process;
+use coffer_runtime::SystemClock;
+use coffer_storage_engine::Engine;
+use coffer_types::Clock;
+use tokio::task::JoinHandle;
+
+use crate::observability::health::Life;
+use crate::observability::overview::Overviews;
+use crate::observability::traffic::{Counters, History, Journal, SAMPLE_EVERY, Sample, Totals};
+
+/// How often refusals are written to the audit.
+const AUDIT_EVERY: Duration = Duration::from_mins(1);
+/// How long a stop waits for the last sample and the last refusals.
+const LAST_WRITES: Duration = Duration::from_secs(3);
+
+/// This process.
+pub(crate) struct ThisProcess {
+    overviews: Overviews,
+    settings: Vec<Setting>,
+    life: Arc<Life>,
+    requests: Arc<Counters>,
+    clock: SystemClock,
+    history: Mutex<History>,
+}
+
+impl ThisProcess {
+    pub(crate) fn new(
+        overviews: Overviews,
+        settings: Vec<Setting>,
+        life: Arc<Life>,
+        requests: Arc<Counters>,
+    ) -> Self {
+        let clock = SystemClock::new();
+        let (wall, monotonic) = (clock.wall(), clock.monotonic());
+        let first = Sample { wall, monotonic, totals: Totals::new(), stored: None };
+        Self { overviews, settings, life, requests, clock, history: History::begin(first).into() }
+    }
+
+    /// Takes samples until the sender of `stop` is dropped. It blocks, on a drive that hangs for good.
+    fn record(&self, engine: &Engine, stop: &mpsc::Receiver<()>) {
+        let first = || engine.drive_folders().into_iter().next();
+        let mut drive = first().unwrap_or_default();
+        let journal = Journal::open(&drive, |point| self.history().restore(point));
+        let mut journal = journal.inspect_err(|error| {
+            tracing::warn!(%error, "charts do not outlive a restart: remove traffic.jsonl from the drive");
+        });
+        let mut is_last = false;
+        while !is_last {
+            is_last = stop.recv_timeout(SAMPLE_EVERY) != Err(RecvTimeoutError::Timeout);
+            // A drive that is out of service must not be kept busy.
+            if let Some(other) = first().filter(|first| *first != drive) {
+                (journal, drive) = (Journal::open(&other, |_| ()), other);
+            }
+            let stored = self.life.figures().0.map(|status| status.live_bytes);
+            let ended = self.history().add(Sample { stored, ..self.sample() }, is_last);
+            if let Ok(journal) = &mut journal
+                && let Err(error) = journal.write(&ended, || self.history().points())
+            {
+                tracing::debug!(%error, "the figures of the charts are stored later");
+            }
+        }
+    }
+
+    fn sample(&self) -> Sample {
+        let (wall, monotonic) = (self.clock.wall(), self.clock.monotonic());
+        Sample { wall, monotonic, totals: self.requests.totals(), stored: None }
+    }
+
+    fn history(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Process for ThisProcess {
+    fn overview(&self, _: &Authorized<action::GetOverview, Server>) -> Overview {
+        let traffic = self.history().last_minute(|| self.sample());
+        let growth = self.history().growth();
+        self.overviews.read(traffic, growth)
+    }
+
+    fn metrics(&self, _: &Authorized<action::ListMetrics, Server>, list: &ListMetrics) -> Metrics {
+        self.history().metrics(list)
+    }
+
+    fn settings(&self, _: &Authorized<action::ListSettings, Server>) -> Settings {
+        Settings { settings: self.settings.clone() }
+    }
+}
+
+/// The periodic work.
+pub(crate) struct Upkeep {
+    audit: Arc<Audit>,
+    stop: mpsc::SyncSender<()>,
+    recording: JoinHandle<()>,
+}
+
+impl Upkeep {
+    /// Call it inside the tokio runtime to use.
+    pub(crate) fn begin(process: Arc<ThisProcess>, audit: Arc<Audit>, engine: Engine) -> Self {
+        let (stop, stopped) = mpsc::sync_channel(0);
+        let recording = tokio::task::spawn_blocking(move || process.record(&engine, &stopped));
+        let kept = Arc::clone(&audit);
+        tokio::spawn(async move {
+            loop {
+                tokio::time::sleep(AUDIT_EVERY).await;
+                keep(&kept).await;
+            }
+        });
+        Self { audit, stop, recording }
+    }
+
+    /// Writes what is only in memory. Call it before the engine closes.
+    pub(crate) async fn finish(self) {
+        drop(self.stop);
+        let both = futures::future::join(keep(&self.audit), self.recording);
+        if tokio::time::timeout(LAST_WRITES, both).await.is_err() {
+            tracing::info!("the drive is slow: the newest figures and refusals may not be stored");
+        }
+    }
+}
+
+async fn keep(audit: &Audit) {
+    // A drive that is full or has failed raises its own alarm.
+    if let Err(error) = audit.upkeep().await {
+        tracing::info!(%error, "the newest refusals are not in the audit yet");
+    }
+}

@@ -1,0 +1,251 @@
+//! The management port: probes, metrics, the pages of the console or else a status page, all
+//! without a login; below `/api/` the management API, which requires a signature or a session; and
+//! below `/s3/` the S3 API, for the console.
+
+mod basic_health;
+
+use std::net::SocketAddr;
+use std::sync::{Arc, OnceLock};
+
+use coffer_access::Client;
+use coffer_mgmt_server::ManagementApi;
+use coffer_s3_gateway::Visitor;
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use hyper::header::{self, HeaderName, HeaderValue};
+use hyper::{HeaderMap, Method, Request, Response, StatusCode};
+
+use crate::config::Pace;
+use crate::http::allowed_hosts::{KnownNames, NotHere};
+use crate::http::body::{BoxError, RequestBody, ResponseBody};
+use crate::http::connections::{Awaited, Running};
+use crate::http::forwarded::Senders;
+use crate::http::listener::Handler;
+use crate::http::response::{self, RequestIds};
+use crate::observability::health::{self, Life};
+use crate::observability::metrics::Metrics;
+use crate::routes::console_assets;
+use crate::routes::console_s3;
+use crate::routes::s3::{Front, S3Door};
+use crate::routes::status_page::{self, Addresses};
+
+/// Paths that are answered under any host name: orchestrators and Prometheus use names of their
+/// own, and these responses contain neither names nor contents of what is stored.
+const OPEN_PATHS: [&str; 4] = ["/livez", "/readyz", "/healthz", "/metrics"];
+
+/// Headers of every response, so that no other page can load it, show it in a frame, or learn the
+/// address that somebody comes from.
+const GUARDS: [(HeaderName, HeaderValue); 4] = [
+    (
+        HeaderName::from_static("cross-origin-resource-policy"),
+        HeaderValue::from_static("same-origin"),
+    ),
+    (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
+    (header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY")),
+    (header::REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
+];
+
+/// The management port.
+pub(crate) struct Management<F> {
+    s3: Arc<S3Door<F>>,
+    life: Arc<Life>,
+    metrics: Arc<Metrics>,
+    addresses: Addresses,
+    config: ManagementConfig,
+    requests: RequestIds,
+    api: OnceLock<ManagementApi>,
+}
+
+/// What the port needs to know.
+#[derive(Clone, Debug)]
+pub(crate) struct ManagementConfig {
+    /// How slowly a client may send a body.
+    pub(crate) pace: Pace,
+    /// Where request ids begin.
+    pub(crate) first_request: u64,
+    /// Which proxies are trusted to say where requests come from.
+    pub(crate) senders: Arc<Senders>,
+    /// Names that the port answers to.
+    pub(crate) names: KnownNames,
+}
+
+impl<F: Front> Management<F> {
+    /// A port that reports `life`, and passes requests for bytes on to `s3`. Its API answers 503
+    /// until [`Self::open`].
+    pub(crate) fn new(
+        s3: Arc<S3Door<F>>,
+        life: Arc<Life>,
+        metrics: Arc<Metrics>,
+        addresses: Addresses,
+        config: ManagementConfig,
+    ) -> Self {
+        let requests = RequestIds::from(config.first_request);
+        Self { s3, life, metrics, addresses, config, requests, api: OnceLock::new() }
+    }
+
+    /// Lets requests through to the API. Called once.
+    pub(crate) fn open(&self, api: ManagementApi) {
+        assert!(self.api.set(api).is_ok(), "an API opens once");
+    }
+
+    async fn call(
+        &self,
+        request: Request<Incoming>,
+        client: Client,
+        known: Result<(), NotHere>,
+        running: &Running,
+    ) -> Response<ResponseBody> {
+        let id = self.requests.next();
+        let response = match (known, self.api.get()) {
+            (Err(not), _) => coffer_mgmt_server::not_here(id, not.status(), not.to_string()),
+            (Ok(()), None) => coffer_mgmt_server::starting(id),
+            (Ok(()), Some(api)) => {
+                let pace = self.config.pace;
+                let watched =
+                    |body| Awaited::new(RequestBody::new(body, pace, Arc::default()), running);
+                api.answer(request.map(watched), id, client).await
+            }
+        };
+        response.map(|body| body.map_err(BoxError::from).boxed_unsync())
+    }
+
+    /// Passes a request on to the S3 gateway, if somebody who is signed in sent it.
+    async fn visit(&self, request: Request<Incoming>, client: Client) -> Response<ResponseBody> {
+        let id = self.requests.next();
+        let visitor = match self.api.get() {
+            None => Err(Box::new(coffer_mgmt_server::starting(id))),
+            Some(api) => api.visitor(&request, id, client),
+        };
+        match visitor {
+            Err(refusal) => refusal.map(|body| body.map_err(BoxError::from).boxed_unsync()),
+            Ok((visitor, session)) => {
+                // Without a body there is nothing to guard, and the console reads the headers.
+                let reads_headers = request.method() == Method::HEAD;
+                let request = console_s3::inside(request, Visitor(visitor, session));
+                let mut response = self.s3.serve(request, client).await;
+                if !reads_headers {
+                    console_s3::guard(response.headers_mut());
+                }
+                response.map(BodyExt::boxed_unsync)
+            }
+        }
+    }
+
+    fn respond(&self, method: &Method, path: &str, headers: &HeaderMap) -> Response<ResponseBody> {
+        let known = matches!(path, "/" | "/livez" | "/readyz" | "/healthz" | "/metrics");
+        let reads = matches!(*method, Method::GET | Method::HEAD);
+        if known && !reads {
+            let text = "only GET and HEAD are allowed here\n";
+            let mut response = response::text(StatusCode::METHOD_NOT_ALLOWED, text);
+            let allowed = HeaderValue::from_static("GET, HEAD");
+            response.headers_mut().insert(header::ALLOW, allowed);
+            return response;
+        }
+        let console = || if reads { console_assets::answer(path, headers) } else { None };
+        match path {
+            "/" => console()
+                .unwrap_or_else(|| status_page::answer(&self.life.health(), &self.addresses)),
+            "/livez" => health::live(&self.life),
+            "/readyz" => health::ready(&self.life),
+            "/healthz" => health::health(&self.life),
+            "/metrics" => self.metrics.answer(),
+            _ => console().unwrap_or_else(|| {
+                response::text(StatusCode::NOT_FOUND, "not found; the console is at /\n")
+            }),
+        }
+    }
+}
+
+impl<F: Front> Handler for Management<F> {
+    type Body = ResponseBody;
+
+    async fn handle(
+        &self,
+        mut request: Request<Incoming>,
+        peer: SocketAddr,
+        running: &Running,
+    ) -> Response<ResponseBody> {
+        let client = self.config.senders.client(&mut request, peer);
+        let known = self.config.names.check(request.uri(), request.headers());
+        let path = request.uri().path();
+        let mut response = match known {
+            Err(NotHere::OtherName(_))
+                if path.starts_with(coffer_mgmt_api::ROOT)
+                    && needs_signature(request.headers()) =>
+            {
+                self.call(request, client, Ok(()), running).await
+            }
+            known if path.starts_with(coffer_mgmt_api::ROOT) => {
+                self.call(request, client, known, running).await
+            }
+            Err(not) if !OPEN_PATHS.contains(&path) => {
+                response::with_type(not.status(), "text/plain; charset=utf-8", format!("{not}\n"))
+            }
+            Err(_)
+                if path == "/healthz"
+                    && matches!(*request.method(), Method::GET | Method::HEAD) =>
+            {
+                basic_health::response(&self.life)
+            }
+            _ if console_s3::is_at(path) => self.visit(request, client).await,
+            _ => self.respond(request.method(), path, request.headers()),
+        };
+        for (name, value) in GUARDS {
+            response.headers_mut().insert(name, value);
+        }
+        response
+    }
+}
+
+/// Whether the API accepts this request only with a valid signature, which covers the host name and
+/// which no web page can make. Cookies and signing in both need the console's header.
+fn needs_signature(headers: &HeaderMap) -> bool {
+    headers.contains_key(header::AUTHORIZATION)
+        && !headers.contains_key(coffer_mgmt_api::CONSOLE_HEADER)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use coffer_storage_engine::engine::EngineStatus;
+
+    use super::*;
+    use crate::observability::health::tests::vitals;
+    use crate::routes::s3::DoorConfig;
+    use crate::wiring::Gateway;
+
+    #[test]
+    fn probes_answer_by_path_and_method() {
+        let life = Arc::new(Life::begin());
+        let metrics = Arc::new(Metrics::new(Arc::clone(&life)));
+        let addresses = Addresses { s3: "http://127.0.0.1:9000".to_owned(), tls: false };
+        let (pace, senders) =
+            (Pace { idle: Duration::from_secs(1), least_rate: 0 }, Arc::default());
+        let door = DoorConfig {
+            domains: Vec::new(),
+            header_bytes: 8 << 10,
+            pace,
+            first_request: 1,
+            senders: Arc::clone(&senders),
+        };
+        let s3 = S3Door::<Gateway>::new(door, Arc::clone(&life), Arc::clone(&metrics));
+        let config =
+            ManagementConfig { pace, first_request: 7, senders, names: KnownNames::default() };
+        let port = Management::new(Arc::new(s3), Arc::clone(&life), metrics, addresses, config);
+        let headers = HeaderMap::new();
+        let status = |method: &Method, path| port.respond(method, path, &headers).status().as_u16();
+        for (path, starting) in
+            [("/livez", 200), ("/readyz", 503), ("/healthz", 503), ("/metrics", 200), ("/", 200)]
+        {
+            assert_eq!(status(&Method::GET, path), starting, "{path}");
+            assert_eq!(status(&Method::POST, path), 405, "{path}");
+        }
+        life.serving(vitals(EngineStatus::default(), &[]));
+        for path in ["/livez", "/readyz", "/healthz", "/metrics", "/"] {
+            assert_eq!(status(&Method::GET, path), 200, "{path}");
+            assert_eq!(status(&Method::HEAD, path), 200, "{path}");
+        }
+        assert_eq!(status(&Method::GET, "/etc/passwd"), 404);
+    }
+}

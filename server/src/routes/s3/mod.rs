@@ -1,0 +1,206 @@
+//! The S3 port: what happens to a request before and after the gateway.
+//!
+//! ```text
+//! request ─► probe? ─► head small enough? ─► engine open? ─► gateway ─► too slow? ─► answer
+//!               │             │                   │                        │
+//!             health         400                 503                      400
+//! ```
+//! Every response, except those of probes, carries a request id, is counted, and is logged in one
+//! line.
+
+use std::future::Future;
+use std::net::SocketAddr;
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, OnceLock};
+
+use coffer_access::Client;
+use coffer_package_registries::is_registry_path;
+use coffer_types::RequestId;
+use futures::FutureExt;
+use hyper::body::Incoming;
+use hyper::{Method, Request, Response, header};
+
+use crate::config::Pace;
+use crate::http::body::{CountedBody, Progress, RequestBody, ResponseBody, TooSlow};
+use crate::http::connections::Running;
+use crate::http::forwarded::Senders;
+use crate::http::listener::Handler;
+use crate::http::response::{self, REQUEST_ID_HEADER, RequestIds, S3Error};
+use crate::observability::access_log::Exchange;
+use crate::observability::health::{self, Life};
+use crate::observability::metrics::Metrics;
+
+/// The body of an answer; that of a probe leaves no line in the log.
+pub(crate) type Counted = CountedBody<Option<Exchange>>;
+
+/// What answers the requests of S3 and of package tools.
+pub(crate) trait Front: Send + Sync + 'static {
+    /// Whether the path or the host name of a request is that of a registry.
+    fn has_registry_for<B>(&self, request: &Request<B>) -> bool;
+
+    /// Answers one request. Its id is in the extensions.
+    fn answer(
+        &self,
+        request: Request<RequestBody>,
+        is_registry: bool,
+    ) -> impl Future<Output = Response<ResponseBody>> + Send;
+}
+
+/// What the door needs to know.
+#[derive(Clone, Debug)]
+pub(crate) struct DoorConfig {
+    /// Domains whose subdomains name buckets.
+    pub(crate) domains: Vec<String>,
+    /// Bytes of a request's line and headers.
+    pub(crate) header_bytes: usize,
+    /// How slowly a client may send a body.
+    pub(crate) pace: Pace,
+    /// Where request ids begin.
+    pub(crate) first_request: u64,
+    /// Which proxies are trusted to say where requests come from.
+    pub(crate) senders: Arc<Senders>,
+}
+
+/// The S3 port.
+pub(crate) struct S3Door<F> {
+    front: OnceLock<F>,
+    life: Arc<Life>,
+    metrics: Arc<Metrics>,
+    config: DoorConfig,
+    requests: RequestIds,
+}
+
+impl<F: Front> S3Door<F> {
+    /// A door that answers 503 until [`Self::open`].
+    pub(crate) fn new(config: DoorConfig, life: Arc<Life>, metrics: Arc<Metrics>) -> Self {
+        let requests = RequestIds::from(config.first_request);
+        Self { front: OnceLock::new(), life, metrics, config, requests }
+    }
+
+    /// Lets requests through. Called once.
+    pub(crate) fn open(&self, front: F) {
+        assert!(self.front.set(front).is_ok(), "a door opens once");
+    }
+
+    async fn respond(
+        &self,
+        request: Request<Incoming>,
+        id: RequestId,
+        progress: &Arc<Progress>,
+    ) -> Response<ResponseBody> {
+        let front = self.front.get();
+        // The host names of repositories are not known while the store starts.
+        let by_path = || is_registry_path(request.uri().path());
+        let is_registry = front.map_or_else(by_path, |front| front.has_registry_for(&request))
+            && !names_bucket(&request, &self.config.domains);
+        let refuse = |error: S3Error| error.answer(id, is_registry);
+        if head_bytes(&request) > self.config.header_bytes {
+            return refuse(S3Error::HEADERS_TOO_LARGE);
+        }
+        let Some(front) = front else { return refuse(S3Error::STARTING) };
+        let pace = self.config.pace;
+        let mut request = request.map(|body| RequestBody::new(body, pace, Arc::clone(progress)));
+        request.extensions_mut().insert(id);
+        // In a box, because it is large: otherwise each connection would hold and copy its bytes.
+        let answer = Box::pin(front.answer(request, is_registry));
+        // A panic ends this request only. An index that was damaged while it is open is one cause.
+        let Ok(response) = AssertUnwindSafe(answer).catch_unwind().await else {
+            self.life.note_panic();
+            return refuse(S3Error::PANICKED);
+        };
+        // Whatever error the gateway returned for the incomplete body, the cause was the slow
+        // client.
+        match progress.too_slow() {
+            Some(TooSlow::Stalled) if !response.status().is_success() => {
+                refuse(S3Error::REQUEST_TIMEOUT)
+            }
+            Some(TooSlow::BelowRate) if !response.status().is_success() => {
+                refuse(S3Error::BELOW_RATE)
+            }
+            _ => response,
+        }
+    }
+
+    /// Answers a request of this client, counts it, and logs it.
+    pub(crate) async fn serve(
+        &self,
+        mut request: Request<Incoming>,
+        client: Client,
+    ) -> Response<Counted> {
+        let id = self.requests.next();
+        let mut exchange = Exchange::begin(Arc::clone(&self.metrics), &request, id, client);
+        request.extensions_mut().insert(client);
+        let mut response = self.respond(request, id, exchange.progress()).await;
+        if !response.headers().contains_key(REQUEST_ID_HEADER) {
+            response.headers_mut().insert(REQUEST_ID_HEADER, response::id_value(id));
+        }
+        exchange.answered(&response);
+        response.map(|body| CountedBody::new(body, Some(exchange)))
+    }
+
+    fn probe<B>(&self, request: &Request<B>) -> Option<Response<ResponseBody>> {
+        let name = request.uri().path().strip_prefix("/-/")?;
+        let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
+        if !is_read || names_bucket(request, &self.config.domains) {
+            return None;
+        }
+        match name {
+            "live" => Some(health::live(&self.life)),
+            "ready" => Some(health::ready(&self.life)),
+            "health" => Some(health::health(&self.life)),
+            "metrics" => Some(self.metrics.answer()),
+            _ => None,
+        }
+    }
+}
+
+impl<F: Front> Handler for S3Door<F> {
+    type Body = Counted;
+
+    async fn handle(
+        &self,
+        mut request: Request<Incoming>,
+        peer: SocketAddr,
+        _running: &Running,
+    ) -> Response<Counted> {
+        let client = self.config.senders.client(&mut request, peer);
+        match self.probe(&request) {
+            Some(answer) => answer.map(|body| CountedBody::new(body, None)),
+            None => self.serve(request, client).await,
+        }
+    }
+}
+
+impl crate::http::body::Ending for Option<Exchange> {
+    fn ended(self, sent: u64, error: Option<String>) {
+        if let Some(exchange) = self {
+            exchange.ended(sent, error);
+        }
+    }
+}
+
+/// Bytes of a request's line and headers, as sent over the network.
+fn head_bytes<B>(request: &Request<B>) -> usize {
+    let line = request.method().as_str().len() + request.uri().path().len();
+    let query = request.uri().query().map_or(0, str::len);
+    let headers = request.headers().iter();
+    let headers: usize = headers.map(|(name, value)| name.as_str().len() + value.len() + 4).sum();
+    line + query + headers + "  HTTP/1.1\r\n\r\n".len()
+}
+
+/// Whether the host is a subdomain of one of the domains, and so names a bucket.
+fn names_bucket<B>(request: &Request<B>, domains: &[String]) -> bool {
+    let from_header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
+    let Some(host) = request.uri().host().or(from_header) else {
+        return false;
+    };
+    // Cuts off the port. An IPv6 address without a port loses its end instead, but it is in no
+    // domain anyway.
+    let host = host.rsplit_once(':').map_or(host, |(name, _)| name).to_ascii_lowercase();
+    domains.iter().any(|domain| {
+        host.strip_suffix(domain.as_str()).is_some_and(|rest| rest.len() > 1 && rest.ends_with('.'))
+    })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,354 @@
+//! The one place that connects all parts: it makes a running store from the settings.
+//!
+//! ```text
+//! Settings ─► World ─► Engine ─► Access, Store ─┬─► S3Gateway, Registries ─► Front of the S3 door
+//!                                        People └─► ManagementApi ─► management port
+//! ```
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
+use coffer_connectors::endpoint::Endpoint;
+use coffer_http_common::budget::Budget;
+use coffer_mgmt_api::{Place, Setting};
+use coffer_mgmt_server::{Api, ManagementApi};
+use coffer_package_registries::{Outcome, Registries, RegistriesConfig};
+use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
+use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
+use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
+use coffer_types::AccountId;
+use http_body_util::BodyExt;
+use hyper::{Request, Response};
+use serde::Serialize;
+
+use crate::backup::Backups;
+use crate::config::{PackageSettings, Settings};
+use crate::failure::Failure;
+use crate::host::address_file::Endpoints;
+use crate::host::credentials;
+use crate::host::memory;
+use crate::host::open_files;
+use crate::http::body::{RequestBody, ResponseBody};
+use crate::observability::access_log::{ErrorCode, Operation};
+use crate::observability::health::{Life, Vitals};
+use crate::observability::overview::Overviews;
+use crate::observability::process::{ThisProcess, Upkeep};
+use crate::observability::traffic::Counters;
+use crate::packages;
+use crate::routes::s3::Front;
+
+/// A store that serves.
+pub(crate) struct Store {
+    /// The engine, to be closed at the end.
+    pub(crate) engine: Engine,
+    /// What answers S3 requests.
+    pub(crate) gateway: Gateway,
+    /// Makes and reads backups.
+    pub(crate) backups: Backups,
+    /// Accounts and access keys.
+    access: Arc<Access>,
+    /// Who did what.
+    audit: Arc<Audit>,
+    /// The settings as the console shows them.
+    settings: Vec<Setting>,
+    /// Signs people in.
+    pub(crate) people: People,
+    /// The root account.
+    pub(crate) root: AccountId,
+    /// Its access key.
+    pub(crate) root_key: Credentials,
+    /// What the start found and did.
+    pub(crate) report: StartReport,
+    /// How long the start took.
+    pub(crate) took: Duration,
+}
+
+/// Opens the drive, makes sure that the accounts exist, and creates the gateway.
+pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
+    let begun = Instant::now();
+    let (engine, report) = Engine::open(engine_config(settings), system_world())
+        .await
+        .map_err(|error| Failure::of_start(&error))?;
+    engine.start_scrubbing(settings.scrub_every);
+    warn_of_shared_devices(&engine);
+    // Without a start, nothing could be deleted from a full drive.
+    let (access, root_key) = accounts(settings, &engine.urgent(), &report).await?;
+    let door = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
+    let people = People::new(engine.clone(), Arc::clone(&access), system_world());
+    people.block_new_buckets(settings.block_public_access);
+    let root = access.root().expect("`accounts` ensures that there is one").id;
+    let config = gateway_config(settings)?;
+    let of_registries = registries_config(settings, &config);
+    let registries =
+        Registries::new(of_registries, door.clone(), Arc::clone(&access), people.clone());
+    let s3 = S3Gateway::new(config, door, Arc::clone(&access), people.clone());
+    let gateway = Gateway { s3, registries };
+    let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
+    let backups = Backups::new((engine.clone(), Arc::clone(&access), people.clone()), settings);
+    let backups = backups.map_err(|error| Failure::from_error(&error))?;
+    let settings = settings.shown.clone();
+    let set = settings.iter().filter(|setting| setting.source.is_some());
+    let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
+    // A full drive has to start all the same.
+    if let Err(error) = audit.note_settings(root, set).await {
+        tracing::info!(%error, "the settings have changed; a later start writes that to the audit");
+    }
+    Ok(Store {
+        engine,
+        gateway,
+        backups,
+        access,
+        audit,
+        settings,
+        people,
+        root,
+        root_key,
+        report,
+        took: begun.elapsed(),
+    })
+}
+
+fn warn_of_shared_devices(engine: &Engine) {
+    // The status takes time with many buckets, and a single drive shares nothing.
+    if engine.drive_folders().len() > 1
+        && let Ok(status) = engine.status()
+        && let Some(warning) = crate::observability::overview::shared_devices(
+            &coffer_mgmt_server::shown_drives(&status),
+        )
+    {
+        tracing::warn!("{warning}");
+    }
+}
+
+/// How the engine is opened, by the server and by the offline commands.
+pub(crate) fn engine_config(settings: &Settings) -> EngineConfig {
+    EngineConfig {
+        drives: settings.drives.clone(),
+        store_key: match &settings.store_key {
+            Some(key) => StoreKeySource::Given(key.clone()),
+            None => StoreKeySource::OnDrive,
+        },
+        sizes: Sizes::ByDrive {
+            segment_len: settings.segment_size,
+            open_segments: open_files::segments(),
+            memory: memory::limit(),
+        },
+        accept_loss: settings.accept_loss,
+        protection: settings.protection,
+    }
+}
+
+/// Makes sure that the root account and the configured accounts exist. Returns the key of root.
+async fn accounts(
+    settings: &Settings,
+    engine: &Engine,
+    report: &StartReport,
+) -> Result<(Arc<Access>, Credentials), Failure> {
+    let access = Access::load(engine).map_err(|error| Failure::from_error(&error))?;
+    let mut given = settings.root.clone();
+    if !report.formatted && !access.has_root() {
+        restore_root(settings, engine, &access).await?;
+        // The key that people already have keeps working.
+        let in_file =
+            || engine.drive_folders().iter().find_map(|drive| credentials::read(drive).ok()?);
+        given = given.or_else(in_file).filter(|key| key.check().is_ok());
+    }
+    let root = access
+        .ensure_root(engine, &SystemRand, given)
+        .await
+        .map_err(|error| Failure::from_error(&error))?;
+    if root.change != KeyChange::Unchanged {
+        tracing::info!(access_key = root.access_key, "the root account has a new access key");
+    }
+    if report.unnamed_buckets > 0 {
+        let adopted = engine.adopt_buckets(root.account).await;
+        for bucket in adopted.map_err(|error| Failure::from_error(&error))? {
+            tracing::warn!(%bucket, "the name of a bucket was lost; this is its new name");
+        }
+    }
+    let valid = Credentials { access_key: root.access_key, secret: root.secret };
+    access
+        .ensure_accounts(engine, settings.bootstrap_accounts.clone())
+        .await
+        .map_err(|error| Failure::from_error(&error))?;
+    Ok((Arc::new(access), valid))
+}
+
+/// The accounts' records are lost, but every bucket still names its owner. Of the owners that are
+/// not in the configuration, the one with the most buckets is taken to be root.
+async fn restore_root(
+    settings: &Settings,
+    engine: &Engine,
+    access: &Access,
+) -> Result<(), Failure> {
+    let owners = engine.bucket_owners().map_err(|error| Failure::from_error(&error))?;
+    let configured = |id| settings.bootstrap_accounts.iter().any(|account| account.id == id);
+    let root = owners.into_iter().filter(|(id, _)| !configured(*id)).max_by_key(|(_, owns)| *owns);
+    if let Some((id, _)) = root {
+        let restored = access.restore_root(engine, id).await;
+        restored.map_err(|error| Failure::from_error(&error))?;
+        tracing::warn!(account = %id, "the root account's record was lost and is created again");
+    }
+    Ok(())
+}
+
+/// Call it inside the tokio runtime to use.
+fn gateway_config(settings: &Settings) -> Result<GatewayConfig, Failure> {
+    let (runtime, clock) = (Arc::new(TokioRuntime::current()), Arc::new(SystemClock::new()));
+    let mut config = GatewayConfig::new(Arc::new(SystemRand), runtime, clock);
+    config.budget = Budget::new(memory::upload_budget(settings.upload_budget));
+    config.url = settings.s3_url.as_ref().map(Endpoint::url);
+    if let Some(region) = &settings.region {
+        config.region = Some(region.parse().map_err(|error| Failure::from_error(&error))?);
+    }
+    for domain in &settings.domains {
+        config.base_domains.push(domain.parse().map_err(|error| Failure::from_error(&error))?);
+    }
+    Ok(config)
+}
+
+fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> RegistriesConfig {
+    let PackageSettings { mut names, keep_deleted, keep_unused } = settings.packages.clone();
+    // Without names of their own, registries fall back on the whole URL.
+    if !names.is_empty() {
+        names.extend(settings.s3_url.iter().map(|url| url.host.to_ascii_lowercase()));
+    }
+    let (budget, url) = (Arc::clone(&gateway.budget), gateway.url.clone());
+    let (world, domains) = (system_world(), settings.domains.clone());
+    RegistriesConfig { budget, world, names, url, domains, keep_deleted, keep_unused }
+}
+
+/// The protocols as the S3 door sees them.
+pub(crate) struct Gateway {
+    s3: S3Gateway,
+    pub(crate) registries: Registries,
+}
+
+impl Front for Gateway {
+    fn has_registry_for<B>(&self, request: &Request<B>) -> bool {
+        self.registries.mount(request).is_some() && request.extensions().get::<Visitor>().is_none()
+    }
+
+    async fn answer(
+        &self,
+        request: Request<RequestBody>,
+        is_registry: bool,
+    ) -> Response<ResponseBody> {
+        if is_registry && let Some(mount) = self.registries.mount(&request) {
+            // In a box, so that S3 requests do not carry its size.
+            let mut response = Box::pin(self.registries.call(mount, request)).await;
+            if let Some(Outcome { operation, code }) = response.extensions_mut().remove() {
+                response.extensions_mut().insert(Operation(operation));
+                code.map(|code| response.extensions_mut().insert(ErrorCode(code)));
+            }
+            return response;
+        }
+        let mut response = self.s3.call(request).await;
+        if let Some(OperationName(name)) = response.extensions_mut().remove() {
+            response.extensions_mut().insert(Operation(name));
+        }
+        response.map(BodyExt::boxed_unsync)
+    }
+}
+
+impl Store {
+    /// What answers requests of the management API of a server with these addresses. Call it inside
+    /// the tokio runtime to use: the upkeep begins.
+    pub(crate) fn management(
+        &self,
+        endpoints: &Endpoints,
+        life: &Arc<Life>,
+        requests: Arc<Counters>,
+    ) -> (ManagementApi, Upkeep) {
+        let (clock, engine) = (Arc::new(SystemClock::new()), self.engine.clone());
+        let overviews = Overviews::new(engine, self.root, Arc::clone(life), &*clock);
+        let process =
+            ThisProcess::new(overviews, self.settings.clone(), Arc::clone(life), requests);
+        let process = Arc::new(process);
+        let upkeep =
+            Upkeep::begin(Arc::clone(&process), Arc::clone(&self.audit), self.engine.clone());
+        let api = ManagementApi::new(Api {
+            store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
+            access: Arc::clone(&self.access),
+            people: self.people.clone(),
+            audit: Arc::clone(&self.audit),
+            clock,
+            process,
+            backups: Arc::new(self.backups.clone()),
+            packages: Arc::new(packages::Desk {
+                registries: self.gateway.registries.clone(),
+                origin: endpoints.s3.clone(),
+            }),
+            place: Place {
+                version: env!("CARGO_PKG_VERSION").to_owned(),
+                s3: endpoints.s3.clone(),
+                region: endpoints.region.clone(),
+            },
+            console: endpoints.management.clone(),
+        });
+        (api, upkeep)
+    }
+
+    /// What health and metrics read.
+    pub(crate) fn vitals(&self) -> Vitals {
+        let (engine, failing) = (self.engine.clone(), self.engine.clone());
+        let backups = self.backups.clone();
+        Vitals {
+            backup: Box::new(move || backups.health()),
+            failure: Box::new(move || failing.failure()),
+            status: Box::new(move || engine.status().map_err(|error| error.to_string())),
+            report: self.report.clone(),
+            start_took: self.took,
+        }
+    }
+}
+
+/// What a check found.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct CheckReport {
+    /// What was looked at, and how much of it there is.
+    pub(crate) examined: Vec<(String, u64)>,
+    /// What is wrong, in words, one line each.
+    pub(crate) problems: Vec<String>,
+    /// What else the reader of the report should know, one line each.
+    pub(crate) notes: Vec<String>,
+}
+
+/// Reads everything on a stopped drive and says what is wrong.
+pub(crate) async fn check(settings: &Settings) -> Result<CheckReport, Failure> {
+    let mut report = coffer_storage_engine::check(engine_config(settings), system_world())
+        .await
+        .map_err(|error| Failure::from_error(&error))?;
+    if report.problems.is_empty() && report.missing_drives > 0 {
+        let missing = report.missing_drives;
+        report.notes.push(format!("drives that are missing: {missing}; every object is readable"));
+    }
+    let examined = vec![
+        ("versions read".to_owned(), report.versions),
+        ("bytes verified".to_owned(), report.bytes),
+        ("commands replayed".to_owned(), report.replayed_commands),
+    ];
+    Ok(CheckReport { examined, problems: report.problems, notes: report.notes })
+}
+
+/// Rebuilds the index of a stopped drive. Returns what was built, one line each.
+pub(crate) async fn rebuild_index(settings: &Settings) -> Result<Vec<String>, Failure> {
+    coffer_storage_engine::rebuild_index(engine_config(settings), system_world())
+        .await
+        .map_err(|error| Failure::from_error(&error))
+}
+
+/// Replaces the lost key of a stopped store, and removes what it had sealed; `None` if it is not
+/// lost.
+pub(crate) async fn reset_store_key(settings: &Settings) -> Result<Option<Forgotten>, Failure> {
+    let (config, world) = (engine_config(settings), system_world());
+    coffer_storage_engine::replace_lost_key(&config, &world)
+        .map_err(|error| Failure::from_error(&error))?;
+    let (engine, _) = Engine::open(engine_config(settings), world)
+        .await
+        .map_err(|error| Failure::from_error(&error))?;
+    let forgotten = coffer_access::forget_secrets(&engine).await;
+    engine.close().await.map_err(|error| Failure::from_error(&error))?;
+    forgotten.map_err(|error| Failure::from_error(&error))
+}
