@@ -2,18 +2,14 @@
 
 use std::sync::Arc;
 
-use coffer_access::{
-    Access, Audit, Authorized, Denied, People, Principal, Server, Store, Visit, action,
-};
+use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
 use coffer_mgmt_api::{
-    BackupJob, BackupState, Backups, ChangeRepository, CreateBackup, CreateRepository,
-    DeletePackage, DeleteRepository, Endpoint, GetPackage, ListBackups, ListMetrics, ListPackages,
-    ListRepositories, Metrics, Overview, Place, PurgeRepository, ReindexRepository, RestoreBucket,
-    RestorePackage, SetBackupRemote, Settings, VerifyBackups, VerifyRepository, YankPackage,
+    BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
+    Place, RestoreBucket, SetBackupRemote, Settings, VerifyBackups,
 };
+use coffer_package_registries::Registries;
 use coffer_types::Clock;
 use futures::future::BoxFuture;
-use hyper::StatusCode;
 
 /// What only the process knows. The server implements it.
 pub trait Process: Send + Sync + 'static {
@@ -48,7 +44,7 @@ pub struct Api {
     /// Makes and reads backups.
     pub backups: Arc<dyn BackupDesk>,
     /// Repositories and their packages.
-    pub packages: Arc<dyn PackageDesk>,
+    pub registries: Registries,
     /// Where this is, for people who connect to it.
     pub place: Place,
     /// The URL of the management port, where the console is.
@@ -99,57 +95,4 @@ pub trait BackupDesk: Send + Sync + 'static {
         allowed: Authorized<action::SetBackupRemote, Server>,
         set: SetBackupRemote,
     ) -> Later<'_, ()>;
-}
-
-/// A request about packages that is not authorized yet.
-pub struct PackageCall<E: Endpoint> {
-    /// Who sent it.
-    pub principal: Principal,
-    /// Where it comes from.
-    pub visit: Visit,
-    /// What the placeholder in its path stands for.
-    pub at: E::At,
-    /// Its fields.
-    pub what: E,
-}
-
-/// Why it was not carried out.
-#[derive(Debug)]
-pub struct PackageRefusal {
-    /// The status of the answer.
-    pub status: StatusCode,
-    /// The kind of the problem.
-    pub kind: &'static str,
-    /// What is wrong, and what to do.
-    pub detail: String,
-    /// Why it was denied, if it was.
-    pub denied: Option<Denied>,
-    /// For the log.
-    pub cause: Option<axum::BoxError>,
-}
-
-/// Carries out the requests of one endpoint.
-pub trait Serves<E: Endpoint> {
-    /// Decides, and does.
-    fn serve(&self, call: PackageCall<E>) -> BoxFuture<'_, Result<E::Answer, PackageRefusal>>;
-}
-
-/// What the API asks of the registries. The server implements it.
-pub trait PackageDesk:
-    Serves<ListRepositories>
-    + Serves<CreateRepository>
-    + Serves<ChangeRepository>
-    + Serves<DeleteRepository>
-    + Serves<VerifyRepository>
-    + Serves<ReindexRepository>
-    + Serves<PurgeRepository>
-    + Serves<ListPackages>
-    + Serves<GetPackage>
-    + Serves<YankPackage>
-    + Serves<DeletePackage>
-    + Serves<RestorePackage>
-    + Send
-    + Sync
-    + 'static
-{
 }

@@ -24,9 +24,7 @@ mod handlers;
 mod moment;
 mod route;
 
-pub use api::{
-    Api, BackupDesk, BackupRefusal, PackageCall, PackageDesk, PackageRefusal, Process, Serves,
-};
+pub use api::{Api, BackupDesk, BackupRefusal, Process};
 pub use handlers::drives::shown_drives;
 
 use std::convert::Infallible;
@@ -40,15 +38,17 @@ use bytes::Bytes;
 use coffer_access::{Client, Link, Principal, Sent};
 use coffer_mgmt_api::{
     AddDrive, BeginScrub, CancelBackupJob, CancelDrain, CancelScrub, ChangeAccessKey, ChangeGroup,
-    ChangePassword, ChangePolicy, ChangeUser, CheckPolicy, CreateAccessKey, CreateBackup,
-    CreateBucket, CreateGroup, CreatePolicy, CreateSignInLink, CreateUser, DeleteAccessKey,
-    DeleteBucket, DeleteGroup, DeleteObjects, DeletePolicy, DeleteUser, DrainDrive, ENDPOINTS,
-    EmptyBucket, GetBackupState, GetBucket, GetMe, GetOverview, GetPolicy, GetScrub, GetUser,
-    Hidden, Line, ListAccessKeys, ListActions, ListAuditEntries, ListBackups, ListBuckets,
-    ListDrives, ListGroups, ListMetrics, ListObjects, ListParts, ListPolicies, ListReaders,
-    ListSessions, ListSettings, ListSweeps, ListUploads, ListUsers, ListVersions, Method,
-    RestoreBucket, RestoreVersion, RevokeSession, SetBackupRemote, SetPace, SetPassword,
-    SetVersioning, SignIn, SignInByLink, SignOut, TryAccess, VerifyBackups,
+    ChangePassword, ChangePolicy, ChangeRepository, ChangeUser, CheckPolicy, CreateAccessKey,
+    CreateBackup, CreateBucket, CreateGroup, CreatePolicy, CreateRepository, CreateSignInLink,
+    CreateUser, DeleteAccessKey, DeleteBucket, DeleteGroup, DeleteObjects, DeletePackage,
+    DeletePolicy, DeleteRepository, DeleteUser, DrainDrive, ENDPOINTS, EmptyBucket, GetBackupState,
+    GetBucket, GetMe, GetOverview, GetPackage, GetPolicy, GetScrub, GetUser, Hidden, Line,
+    ListAccessKeys, ListActions, ListAuditEntries, ListBackups, ListBuckets, ListDrives,
+    ListGroups, ListMetrics, ListObjects, ListPackages, ListParts, ListPolicies, ListReaders,
+    ListRepositories, ListSessions, ListSettings, ListSweeps, ListUploads, ListUsers, ListVersions,
+    Method, PurgeRepository, ReindexRepository, RestoreBucket, RestorePackage, RestoreVersion,
+    RevokeSession, SetBackupRemote, SetPace, SetPassword, SetVersioning, SignIn, SignInByLink,
+    SignOut, TryAccess, VerifyBackups, VerifyRepository, YankPackage,
 };
 use coffer_types::{RequestId, SessionId};
 use hyper::{Request, StatusCode, Uri, header};
@@ -56,8 +56,6 @@ use tower_service::Service;
 
 use crate::failure::Failure;
 use crate::route::{Handled, run};
-
-type Routes = Router<Arc<Api>>;
 
 /// Answers the requests below `/api/`.
 pub struct ManagementApi {
@@ -155,7 +153,7 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
     let router = mount::<DeleteObjects>(&mut lines, router);
     let router = mount::<ListUploads>(&mut lines, router);
     let router = mount::<ListParts>(&mut lines, router);
-    let router = handlers::packages::mount(&mut lines, router);
+    let router = mount_packages(&mut lines, router);
     let router = router
         .fallback(|Extension(sent): Extension<Sent>| ready(Failure::no_endpoint().answer(sent.id)));
     // Applies to the routes that exist by now. axum adds the header `allow`.
@@ -191,6 +189,22 @@ fn mount_people(lines: &mut Vec<Line>, router: Router<Arc<Api>>) -> Router<Arc<A
     let router = mount::<CreateAccessKey>(lines, router);
     let router = mount::<ChangeAccessKey>(lines, router);
     mount::<DeleteAccessKey>(lines, router)
+}
+
+/// The same for repositories and packages.
+fn mount_packages(lines: &mut Vec<Line>, router: Router<Arc<Api>>) -> Router<Arc<Api>> {
+    let router = mount::<ListRepositories>(lines, router);
+    let router = mount::<CreateRepository>(lines, router);
+    let router = mount::<ChangeRepository>(lines, router);
+    let router = mount::<DeleteRepository>(lines, router);
+    let router = mount::<VerifyRepository>(lines, router);
+    let router = mount::<ReindexRepository>(lines, router);
+    let router = mount::<PurgeRepository>(lines, router);
+    let router = mount::<ListPackages>(lines, router);
+    let router = mount::<GetPackage>(lines, router);
+    let router = mount::<YankPackage>(lines, router);
+    let router = mount::<DeletePackage>(lines, router);
+    mount::<RestorePackage>(lines, router)
 }
 
 fn mount<E: Handled>(lines: &mut Vec<Line>, router: Router<Arc<Api>>) -> Router<Arc<Api>> {

@@ -16,6 +16,7 @@ use coffer_access::{
 };
 use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Refused};
 use coffer_mgmt_api::{At, Endpoint, Needs};
+use coffer_package_registries::Caller;
 use coffer_types::AccountId;
 use hyper::HeaderMap;
 use hyper::header::{self, HeaderName, HeaderValue};
@@ -89,6 +90,12 @@ impl<E: Endpoint> Asked<E> {
     /// What policies may ask of its headers.
     pub(crate) fn headers(&self) -> &dyn Headers {
         &self.visit.headers
+    }
+
+    /// The sender, for calls to the registries.
+    pub(crate) fn caller(&self) -> Caller {
+        let Visit { sent, headers } = self.visit.clone();
+        Caller { principal: self.principal.clone(), sent, headers }
     }
 
     /// The account that the sender belongs to.

@@ -35,7 +35,7 @@ mod store;
 mod text;
 
 pub use failure::{Failure, Kind};
-pub use manage::{Caller, Check, NewRepository, NewTerms};
+pub use manage::{Caller, Check, NewRepository, NewTerms, PackageQuery, VersionRef};
 pub use registries::{Outcome, Registries};
 pub use service::{Answer, Mount, is_registry_path, redacted_path, refusal};
 pub use shared::RegistriesConfig;

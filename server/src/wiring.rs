@@ -35,7 +35,6 @@ use crate::observability::health::{Life, Vitals};
 use crate::observability::overview::Overviews;
 use crate::observability::process::{ThisProcess, Upkeep};
 use crate::observability::traffic::Counters;
-use crate::packages;
 use crate::routes::s3::Front;
 
 /// A store that serves.
@@ -276,10 +275,7 @@ impl Store {
             clock,
             process,
             backups: Arc::new(self.backups.clone()),
-            packages: Arc::new(packages::Desk {
-                registries: self.gateway.registries.clone(),
-                origin: endpoints.s3.clone(),
-            }),
+            registries: self.gateway.registries.clone(),
             place: Place {
                 version: env!("CARGO_PKG_VERSION").to_owned(),
                 s3: endpoints.s3.clone(),

@@ -1,45 +1,59 @@
-//! `/api/v1/repositories` and `/api/v1/packages`. Which package a name means only its format knows,
-//! so the registries decide who may do what, and all of it is handed to them.
+//! `/api/v1/packages`, and the packages of one repository. Only a package's format can normalize
+//! its name, so the registries authorize each call themselves.
 
 use coffer_mgmt_api::{
-    ChangeRepository, CreateRepository, DeletePackage, DeleteRepository, GetPackage, ListPackages,
-    ListRepositories, PurgeRepository, ReindexRepository, RestorePackage, VerifyRepository,
-    YankPackage,
+    DeletePackage, GetPackage, ListPackages, Packages, RestorePackage, YankPackage,
 };
+use coffer_package_registries::{PackageQuery, VersionRef};
 
-use crate::api::{Api, PackageCall, Serves};
+use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
 
-macro_rules! handed_over {
-    ($($endpoint:ident),+) => {
-        $(impl Handled for $endpoint {
-            async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
-                let Asked { principal, visit, at, what, .. } = asked;
-                let call = PackageCall::<Self> { principal, visit, at, what };
-                Ok(Reply::new(Serves::<Self>::serve(&*api.packages, call).await?))
-            }
-        })+
-
-        /// Mounts them all.
-        pub(crate) fn mount(lines: &mut Vec<coffer_mgmt_api::Line>, router: crate::Routes) -> crate::Routes {
-            $(let router = crate::mount::<$endpoint>(lines, router);)+
-            router
-        }
-    };
+impl Handled for ListPackages {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let Self { text, repository } = &asked.what;
+        let (packages, more) =
+            api.registries.search(&asked.caller(), text, repository.as_ref()).await?;
+        Ok(Reply::new(Packages { packages, more }))
+    }
 }
 
-handed_over!(
-    ListRepositories,
-    CreateRepository,
-    ChangeRepository,
-    DeleteRepository,
-    VerifyRepository,
-    ReindexRepository,
-    PurgeRepository,
-    ListPackages,
-    GetPackage,
-    YankPackage,
-    DeletePackage,
-    RestorePackage
-);
+impl Handled for GetPackage {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let query = PackageQuery {
+            repository: &asked.at,
+            name: &asked.what.name,
+            origin: &api.place.s3,
+            may_be_new: asked.what.new,
+        };
+        Ok(Reply::new(api.registries.package(&asked.caller(), query).await?))
+    }
+}
+
+impl Handled for YankPackage {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let Self { name, version, reason } = &asked.what;
+        let version = VersionRef { repository: &asked.at, name, version };
+        api.registries.yank(&asked.caller(), version, reason.as_deref()).await?;
+        Ok(Reply::new(()))
+    }
+}
+
+impl Handled for DeletePackage {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let Self { name, version } = &asked.what;
+        let version = VersionRef { repository: &asked.at, name, version };
+        api.registries.remove(&asked.caller(), version).await?;
+        Ok(Reply::new(()))
+    }
+}
+
+impl Handled for RestorePackage {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let Self { name, version, digest } = &asked.what;
+        let version = VersionRef { repository: &asked.at, name, version };
+        api.registries.restore(&asked.caller(), version, digest.as_deref()).await?;
+        Ok(Reply::new(()))
+    }
+}

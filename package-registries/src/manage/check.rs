@@ -58,7 +58,8 @@ impl Registries {
         &self,
         caller: &Caller,
         name: &RepositoryName,
-        (check, after): (Check, Option<&str>),
+        check: Check,
+        after: Option<&str>,
     ) -> Result<Checked, Failure> {
         let writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
         let is_images = writer.repository().format == PackageFormat::Oci;

@@ -11,6 +11,7 @@ use coffer_access::{ApiHeaders, Principal, Sent};
 use coffer_types::RepositoryName;
 
 pub use self::check::Check;
+pub use self::packages::{PackageQuery, VersionRef};
 pub use self::repositories::{NewRepository, NewTerms};
 use crate::failure::Failure;
 use crate::registries::Registries;

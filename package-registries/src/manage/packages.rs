@@ -20,6 +20,30 @@ const FOUND_MAX: usize = 200;
 /// The most versions that are shown, and the most of their files.
 const SHOWN_MAX: (usize, usize) = (500, 5_000);
 
+/// Which package to describe.
+#[derive(Clone, Copy, Debug)]
+pub struct PackageQuery<'a> {
+    /// The repository that holds it.
+    pub repository: &'a RepositoryName,
+    /// Its name, in any spelling that its format accepts.
+    pub name: &'a str,
+    /// The URL of the S3 port, for the install command.
+    pub origin: &'a str,
+    /// Whether a package that does not exist yet is described too, instead of being an error.
+    pub may_be_new: bool,
+}
+
+/// One version of a package.
+#[derive(Clone, Copy, Debug)]
+pub struct VersionRef<'a> {
+    /// The repository that holds the package.
+    pub repository: &'a RepositoryName,
+    /// The package's name.
+    pub name: &'a str,
+    /// The version; for an image, a tag or a manifest digest.
+    pub version: &'a str,
+}
+
 impl Registries {
     /// The first packages whose names contain a text, and whether there are more.
     pub async fn search(
@@ -52,12 +76,11 @@ impl Registries {
         Ok((found, false))
     }
 
-    /// A package, for clients of the port at `origin`. Only with `may_be_new` it need not exist.
+    /// A package with its newest versions.
     pub async fn package(
         &self,
         caller: &Caller,
-        (repository, name): (&RepositoryName, &str),
-        (origin, may_be_new): (&str, bool),
+        PackageQuery { repository, name, origin, may_be_new }: PackageQuery<'_>,
     ) -> Result<Package, Failure> {
         let asker = self.asker(caller, repository)?;
         let package = asker.format().package(name)?;
@@ -98,10 +121,10 @@ impl Registries {
     pub async fn yank(
         &self,
         caller: &Caller,
-        (repository, name, version): (&RepositoryName, &str, &str),
+        VersionRef { repository, name, version }: VersionRef<'_>,
         reason: Option<&str>,
     ) -> Result<(), Failure> {
-        let (writer, package) = self.writer(caller, action::PublishPackage, (repository, name))?;
+        let (writer, package) = self.writer(caller, action::PublishPackage, repository, name)?;
         if writer.repository().format == PackageFormat::Oci {
             return Err(Failure::invalid(
                 "a tag cannot be yanked: delete it, or restore an earlier one",
@@ -114,9 +137,9 @@ impl Registries {
     pub async fn remove(
         &self,
         caller: &Caller,
-        (repository, name, version): (&RepositoryName, &str, &str),
+        VersionRef { repository, name, version }: VersionRef<'_>,
     ) -> Result<(), Failure> {
-        let (writer, package) = self.writer(caller, action::DeletePackage, (repository, name))?;
+        let (writer, package) = self.writer(caller, action::DeletePackage, repository, name)?;
         match writer.repository().format {
             PackageFormat::Oci => Image(&package).delete(&writer, version).await,
             _ => writer.delete_version(&package, version).await,
@@ -127,10 +150,10 @@ impl Registries {
     pub async fn restore(
         &self,
         caller: &Caller,
-        (repository, name, version): (&RepositoryName, &str, &str),
+        VersionRef { repository, name, version }: VersionRef<'_>,
         digest: Option<&str>,
     ) -> Result<(), Failure> {
-        let (writer, package) = self.writer(caller, action::PublishPackage, (repository, name))?;
+        let (writer, package) = self.writer(caller, action::PublishPackage, repository, name)?;
         match writer.repository().format {
             PackageFormat::Oci => Image(&package).restore(&writer, version, digest).await,
             _ => writer.restore_version(&package, version, digest).await,
@@ -142,7 +165,8 @@ impl Registries {
         &self,
         caller: &Caller,
         action: impl ChangesPackages,
-        (repository, name): (&RepositoryName, &str),
+        repository: &RepositoryName,
+        name: &str,
     ) -> Result<(Writer, String), Failure> {
         let asker = self.asker(caller, repository)?;
         let package = asker.format().package(name)?;

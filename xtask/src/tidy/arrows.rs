@@ -40,7 +40,10 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("connectors", &["types", "storage-engine", "access", "mgmt-server"]),
     ("mgmt-api", &["types"]),
     ("mgmt-ui", &["mgmt-api", "types"]),
-    ("mgmt-server", &["mgmt-api", "cluster", "access", "storage-engine", "types"]),
+    (
+        "mgmt-server",
+        &["mgmt-api", "package-registries", "cluster", "access", "storage-engine", "types"],
+    ),
     (
         "server",
         &[

@@ -1,0 +1,92 @@
+//! `/api/v1/repositories`. The registries authorize each call themselves.
+
+use coffer_mgmt_api::{
+    ChangeRepository, CreateRepository, DeleteRepository, LeftObjects, ListRepositories,
+    PurgeRepository, ReindexRepository, Repositories, Repository, VerifyRepository,
+};
+use coffer_package_registries::{Check, NewRepository, NewTerms, Registries};
+
+use crate::api::Api;
+use crate::failure::Failure;
+use crate::route::{Asked, Handled, Reply};
+
+impl Handled for ListRepositories {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let all = api.registries.repositories(&asked.caller());
+        let repositories = all.iter().map(|repository| describe(api, repository)).collect();
+        Ok(Reply::new(Repositories { repositories }))
+    }
+}
+
+impl Handled for CreateRepository {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let caller = asked.caller();
+        let Self { name, format, bucket, prefix, take_over, terms } = asked.what;
+        let new =
+            NewRepository { name, format, bucket, prefix, take_over, terms: new_terms(terms) };
+        let created = api.registries.create(&caller, new).await?;
+        Ok(Reply::new(describe(api, &created)))
+    }
+}
+
+impl Handled for ChangeRepository {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let caller = asked.caller();
+        let changed = api.registries.change(&caller, &asked.at, new_terms(asked.what)).await?;
+        Ok(Reply::new(describe(api, &changed)))
+    }
+}
+
+impl Handled for DeleteRepository {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let with_objects = asked.what.objects.map(|objects| objects == LeftObjects::Delete);
+        api.registries.delete(&asked.caller(), &asked.at, with_objects).await?;
+        Ok(Reply::new(()))
+    }
+}
+
+impl Handled for VerifyRepository {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let (caller, after) = (asked.caller(), asked.what.after.as_deref());
+        Ok(Reply::new(api.registries.check(&caller, &asked.at, Check::Verify, after).await?))
+    }
+}
+
+impl Handled for ReindexRepository {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let (caller, after) = (asked.caller(), asked.what.after.as_deref());
+        Ok(Reply::new(api.registries.check(&caller, &asked.at, Check::Reindex, after).await?))
+    }
+}
+
+impl Handled for PurgeRepository {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
+        let (caller, after) = (asked.caller(), asked.what.after.as_deref());
+        Ok(Reply::new(api.registries.purge(&caller, &asked.at, after).await?))
+    }
+}
+
+fn describe(api: &Api, repository: &coffer_access::Repository) -> Repository {
+    let (url, setup) = Registries::setup(repository, &api.place.s3);
+    let coffer_access::Repository { name, format, bucket, prefix, created, terms, .. } =
+        repository.clone();
+    Repository {
+        name,
+        format,
+        bucket,
+        prefix,
+        public: terms.is_public,
+        replace: terms.may_replace,
+        largest_file: terms.largest_file,
+        hosts: terms.hosts,
+        created,
+        url,
+        setup,
+        read_policy: Registries::read_policy(repository),
+    }
+}
+
+fn new_terms(change: ChangeRepository) -> NewTerms {
+    let ChangeRepository { public, replace, largest_file, hosts } = change;
+    NewTerms { is_public: public, may_replace: replace, largest_file, hosts }
+}
