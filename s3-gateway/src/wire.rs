@@ -5,6 +5,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use coffer_storage_engine::object::{ChecksumKind, ETag, VersionId, VersionInfo};
 use coffer_types::{BucketName, ChecksumAlgorithm, Timestamp};
 use hyper::header::{ETAG, HeaderMap, HeaderName, HeaderValue, LAST_MODIFIED};
+use jiff::fmt::temporal::DateTimePrinter;
 
 /// `x-amz-version-id`.
 pub(crate) const VERSION_ID: HeaderName = HeaderName::from_static("x-amz-version-id");
@@ -48,45 +49,14 @@ pub(crate) fn http_date_header(time: Timestamp) -> HeaderValue {
 
 /// Writes a point in time as the protocol's documents do: `2006-02-03T16:45:09.000Z`. Headers and
 /// conditions have whole seconds, so times are returned in whole seconds everywhere, always rounded
-/// down by [`Timestamp::as_secs`]. The digits are written one by one for speed, because a listing
-/// has a thousand times.
+/// down by [`Timestamp::as_secs`].
 pub(crate) fn push_iso8601(out: &mut String, time: Timestamp) {
-    let (days, seconds) = (time.as_secs() / 86_400, time.as_secs() % 86_400);
-    let (year, month, day) = civil_from_days(days);
-    for (value, width, separator) in [
-        (year, 4, '-'),
-        (month, 2, '-'),
-        (day, 2, 'T'),
-        (seconds / 3_600, 2, ':'),
-        (seconds / 60 % 60, 2, ':'),
-        (seconds % 60, 2, '.'),
-    ] {
-        push_digits(out, value, width);
-        out.push(separator);
-    }
-    out.push_str("000Z");
-}
-
-/// Writes the last digits of a number.
-fn push_digits(out: &mut String, value: u64, width: u32) {
-    for at in (0..width).rev() {
-        let digit = u8::try_from(value / 10_u64.pow(at) % 10).expect("one digit");
-        out.push(char::from(b'0' + digit));
-    }
-}
-
-/// Year, month and day of a day since 1970-01-01, in the proleptic Gregorian calendar: counted in
-/// eras of 400 years that begin on 1 March, so that the leap day is the last of its year.
-fn civil_from_days(days: u64) -> (u64, u64, u64) {
-    let shifted = days + 719_468;
-    let (era, day_of_era) = (shifted / 146_097, shifted % 146_097);
-    let year_of_era =
-        (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let shifted_month = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * shifted_month + 2) / 5 + 1;
-    let month = if shifted_month < 10 { shifted_month + 3 } else { shifted_month - 9 };
-    (era * 400 + year_of_era + u64::from(month <= 2), month, day)
+    // The printer bypasses `std::fmt`, which matters for a listing with a thousand times.
+    static PRINTER: DateTimePrinter = DateTimePrinter::new().precision(Some(3));
+    let seconds = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
+    let seconds = seconds.min(jiff::Timestamp::MAX.as_second());
+    let time = jiff::Timestamp::from_second(seconds).expect("clamped to the supported range");
+    PRINTER.print_timestamp(&time, out).expect("writing to a string cannot fail");
 }
 
 /// Adds the tag and the date, with which a client can check whether its copy is still current.

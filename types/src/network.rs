@@ -1,60 +1,44 @@
-//! Networks as `10.0.0.0/8` names them. Nothing here opens a socket.
+//! IP networks in CIDR notation, such as `10.0.0.0/8`.
 
 use std::net::IpAddr;
 
-/// Addresses that begin with the same bits.
+use ipnet::IpNet;
+
+/// An IP network. Unlike [`IpNet`], it can also be written as a single address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Network {
-    first: IpAddr,
-    /// How many bits are the same.
-    bits: u8,
-}
+pub struct Network(IpNet);
 
 impl Network {
-    /// From an address, or an address and the number of bits: `10.0.0.0/8`.
+    /// Parses an address with an optional prefix length.
     pub fn parse(text: &str) -> Option<Self> {
-        let (address, bits) = match text.split_once('/') {
-            Some((address, bits)) => (address, Some(bits)),
-            None => (text, None),
+        // `IpNet`'s own parser accepts octets with leading zeros, which some tools read as octal.
+        let Some((address, prefix)) = text.split_once('/') else {
+            return text.parse::<IpAddr>().ok().map(|address| Self(address.into()));
         };
-        let first: IpAddr = address.parse().ok()?;
-        let max = if first.is_ipv4() { 32 } else { 128 };
-        let bits = match bits {
-            Some(bits) if bits.bytes().all(|digit| digit.is_ascii_digit()) => bits.parse().ok()?,
-            Some(_) => return None,
-            None => max,
-        };
-        (bits <= max).then_some(Self { first, bits })
-    }
-
-    /// Its first address, if it was written like that: `10.1.2.3/8` keeps what was written.
-    pub fn address(self) -> IpAddr {
-        self.first
-    }
-
-    /// How many bits its addresses have in common.
-    pub fn bits(self) -> u8 {
-        self.bits
-    }
-
-    /// Whether every address of its kind is in it.
-    pub fn holds_all(self) -> bool {
-        self.bits == 0
-    }
-
-    /// Whether this address is in it. An IPv4 address is in no IPv6 network, and the reverse.
-    pub fn holds(self, address: IpAddr) -> bool {
-        match (self.first, address) {
-            (IpAddr::V4(first), IpAddr::V4(address)) => {
-                let differs = first.to_bits() ^ address.to_bits();
-                differs.leading_zeros() >= u32::from(self.bits)
-            }
-            (IpAddr::V6(first), IpAddr::V6(address)) => {
-                let differs = first.to_bits() ^ address.to_bits();
-                differs.leading_zeros() >= u32::from(self.bits)
-            }
-            _ => false,
+        if prefix.starts_with('+') {
+            return None;
         }
+        IpNet::new(address.parse().ok()?, prefix.parse().ok()?).ok().map(Self)
+    }
+
+    /// The address as it was written: `10.1.2.3/8` keeps its host bits.
+    pub fn address(self) -> IpAddr {
+        self.0.addr()
+    }
+
+    /// The prefix length.
+    pub fn bits(self) -> u8 {
+        self.0.prefix_len()
+    }
+
+    /// Whether it contains every address of its family.
+    pub fn holds_all(self) -> bool {
+        self.bits() == 0
+    }
+
+    /// Whether it contains this address. An IPv4 address is in no IPv6 network, and the reverse.
+    pub fn holds(self, address: IpAddr) -> bool {
+        self.0.contains(&address)
     }
 }
 
@@ -68,6 +52,7 @@ mod tests {
         {
             assert_eq!(Network::parse(text), None, "{text}");
         }
+        assert_eq!(Network::parse("010.0.0.0/8"), None);
         assert!(Network::parse("::/0").expect("valid").holds_all());
         assert!(!Network::parse("0.0.0.0").expect("valid").holds_all());
     }
