@@ -18,10 +18,9 @@ use coffer_storage_engine::engine::Asker;
 
 use self::decision::Decision;
 pub use self::explain::{Decided, Explanation, Place};
-pub(crate) use self::facts::Deployment;
 use self::facts::Facts;
 pub use self::headers::{
-    Agent, ApiHeaders, AuthType, Headers, ListingParameters, Signature, UNSIGNED_PAYLOAD,
+    ApiHeaders, AuthType, Headers, ListingParameters, Signature, UNSIGNED_PAYLOAD,
 };
 use crate::action::{Action, BucketSetting, ChangePassword};
 use crate::client::Sent;

@@ -16,41 +16,13 @@ use coffer_types::{AuditTopic, BucketName, Timestamp};
 
 use crate::account::KeyOrigin;
 use crate::action::{self, Action};
+use crate::backup_state::{LastBackup, Remote};
 use crate::directory::each;
 use crate::entry::{Entry, properties};
 use crate::policy::Principal;
 use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES};
 use crate::rules::BucketRules;
-use crate::{
-    Access, AccessError, Authorized, Credentials, DocumentStore, People, Secret, Server, Store,
-    documents,
-};
-
-/// Where `s3://` targets are.
-#[derive(Clone, Debug)]
-pub struct Remote {
-    /// The endpoint.
-    pub url: String,
-    /// The region to sign for.
-    pub region: String,
-    /// The key to sign with.
-    pub key: Credentials,
-    /// Its session token, if it is temporary.
-    pub session_token: Option<Secret>,
-    /// Whether the bucket goes into the host name instead of the path.
-    pub virtual_host: bool,
-}
-
-/// The last backups to a target.
-#[derive(Clone, Copy, Debug)]
-pub struct LastBackup {
-    /// The moment that the last one shows.
-    pub made: Timestamp,
-    /// The same for the last one of which no damage is known.
-    pub good: Option<Timestamp>,
-    /// Whether a later one was begun and not made.
-    pub unfinished: bool,
-}
+use crate::{Access, AccessError, Authorized, DocumentStore, People, Server, Store, documents};
 
 impl LastBackup {
     /// Those of all targets.

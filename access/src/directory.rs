@@ -16,10 +16,10 @@ use coffer_types::{
 };
 
 use crate::account::{AccessKey, Account, KeyOrigin};
-use crate::authorize::Deployment;
+use crate::deployment::Deployment;
 use crate::documents::DocumentStore;
 use crate::grant::{self, Grant};
-use crate::people::{Group, NamedPolicy, Session, UnusedLink, User, Who};
+use crate::identity::{Group, NamedPolicy, Session, UnusedLink, User, Who};
 use crate::record::{
     self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, DELETED_DEFAULT, GROUP, LINK, POLICY, PUBLIC_ACCESS,
     REPOSITORY, RecordError, SESSION, USER,
@@ -65,7 +65,7 @@ impl Access {
     /// Reads everything, and logs the warnings of stored policies.
     pub fn load(store: &impl DocumentStore) -> Result<Self, AccessError> {
         let directory = Directory::read(store)?;
-        policy_warnings::log_all(&directory);
+        directory.log_policy_warnings();
         let directory = ArcSwap::from_pointee(directory);
         Ok(Self { directory, today: AtomicU32::default(), tally: Tally::default() })
     }
@@ -155,6 +155,21 @@ impl Access {
 }
 
 impl Directory {
+    /// Logs one line for each stored policy that has warnings.
+    fn log_policy_warnings(&self) {
+        for policy in self.policies.values() {
+            policy_warnings::log(&format!("policy/{}", policy.name), policy.written.warnings());
+        }
+        for key in self.keys.values() {
+            if let Some(policy) = &key.terms.policy {
+                policy_warnings::log(&format!("key/{}", key.id), policy.warnings());
+            }
+        }
+        for policy in self.rules.values().filter_map(|rules| rules.policy.as_ref()) {
+            policy_warnings::log(&format!("bucket/{}", policy.bucket), policy.warnings());
+        }
+    }
+
     fn read(store: &impl DocumentStore) -> Result<Self, AccessError> {
         let accounts: BTreeMap<_, _> = each(store, ACCOUNT, |document| {
             let account = record::decode_account(&document.bytes)?;

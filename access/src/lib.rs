@@ -17,9 +17,11 @@ mod account;
 pub mod action;
 mod audit;
 mod authorize;
+mod backup_state;
 mod backups;
 mod client;
 mod credentials;
+mod deployment;
 mod directory;
 mod documents;
 mod ensure;
@@ -27,6 +29,7 @@ mod entry;
 #[doc(hidden)]
 pub mod fuzzing;
 mod grant;
+mod identity;
 mod lost_key;
 mod pace;
 mod people;
@@ -44,10 +47,11 @@ mod tally;
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
 pub use audit::{Audit, AuditFilter, ListedEntry};
 pub use authorize::{
-    Agent, ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers,
-    ListingParameters, Place, Signature, UNSIGNED_PAYLOAD,
+    ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers, ListingParameters,
+    Place, Signature, UNSIGNED_PAYLOAD,
 };
-pub use backups::{BackupBook, LastBackup, Remote};
+pub use backup_state::{LastBackup, Remote};
+pub use backups::BackupBook;
 pub use client::{Client, Sent, TlsVersion};
 pub use credentials::{Credentials, RefusedCredentials};
 pub use directory::Access;
@@ -55,13 +59,15 @@ pub use documents::DocumentStore;
 pub use ensure::{BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};
 pub use entry::{Actor, Entry, Properties};
 pub use grant::Grant;
+pub use identity::{
+    Attached, Group, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf, PolicyOf,
+    Server, SessionOf, User, UserOf,
+};
 pub use lost_key::{Forgotten, forget_secrets};
 pub use pace::one_by_one;
 pub use people::{
-    Attached, Group, GroupOf, KeyInfo, KeyOf, Link, ListKeys, ListUsers, Missing, NewKey, NewUser,
-    People, PeopleError, PeopleOf, PolicyInfo, PolicyOf, RefusedPassword, RepositoryError,
-    RulesError, SeenPolicy, Server, SessionInfo, SessionOf, SignInError, SignedIn, User, UserInfo,
-    UserOf, Visit,
+    KeyInfo, Link, Missing, People, PeopleError, PolicyInfo, RefusedPassword, RepositoryError,
+    RulesError, SeenPolicy, SessionInfo, SignInError, SignedIn, UserInfo, Visit,
 };
 pub use principal::Principal;
 pub use record::RecordError;

@@ -6,7 +6,7 @@ use coffer_storage_engine::engine::Asker;
 use coffer_types::{AccessKeyId, RequestId};
 
 use crate::account::{AccessKey, Account};
-use crate::people::User;
+use crate::identity::{User, Who};
 
 /// Who sent a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +57,17 @@ impl Principal {
             account: self.account().map(|account| account.id),
             access_key: self.access_key().copied(),
             request,
+        }
+    }
+}
+
+impl Who {
+    /// Who that is; `None` for an anonymous request.
+    pub(crate) fn of(principal: &Principal) -> Option<Self> {
+        match principal {
+            Principal::Anonymous => None,
+            Principal::Holder(key) => Some(Self::Key(key.id)),
+            Principal::User(user) => Some(Self::User(user.id.clone())),
         }
     }
 }

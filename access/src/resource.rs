@@ -16,7 +16,7 @@ use coffer_storage_engine::object::{VersionId, WriteCondition};
 use coffer_types::{AccountId, BucketName, GroupName, ObjectKey, PolicyName, UserName};
 
 use crate::action::{Bucket, Object, Package, Service};
-use crate::people::{
+use crate::identity::{
     GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf, PolicyOf, Server, SessionOf,
     UserOf,
 };

@@ -94,7 +94,7 @@ impl<E: Endpoint> Asked<E> {
 
     /// The sender, for calls to the registries.
     pub(crate) fn caller(&self) -> Caller {
-        let Visit { sent, headers } = self.visit.clone();
+        let Visit { sent, headers, .. } = self.visit.clone();
         Caller { principal: self.principal.clone(), sent, headers }
     }
 

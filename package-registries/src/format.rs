@@ -5,8 +5,7 @@ use coffer_types::PackageFormat;
 use coffer_types::package::Setup;
 
 use crate::failure::Failure;
-use crate::package::{Record, Version};
-use crate::store::Summary;
+use crate::record::{Record, Summary, Version};
 
 /// How set-up lines name both halves of the access key, as `coffer env` sets them.
 pub(crate) const KEY: &str = "$AWS_ACCESS_KEY_ID";

@@ -15,6 +15,7 @@
 
 mod archive;
 mod cargo;
+mod digest;
 mod failure;
 mod files;
 mod format;
@@ -28,6 +29,7 @@ mod npm;
 mod oci;
 mod package;
 mod pypi;
+mod record;
 mod registries;
 mod service;
 mod shared;

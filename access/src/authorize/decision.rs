@@ -12,7 +12,7 @@ use crate::account::Account;
 use crate::action::{self, Action};
 use crate::directory::Directory;
 use crate::grant::Grant;
-use crate::people::User;
+use crate::identity::User;
 use crate::policy::{
     self, AccountRef, ActionName, Area, Caller, Context, Policies, Policy, Request, Statement,
     Target, Verdict,

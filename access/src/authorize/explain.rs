@@ -11,7 +11,7 @@ use crate::action::{self, Action};
 use crate::client::Sent;
 use crate::directory::Access;
 use crate::grant::Grant;
-use crate::people::PeopleOf;
+use crate::identity::PeopleOf;
 use crate::policy::{ActionName, Reason, Side, Statement, Verdict};
 use crate::resource::{Details, Resource};
 

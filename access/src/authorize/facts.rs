@@ -1,7 +1,5 @@
 //! The values of the condition keys that depend on the request. `docs/policies.md` lists them.
 
-use std::sync::{Once, OnceLock};
-
 use coffer_storage_engine::object::TagCondition;
 use coffer_types::Timestamp;
 
@@ -10,19 +8,6 @@ use crate::client::{Client, Sent, TlsVersion};
 use crate::directory::{Access, Directory};
 use crate::policy::{self, Key, Value};
 use crate::resource::Details;
-
-/// What conditions need to know about this server.
-#[derive(Debug)]
-pub(crate) struct Deployment {
-    region: OnceLock<Box<str>>,
-    unknown_tls_version: Once,
-}
-
-impl Default for Deployment {
-    fn default() -> Self {
-        Self { region: OnceLock::new(), unknown_tls_version: Once::new() }
-    }
-}
 
 impl Access {
     /// Sets the value of `aws:RequestedRegion`, once at startup. The region in a signature is not

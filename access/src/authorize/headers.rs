@@ -101,16 +101,6 @@ impl Headers for () {
     }
 }
 
-/// A request of which only the `User-Agent` is known.
-#[derive(Clone, Debug)]
-pub struct Agent<T>(pub T);
-
-impl<T: AsRef<str> + Sync> Headers for Agent<T> {
-    fn header(&self, name: &str) -> Option<&str> {
-        (name == "user-agent").then(|| self.0.as_ref())
-    }
-}
-
 /// The headers of a management API request. Cheap to clone. Empty values count as absent.
 #[derive(Clone, Debug, Default)]
 pub struct ApiHeaders {

@@ -12,7 +12,7 @@ use super::{Authorized, Denied, Headers, of_owner};
 use crate::action::{self, Action};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
-use crate::people::{KeyOf, Who};
+use crate::identity::{KeyOf, Who};
 use crate::policy::Verdict;
 use crate::principal::Principal;
 use crate::repository::{PackageOf, Repository};

@@ -10,7 +10,7 @@ use coffer_types::{
 
 use super::*;
 use crate::account::{AccessKey, Account, KeyOrigin};
-use crate::people::User;
+use crate::identity::User;
 use crate::resource::ObjectsOf;
 use crate::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 use crate::{Client, PeopleOf, Secret, Server, action};

@@ -14,7 +14,7 @@ use crate::credentials::{Credentials, RefusedCredentials};
 use crate::directory::Access;
 use crate::documents::{self, DocumentStore};
 use crate::entry::{Entry, properties};
-use crate::people::Who;
+use crate::identity::Who;
 use crate::record::{self, ACCESS_KEY, ACCOUNT, LINK, SESSION};
 use crate::secret::Secret;
 

@@ -6,7 +6,7 @@
 
 use coffer_types::AccountId;
 
-use super::session::STAY;
+use crate::identity::STAY;
 
 /// The names that the cookie of a store has.
 #[derive(Debug)]

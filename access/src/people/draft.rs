@@ -9,10 +9,11 @@ use coffer_storage_engine::documents::PutDocument;
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp, UserId};
 
 use super::target::Target;
-use super::{Group, Inner, NamedPolicy, PeopleError, User, Who};
+use super::{Inner, PeopleError};
 use crate::action::{Action, ChangePassword};
 use crate::directory::Directory;
 use crate::grant::Grant;
+use crate::identity::{Group, NamedPolicy, User, Who};
 use crate::policy::{ActionName, Policy, ready};
 use crate::record::{self, ACCESS_KEY, GROUP, LINK, POLICY, SESSION, USER};
 use crate::{AccessKey, Authorized, DocumentStore, Subject, documents};

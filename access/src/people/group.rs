@@ -8,35 +8,14 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp};
 use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
 use super::user::{check_policies, has_more};
-use super::{Inner, Missing, People, PeopleError, PeopleOf, User};
+use super::{Inner, Missing, People, PeopleError};
 use crate::action::Action;
 use crate::directory::Directory;
+use crate::identity::{Group, GroupOf, PeopleOf, User};
 use crate::{Authorized, DocumentStore, action};
 
 /// Groups that an account may have.
 const GROUPS_MAX: usize = 1_000;
-
-/// A group of users. Who is in it is noted with the users.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Group {
-    /// The account that it belongs to.
-    pub account: AccountId,
-    /// Its name, which nobody changes.
-    pub name: GroupName,
-    /// When it was last changed. No two changes have the same time.
-    pub changed: Timestamp,
-    /// The policies that count for everybody in it.
-    pub policies: Vec<PolicyName>,
-}
-
-/// A group of an account, by name.
-#[derive(Clone, Debug)]
-pub struct GroupOf {
-    /// The account.
-    pub account: AccountId,
-    /// The name.
-    pub name: GroupName,
-}
 
 impl<S: DocumentStore> People<S> {
     /// The groups of an account by name, each with the number of its members.

@@ -6,10 +6,10 @@ use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId, UserName};
 
 use super::draft::{check_seen, next};
 use super::target::Target;
-use super::user::UserOf;
-use super::{Inner, Missing, People, PeopleError, PeopleOf, Who, user};
+use super::{Inner, Missing, People, PeopleError, user};
 use crate::account::{KeyTerms, LastUse};
 use crate::directory::Directory;
+use crate::identity::{KeyOf, ListKeys, NewKey, PeopleOf, UserOf, Who};
 use crate::record::{self, ACCESS_KEY};
 use crate::{
     AccessKey, Authorized, Credentials, DocumentStore, KeyOrigin, Principal, action, documents,
@@ -23,39 +23,6 @@ const KEYS_MAX: usize = 100;
 const ABOUT_MAX: usize = 200;
 /// The year 3000, in milliseconds.
 const END_MAX: u64 = 32_503_680_000_000;
-
-/// An access key to be made.
-#[derive(Clone, Debug)]
-pub struct NewKey {
-    /// The account.
-    pub account: AccountId,
-    /// Whose it shall be; `None` for a key of the account itself.
-    pub user: Option<UserName>,
-    /// What can be changed about it later.
-    pub terms: KeyTerms,
-    /// Keys that are deleted in the same step.
-    pub replaces: Vec<AccessKeyId>,
-}
-
-/// An access key of an account.
-#[derive(Clone, Debug)]
-pub struct KeyOf {
-    /// The account.
-    pub account: AccountId,
-    /// Whose it is; `None` for a key of the account itself, and for one that does not exist.
-    pub user: Option<UserName>,
-    /// Its id.
-    pub id: AccessKeyId,
-}
-
-/// Which access keys to list.
-#[derive(Clone, Debug)]
-pub struct ListKeys {
-    /// The account.
-    pub account: AccountId,
-    /// Whose; `None` for all.
-    pub user: Option<UserName>,
-}
 
 /// An access key, and what belongs to it.
 #[derive(Clone, Debug)]

@@ -8,10 +8,11 @@ use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::engine::Asker;
 use coffer_types::{AuditTopic, RequestId, SessionId, Timestamp};
 
-use super::{Inner, People, PeopleError, PeopleOf, SignInError, Who, token};
+use super::{Inner, People, PeopleError, SignInError, token};
 use crate::action::Action;
 use crate::directory::Directory;
 use crate::entry::Entry;
+use crate::identity::{PeopleOf, UnusedLink, Who};
 use crate::record::{self, LINK};
 use crate::{Authorized, DocumentStore, KeyOrigin, Principal, Secret, action, documents};
 
@@ -27,15 +28,6 @@ pub struct Link {
     pub secret: Secret,
     /// Until when it works.
     pub ends: Timestamp,
-}
-
-/// A link that nobody has used yet.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct UnusedLink {
-    /// Whom it signs in.
-    pub(crate) who: Who,
-    /// Until when it works.
-    pub(crate) ends: Timestamp,
 }
 
 impl UnusedLink {

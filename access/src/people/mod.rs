@@ -22,7 +22,6 @@ mod places;
 mod policy;
 mod repositories;
 mod rules;
-mod session;
 mod sessions;
 mod sign_in;
 mod target;
@@ -42,30 +41,18 @@ use tokio::sync::{Mutex, oneshot};
 
 pub(crate) use self::cookie::Cookie;
 pub use self::error::{Missing, PeopleError, RefusedPassword, SignInError};
-pub use self::group::{Group, GroupOf};
-pub use self::key::{KeyInfo, KeyOf, ListKeys, NewKey};
+pub use self::key::KeyInfo;
 pub use self::link::Link;
-pub(crate) use self::link::UnusedLink;
-pub(crate) use self::policy::NamedPolicy;
-pub use self::policy::{PolicyInfo, PolicyOf};
+pub use self::policy::PolicyInfo;
 pub use self::repositories::RepositoryError;
 pub use self::rules::{RulesError, SeenPolicy};
-pub(crate) use self::session::{Session, Who};
-pub use self::sessions::{SessionInfo, SessionOf};
+pub use self::sessions::SessionInfo;
 pub use self::sign_in::{SignedIn, Visit};
-pub use self::user::{Attached, ListUsers, NewUser, User, UserInfo, UserOf};
+pub use self::user::UserInfo;
 
 use self::hashing::Hashing;
 use self::throttle::Throttle;
 use crate::{Access, DocumentStore};
-
-/// The server as a whole, for actions on it. Only the root account may do them.
-#[derive(Clone, Copy, Debug)]
-pub struct Server;
-
-/// The users, keys and sessions of an account.
-#[derive(Clone, Copy, Debug)]
-pub struct PeopleOf(pub AccountId);
 
 /// Signs people in, and keeps their records. Cheap to clone. A change that has begun is finished
 /// even if the future that asked for it is dropped.

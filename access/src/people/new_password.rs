@@ -7,8 +7,9 @@ use coffer_types::{SessionId, UserName};
 
 use super::draft::next;
 use super::target::Target;
-use super::{Inner, People, PeopleError, SignInError, User, UserOf, Who, password, user};
+use super::{Inner, People, PeopleError, SignInError, password, user};
 use crate::action::Action;
+use crate::identity::{User, UserOf, Who};
 use crate::{Authorized, DocumentStore, Secret, action};
 
 impl<S: DocumentStore> People<S> {

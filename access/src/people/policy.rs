@@ -7,36 +7,15 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserName};
 
 use super::draft::{check_name, check_seen, next};
 use super::target::Target;
-use super::{Inner, Missing, People, PeopleError, PeopleOf};
+use super::{Inner, Missing, People, PeopleError};
 use crate::directory::Directory;
 use crate::grant;
+use crate::identity::{NamedPolicy, PeopleOf, PolicyOf};
 use crate::policy::{WrittenPolicy, ready};
 use crate::{Authorized, DocumentStore, action};
 
 /// Policies that an account may have.
 const POLICIES_MAX: usize = 1_500;
-
-/// A policy that can be attached.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct NamedPolicy {
-    /// The account that it belongs to.
-    pub(crate) account: AccountId,
-    /// Its name, which nobody changes.
-    pub(crate) name: PolicyName,
-    /// When it was last changed. No two changes have the same time.
-    pub(crate) changed: Timestamp,
-    /// What it says.
-    pub(crate) written: Arc<WrittenPolicy>,
-}
-
-/// A policy of an account, by name.
-#[derive(Clone, Debug)]
-pub struct PolicyOf {
-    /// The account.
-    pub account: AccountId,
-    /// The name.
-    pub name: PolicyName,
-}
 
 /// A policy, and whom it is attached to.
 #[derive(Clone, Debug)]

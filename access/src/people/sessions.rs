@@ -8,12 +8,10 @@ use coffer_storage_engine::documents::DocumentError;
 use coffer_types::{AccountId, AuditTopic, SessionId, Timestamp};
 use futures::future::join_all;
 
-use super::{
-    Inner, Missing, People, PeopleError, PeopleOf, Session, SignInError, SignedIn, Visit, Who,
-    token,
-};
+use super::{Inner, Missing, People, PeopleError, SignInError, SignedIn, Visit, token};
 use crate::directory::Directory;
 use crate::entry::{Entry, properties};
+use crate::identity::{PeopleOf, Session, SessionOf, Who};
 use crate::record::{self, SESSION};
 use crate::{Authorized, DocumentStore, Principal, Resource, Secret, Sent, action, documents};
 
@@ -37,15 +35,6 @@ pub struct SessionInfo {
     pub address: IpAddr,
     /// What the browser called itself, at most 200 characters.
     pub agent: String,
-}
-
-/// A session of an account.
-#[derive(Clone, Debug)]
-pub struct SessionOf {
-    /// The account.
-    pub account: AccountId,
-    /// The session.
-    pub id: SessionId,
 }
 
 impl<S: DocumentStore> People<S> {

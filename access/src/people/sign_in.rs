@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use coffer_types::SessionId;
 
-use super::{Inner, People, SignInError, User, token};
+use super::{Inner, People, SignInError, token};
+use crate::identity::User;
 use crate::{DocumentStore, Principal, Secret, Sent};
 
 /// A browser that signs in.

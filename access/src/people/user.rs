@@ -7,11 +7,12 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName
 
 use super::draft::{check_name, check_seen, next};
 use super::target::Target;
-use super::{GroupOf, Inner, Missing, People, PeopleError};
+use super::{Inner, Missing, People, PeopleError};
 use crate::action::Action;
 use crate::credentials::draw_id;
 use crate::directory::Directory;
 use crate::grant::{self, Grant};
+use crate::identity::{Attached, GroupOf, ListUsers, NewUser, User, UserOf};
 use crate::policy::Principal;
 use crate::{Account, Authorized, DocumentStore, Secret, Subject, action};
 
@@ -19,82 +20,6 @@ use crate::{Account, Authorized, DocumentStore, Secret, Subject, action};
 const USERS_MAX: usize = 10_000;
 /// Policies that a user or a group may have, and groups that a user may be in.
 pub(super) const ATTACHED_MAX: usize = 20;
-
-/// A user, who may do what the policies of the user and of the user's groups allow.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct User {
-    /// The id, which never changes.
-    pub id: UserId,
-    /// The name, which may change.
-    pub name: UserName,
-    /// The account that the user belongs to.
-    pub account: Arc<Account>,
-    /// When the user was created.
-    pub created: Timestamp,
-    /// When the user was last changed. No two changes have the same time.
-    pub changed: Timestamp,
-    /// Whether the user and the user's keys get in.
-    pub active: bool,
-    /// The policies that are attached to the user.
-    pub policies: Vec<PolicyName>,
-    /// The groups that the user is in.
-    pub groups: Vec<GroupName>,
-    /// The hash of the password; `None` if only keys get in.
-    pub(crate) password: Option<Secret>,
-}
-
-impl User {
-    /// Whether there is a password.
-    pub fn has_password(&self) -> bool {
-        self.password.is_some()
-    }
-}
-
-/// A user to be created.
-#[derive(Clone, Debug)]
-pub struct NewUser {
-    /// The account.
-    pub account: AccountId,
-    /// The name.
-    pub name: UserName,
-    /// The password, if there shall be one.
-    pub password: Option<Secret>,
-    /// What the user gets.
-    pub attached: Attached,
-}
-
-/// What is attached to a user.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Attached {
-    /// The policies.
-    pub policies: Vec<PolicyName>,
-    /// The groups.
-    pub groups: Vec<GroupName>,
-}
-
-/// A user of an account, by name.
-#[derive(Clone, Debug)]
-pub struct UserOf {
-    /// The account.
-    pub account: AccountId,
-    /// The name.
-    pub name: UserName,
-}
-
-/// Which users to list, by name.
-#[derive(Clone, Debug)]
-pub struct ListUsers {
-    /// The account.
-    pub account: AccountId,
-    /// What their names begin with.
-    pub prefix: String,
-    /// The group that they are in.
-    pub group: Option<GroupName>,
-    /// The last one of the previous page.
-    pub after: Option<UserName>,
-    /// At most so many.
-    pub limit: usize,
-}
 
 /// A user, and what belongs to it.
 #[derive(Clone, Debug)]

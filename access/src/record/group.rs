@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::people::Group;
+use crate::identity::Group;
 
 #[derive(Serialize, Deserialize)]
 struct GroupV1 {

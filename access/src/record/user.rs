@@ -13,7 +13,7 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use super::RecordError;
 use crate::account::Account;
-use crate::people::User;
+use crate::identity::User;
 use crate::policy::ready;
 use crate::secret::Secret;
 

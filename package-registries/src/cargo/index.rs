@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::json::Marked;
-use crate::package::Record;
+use crate::record::Record;
 use crate::text::iso;
 
 type Features = BTreeMap<String, Vec<String>>;

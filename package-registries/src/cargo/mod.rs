@@ -15,7 +15,7 @@ use serde_json::json;
 use crate::failure::{Failure, quoted};
 use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
 use crate::json;
-use crate::package::{Record, no_package};
+use crate::record::{Record, no_package};
 use crate::service::{self, Answer, Call, Inbound};
 
 pub(crate) struct Cargo;

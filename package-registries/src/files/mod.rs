@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use crate::failure::{Failure, quoted};
 use crate::format::{self, Format, KEY, Place, SECRET};
-use crate::package::{Record, Version, no_version};
+use crate::record::{Record, Version, no_version};
 use crate::service::{self, Answer, Call, Inbound, Lifetime};
 use crate::text::{hex, iso};
 

@@ -10,7 +10,7 @@ use super::upkeep::carry_out;
 use crate::failure::{Failure, Kind};
 use crate::npm;
 use crate::oci::Image;
-use crate::package::{RECORDS, Record};
+use crate::record::{RECORDS, Record};
 use crate::registries::{Registries, format_of};
 use crate::store::{Due, MARKER, SUMMARIES, Writer};
 

@@ -11,9 +11,9 @@ use super::{Caller, readme};
 use crate::failure::Failure;
 use crate::format::Place;
 use crate::oci::Image;
-use crate::package::{Version, no_package};
+use crate::record::{Summary, Version, no_package};
 use crate::registries::Registries;
-use crate::store::{Asker, Summary, Writer};
+use crate::store::{Asker, Writer};
 
 /// The most packages of a search.
 const FOUND_MAX: usize = 200;

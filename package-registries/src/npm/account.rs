@@ -13,10 +13,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::ok;
+use crate::digest::{Algorithm, Digest};
 use crate::failure::{Failure, Kind, quoted};
 use crate::json;
 use crate::service::{self, Answer, Call, Inbound};
-use crate::store::{Algorithm, Asker, Digest};
+use crate::store::Asker;
 use crate::text::iso;
 
 const TOKEN_LIFE: Duration = Duration::from_hours(90 * 24);

@@ -22,9 +22,9 @@ pub(crate) use self::upgrade::upgrade;
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
 use crate::json;
-use crate::package::{DESCRIPTION_MAX, Record, Version, is_current, no_package, no_version};
+use crate::package::{DESCRIPTION_MAX, is_current};
+use crate::record::{Record, Summary, Version, no_package, no_version};
 use crate::service::{self, Answer, Call, Inbound};
-use crate::store::Summary;
 use crate::text::cut;
 
 const LATEST: &str = "latest";

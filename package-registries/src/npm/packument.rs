@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use super::{LATEST, Npm};
 use crate::format::{Format, Rendering};
 use crate::json::{self, Marked};
-use crate::package::{Record, Version};
+use crate::record::{Record, Version};
 use crate::text::iso;
 
 pub(super) const ABBREVIATED: &str = "application/vnd.npm.install-v1+json";

@@ -17,11 +17,12 @@ use super::normalize::{clean_version, normalize};
 use super::packed::{self, MANIFEST, NO_README};
 use super::{change, ok, tarball};
 use crate::archive::{self, Contents, refused};
+use crate::digest::checksum;
 use crate::failure::{Failure, Kind, quoted};
 use crate::json::{self, Fields};
 use crate::package::{Publication, Published};
 use crate::service::{Answer, Call, Inbound};
-use crate::store::{Wanted, Writer, checksum};
+use crate::store::{Wanted, Writer};
 
 /// The most bytes beside the attachment in a long body. A short one may be an edit of all versions.
 const BESIDE_MAX: usize = 2 << 20;

@@ -8,9 +8,8 @@ use super::hosted::Hosted;
 use super::normalize::normalize;
 use crate::failure::Failure;
 use crate::json;
-use crate::package::{Record, Version};
+use crate::record::{Record, Summary, Version};
 use crate::service::{Answer, Call};
-use crate::store::Summary;
 use crate::text::{cut, iso};
 
 /// A summary is read for every hit, so it keeps only so many keywords, and bytes of each text.

@@ -17,7 +17,8 @@ use crate::archive;
 use crate::failure::Failure;
 use crate::format::Format;
 use crate::json::{self, Fields};
-use crate::package::{Edit, README_MAX, Version};
+use crate::package::{Edit, README_MAX};
+use crate::record::Version;
 use crate::store::{Asker, Reader, Writer};
 use crate::text::cut;
 

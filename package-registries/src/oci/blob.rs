@@ -6,9 +6,10 @@ use coffer_types::PackageFormat;
 use hyper::{Method, StatusCode};
 
 use super::Image;
+use crate::digest::Digest;
 use crate::failure::Failure;
 use crate::service::{self, Answer, Call, Lifetime};
-use crate::store::{Commit, Digest, Due, Reader, Stored, Twin, Writer};
+use crate::store::{Commit, Due, Reader, Stored, Twin, Writer};
 
 pub(super) const BYTES: &str = "application/octet-stream";
 

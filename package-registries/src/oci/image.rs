@@ -9,8 +9,10 @@ use super::layout::Reference;
 use super::manifest::{Manifest, Part, invalid};
 use super::tag::History;
 use super::{Image, digest, lists};
+use crate::digest::Digest;
 use crate::failure::{Failure, Kind, quoted};
-use crate::store::{Commit, Digest, Due, Expect, Reader, Stored, Summary, Writer, noted};
+use crate::record::Summary;
+use crate::store::{Commit, Due, Expect, Reader, Stored, Writer, noted};
 
 /// How many tags are deleted in one commit.
 const TAGS_AT_ONCE: usize = 100;

@@ -14,8 +14,8 @@
 
 use std::fmt::Display;
 
+use crate::digest::Digest;
 use crate::failure::{Failure, quoted};
-use crate::store::Digest;
 
 const IMAGES: &str = ".coffer/images/";
 const NAME_MAX: usize = 255;

@@ -5,11 +5,12 @@ use serde_json::json;
 
 use super::manifest::{INDEX, MANIFEST_MAX};
 use super::{Image, location};
+use crate::digest::Digest;
 use crate::failure::Failure;
 use crate::json::{self, Fields};
-use crate::package::no_package;
+use crate::record::no_package;
 use crate::service::{self, Answer, Call};
-use crate::store::{Digest, Reader};
+use crate::store::Reader;
 
 /// The most lines of a page.
 const TAGS_MAX: usize = 10_000;

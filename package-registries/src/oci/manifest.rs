@@ -7,9 +7,10 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{Image, digest, other_digest};
+use crate::digest::{Algorithm, Digest};
 use crate::failure::{Failure, quoted};
 use crate::json;
-use crate::store::{Algorithm, Digest, Reader, content_type};
+use crate::store::{Reader, content_type};
 use crate::text::cut;
 
 pub(super) const MANIFEST_MAX: usize = 4 << 20;

@@ -26,10 +26,11 @@ pub(crate) use self::layout::Image;
 use self::layout::Reference;
 use self::manifest::MANIFEST_MAX;
 pub(crate) use self::manifest::Manifest;
+use crate::digest::Digest;
 use crate::failure::{Failure, quoted};
 use crate::format::{self, Format, KEY, Place, SECRET};
 use crate::service::{self, Answer, Call, Credentials, Inbound, Lifetime};
-use crate::store::{Digest, noted};
+use crate::store::noted;
 use crate::text::iso;
 
 /// The most tags that one push sets.

@@ -13,10 +13,11 @@ use serde::{Deserialize, Serialize};
 
 use super::blob::{self, BYTES};
 use super::{Image, created, digest, location, other_digest};
+use crate::digest::{Algorithm, Digest, Hasher};
 use crate::failure::{Failure, Kind};
 use crate::json;
 use crate::service::{self, Answer, Call, Inbound};
-use crate::store::{Algorithm, Commit, Digest, Due, Expect, Hasher, Stored, Wanted, Writer};
+use crate::store::{Commit, Due, Expect, Stored, Wanted, Writer};
 
 /// A larger body becomes several parts.
 const PART_MAX: u64 = 1 << 30;

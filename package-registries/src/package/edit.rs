@@ -5,10 +5,10 @@ use coffer_access::action;
 use coffer_storage_engine::object::{ETag, VersionInfo};
 use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit};
 
-use super::record::{LAYOUT, Owner, RECORDS, Record, Version, no_package, no_version};
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{Format, Rendering};
 use crate::json::{self, MARK};
+use crate::record::{LAYOUT, Owner, RECORDS, Record, Version, no_package, no_version};
 use crate::store::{Asker, Commit, Expect, Stored, WHOLE_MAX, Writer, noted};
 use crate::text::cut;
 

@@ -5,9 +5,7 @@
 
 mod edit;
 mod publish;
-mod record;
 mod trash;
 
 pub(crate) use self::edit::{Edit, is_current};
 pub(crate) use self::publish::{DESCRIPTION_MAX, Publication, Published, README_MAX, exists};
-pub(crate) use self::record::{File, RECORDS, Record, Version, no_package, no_version};

@@ -5,9 +5,11 @@ use coffer_storage_engine::changes::Staged;
 use coffer_types::ChecksumAlgorithm;
 use serde_json::value::RawValue;
 
-use super::{Edit, File, Version};
+use super::Edit;
+use crate::digest::{Digest, checksum};
 use crate::failure::{Failure, Kind};
-use crate::store::{Digest, Expect, Stored, Twin, Writer, checksum};
+use crate::record::{File, Version};
+use crate::store::{Expect, Stored, Twin, Writer};
 use crate::text::cut;
 
 /// Up to this size, noting where bytes are would take about as much room as they do.

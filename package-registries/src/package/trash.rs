@@ -1,10 +1,10 @@
 //! Deleted versions. They vanish at once; their files are moved by reference to where no client's path
 //! leads, and can be brought back until their time is over.
 
+use super::Edit;
 use super::publish::SHARED_FROM;
-use super::record::{Deleted, no_version};
-use super::{Edit, File, Version};
 use crate::failure::{Failure, Kind, quoted};
+use crate::record::{Deleted, File, Version, no_version};
 use crate::store::{Due, Writer};
 
 impl Edit<'_> {

@@ -13,7 +13,7 @@ use hyper::{StatusCode, header};
 
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
-use crate::package::{Record, Version, no_package};
+use crate::record::{Record, Version, no_package};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::store::Reader;
 

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::failure::Failure;
 use crate::format::Rendering;
-use crate::package::{File, Record, Version};
+use crate::record::{File, Record, Version};
 use crate::service::{Answer, Call};
 use crate::text::iso;
 

@@ -19,11 +19,12 @@ use s3s_multipart::{Boundary, Multipart, Part, parse_content_disposition};
 use super::file_name::{self, FileName, Release, selection_tags};
 use super::pages::Details;
 use crate::archive::{self, Contents, Keep, Rules, refused};
+use crate::digest::checksum;
 use crate::failure::{Failure, Kind};
 use crate::json;
 use crate::package::{Publication, exists};
 use crate::service::{self, Answer, Call, Inbound};
-use crate::store::{Wanted, checksum};
+use crate::store::Wanted;
 use crate::text::{cut, hex};
 
 /// The fields that are kept, and the most bytes of each.

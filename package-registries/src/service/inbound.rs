@@ -17,9 +17,9 @@ use hyper::header;
 use hyper::http::request::Parts;
 
 use super::BoxError;
+use crate::digest::{Algorithm, Hasher};
 use crate::failure::{Failure, Kind};
 use crate::shared::Shared;
-use crate::store::{Algorithm, Hasher};
 
 /// How long a body may take that holds room for a document, and one more second for so many bytes:
 /// others may be waiting for that room.

@@ -6,9 +6,9 @@ use hyper::http::request::Parts;
 use s3s_sigv4::{AmzDate, AuthorizationV4, Payload};
 use subtle::ConstantTimeEq;
 
+use crate::digest::{Algorithm, Digest};
 use crate::failure::{Failure, Kind};
 use crate::shared::Shared;
-use crate::store::{Algorithm, Digest};
 
 pub(super) const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 /// How many seconds the clocks of both sides may be apart.

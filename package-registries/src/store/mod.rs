@@ -2,9 +2,10 @@
 
 mod asker;
 mod commit;
-mod digest;
+mod dedup;
 mod feed;
 mod names;
+mod records;
 
 use bytes::{Bytes, BytesMut};
 use coffer_access::RepositoryReader;
@@ -15,9 +16,9 @@ use serde::de::DeserializeOwned;
 
 pub(crate) use self::asker::{Asker, Writer};
 pub(crate) use self::commit::{Commit, Due, Expect, Stored};
-pub(crate) use self::digest::{Algorithm, Digest, Hasher, Twin, checksum};
+pub(crate) use self::dedup::Twin;
 pub(crate) use self::feed::Wanted;
-pub(crate) use self::names::{PREFIX as SUMMARIES, Summary};
+pub(crate) use self::names::PREFIX as SUMMARIES;
 use crate::failure::{Failure, Kind};
 
 /// Says that the objects around it are a repository, and of which format. Every commit requires it.

@@ -6,30 +6,15 @@
 
 use coffer_access::action;
 use coffer_types::PackageFormat;
-use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
 
 use super::{Asker, Commit, Page, Reader, Stored};
 use crate::failure::Failure;
 use crate::json;
+use crate::record::Summary;
 
 pub(crate) const PREFIX: &str = ".coffer/names/";
 /// Hits are counted up to this number: for each, the policies are asked.
 const HITS_MAX: usize = 1_000;
-
-/// What a list says about a package.
-#[derive(Default, Serialize, Deserialize)]
-pub(crate) struct Summary {
-    pub(crate) name: String,
-    pub(crate) latest: String,
-    pub(crate) description: String,
-    /// The [revision](crate::format::Format::revision) that wrote it.
-    #[serde(default, skip_serializing_if = "json::is_default")]
-    pub(crate) revision: u32,
-    /// What the search of its format returns beside these.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) details: Option<Box<RawValue>>,
-}
 
 impl Commit<'_> {
     /// Commits, with the summary of a package, or without one if it has no version left.

@@ -78,6 +78,11 @@ pub(crate) fn parse_http_date(text: &str) -> Option<Timestamp> {
     u64::try_from(since.as_millis()).ok().map(Timestamp::from_millis)
 }
 
+/// The time in a header; `None` if it is not an HTTP date.
+pub(crate) fn read_http_date(date: &HeaderValue) -> Option<Timestamp> {
+    parse_http_date(date.to_str().ok()?)
+}
+
 /// Whether a header of an upload is stored with the object.
 pub(crate) fn is_stored(name: &HeaderName) -> bool {
     STORED.contains(name)

@@ -12,7 +12,7 @@ use hyper::http::Extensions;
 use hyper::{Method, Uri};
 use percent_encoding::{AsciiSet, percent_encode};
 
-use super::{masked, presigned, signature};
+use super::{masked, presigned};
 use crate::{convert, wire};
 
 const COPY_SOURCE: &str = "x-amz-copy-source";
@@ -117,7 +117,7 @@ fn header(name: &HeaderName, value: &HeaderValue) -> Option<HeaderValue> {
         COPY_SOURCE => Some(copy_source(value)),
         name if name.starts_with(METADATA) => Some(as_utf8(value)),
         name if is_date_condition(name) => {
-            let date = signature::read_http_date(value).map(wire::http_date_header);
+            let date = convert::read_http_date(value).map(wire::http_date_header);
             // HTTP says to ignore an unreadable date (RFC 9110, 13.1.3 and 13.1.4). The condition
             // of a delete is not one of HTTP's, and is rejected instead of deleting regardless.
             date.or_else(|| (name == "x-amz-if-match-last-modified-time").then(|| value.clone()))

@@ -5,7 +5,6 @@
 //! return. Codes: "Error responses" of the S3 API reference,
 //! <https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html>.
 
-use coffer_types::Timestamp;
 use hyper::header::{AUTHORIZATION, DATE, HeaderMap, HeaderName, HeaderValue};
 use s3s::dto::{self, TimestampFormat};
 use s3s_sigv4::AuthorizationV4;
@@ -392,16 +391,11 @@ fn as_date_of_amazon(date: &HeaderValue) -> Option<HeaderValue> {
     if is_compact_time(date.as_bytes()) {
         return Some(date.clone());
     }
-    let time = read_http_date(date)?;
+    let time = convert::read_http_date(date)?;
     let mut text = String::new();
     wire::push_iso8601(&mut text, time);
     // `2006-02-03T16:45:09.000Z`: without its punctuation, and without the fraction.
     HeaderValue::try_from(text.replace(['-', ':'], "").replace(".000", "")).ok()
-}
-
-/// The time in a header; `None` if it is not an HTTP date.
-pub(super) fn read_http_date(date: &HeaderValue) -> Option<Timestamp> {
-    convert::parse_http_date(date.to_str().ok()?)
 }
 
 /// Whether the library can read the time of a signature of version 2.

@@ -7,7 +7,8 @@ use futures::FutureExt;
 
 use super::world::{House, PASSWORD, ROOT, SECRET, allowed, attached, people_of};
 use crate::ensure::tests::bootstrap;
-use crate::people::{Attached, Inner, Missing, NewUser, PeopleError, SessionOf, SignInError};
+use crate::identity::{Attached, NewUser, SessionOf};
+use crate::people::{Inner, Missing, PeopleError, SignInError};
 use crate::record::{ACCESS_KEY, USER};
 use crate::{Principal, RefusedPassword, Secret, action};
 

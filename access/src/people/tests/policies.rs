@@ -13,9 +13,8 @@ use coffer_types::{
 
 use super::world::{House, PASSWORD, ROOT, SECRET, allowed, attached, people_of, sent, visit};
 use crate::action::Action;
-use crate::people::{
-    GroupOf, Missing, NewKey, PeopleError, PolicyOf, SessionOf, User, UserInfo, UserOf,
-};
+use crate::identity::{GroupOf, NewKey, PolicyOf, SessionOf, User, UserOf};
+use crate::people::{Missing, PeopleError, UserInfo};
 use crate::policy::WrittenPolicy;
 use crate::record::{ACCESS_KEY, GROUP, SESSION, USER};
 use crate::{Denied, KeyTerms, Principal, Secret, SignInError, Subject, action};

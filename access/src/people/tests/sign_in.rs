@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use super::world::{House, PASSWORD, ROOT, SECRET, allowed, cookie, people_of, sent, visit};
-use crate::people::{Missing, PeopleError, SessionOf, SignInError};
+use crate::identity::SessionOf;
+use crate::people::{Missing, PeopleError, SignInError};
 use crate::record::{LINK, SESSION};
 use crate::{Client, Principal, Secret, Sent, action};
 

@@ -12,9 +12,8 @@ use sha2::{Digest, Sha256};
 
 use crate::action::Action;
 use crate::ensure::tests::{Memory, credentials};
-use crate::people::{
-    Attached, NewKey, NewUser, People, PeopleError, PeopleOf, SignInError, SignedIn, User, Visit,
-};
+use crate::identity::{Attached, NewKey, NewUser, PeopleOf, User};
+use crate::people::{People, PeopleError, SignInError, SignedIn, Visit};
 use crate::{
     Access, Authorized, BootstrapAccount, Client, Credentials, KeyTerms, Principal, Secret, Sent,
     Subject, action,

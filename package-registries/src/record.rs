@@ -3,22 +3,21 @@
 
 use std::collections::BTreeMap;
 
-use coffer_storage_engine::object::ETag;
 use coffer_types::{Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use crate::failure::{Failure, Kind, quoted};
+use crate::digest::Digest;
+use crate::failure::{Failure, quoted};
 use crate::json::Fields;
-use crate::store::{Digest, Reader};
 
 /// What the paths of records begin with.
 pub(crate) const RECORDS: &str = ".coffer/packages/";
-pub(super) const LAYOUT: u32 = 1;
+pub(crate) const LAYOUT: u32 = 1;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Record {
-    pub(super) layout: u32,
+    pub(crate) layout: u32,
     /// Counts its changes.
     pub(crate) revision: u64,
     pub(crate) changed: Timestamp,
@@ -82,11 +81,25 @@ pub(crate) struct File {
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Deleted {
     /// Says where its files lie.
-    pub(super) id: String,
+    pub(crate) id: String,
     pub(crate) until: Timestamp,
     /// The tags that named it.
-    pub(super) tags: Vec<String>,
+    pub(crate) tags: Vec<String>,
     pub(crate) version: Version,
+}
+
+/// What a list says about a package.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Summary {
+    pub(crate) name: String,
+    pub(crate) latest: String,
+    pub(crate) description: String,
+    /// The [revision](crate::format::Format::revision) that wrote it.
+    #[serde(default, skip_serializing_if = "crate::json::is_default")]
+    pub(crate) revision: u32,
+    /// What the search of its format returns beside these.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) details: Option<Box<RawValue>>,
 }
 
 impl Record {
@@ -120,23 +133,6 @@ impl Deleted {
     /// Where one of its files lies.
     pub(crate) fn path(&self, file: usize) -> String {
         format!(".coffer/deleted/{}/{file}", self.id)
-    }
-}
-
-impl Reader {
-    pub(crate) async fn record(&self, package: &str) -> Result<Option<(Record, ETag)>, Failure> {
-        let found = self.json::<Record>(&[RECORDS, package].concat()).await?;
-        if found.as_ref().is_some_and(|(record, _)| record.layout > LAYOUT) {
-            let message = "a newer version of Coffer has written this package: use that one";
-            return Err(Failure::new(Kind::Internal, message));
-        }
-        Ok(found)
-    }
-
-    /// The record of a package that has versions.
-    pub(crate) async fn package(&self, package: &str) -> Result<Record, Failure> {
-        let found = self.record(package).await?.filter(|(record, _)| !record.versions.is_empty());
-        found.map(|(record, _)| record).ok_or_else(|| no_package(package))
     }
 }
 

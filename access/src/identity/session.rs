@@ -7,14 +7,12 @@ use std::time::Duration;
 use coffer_types::{AccessKeyId, SessionId, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 
-use crate::Principal;
-
 /// A session ends when nothing was done in it for so long.
 const IDLE: Duration = Duration::from_hours(12);
 /// It ends after so long in any case.
 const WHOLE: Duration = Duration::from_hours(7 * 24);
 /// Both, for somebody who stays signed in.
-pub(super) const STAY: Duration = Duration::from_hours(30 * 24);
+pub(crate) const STAY: Duration = Duration::from_hours(30 * 24);
 /// How far the document may be behind. Writing it at each request would wear the drive.
 const BEHIND: Duration = Duration::from_mins(10);
 /// A session that began this much later than now was made by a clock that was wrong.
@@ -29,17 +27,6 @@ pub(crate) enum Who {
     User(UserId),
     /// The holder of an access key.
     Key(AccessKeyId),
-}
-
-impl Who {
-    /// Who that is; `None` for an anonymous request.
-    pub(super) fn of(principal: &Principal) -> Option<Self> {
-        match principal {
-            Principal::Anonymous => None,
-            Principal::Holder(key) => Some(Self::Key(key.id)),
-            Principal::User(user) => Some(Self::User(user.id.clone())),
-        }
-    }
 }
 
 /// A session.
@@ -90,30 +77,30 @@ impl Session {
     }
 
     /// When it ends if nothing happens in it.
-    pub(super) fn ends(&self) -> Timestamp {
+    pub(crate) fn ends(&self) -> Timestamp {
         let (idle, whole) = if self.stay { (STAY, STAY) } else { (IDLE, WHOLE) };
         self.used().plus(idle).min(self.began.plus(whole))
     }
 
     /// Ends it at once. Its document is removed later, and may stay longer if the drive has failed.
-    pub(super) fn end(&self) {
+    pub(crate) fn end(&self) {
         self.ended.store(true, Ordering::Relaxed);
     }
 
     /// Whether it began at a time that is still to come: the clock was wrong then, and it would
     /// last until long after it should.
-    pub(super) fn is_from_the_future(&self, now: Timestamp) -> bool {
+    pub(crate) fn is_from_the_future(&self, now: Timestamp) -> bool {
         self.began > now.plus(AHEAD_MAX)
     }
 
     /// Whether it has ended. A clock that went back ends no session.
-    pub(super) fn is_over(&self, now: Timestamp) -> bool {
+    pub(crate) fn is_over(&self, now: Timestamp) -> bool {
         self.ended.load(Ordering::Relaxed) || now >= self.ends()
     }
 
     /// Notes that a person does something in it now. Returns whether its document has to be
     /// written; only one of several requests at once gets this answer.
-    pub(super) fn touch(&self, now: Timestamp) -> bool {
+    pub(crate) fn touch(&self, now: Timestamp) -> bool {
         let now = now.as_millis();
         self.used.fetch_max(now, Ordering::Relaxed);
         let written = self.written.load(Ordering::Relaxed);
