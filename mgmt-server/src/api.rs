@@ -42,7 +42,7 @@ pub struct Api {
     /// The process as a whole.
     pub process: Arc<dyn Process>,
     /// Makes and reads backups.
-    pub backups: Arc<dyn BackupDesk>,
+    pub backups: Arc<dyn BackupService>,
     /// Repositories and their packages.
     pub registries: Registries,
     /// Where this is, for people who connect to it.
@@ -53,46 +53,46 @@ pub struct Api {
 
 /// Why nothing was done about backups: a sentence that says what to do.
 #[derive(Debug, thiserror::Error)]
-pub enum BackupRefusal {
+pub enum BackupRequestError {
     /// This field of the request is wrong.
     #[error("{1}")]
-    Field(&'static str, String),
+    InvalidField(&'static str, String),
     /// Another job runs, or the target or the store cannot be used.
     #[error("{0}")]
-    NotNow(String),
+    Unavailable(String),
 }
 
-type Later<'a, T> = BoxFuture<'a, Result<T, BackupRefusal>>;
+type BackupFuture<'a, T> = BoxFuture<'a, Result<T, BackupRequestError>>;
 
 /// Backups need files, sockets and threads, which only the process has. There is a method for each
 /// endpoint.
 #[allow(missing_docs)] // the requests are documented
-pub trait BackupDesk: Send + Sync + 'static {
+pub trait BackupService: Send + Sync + 'static {
     fn state(&self, allowed: &Authorized<action::ListBackups, Server>) -> BackupState;
     fn list(
         &self,
         allowed: Authorized<action::ListBackups, Server>,
         list: ListBackups,
-    ) -> Later<'_, Backups>;
+    ) -> BackupFuture<'_, Backups>;
     fn create(
         &self,
         allowed: Authorized<action::CreateBackup, Server>,
         create: CreateBackup,
-    ) -> Result<BackupJob, BackupRefusal>;
+    ) -> Result<BackupJob, BackupRequestError>;
     fn verify(
         &self,
         allowed: Authorized<action::VerifyBackups, Server>,
         verify: VerifyBackups,
-    ) -> Result<BackupJob, BackupRefusal>;
+    ) -> Result<BackupJob, BackupRequestError>;
     fn restore(
         &self,
         allowed: Authorized<action::RestoreBucket, Server>,
         restore: RestoreBucket,
-    ) -> Result<BackupJob, BackupRefusal>;
+    ) -> Result<BackupJob, BackupRequestError>;
     fn cancel(&self, allowed: Authorized<action::CancelBackupJob, Server>) -> BoxFuture<'_, ()>;
     fn set_remote(
         &self,
         allowed: Authorized<action::SetBackupRemote, Server>,
         set: SetBackupRemote,
-    ) -> Later<'_, ()>;
+    ) -> BackupFuture<'_, ()>;
 }

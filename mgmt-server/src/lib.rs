@@ -24,7 +24,7 @@ mod handlers;
 mod moment;
 mod route;
 
-pub use api::{Api, BackupDesk, BackupRefusal, Process};
+pub use api::{Api, BackupRequestError, BackupService, Process};
 pub use handlers::drives::shown_drives;
 
 use std::convert::Infallible;

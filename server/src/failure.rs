@@ -74,7 +74,7 @@ impl Failure {
         })
     }
 
-    /// The folder of a drive could not be made or used.
+    /// The directory of a drive could not be made or used.
     pub(crate) fn drive(path: &Path, error: &io::Error) -> Self {
         let (path, user) = (path.display(), geteuid().as_raw());
         Self::failed(match error.kind() {

@@ -1,7 +1,7 @@
 //! The one place that connects all parts: it makes a running store from the settings.
 //!
 //! ```text
-//! Settings ─► World ─► Engine ─► Access, Store ─┬─► S3Gateway, Registries ─► Front of the S3 door
+//! Settings ─► World ─► Engine ─► Access, Store ─┬─► S3Gateway, Registries ─► S3 port
 //!                                        People └─► ManagementApi ─► management port
 //! ```
 
@@ -26,19 +26,17 @@ use crate::backup::Backups;
 use crate::config::{PackageSettings, Settings};
 use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
-use crate::host::credentials;
-use crate::host::memory;
-use crate::host::open_files;
+use crate::host::{credentials, memory, open_files};
 use crate::http::body::{RequestBody, ResponseBody};
 use crate::observability::access_log::{ErrorCode, Operation};
-use crate::observability::health::{Life, Vitals};
+use crate::observability::health::{Lifecycle, Vitals};
 use crate::observability::overview::Overviews;
-use crate::observability::process::{ThisProcess, Upkeep};
+use crate::observability::process::{Maintenance, ServerProcess};
 use crate::observability::traffic::Counters;
-use crate::routes::s3::Front;
+use crate::routes::s3::Backend;
 
 /// A store that serves.
-pub(crate) struct Store {
+pub(crate) struct OpenStore {
     /// The engine, to be closed at the end.
     pub(crate) engine: Engine,
     /// What answers S3 requests.
@@ -51,7 +49,7 @@ pub(crate) struct Store {
     audit: Arc<Audit>,
     /// The settings as the console shows them.
     settings: Vec<Setting>,
-    /// Signs people in.
+    /// Users, sessions and access keys.
     pub(crate) people: People,
     /// The root account.
     pub(crate) root: AccountId,
@@ -64,7 +62,7 @@ pub(crate) struct Store {
 }
 
 /// Opens the drive, makes sure that the accounts exist, and creates the gateway.
-pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
+pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let begun = Instant::now();
     let (engine, report) = Engine::open(engine_config(settings), system_world())
         .await
@@ -73,18 +71,18 @@ pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
     warn_of_shared_devices(&engine);
     // Without a start, nothing could be deleted from a full drive.
     let (access, root_key) = accounts(settings, &engine.urgent(), &report).await?;
-    let door = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
+    let store = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
     people.block_new_buckets(settings.block_public_access);
     let root = access.root().expect("`accounts` ensures that there is one").id;
     let config = gateway_config(settings)?;
     let of_registries = registries_config(settings, &config);
     let registries =
-        Registries::new(of_registries, door.clone(), Arc::clone(&access), people.clone());
-    let s3 = S3Gateway::new(config, door, Arc::clone(&access), people.clone());
+        Registries::new(of_registries, store.clone(), Arc::clone(&access), people.clone());
+    let s3 = S3Gateway::new(config, store, Arc::clone(&access), people.clone());
     let gateway = Gateway { s3, registries };
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
-    let backups = Backups::new((engine.clone(), Arc::clone(&access), people.clone()), settings);
+    let backups = Backups::new(engine.clone(), Arc::clone(&access), people.clone(), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
     let settings = settings.shown.clone();
     let set = settings.iter().filter(|setting| setting.source.is_some());
@@ -93,7 +91,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<Store, Failure> {
     if let Err(error) = audit.note_settings(root, set).await {
         tracing::info!(%error, "the settings have changed; a later start writes that to the audit");
     }
-    Ok(Store {
+    Ok(OpenStore {
         engine,
         gateway,
         backups,
@@ -148,7 +146,7 @@ async fn accounts(
     let mut given = settings.root.clone();
     if !report.formatted && !access.has_root() {
         restore_root(settings, engine, &access).await?;
-        // The key that people already have keeps working.
+        // The key that clients already have keeps working.
         let in_file =
             || engine.drive_folders().iter().find_map(|drive| credentials::read(drive).ok()?);
         given = given.or_else(in_file).filter(|key| key.check().is_ok());
@@ -218,18 +216,18 @@ fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> Registries
     RegistriesConfig { budget, world, names, url, domains, keep_deleted, keep_unused }
 }
 
-/// The protocols as the S3 door sees them.
+/// The protocols behind the S3 port.
 pub(crate) struct Gateway {
     s3: S3Gateway,
     pub(crate) registries: Registries,
 }
 
-impl Front for Gateway {
+impl Backend for Gateway {
     fn has_registry_for<B>(&self, request: &Request<B>) -> bool {
         self.registries.mount(request).is_some() && request.extensions().get::<Visitor>().is_none()
     }
 
-    async fn answer(
+    async fn call(
         &self,
         request: Request<RequestBody>,
         is_registry: bool,
@@ -251,22 +249,22 @@ impl Front for Gateway {
     }
 }
 
-impl Store {
+impl OpenStore {
     /// What answers requests of the management API of a server with these addresses. Call it inside
     /// the tokio runtime to use: the upkeep begins.
     pub(crate) fn management(
         &self,
         endpoints: &Endpoints,
-        life: &Arc<Life>,
+        lifecycle: &Arc<Lifecycle>,
         requests: Arc<Counters>,
-    ) -> (ManagementApi, Upkeep) {
+    ) -> (ManagementApi, Maintenance) {
         let (clock, engine) = (Arc::new(SystemClock::new()), self.engine.clone());
-        let overviews = Overviews::new(engine, self.root, Arc::clone(life), &*clock);
+        let overviews = Overviews::new(engine, self.root, Arc::clone(lifecycle), &*clock);
         let process =
-            ThisProcess::new(overviews, self.settings.clone(), Arc::clone(life), requests);
+            ServerProcess::new(overviews, self.settings.clone(), Arc::clone(lifecycle), requests);
         let process = Arc::new(process);
-        let upkeep =
-            Upkeep::begin(Arc::clone(&process), Arc::clone(&self.audit), self.engine.clone());
+        let maintenance =
+            Maintenance::begin(Arc::clone(&process), Arc::clone(&self.audit), self.engine.clone());
         let api = ManagementApi::new(Api {
             store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
             access: Arc::clone(&self.access),
@@ -283,7 +281,7 @@ impl Store {
             },
             console: endpoints.management.clone(),
         });
-        (api, upkeep)
+        (api, maintenance)
     }
 
     /// What health and metrics read.
@@ -293,7 +291,7 @@ impl Store {
         Vitals {
             backup: Box::new(move || backups.health()),
             failure: Box::new(move || failing.failure()),
-            status: Box::new(move || engine.status().map_err(|error| error.to_string())),
+            status: Box::new(move || Ok(engine.status()?)),
             report: self.report.clone(),
             start_took: self.took,
         }

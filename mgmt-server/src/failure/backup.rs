@@ -3,13 +3,15 @@
 use hyper::StatusCode;
 
 use super::Failure;
-use crate::BackupRefusal;
+use crate::BackupRequestError;
 
-impl From<BackupRefusal> for Failure {
-    fn from(refusal: BackupRefusal) -> Self {
+impl From<BackupRequestError> for Failure {
+    fn from(refusal: BackupRequestError) -> Self {
         match refusal {
-            BackupRefusal::Field(name, why) => Self::malformed_body(why).at(Some(name.to_owned())),
-            BackupRefusal::NotNow(why) => {
+            BackupRequestError::InvalidField(name, why) => {
+                Self::malformed_body(why).at(Some(name.to_owned()))
+            }
+            BackupRequestError::Unavailable(why) => {
                 Self::new(StatusCode::CONFLICT, "backup-not-now", "This cannot be done now", why)
             }
         }

@@ -9,7 +9,7 @@ use coffer_mgmt_api::{
     self as api, BackupJob, BackupState, CreateBackup, ListBackups, RestoreBucket, SetBackupRemote,
     VerifyBackups,
 };
-use coffer_mgmt_server::{BackupDesk, BackupRefusal};
+use coffer_mgmt_server::{BackupRequestError, BackupService};
 use coffer_storage_engine::backup::{BackupError, BackupOptions, Progress, RestoreObjects, Which};
 use coffer_storage_engine::ports::Target;
 use futures::future::BoxFuture;
@@ -17,22 +17,25 @@ use tokio::sync::oneshot;
 use zeroize::Zeroizing;
 
 use super::key_file::TargetKey;
-use super::messages::{self, Ended};
+use super::messages::{self, JobOutcome};
 use super::service::{Backups, Service, now};
 use super::{BRIEF_RETRY, jobs, s3};
-use crate::config::Location;
+use crate::config::{self, Location};
 
 const PASSPHRASE_MIN: usize = 12;
 /// The longest session token.
 const TOKEN_MAX: usize = 8 << 10;
 /// How long a listing waits for its target.
-const PATIENCE: Duration = Duration::from_secs(25);
+const TIMEOUT: Duration = Duration::from_secs(25);
 
 impl Backups {
-    fn target(&self, named: Option<&str>) -> Result<Location, BackupRefusal> {
-        let usual =
-            || self.0.usual().ok_or_else(|| "name a target, or set backup.target".to_owned());
-        named.map_or_else(usual, Location::parse).map_err(|why| BackupRefusal::Field("target", why))
+    fn target(&self, named: Option<&str>) -> Result<Location, BackupRequestError> {
+        let invalid = |message| BackupRequestError::InvalidField("target", message);
+        let Some(named) = named else {
+            let missing = || invalid("name a target, or set backup.target".to_owned());
+            return self.0.default_target().ok_or_else(missing);
+        };
+        Location::parse(named).map_err(|error| invalid(error.to_string()))
     }
 
     /// Begins a job, whose first step is its entry in the audit.
@@ -40,10 +43,14 @@ impl Backups {
         &self,
         allowed: Authorized<A, Server>,
         title: String,
-        work: impl AsyncFnOnce(&Service, Authorized<A, Server>, &Progress) -> Result<Ended, BackupError>
+        work: impl AsyncFnOnce(
+            &Service,
+            Authorized<A, Server>,
+            &Progress,
+        ) -> Result<JobOutcome, BackupError>
         + Send
         + 'static,
-    ) -> Result<BackupJob, BackupRefusal> {
+    ) -> Result<BackupJob, BackupRequestError> {
         let service = Arc::clone(&self.0);
         self.0.jobs.begin(title.clone(), now(), async move |progress| {
             service.book.audit(&allowed, title).await;
@@ -52,12 +59,16 @@ impl Backups {
     }
 }
 
-/// Tries a new way to S3, so that a typing error does not end the nightly backups.
-async fn probe(service: &Service, target: &Location, remote: &Remote) -> Result<(), BackupRefusal> {
+/// Tries a new S3 endpoint, so that a typing error does not end the nightly backups.
+async fn probe(
+    service: &Service,
+    target: &Location,
+    remote: &Remote,
+) -> Result<(), BackupRequestError> {
     let Location::S3(bucket, prefix) = target else { return Ok(()) };
     let target = s3::target(service.s3_access(remote, BRIEF_RETRY), bucket, prefix);
-    let target = target.map_err(BackupRefusal::NotNow)?;
-    let listed = tokio::time::timeout(PATIENCE, target.list("")).await;
+    let target = target.map_err(|error| BackupRequestError::Unavailable(error.to_string()))?;
+    let listed = tokio::time::timeout(TIMEOUT, target.list("")).await;
     let replaces_another = || {
         let stored = service.book.remote().ok().flatten();
         stored.is_some_and(|stored| stored.url != remote.url || stored.key != remote.key)
@@ -66,16 +77,16 @@ async fn probe(service: &Service, target: &Location, remote: &Remote) -> Result<
         Ok(_) => Ok(()),
         // Nothing that works is at stake, and the job can wait longer than this request.
         Err(error) if s3::is_overloaded(&error) && !replaces_another() => Ok(()),
-        Err(error) => Err(BackupRefusal::NotNow(format!(
+        Err(error) => Err(BackupRequestError::Unavailable(format!(
             "endpoint and key were not kept, check them: {error}"
         ))),
     }
 }
 
-impl BackupDesk for Backups {
+impl BackupService for Backups {
     fn state(&self, _: &Authorized<action::ListBackups, Server>) -> BackupState {
         BackupState {
-            target: self.0.usual().map(|target| target.to_string()),
+            target: self.0.default_target().map(|target| target.to_string()),
             next: self.0.next(),
             remote: self.0.book.remote().ok().flatten().map(|remote| remote.url),
             jobs: self.0.jobs.shown(),
@@ -86,26 +97,26 @@ impl BackupDesk for Backups {
         &self,
         _: Authorized<action::ListBackups, Server>,
         list: ListBackups,
-    ) -> BoxFuture<'_, Result<api::Backups, BackupRefusal>> {
+    ) -> BoxFuture<'_, Result<api::Backups, BackupRequestError>> {
         Box::pin(async move {
-            if list.target.is_none() && self.0.usual().is_none() {
+            if list.target.is_none() && self.0.default_target().is_none() {
                 return Ok(api::Backups::default());
             }
             let (target, service) = (self.target(list.target.as_deref())?, Arc::clone(&self.0));
-            let (tell, told) = oneshot::channel();
-            jobs::apart(async move || {
+            let (sender, receiver) = oneshot::channel();
+            jobs::spawn_thread(async move || {
                 let Ok(_turn) = service.listings.try_acquire() else { return };
                 let list = async {
                     messages::list(&service.repository_within(&target, BRIEF_RETRY)?).await
                 };
-                // Whoever has asked may be gone.
-                let _ = tell.send(list.await);
+                // The caller may have timed out.
+                let _ = sender.send(list.await);
             })?;
-            let listed = match tokio::time::timeout(PATIENCE, told).await {
+            let listed = match tokio::time::timeout(TIMEOUT, receiver).await {
                 Ok(Ok(listed)) => listed.map_err(|error| error.to_string()),
                 _ => Err("the target is slow to answer: check it, and try again".to_owned()),
             };
-            listed.map_err(BackupRefusal::NotNow)
+            listed.map_err(BackupRequestError::Unavailable)
         })
     }
 
@@ -113,12 +124,12 @@ impl BackupDesk for Backups {
         &self,
         allowed: Authorized<action::CreateBackup, Server>,
         create: CreateBackup,
-    ) -> Result<BackupJob, BackupRefusal> {
+    ) -> Result<BackupJob, BackupRequestError> {
         let target = self.target(create.target.as_deref())?;
         let passphrase = create.passphrase.map(|it| Zeroizing::new(it.expose().to_owned()));
         if passphrase.as_ref().is_some_and(|it| it.chars().count() < PASSPHRASE_MIN) {
             let why = format!("a passphrase has at least {PASSPHRASE_MIN} characters");
-            return Err(BackupRefusal::Field("passphrase", why));
+            return Err(BackupRequestError::InvalidField("passphrase", why));
         }
         let with = if passphrase.is_some() { ", with the store key" } else { "" };
         let options =
@@ -134,7 +145,7 @@ impl BackupDesk for Backups {
         &self,
         allowed: Authorized<action::VerifyBackups, Server>,
         verify: VerifyBackups,
-    ) -> Result<BackupJob, BackupRefusal> {
+    ) -> Result<BackupJob, BackupRequestError> {
         let target = self.target(verify.target.as_deref())?;
         self.begin(
             allowed,
@@ -147,11 +158,14 @@ impl BackupDesk for Backups {
         &self,
         allowed: Authorized<action::RestoreBucket, Server>,
         restore: RestoreBucket,
-    ) -> Result<BackupJob, BackupRefusal> {
+    ) -> Result<BackupJob, BackupRequestError> {
         let RestoreBucket { target, number, at, bucket, prefix, into } = restore;
         let (target, name) = (self.target(target.as_deref())?, into.unwrap_or(bucket.clone()));
         if number.is_some() && at.is_some() {
-            return Err(BackupRefusal::Field("at", "give a number or a time, not both".to_owned()));
+            return Err(BackupRequestError::InvalidField(
+                "at",
+                "give a number or a time, not both".to_owned(),
+            ));
         }
         let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
         let title =
@@ -179,7 +193,7 @@ impl BackupDesk for Backups {
         &self,
         allowed: Authorized<action::SetBackupRemote, Server>,
         set: SetBackupRemote,
-    ) -> BoxFuture<'_, Result<(), BackupRefusal>> {
+    ) -> BoxFuture<'_, Result<(), BackupRequestError>> {
         Box::pin(async move {
             let SetBackupRemote {
                 url,
@@ -190,13 +204,15 @@ impl BackupDesk for Backups {
                 virtual_host,
                 target,
             } = set;
-            let url = s3::endpoint(&url).map_err(|why| BackupRefusal::Field("url", why))?.url();
+            let url = config::url(&url)
+                .map_err(|error| BackupRequestError::InvalidField("url", error.to_string()))?
+                .url();
             for (field, text) in
                 [("region", &*region), ("accessKey", &access_key), ("secret", secret.expose())]
             {
                 if !(1..=256).contains(&text.len()) || !text.bytes().all(|c| c.is_ascii_graphic()) {
                     let why = format!("{field} has 1 to 256 printable characters, without spaces");
-                    return Err(BackupRefusal::Field(field, why));
+                    return Err(BackupRequestError::InvalidField(field, why));
                 }
             }
             let session_token = session_token.map(|token| Secret::new(token.expose()));
@@ -208,7 +224,7 @@ impl BackupDesk for Backups {
                 let why = format!(
                     "a session token has 1 to {TOKEN_MAX} printable characters, without spaces"
                 );
-                return Err(BackupRefusal::Field("sessionToken", why));
+                return Err(BackupRequestError::InvalidField("sessionToken", why));
             }
             if let Some(file) = &self.0.settings.s3_key_file
                 && TargetKey::read(file).is_ok_and(|own| own.key.access_key != access_key)
@@ -218,7 +234,7 @@ impl BackupDesk for Backups {
                      there, or remove that setting",
                     file.display()
                 );
-                return Err(BackupRefusal::Field("accessKey", why));
+                return Err(BackupRequestError::InvalidField("accessKey", why));
             }
             let key = Credentials { access_key, secret: Secret::new(secret.expose()) };
             let remote = Remote { url, region, key, session_token, virtual_host };
@@ -226,7 +242,7 @@ impl BackupDesk for Backups {
                 probe(&self.0, &self.target(target.as_deref())?, &remote).await?;
             }
             let stored = self.0.book.set_remote(&allowed, &remote).await;
-            stored.map_err(|error| BackupRefusal::NotNow(error.to_string()))
+            stored.map_err(|error| BackupRequestError::Unavailable(error.to_string()))
         })
     }
 }

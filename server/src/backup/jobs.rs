@@ -8,13 +8,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use coffer_mgmt_api::{BackupJob, JobState};
-use coffer_mgmt_server::BackupRefusal;
+use coffer_mgmt_server::BackupRequestError;
 use coffer_storage_engine::backup::{BackupError, Progress};
 use coffer_types::Timestamp;
 use futures::FutureExt;
 use futures::future::{AbortHandle, Abortable};
 
-use super::messages::{Ended, Pace};
+use super::messages::{JobOutcome, ProgressSample, RateMeter};
 
 /// Jobs that are remembered.
 const KEPT: usize = 10;
@@ -27,16 +27,17 @@ struct Job {
     began: Timestamp,
     title: String,
     progress: Arc<Progress>,
-    pace: Pace,
+    rate_meter: RateMeter,
     abort: AbortHandle,
-    ended: Option<Ended>,
+    ended: Option<JobOutcome>,
 }
 
 impl Job {
     fn shown(&mut self) -> BackupJob {
-        let (_, done, expected) = self.progress.read();
-        let running = || (JobState::Running, self.pace.tell(self.progress.read()));
-        let (state, message) = self.ended.clone().unwrap_or_else(running);
+        let sample = ProgressSample::of(&self.progress);
+        let ProgressSample { done, expected, .. } = sample;
+        let running = || JobOutcome::new(JobState::Running, self.rate_meter.describe(sample));
+        let JobOutcome { state, message } = self.ended.clone().unwrap_or_else(running);
         BackupJob { began: self.began, title: self.title.clone(), state, message, done, expected }
     }
 }
@@ -46,24 +47,24 @@ impl Jobs {
         &self,
         title: String,
         now: Timestamp,
-        work: impl AsyncFnOnce(&Progress) -> Result<Ended, BackupError> + Send + 'static,
-    ) -> Result<BackupJob, BackupRefusal> {
+        work: impl AsyncFnOnce(&Progress) -> Result<JobOutcome, BackupError> + Send + 'static,
+    ) -> Result<BackupJob, BackupRequestError> {
         let mut jobs = self.lock();
         if let Some(Job { title, ended: None, abort, .. }) = jobs.front() {
-            let way_out = if abort.is_aborted() {
+            let remedy = if abort.is_aborted() {
                 "it stops as soon as its target answers; if that hangs, restart the server"
             } else {
                 "wait for its end, or stop it with `coffer backup cancel`"
             };
-            return Err(BackupRefusal::NotNow(format!(
-                "another job is running ({title}): {way_out}"
+            return Err(BackupRequestError::Unavailable(format!(
+                "another job is running ({title}): {remedy}"
             )));
         }
         let began =
             jobs.front().map_or(now, |last| now.max(last.began.plus(Duration::from_millis(1))));
         let ((abort, aborted), progress) = (AbortHandle::new_pair(), Arc::<Progress>::default());
         let (all, shared) = (self.clone(), Arc::clone(&progress));
-        apart(async move || {
+        spawn_thread(async move || {
             let work = AssertUnwindSafe(work(&shared)).catch_unwind();
             let ended =
                 Abortable::new(work, aborted).await.unwrap_or(Ok(Err(BackupError::Stopped)));
@@ -71,19 +72,27 @@ impl Jobs {
             all.end(ended.unwrap_or_else(panicked));
         })?;
         jobs.truncate(KEPT - 1);
-        jobs.push_front(Job { began, title, progress, pace: Pace::default(), abort, ended: None });
+        jobs.push_front(Job {
+            began,
+            title,
+            progress,
+            rate_meter: RateMeter::default(),
+            abort,
+            ended: None,
+        });
         Ok(jobs[0].shown())
     }
 
-    fn end(&self, ended: Result<Ended, BackupError>) {
+    fn end(&self, ended: Result<JobOutcome, BackupError>) {
         let job = &mut self.lock()[0];
-        let (state, message) = ended.unwrap_or_else(|error| (JobState::Failed, error.to_string()));
+        let JobOutcome { state, message } =
+            ended.unwrap_or_else(|error| JobOutcome::new(JobState::Failed, error.to_string()));
         if state == JobState::Done || job.abort.is_aborted() {
             tracing::info!(job = job.title, "{message}");
         } else {
             tracing::warn!(job = job.title, "{message}");
         }
-        job.ended = Some((state, message));
+        job.ended = Some(JobOutcome { state, message });
     }
 
     /// Asks the running job to stop, and returns its title.
@@ -104,10 +113,13 @@ impl Jobs {
 }
 
 /// Runs work that may block. Its connections and timers are those of the server's runtime.
-pub(super) fn apart(work: impl AsyncFnOnce() + Send + 'static) -> Result<(), BackupRefusal> {
+pub(super) fn spawn_thread(
+    work: impl AsyncFnOnce() + Send + 'static,
+) -> Result<(), BackupRequestError> {
     let runtime = tokio::runtime::Handle::current();
     let thread = std::thread::Builder::new().name("backup".to_owned());
-    let refused =
-        |error: io::Error| BackupRefusal::NotNow(format!("no thread can be started: {error}"));
+    let refused = |error: io::Error| {
+        BackupRequestError::Unavailable(format!("no thread can be started: {error}"))
+    };
     thread.spawn(move || runtime.block_on(work())).map(drop).map_err(refused)
 }

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use coffer_mgmt_api::{Backup, Backups, JobState};
 use coffer_storage_engine::backup::{
-    BackupError, Made, Repository, RestoredObjects, Stage, Summary, Verified,
+    BackupError, Made, Progress, Repository, RestoredObjects, Stage, Summary, Verified,
 };
 
 use crate::units::{bytes, span, utc};
@@ -13,21 +13,51 @@ use crate::units::{bytes, span, utc};
 const NAMED: usize = 10;
 const LACKS: &str = "It lacks objects that the store could not read";
 
-/// What the notes of a backup about settings begin with; the others are about people.
+/// What the notes of a backup about settings begin with; the others are about users.
 pub(crate) const SETTING: &str = "setting ";
 
 /// How a job has ended.
-pub(crate) type Ended = (JobState, String);
+#[derive(Clone, Debug)]
+pub(crate) struct JobOutcome {
+    pub(crate) state: JobState,
+    pub(crate) message: String,
+}
 
-/// Watches the progress of a job, to tell its rate.
+impl JobOutcome {
+    pub(crate) fn new(state: JobState, message: String) -> Self {
+        Self { state, message }
+    }
+}
+
+/// The progress of a job at one moment.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ProgressSample {
+    pub(crate) stage: Stage,
+    /// Bytes processed in this stage.
+    pub(crate) done: u64,
+    /// Bytes that the stage has in all; 0 if that is unknown.
+    pub(crate) expected: u64,
+}
+
+impl ProgressSample {
+    pub(crate) fn of(progress: &Progress) -> Self {
+        let (stage, done, expected) = progress.read();
+        Self { stage, done, expected }
+    }
+}
+
+/// Watches the progress of a job, to compute its rate.
 #[derive(Default)]
-pub(crate) struct Pace {
+pub(crate) struct RateMeter {
     /// When the present stage was first seen, and its bytes then.
     first: Option<(Stage, Instant, u64)>,
 }
 
-impl Pace {
-    pub(crate) fn tell(&mut self, (stage, done, expected): (Stage, u64, u64)) -> String {
+impl RateMeter {
+    pub(crate) fn describe(
+        &mut self,
+        ProgressSample { stage, done, expected }: ProgressSample,
+    ) -> String {
         self.first.take_if(|(seen, ..)| *seen != stage);
         let (_, since, before) = *self.first.get_or_insert((stage, Instant::now(), done));
         let millis = u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX);
@@ -59,7 +89,7 @@ pub(crate) fn holds(number: u64, summary: &Summary) -> String {
     format!("Backup {number} of {time} (buckets: {buckets}, objects: {objects}, {size})")
 }
 
-pub(super) fn made(made: &Made) -> Ended {
+pub(super) fn made(made: &Made) -> JobOutcome {
     let Made { number, summary, has_key, not_pruned, unavailable, protected, is_versioned } = made;
     let (backup, copied) = (holds(*number, summary), bytes(summary.written));
     let with = if *has_key { "with" } else { "without" };
@@ -93,14 +123,17 @@ pub(super) fn made(made: &Made) -> Ended {
                 .to_owned(),
         );
     }
-    (state, text.join(" "))
+    JobOutcome::new(state, text.join(" "))
 }
 
-pub(crate) fn verified(verified: &Verified) -> Ended {
+pub(crate) fn verified(verified: &Verified) -> JobOutcome {
     let Verified { whole, damaged, problems, .. } = verified;
     if problems.is_empty() {
         let (count, read) = (whole.len(), bytes(verified.bytes));
-        return (JobState::Done, format!("All backups are whole ({count}); {read} were read."));
+        return JobOutcome::new(
+            JobState::Done,
+            format!("All backups are whole ({count}); {read} were read."),
+        );
     }
     let text = format!(
         "Damaged backups: {:?}; whole: {:?}. Make a new one: it copies again what is damaged. \
@@ -110,7 +143,7 @@ pub(crate) fn verified(verified: &Verified) -> Ended {
         problems.len(),
         problems[..problems.len().min(NAMED)].join("; "),
     );
-    (JobState::Damaged, text)
+    JobOutcome::new(JobState::Damaged, text)
 }
 
 pub(super) fn restored(
@@ -118,7 +151,7 @@ pub(super) fn restored(
     summary: &Summary,
     done: &RestoredObjects,
     has_policy: Option<bool>,
-) -> Ended {
+) -> JobOutcome {
     let RestoredObjects { restored, same, left_out, newer, damaged, damaged_keys } = done;
     let from = format!("backup {number} of {}", utc(summary.time));
     let mut text = vec![format!("From {from}. Keys restored: {restored}.")];
@@ -136,12 +169,12 @@ pub(super) fn restored(
         text.push("It has no such keys: check the prefix, or choose an older backup.".to_owned());
     }
     if *damaged == 0 {
-        return (JobState::Done, text.join(" "));
+        return JobOutcome::new(JobState::Done, text.join(" "));
     }
     let keys: Vec<_> =
         damaged_keys.iter().take(NAMED).map(coffer_types::ObjectKey::as_str).collect();
     text.push(format!("Damaged in the backup: {damaged}, among them {keys:?}; try an older one."));
-    (JobState::Damaged, text.join(" "))
+    JobOutcome::new(JobState::Damaged, text.join(" "))
 }
 
 pub(crate) async fn list(repository: &Repository) -> Result<Backups, BackupError> {

@@ -19,7 +19,7 @@ use coffer_runtime::system_world;
 use coffer_storage_engine::backup::{FolderTarget, Repository};
 
 pub(crate) use self::key_file::{TargetKey, read_secret};
-pub(crate) use self::s3::{BRIEF_RETRY, S3Access};
+pub(crate) use self::s3::{BRIEF_RETRY, S3Access, TargetError};
 pub(crate) use self::service::Backups;
 use crate::config::Location;
 
@@ -27,14 +27,13 @@ use crate::config::Location;
 pub(crate) fn repository(
     location: &Location,
     access: Option<S3Access<'_>>,
-) -> Result<Repository, String> {
+) -> Result<Repository, TargetError> {
     Ok(Repository::new(match location {
-        Location::Folder(path) => {
+        Location::Directory(path) => {
             Arc::new(FolderTarget::new(system_world().file_system, path.clone()))
         }
         Location::S3(bucket, prefix) => {
-            let unknown = "it is not known where s3:// is: give --s3-url and --s3-key-file";
-            Arc::new(s3::target(access.ok_or(unknown)?, bucket, prefix)?)
+            Arc::new(s3::target(access.ok_or(TargetError::NoEndpoint)?, bucket, prefix)?)
         }
     }))
 }

@@ -7,7 +7,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use coffer_access::Remote;
-use coffer_connectors::endpoint::Endpoint;
 use coffer_connectors::http::{Distrust, HttpError};
 use coffer_connectors::s3::{KeySource, S3Config, S3Error, S3Target};
 use coffer_storage_engine::ports::Target;
@@ -17,6 +16,7 @@ use futures::future::BoxFuture;
 use hyper::body::Bytes;
 
 use super::key_file::TargetKey;
+use crate::config::{self, ValueError};
 
 /// How long a listing or a probe is retried: a user is waiting for it.
 pub(crate) const BRIEF_RETRY: Duration = Duration::from_secs(10);
@@ -30,17 +30,22 @@ pub(crate) struct S3Access<'a> {
     pub(crate) retry: Duration,
 }
 
-pub(super) fn endpoint(url: &str) -> Result<Endpoint, String> {
-    Endpoint::read(url).ok_or_else(|| {
-        format!("{url:?} is not a URL of scheme, host and port such as https://s3.example.com")
-    })
+/// Why a client for an `s3://` target cannot be created.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum TargetError {
+    #[error("it is not known where s3:// is: give --s3-url and --s3-key-file")]
+    NoEndpoint,
+    #[error(transparent)]
+    InvalidUrl(#[from] ValueError),
+    #[error("{}", advised(.0))]
+    Client(S3Error),
 }
 
 pub(super) fn target(
     access: S3Access<'_>,
     bucket: &BucketName,
     prefix: &str,
-) -> Result<impl Target + use<>, String> {
+) -> Result<impl Target + use<>, TargetError> {
     let Remote { url, region, key, session_token, virtual_host } = access.remote.clone();
     let key = match access.key_file.map(Path::to_owned) {
         Some(file) => KeySource::Reloaded(Box::new(move || {
@@ -49,7 +54,7 @@ pub(super) fn target(
         None => KeySource::Fixed(TargetKey { key, session_token }.into()),
     };
     let config = S3Config {
-        endpoint: endpoint(&url)?,
+        endpoint: config::url(&url)?,
         region,
         virtual_host,
         bucket: bucket.clone(),
@@ -57,7 +62,7 @@ pub(super) fn target(
         key,
         retry: access.retry,
     };
-    S3Target::new(config).map(Advised).map_err(|error| advised(&error))
+    S3Target::new(config).map(Advised).map_err(TargetError::Client)
 }
 
 /// Whether the endpoint has responded, and only cannot serve at the moment.

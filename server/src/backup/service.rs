@@ -13,7 +13,7 @@ use coffer_types::{Clock, Timestamp};
 use tokio::sync::Semaphore;
 
 use super::jobs::Jobs;
-use super::messages::{self, Ended};
+use super::messages::{self, JobOutcome};
 use super::{S3Access, TargetKey};
 use crate::config::{BackupSettings, Location, Settings};
 use crate::observability::health::BackupHealth;
@@ -22,7 +22,7 @@ use crate::units;
 /// A scheduled backup that has failed is tried again after this time, at the latest.
 const RETRY: Duration = Duration::from_mins(15);
 /// How often the schedule looks at the clock, at least.
-const LOOK_EVERY: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_secs(20);
 /// Without a schedule, a backup is overdue after this time.
 const WEEK: Duration = Duration::from_hours(7 * 24);
 
@@ -40,10 +40,10 @@ pub(super) struct Service {
     pub(super) settings: BackupSettings,
     /// The settings that are not at their defaults, a line each.
     set: Vec<String>,
-    known: Mutex<Known>,
+    history: Mutex<History>,
 }
 
-struct Known {
+struct History {
     /// By target.
     last: BTreeMap<String, LastBackup>,
     /// What went wrong with the last backup to the usual target.
@@ -56,12 +56,14 @@ pub(super) fn now() -> Timestamp {
 
 impl Backups {
     pub(crate) fn new(
-        (engine, access, people): (Engine, Arc<Access>, People),
+        engine: Engine,
+        access: Arc<Access>,
+        people: People,
         settings: &Settings,
     ) -> Result<Self, AccessError> {
         let set = settings.shown.iter().filter(|setting| setting.source.is_some());
         let service = Service {
-            known: Mutex::new(Known { last: LastBackup::all(&engine)?, failure: None }),
+            history: Mutex::new(History { last: LastBackup::all(&engine)?, failure: None }),
             book: BackupBook::new(engine.clone(), Arc::clone(&access), people),
             jobs: Jobs::default(),
             listings: Semaphore::new(4),
@@ -71,8 +73,8 @@ impl Backups {
             access,
         };
         let is_unfinished = |target: &_| service.last(target).is_some_and(|last| last.unfinished);
-        let unfinished = service.usual().filter(is_unfinished);
-        service.known().failure = unfinished.map(|target| {
+        let unfinished = service.default_target().filter(is_unfinished);
+        service.history().failure = unfinished.map(|target| {
             format!("the last backup to {target} has failed or was interrupted: make another")
         });
         Ok(Self(Arc::new(service)))
@@ -103,7 +105,7 @@ impl Backups {
                     tried = Some((Instant::now(), made));
                 }
             }
-            tokio::time::sleep(LOOK_EVERY.min(schedule.period() / 4)).await;
+            tokio::time::sleep(POLL_INTERVAL.min(schedule.period() / 4)).await;
         }
     }
 
@@ -113,27 +115,27 @@ impl Backups {
     }
 
     pub(crate) fn health(&self) -> BackupHealth {
-        let known = self.0.known();
-        let good = known.last.values().filter_map(|last| last.good).max();
+        let history = self.0.history();
+        let good = history.last.values().filter_map(|last| last.good).max();
         let age_seconds = good.map(|good| now().as_secs().saturating_sub(good.as_secs()));
         let most = self.0.settings.schedule.map_or(WEEK, |schedule| 2 * schedule.period() + RETRY);
         let overdue = age_seconds.filter(|age| *age > most.as_secs());
         let overdue =
             overdue.map(|age| format!("the last good backup is {} old", units::span(age)));
-        let newest = known.last.iter().max_by_key(|(_, last)| last.made);
+        let newest = history.last.iter().max_by_key(|(_, last)| last.made);
         let damaged = newest.filter(|(_, last)| last.good != Some(last.made));
         let damaged =
             damaged.map(|(target, _)| format!("the last backup to {target} is not whole"));
-        let problem = known.failure.clone().or(damaged).or(overdue);
+        let problem = history.failure.clone().or(damaged).or(overdue);
         BackupHealth { good, age_seconds, failing: problem.is_some(), problem }
     }
 }
 
 impl Service {
     /// The target of the settings, or else that of the last backup.
-    pub(super) fn usual(&self) -> Option<Location> {
+    pub(super) fn default_target(&self) -> Option<Location> {
         self.settings.target.clone().or_else(|| {
-            Location::parse(self.known().last.iter().max_by_key(|(_, last)| last.made)?.0).ok()
+            Location::parse(self.history().last.iter().max_by_key(|(_, last)| last.made)?.0).ok()
         })
     }
 
@@ -154,7 +156,7 @@ impl Service {
     ) -> Result<Repository, BackupError> {
         let remote = self.book.remote().map_err(|error| BackupError::Store(error.to_string()))?;
         let access = remote.as_ref().map(|remote| self.s3_access(remote, retry));
-        super::repository(target, access).map_err(BackupError::Store)
+        super::repository(target, access).map_err(|error| BackupError::Store(error.to_string()))
     }
 
     pub(super) fn s3_access<'a>(&'a self, remote: &'a Remote, retry: Duration) -> S3Access<'a> {
@@ -167,13 +169,13 @@ impl Service {
         target: &Location,
         options: BackupOptions,
         progress: &Progress,
-    ) -> Result<Ended, BackupError> {
+    ) -> Result<JobOutcome, BackupError> {
         let ended = self.try_back_up(target, options, progress).await;
         // A mistyped target is no reason for an alarm.
-        if self.usual().as_ref() == Some(target) {
-            self.known().failure = match &ended {
-                Ok((JobState::Done, _)) => None,
-                Ok((_, damaged)) => Some(damaged.clone()),
+        if self.default_target().as_ref() == Some(target) {
+            self.history().failure = match &ended {
+                Ok(JobOutcome { state: JobState::Done, .. }) => None,
+                Ok(damaged) => Some(damaged.message.clone()),
                 Err(error) => Some(format!("the last backup to {target} has failed: {error}")),
             };
         }
@@ -185,7 +187,7 @@ impl Service {
         target: &Location,
         options: BackupOptions,
         progress: &Progress,
-    ) -> Result<Ended, BackupError> {
+    ) -> Result<JobOutcome, BackupError> {
         if self.is_inside(target) {
             let text = "the target is inside this store, and would be lost with it: name another";
             return Err(BackupError::Store(text.to_owned()));
@@ -210,7 +212,7 @@ impl Service {
         &self,
         target: &Location,
         progress: &Progress,
-    ) -> Result<Ended, BackupError> {
+    ) -> Result<JobOutcome, BackupError> {
         let repository = self.repository(target)?;
         let verified = repository.verify(progress).await;
         let newest = match &verified {
@@ -228,10 +230,10 @@ impl Service {
         verified.map(|it| messages::verified(&it))
     }
 
-    /// Whether a backup would go into the drive's folder, or into a bucket of this very store.
+    /// Whether a backup would go into the drive's directory, or into a bucket of this very store.
     fn is_inside(&self, target: &Location) -> bool {
         match target {
-            Location::Folder(path) => {
+            Location::Directory(path) => {
                 let existing = path.ancestors().find_map(|path| path.canonicalize().ok());
                 let mut drives =
                     self.engine.drive_folders().into_iter().flat_map(std::fs::canonicalize);
@@ -249,7 +251,7 @@ impl Service {
     }
 
     async fn note(&self, target: &Location, last: LastBackup) {
-        self.known().last.insert(target.to_string(), last);
+        self.history().last.insert(target.to_string(), last);
         // A drive that is full or has failed raises its own alarm.
         if let Err(error) = last.store(&self.engine, &target.to_string()).await {
             tracing::info!(%error, "after a restart the store will not remember this backup");
@@ -257,10 +259,10 @@ impl Service {
     }
 
     fn last(&self, target: &Location) -> Option<LastBackup> {
-        self.known().last.get(&target.to_string()).copied()
+        self.history().last.get(&target.to_string()).copied()
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn history(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

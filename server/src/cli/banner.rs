@@ -16,8 +16,8 @@ use crate::host::shell::quoted;
 use crate::units;
 
 /// What the start message is made from.
-pub(crate) struct Started<'a> {
-    /// The folder of the drive, as it was named.
+pub(crate) struct StartupInfo<'a> {
+    /// The directory of the drive, as it was named.
     pub(crate) drive: &'a Path,
     /// How many other drives are in service.
     pub(crate) others: usize,
@@ -26,7 +26,7 @@ pub(crate) struct Started<'a> {
     /// How the console is reached.
     pub(crate) console: Console,
     /// Where the root account's key is.
-    pub(crate) key: KeyPlace<'a>,
+    pub(crate) key: RootKeySource<'a>,
     /// Listeners without TLS that other machines may reach.
     pub(crate) exposed: Vec<SocketAddr>,
     /// What runs a command in this container, if it has no shell.
@@ -41,7 +41,7 @@ pub(crate) struct Started<'a> {
 
 /// Where the root account's key is.
 #[derive(Clone, Copy)]
-pub(crate) enum KeyPlace<'a> {
+pub(crate) enum RootKeySource<'a> {
     /// In the credentials file.
     Drive,
     /// In `root_key_file`.
@@ -50,7 +50,7 @@ pub(crate) enum KeyPlace<'a> {
     Environment,
 }
 
-impl<'a> KeyPlace<'a> {
+impl<'a> RootKeySource<'a> {
     pub(crate) fn of(settings: &'a Settings) -> Self {
         match (&settings.root_key_file, &settings.root) {
             (Some(file), _) => Self::File(file),
@@ -73,7 +73,7 @@ pub(crate) enum Console {
 }
 
 /// The text of the start message.
-pub(crate) fn text(started: &Started<'_>) -> String {
+pub(crate) fn text(started: &StartupInfo<'_>) -> String {
     let version = env!("CARGO_PKG_VERSION");
     let millis = started.took.as_millis();
     let drive = match (started.drive.display(), started.others) {
@@ -97,8 +97,8 @@ pub(crate) fn text(started: &Started<'_>) -> String {
     }
     line(format_args!("  S3           {}", started.endpoints.s3));
     line(format_args!("  Management   {}", started.endpoints.management));
-    line(format_args!("  Console      {}", way_in(started)));
-    line(format_args!("  Credentials  {}", key_place(started)));
+    line(format_args!("  Console      {}", console_line(started)));
+    line(format_args!("  Credentials  {}", credentials_line(started)));
     if !started.exposed.is_empty() {
         line(format_args!("  Network      {}", exposure(started)));
     }
@@ -134,7 +134,7 @@ pub(crate) fn text(started: &Started<'_>) -> String {
 }
 
 /// How to get into the console.
-fn way_in(started: &Started<'_>) -> String {
+fn console_line(started: &StartupInfo<'_>) -> String {
     match &started.console {
         Console::Link(link) => {
             format!("{}  (signs you in once, within 15 minutes)", link.expose())
@@ -147,18 +147,18 @@ fn way_in(started: &Started<'_>) -> String {
     }
 }
 
-fn key_place(started: &Started<'_>) -> String {
+fn credentials_line(started: &StartupInfo<'_>) -> String {
     match started.key {
-        KeyPlace::Drive => {
+        RootKeySource::Drive => {
             format!("{} (readable by you alone)", credentials::path(started.drive).display())
         }
-        KeyPlace::File(file) => format!("from {}", file.display()),
-        KeyPlace::Environment => format!("from {ROOT_ACCESS_VARIABLE}"),
+        RootKeySource::File(file) => format!("from {}", file.display()),
+        RootKeySource::Environment => format!("from {ROOT_ACCESS_VARIABLE}"),
     }
 }
 
 /// What it means that others can connect. The first start says it at length.
-fn exposure(started: &Started<'_>) -> String {
+fn exposure(started: &StartupInfo<'_>) -> String {
     let addresses: Vec<_> = started.exposed.iter().map(ToString::to_string).collect();
     let mut lines = vec![format!("listens on {} without TLS", addresses.join(" and "))];
     if started.report.formatted {
@@ -178,13 +178,13 @@ fn exposure(started: &Started<'_>) -> String {
 }
 
 /// `None` if curl would not find the key.
-fn curl_line(started: &Started<'_>) -> Option<String> {
+fn curl_line(started: &StartupInfo<'_>) -> Option<String> {
     let user = match (started.key, &started.exec) {
-        (KeyPlace::File(_), _) | (_, Some(_)) => return None,
-        (KeyPlace::Drive, None) => {
+        (RootKeySource::File(_), _) | (_, Some(_)) => return None,
+        (RootKeySource::Drive, None) => {
             format!("--config {}", quoted(&credentials::path(started.drive).to_string_lossy()))
         }
-        (KeyPlace::Environment, None) => {
+        (RootKeySource::Environment, None) => {
             format!("--user \"${ROOT_ACCESS_VARIABLE}:${ROOT_SECRET_VARIABLE}\"")
         }
     };
@@ -195,7 +195,7 @@ fn curl_line(started: &Started<'_>) -> Option<String> {
 }
 
 /// A command of this program for this drive.
-fn command(started: &Started<'_>, name: &str) -> String {
+fn command(started: &StartupInfo<'_>, name: &str) -> String {
     let exec = started.exec.as_ref().map(|exec| format!("{exec} ")).unwrap_or_default();
     format!("{exec}{} {name} {}", quoted(started.program), quoted(&started.drive.to_string_lossy()))
 }
@@ -209,7 +209,7 @@ mod tests {
     }
 
     fn told_with(console: Console, report: &StartReport, drive: &str, key_in_file: bool) -> String {
-        text(&Started {
+        text(&StartupInfo {
             drive: Path::new(drive),
             others: 0,
             endpoints: &Endpoints {
@@ -219,7 +219,7 @@ mod tests {
                 local: None,
             },
             console,
-            key: if key_in_file { KeyPlace::Drive } else { KeyPlace::Environment },
+            key: if key_in_file { RootKeySource::Drive } else { RootKeySource::Environment },
             exposed: Vec::new(),
             exec: None,
             program: "target/quick/coffer",

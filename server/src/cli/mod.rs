@@ -18,11 +18,10 @@ use self::output::print;
 use self::remote::{
     ApiArgs, AuditArgs, BackupArgs, DriveCommand, EmptyArgs, RestoreArgs, ScrubArgs, StatusArgs,
 };
-use crate::config::{self, CA_VARIABLE, Flags, Loaded, USUAL_DRIVE};
+use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
 use crate::failure::Failure;
-use crate::host::open_files;
-use crate::host::shell;
-use crate::host::stdio::{LAST_WORDS, Outlet};
+use crate::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
+use crate::host::{open_files, shell};
 use crate::http::tls::Certificate;
 use crate::observability::logging;
 
@@ -42,7 +41,7 @@ enum Command {
     Empty(Box<EmptyArgs>),
     /// Back up the whole store of a running server; only what the target lacks is copied
     Backup(Box<BackupArgs>),
-    /// Bring a backup back: all of it into an empty folder, or a bucket into a running server
+    /// Bring a backup back: all of it into an empty directory, or a bucket into a running server
     Restore(Box<RestoreArgs>),
     /// Show how a running server stands, and what needs you; exit code 3 if it is not healthy
     Status(Box<StatusArgs>),
@@ -121,7 +120,7 @@ enum ConfigCommand {
 
 #[derive(Args)]
 struct ServeArgs {
-    /// Folder of the drive; created if it is missing
+    /// Directory of the drive; created if it is missing
     #[arg(value_name = "DRIVE")]
     drives: Vec<String>,
     /// Configuration file [default: coffer.toml, if there is one]
@@ -169,7 +168,7 @@ struct ServeArgs {
 
 #[derive(Args)]
 struct DriveArgs {
-    /// Folders of the drives [default: the configured ones, or ./data]
+    /// Directories of the drives [default: the configured ones, or ./data]
     #[arg(value_name = "DRIVE")]
     drives: Vec<String>,
     /// Configuration file [default: coffer.toml, if there is one]
@@ -211,7 +210,7 @@ impl DriveArgs {
 /// Runs the command line of this process.
 pub(crate) fn run() -> ExitCode {
     let command = Cli::parse().command;
-    let log = match Outlet::to(io::stderr()) {
+    let log = match StreamWriter::to(io::stderr()) {
         Ok(log) => log,
         Err(error) => {
             let _ = writeln!(io::stderr(), "coffer: cannot log to standard error: {error}");
@@ -219,8 +218,8 @@ pub(crate) fn run() -> ExitCode {
         }
     };
     // A server has to exit even if its log is not read; other commands wait until it is.
-    let patience = match command {
-        Command::Serve(_) => LAST_WORDS,
+    let timeout = match command {
+        Command::Serve(_) => EXIT_FLUSH_TIMEOUT,
         _ => Duration::MAX,
     };
     let code = match dispatch(command, &log) {
@@ -230,11 +229,11 @@ pub(crate) fn run() -> ExitCode {
             failure.code()
         }
     };
-    log.flush(patience);
+    log.flush(timeout);
     code
 }
 
-fn dispatch(command: Command, log: &Outlet) -> Result<(), Failure> {
+fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
     open_files::raise_limits();
     match command {
         Command::Serve(args) => {
@@ -294,19 +293,19 @@ fn load(flags: &Flags) -> Result<Loaded, Failure> {
 }
 
 /// Also returns the drive that has the server's own files.
-fn load_for_drive(flags: &Flags, log: &Outlet) -> Result<(Loaded, PathBuf), Failure> {
+fn load_for_drive(flags: &Flags, log: &StreamWriter) -> Result<(Loaded, PathBuf), Failure> {
     let mut loaded = load(flags)?;
     begin_log(&loaded, log)?;
     let drives = &mut loaded.settings.drives;
-    if drives.is_empty() && Path::new(USUAL_DRIVE).is_dir() {
-        drives.push(USUAL_DRIVE.into());
+    if drives.is_empty() && Path::new(DEFAULT_DRIVE).is_dir() {
+        drives.push(DEFAULT_DRIVE.into());
     }
     let unnamed = || Failure::usage("name the folder of the store, for example ./data");
     let drive = crate::host::drive_files::best(drives).ok_or_else(unnamed)?.to_owned();
     Ok((loaded, drive))
 }
 
-fn begin_log(loaded: &Loaded, log: &Outlet) -> Result<(), Failure> {
+fn begin_log(loaded: &Loaded, log: &StreamWriter) -> Result<(), Failure> {
     logging::begin(loaded.settings.log_format, &loaded.settings.log_level, log)
         .map_err(|error| Failure::from_error(&error))?;
     for warning in &loaded.warnings {

@@ -16,7 +16,7 @@ use crate::wiring::{self, CheckReport};
 pub(crate) fn check(settings: &Settings, json: bool) -> Result<(), Failure> {
     settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
     let report = block_on(wiring::check(settings))??;
-    print(&told(&report, json)?)?;
+    print(&render_report(&report, json)?)?;
     match report.problems.len() {
         0 => Ok(()),
         1 => Err(Failure::found("1 problem was found")),
@@ -55,7 +55,7 @@ pub(crate) fn reset_store_key(settings: &Settings, yes: bool) -> Result<(), Fail
     ))
 }
 
-fn told(report: &CheckReport, json: bool) -> Result<String, Failure> {
+fn render_report(report: &CheckReport, json: bool) -> Result<String, Failure> {
     if json {
         let text = serde_json::to_string_pretty(report);
         return text.map(|text| text + "\n").map_err(|error| Failure::from_error(&error));
@@ -86,14 +86,14 @@ mod tests {
             problems: vec!["bucket/key: block 3 is rotten".to_owned()],
             notes: vec!["it can only be read".to_owned()],
         };
-        let words = told(&report, false).expect("told");
+        let words = render_report(&report, false).expect("told");
         for line in ["12 records\n", "WRONG: bucket/key: block 3", "Note: it can only be read\n"] {
             assert!(words.contains(line), "{words}");
         }
-        let json = told(&report, true).expect("told");
+        let json = render_report(&report, true).expect("told");
         let value: serde_json::Value = serde_json::from_str(&json).expect("JSON");
         assert_eq!(value["problems"][0], "bucket/key: block 3 is rotten");
-        let clean = told(&CheckReport::default(), false).expect("told");
+        let clean = render_report(&CheckReport::default(), false).expect("told");
         assert_eq!(clean, "Nothing is wrong.\n");
     }
 }

@@ -21,29 +21,27 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
-use crate::cli::banner::{self, Console, KeyPlace, Started};
+use crate::cli::banner::{self, Console, RootKeySource, StartupInfo};
 use crate::config::{ListenerLimits, Settings};
 use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
 use crate::host::drive_files::DriveFiles;
-use crate::host::memory;
-use crate::host::new_store;
 use crate::host::open_files::{self, Shares};
-use crate::host::owner;
-use crate::host::shutdown::{Stage, Stopper, Stopping, hear_signals, stages};
-use crate::host::stdio::{LAST_WORDS, Outlet};
-use crate::http::allowed_hosts::KnownNames;
-use crate::http::forwarded::Senders;
+use crate::host::shutdown::{ShutdownControl, ShutdownWatch, Stage, handle_signals, stages};
+use crate::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
+use crate::host::{memory, new_store, owner};
+use crate::http::allowed_hosts::AllowedHosts;
+use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Listener;
 use crate::http::tls::Certificate;
-use crate::observability::health::Life;
+use crate::observability::health::Lifecycle;
 use crate::observability::metrics::Metrics;
 use crate::observability::supervisor;
 use crate::routes::console_assets;
-use crate::routes::management::{Management, ManagementConfig};
-use crate::routes::s3::{DoorConfig, S3Door};
+use crate::routes::management::{ManagementConfig, ManagementHandler};
+use crate::routes::s3::{S3Handler, S3HandlerConfig};
 use crate::routes::status_page::Addresses;
-use crate::wiring::{self, Gateway, Store};
+use crate::wiring::{self, Gateway, OpenStore};
 use coffer_runtime::SystemRand;
 
 /// Threads for blocking work: reads that miss the page cache, digests of large bodies.
@@ -66,8 +64,8 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
 }
 
 /// Serves until a signal asks to stop.
-pub(crate) fn run(settings: &Settings, log: &Outlet) -> Result<(), Failure> {
-    look_at_all(&settings.drives)?;
+pub(crate) fn run(settings: &Settings, log: &StreamWriter) -> Result<(), Failure> {
+    check_directories(&settings.drives)?;
     let settings = &Settings { drives: new_store::drives_to_open(settings)?, ..settings.clone() };
     let shares = open_files::share(memory::connections(settings.limits.connections))?;
     memory::check();
@@ -79,19 +77,19 @@ pub(crate) fn run(settings: &Settings, log: &Outlet) -> Result<(), Failure> {
     served
 }
 
-/// One of several folders may be unusable: the engine knows whether it can do without.
-fn look_at_all(drives: &[PathBuf]) -> Result<(), Failure> {
+/// One of several directories may be unusable: the engine knows whether it can do without.
+fn check_directories(drives: &[PathBuf]) -> Result<(), Failure> {
     let unnamed = Failure::usage(
         "name the folder for the data: coffer serve DRIVE, as in coffer serve ./data (or set \
          drives in coffer.toml, or COFFER_DRIVES)",
     );
-    drives.iter().map(|drive| look_at(drive)).reduce(Result::or).unwrap_or(Err(unnamed))?;
+    drives.iter().map(|drive| check_directory(drive)).reduce(Result::or).unwrap_or(Err(unnamed))?;
     drives.iter().try_for_each(|drive| owner::check_drive(drive))
 }
 
-/// Refuses an unusable folder early and with a clear message. The engine would only report an error
-/// of the file system.
-fn look_at(drive: &Path) -> Result<(), Failure> {
+/// Rejects an unusable directory early and with a clear message. The engine would only report an
+/// error of the file system.
+fn check_directory(drive: &Path) -> Result<(), Failure> {
     let refuse = |error: std::io::Error| Failure::drive(drive, &error);
     match std::fs::metadata(drive) {
         Ok(found) if !found.is_dir() => Err(refuse(std::io::ErrorKind::NotADirectory.into())),
@@ -113,9 +111,9 @@ struct Ports {
     management_address: SocketAddr,
 }
 
-async fn serve(settings: &Settings, shares: Shares, log: &Outlet) -> Result<(), Failure> {
+async fn serve(settings: &Settings, shares: Shares, log: &StreamWriter) -> Result<(), Failure> {
     let limits = settings.limits;
-    let mut stop = hear_signals(limits.shutdown_grace, settings.tls.is_some(), log.clone())
+    let mut stop = handle_signals(limits.shutdown_grace, settings.tls.is_some(), log.clone())
         .map_err(|error| Failure::failed(format!("signals cannot be handled: {error}")))?;
     let (stop_s3, stopping_s3) = stages();
     let (stop_management, stopping_management) = stages();
@@ -123,79 +121,94 @@ async fn serve(settings: &Settings, shares: Shares, log: &Outlet) -> Result<(), 
     let ports = bind(settings, shares, tls.as_ref()).await?;
 
     let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
-    let life = Arc::new(Life::begin());
-    let metrics = Arc::new(Metrics::new(Arc::clone(&life)).counting_dropped(log.dropped()));
+    let lifecycle = Arc::new(Lifecycle::begin());
+    let metrics = Arc::new(Metrics::new(Arc::clone(&lifecycle)).counting_dropped(log.dropped()));
     let requests = Arc::clone(metrics.requests());
-    let (door, api) = fronts(settings, &endpoints, &life, &metrics);
+    let (s3_handler, api) = port_handlers(settings, &endpoints, &lifecycle, &metrics);
     let connections = metrics.management_connections();
     let management =
         tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
-    let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&door), metrics.s3_connections(), stopping_s3));
+    let s3 = tokio::spawn(ports.s3.serve(
+        Arc::clone(&s3_handler),
+        metrics.s3_connections(),
+        stopping_s3,
+    ));
 
     let opened = wiring::open(settings).await?;
     let drives = &opened.engine.drive_folders();
     let drive = drives.first().unwrap_or(&settings.drives[0]);
-    let (handlers, upkeep) = opened.management(&endpoints, &life, requests);
+    let (handlers, maintenance) = opened.management(&endpoints, &lifecycle, requests);
     api.open(handlers);
     let vitals = opened.vitals();
-    let Store { engine, gateway, backups, people, root, root_key, report, took, .. } = opened;
+    let OpenStore { engine, gateway, backups, people, root, root_key, report, took, .. } = opened;
     let (own, is_configured) = (engine.clone(), settings.root.is_some());
     let files = DriveFiles { engine: own, endpoints: endpoints.clone(), root_key, is_configured };
     let remove_files = files.keep()?;
-    stop.in_order_from_now();
+    stop.enable_graceful_stop();
     let expiry = tokio::spawn(gateway.registries.clone().keep_up());
-    door.open(gateway);
-    life.serving(vitals); // last: whoever sees that the store is ready sends requests at once
-    let out = tell(&Started {
+    s3_handler.open(gateway);
+    lifecycle.serving(vitals); // last: whoever sees that the store is ready sends requests at once
+    let out = print_banner(&StartupInfo {
         drive,
         others: drives.len().saturating_sub(1),
         endpoints: &endpoints,
-        console: way_to_console(&people, root, &endpoints.management).await,
-        key: KeyPlace::of(settings),
+        console: console_access(&people, root, &endpoints.management).await,
+        key: RootKeySource::of(settings),
         exposed: exposed(settings),
         exec: supervisor::exec(),
         program: &std::env::args().next().unwrap_or_else(|| "coffer".to_owned()),
         report: &report,
         took,
     });
-    supervisor::ready(Arc::clone(&life));
+    supervisor::ready(Arc::clone(&lifecycle));
     let schedule = tokio::spawn(backups.clone().follow_schedule());
 
     let signal = stop.wait().await;
     tracing::info!(signal, "stopping: running requests finish first");
-    life.stop();
+    lifecycle.stop();
     supervisor::stopping();
     schedule.abort();
     expiry.abort();
     backups.stop();
     drain(&stop_s3, s3, limits.shutdown_grace).await;
-    drop(door);
-    upkeep.finish().await;
+    drop(s3_handler);
+    maintenance.finish().await;
     // While the drives are still locked: later, they could be the files of the next server.
     remove_files.await;
     let closed = engine.close().await;
     drain(&stop_management, management, CUT_GRACE).await;
     closed.map_err(|error| Failure::from_error(&error))?;
     if let Some(out) = out {
-        out.flush(LAST_WORDS);
+        out.flush(EXIT_FLUSH_TIMEOUT);
     }
     tracing::info!("stopped");
     Ok(())
 }
 
 /// What answers on the two ports, at first only to probes.
-fn fronts(
+fn port_handlers(
     settings: &Settings,
     endpoints: &Endpoints,
-    life: &Arc<Life>,
+    lifecycle: &Arc<Lifecycle>,
     metrics: &Arc<Metrics>,
-) -> (Arc<S3Door<Gateway>>, Arc<Management<Gateway>>) {
-    let senders = senders(settings, settings.tls.is_some());
-    let door = S3Door::new(door_config(settings, &senders), Arc::clone(life), Arc::clone(metrics));
-    let (door, life, metrics) = (Arc::new(door), Arc::clone(life), Arc::clone(metrics));
-    let config = management_config(settings, &senders);
-    let api = Management::new(Arc::clone(&door), life, metrics, addresses(endpoints), config);
-    (door, Arc::new(api))
+) -> (Arc<S3Handler<Gateway>>, Arc<ManagementHandler<Gateway>>) {
+    let client_resolver = client_resolver(settings, settings.tls.is_some());
+    let s3_handler = S3Handler::new(
+        s3_handler_config(settings, &client_resolver),
+        Arc::clone(lifecycle),
+        Arc::clone(metrics),
+    );
+    let (s3_handler, lifecycle, metrics) =
+        (Arc::new(s3_handler), Arc::clone(lifecycle), Arc::clone(metrics));
+    let config = management_config(settings, &client_resolver);
+    let api = ManagementHandler::new(
+        Arc::clone(&s3_handler),
+        lifecycle,
+        metrics,
+        addresses(endpoints),
+        config,
+    );
+    (s3_handler, Arc::new(api))
 }
 
 /// The listeners that other machines may reach, and that do not speak TLS.
@@ -211,13 +224,13 @@ fn addresses(endpoints: &Endpoints) -> Addresses {
 }
 
 /// How both ports learn where requests come from.
-fn senders(settings: &Settings, tls: bool) -> Arc<Senders> {
-    Arc::new(Senders { tls, proxies: settings.trusted_proxies.clone() })
+fn client_resolver(settings: &Settings, tls: bool) -> Arc<ClientResolver> {
+    Arc::new(ClientResolver { tls, proxies: settings.trusted_proxies.clone() })
 }
 
 /// What the start message says about the console at this URL. It has a link only for a terminal,
 /// and only as long as nobody can sign in with a password.
-async fn way_to_console(people: &People, root: AccountId, url: &str) -> Console {
+async fn console_access(people: &People, root: AccountId, url: &str) -> Console {
     if !console_assets::is_built() {
         return Console::Missing;
     }
@@ -240,8 +253,8 @@ async fn way_to_console(people: &People, root: AccountId, url: &str) -> Console 
 }
 
 /// Prints the start message, which may not be read by anyone, and logs that the server is ready.
-fn tell(started: &Started<'_>) -> Option<Outlet> {
-    let out = Outlet::to(std::io::stdout()).ok();
+fn print_banner(started: &StartupInfo<'_>) -> Option<StreamWriter> {
+    let out = StreamWriter::to(std::io::stdout()).ok();
     if let Some(out) = &out {
         out.push(banner::text(started));
     }
@@ -250,26 +263,32 @@ fn tell(started: &Started<'_>) -> Option<Outlet> {
     out
 }
 
-fn door_config(settings: &Settings, senders: &Arc<Senders>) -> DoorConfig {
-    DoorConfig {
+fn s3_handler_config(
+    settings: &Settings,
+    client_resolver: &Arc<ClientResolver>,
+) -> S3HandlerConfig {
+    S3HandlerConfig {
         domains: settings.domains.clone(),
         header_bytes: settings.limits.header_bytes,
-        pace: settings.limits.pace(),
+        body_limits: settings.limits.body_limits(),
         first_request: SystemRand.next_u64(),
-        senders: Arc::clone(senders),
+        client_resolver: Arc::clone(client_resolver),
     }
 }
 
-fn management_config(settings: &Settings, senders: &Arc<Senders>) -> ManagementConfig {
+fn management_config(
+    settings: &Settings,
+    client_resolver: &Arc<ClientResolver>,
+) -> ManagementConfig {
     ManagementConfig {
-        pace: settings.limits.pace(),
+        body_limits: settings.limits.body_limits(),
         first_request: SystemRand.next_u64(),
-        senders: Arc::clone(senders),
-        names: KnownNames::new(settings.management_names.clone()),
+        client_resolver: Arc::clone(client_resolver),
+        names: AllowedHosts::new(settings.management_names.clone()),
     }
 }
 
-fn tls(settings: &Settings, stopping: &Stopping) -> Result<Option<TlsAcceptor>, Failure> {
+fn tls(settings: &Settings, stopping: &ShutdownWatch) -> Result<Option<TlsAcceptor>, Failure> {
     let Some(files) = &settings.tls else {
         return Ok(None);
     };
@@ -294,15 +313,16 @@ async fn bind(
     tls: Option<&TlsAcceptor>,
 ) -> Result<Ports, Failure> {
     let limits = ListenerLimits { connections: shares.s3, ..settings.limits };
-    let s3 = take(settings.s3_listen, "--listen", tls, limits).await?;
+    let s3 = bind_port(settings.s3_listen, "--listen", tls, limits).await?;
     let limits = ListenerLimits { connections: shares.management, ..limits };
-    let management = take(settings.management_listen, "--management-listen", tls, limits).await?;
+    let management =
+        bind_port(settings.management_listen, "--management-listen", tls, limits).await?;
     let (s3, s3_address) = s3;
     let (management, management_address) = management;
     Ok(Ports { s3, management, s3_address, management_address })
 }
 
-async fn take(
+async fn bind_port(
     address: SocketAddr,
     flag: &str,
     tls: Option<&TlsAcceptor>,
@@ -315,7 +335,7 @@ async fn take(
 }
 
 /// Stops a port: running requests may finish within the grace, then they are cut.
-async fn drain(stop: &Stopper, mut port: JoinHandle<()>, grace: Duration) {
+async fn drain(stop: &ShutdownControl, mut port: JoinHandle<()>, grace: Duration) {
     stop.advance(Stage::Draining);
     if tokio::time::timeout(grace, &mut port).await.is_err() {
         stop.advance(Stage::Cut);

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use coffer_types::{BucketName, Timestamp};
 
+use super::error::ValueError;
 use super::layers::Layers;
 use super::value;
 
@@ -47,46 +48,44 @@ impl BackupSettings {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Location {
     /// An absolute path.
-    Folder(PathBuf),
+    Directory(PathBuf),
     /// A bucket, and a prefix that is empty or ends with a slash.
     S3(BucketName, String),
 }
 
 impl Location {
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, ValueError> {
         if text.len() > 512 || text.contains(char::is_control) {
-            return Err("a target has at most 512 bytes, and no control characters".to_owned());
+            return Err(ValueError::MalformedTarget);
         }
         let Some(rest) = text.strip_prefix("s3://") else {
             let path = Some(Path::new(text)).filter(|path| path.is_absolute());
-            let refused = || format!("{text:?} is neither an absolute path nor s3://bucket/prefix");
-            return Ok(Self::Folder(path.ok_or_else(refused)?.components().collect()));
+            let refused = || ValueError::neither(text, "an absolute path", "s3://bucket/prefix");
+            return Ok(Self::Directory(path.ok_or_else(refused)?.components().collect()));
         };
         let mut parts = rest.split('/').filter(|part| !part.is_empty());
-        let bucket = BucketName::parse(parts.next().unwrap_or("")).map_err(|it| it.to_string())?;
+        let bucket = BucketName::parse(parts.next().unwrap_or(""))?;
         let prefix: String = parts.flat_map(|part| [part, "/"]).collect();
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
         if !prefix.chars().all(is_plain) || prefix.contains("./") {
-            return Err(format!(
-                "the prefix of {text:?} may have only letters, digits and - _ . /"
-            ));
+            return Err(ValueError::TargetPrefix(text.to_owned()));
         }
         Ok(Self::S3(bucket, prefix))
     }
 
-    /// As somebody has typed it: a path may be relative to the working folder.
-    pub(crate) fn typed(text: &str) -> Result<Self, String> {
+    /// As given on the command line: a path may be relative to the working directory.
+    pub(crate) fn from_argument(text: &str) -> Result<Self, ValueError> {
         if text.contains("://") {
             return Self::parse(text);
         }
-        Self::parse(&std::path::absolute(text).map_err(|it| it.to_string())?.to_string_lossy())
+        Self::parse(&std::path::absolute(text)?.to_string_lossy())
     }
 }
 
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Folder(path) => path.display().fmt(f),
+            Self::Directory(path) => path.display().fmt(f),
             Self::S3(bucket, prefix) => write!(f, "s3://{bucket}/{prefix}"),
         }
     }
@@ -102,7 +101,7 @@ pub(crate) enum Schedule {
 }
 
 impl Schedule {
-    fn parse(text: &str) -> Result<Self, String> {
+    fn parse(text: &str) -> Result<Self, ValueError> {
         let lower = text.trim().to_ascii_lowercase();
         let daily = || {
             let time = lower.strip_prefix("at ").unwrap_or(&lower);
@@ -115,16 +114,14 @@ impl Schedule {
         }
         // The case of a span is kept, because `1M` is not `1m`.
         let span = &text.trim()[if lower.starts_with("every ") { "every ".len() } else { 0 }..];
-        let why = match value::span(span) {
+        let error = match value::span(span) {
             Ok(span) if (Duration::from_secs(1)..=DAY * 365).contains(&span) => {
                 return Ok(Self::Every(span));
             }
-            Ok(_) => "a span is between a second and a year".to_owned(),
-            Err(why) => why,
+            Ok(_) => ValueError::ScheduleRange,
+            Err(error) => error,
         };
-        Err(format!(
-            "{text:?} is neither a time of the day such as 02:30 nor a span such as 6 h ({why})"
-        ))
+        Err(ValueError::Schedule { text: text.to_owned(), error: Box::new(error) })
     }
 
     pub(crate) fn period(self) -> Duration {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use super::error::ValueError;
 use super::table::Setting;
 
 /// Where a value was written.
@@ -115,7 +116,7 @@ impl Layers {
 
     /// The value of a setting that always has one. A text that does not parse is recorded as a
     /// problem, and the default is used instead.
-    pub(crate) fn value<T>(&mut self, key: &str, parse: fn(&str) -> Result<T, String>) -> T {
+    pub(crate) fn value<T>(&mut self, key: &str, parse: fn(&str) -> Result<T, ValueError>) -> T {
         let setting = Setting::by_key(key).expect("callers name keys of the table");
         self.optional(key, parse)
             .unwrap_or_else(|| parse(setting.default).expect("a test parses every default"))
@@ -126,14 +127,14 @@ impl Layers {
     pub(crate) fn optional<T>(
         &mut self,
         key: &str,
-        parse: fn(&str) -> Result<T, String>,
+        parse: fn(&str) -> Result<T, ValueError>,
     ) -> Option<T> {
         let entry = self.written(key)?.clone();
         let text = entry.texts.first().filter(|text| !text.is_empty())?;
         match parse(text) {
             Ok(value) => Some(value),
-            Err(text) => {
-                self.problem(entry.origin, format!("{key}: {text}"));
+            Err(error) => {
+                self.problem(entry.origin, format!("{key}: {error}"));
                 None
             }
         }
@@ -143,14 +144,14 @@ impl Layers {
     pub(crate) fn each<T>(
         &mut self,
         key: &str,
-        parse: impl Fn(&str) -> Result<T, String>,
+        parse: impl Fn(&str) -> Result<T, ValueError>,
     ) -> Vec<T> {
         let Some(Entry { texts, origin }) = self.written(key).cloned() else { return Vec::new() };
         let mut values = Vec::new();
         for text in texts.iter().filter(|text| !text.is_empty()) {
             match parse(text) {
                 Ok(value) => values.push(value),
-                Err(text) => self.problem(origin.clone(), format!("{key}: {text}")),
+                Err(error) => self.problem(origin.clone(), format!("{key}: {error}")),
             }
         }
         values

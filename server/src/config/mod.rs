@@ -9,6 +9,7 @@
 mod access_key;
 mod backup;
 mod env;
+mod error;
 mod file;
 mod layers;
 mod settings;
@@ -25,23 +26,26 @@ use std::path::{Path, PathBuf};
 
 pub(crate) use access_key::parse_credentials;
 pub(crate) use backup::{BackupSettings, Location};
+pub(crate) use error::ValueError;
 pub(crate) use layers::{Origin, Problem};
-pub(crate) use settings::{ListenerLimits, LogFormat, Pace, PackageSettings, Settings, TlsFiles};
+pub(crate) use settings::{
+    BodyLimits, ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles,
+};
 #[cfg(test)]
 pub(crate) use table::SETTINGS;
 pub(crate) use table::{
     ACCESS_VARIABLE, CA_VARIABLE, ENDPOINT_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE,
     SECRET_VARIABLE,
 };
-pub(crate) use value::{is_host_name, size};
+pub(crate) use value::{is_host_name, size, url};
 
 use layers::Layers;
 use table::{CONFIG_VARIABLE, Setting};
 
 use crate::text_file::read_text;
 
-/// The folder that commands other than `serve` use if none is named or configured.
-pub(crate) const USUAL_DRIVE: &str = "./data";
+/// The directory that commands other than `serve` use if none is named or configured.
+pub(crate) const DEFAULT_DRIVE: &str = "./data";
 /// The file that is read if none is named.
 const DEFAULT_FILE: &str = "coffer.toml";
 
@@ -100,7 +104,7 @@ pub(crate) fn load(
 }
 
 /// The file to read: the one that the flag or the variable names, which must exist, or
-/// `coffer.toml` in the working folder if there is one.
+/// `coffer.toml` in the working directory if there is one.
 fn config_file(flags: &Flags, variables: &[(OsString, OsString)]) -> Option<(PathBuf, Origin)> {
     if let Some(path) = &flags.config {
         return Some((path.clone(), Origin::Flag("--config")));

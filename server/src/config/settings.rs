@@ -24,7 +24,7 @@ pub(crate) struct TlsFiles {
 /// How log lines look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LogFormat {
-    /// For people.
+    /// Human-readable.
     Text,
     /// For programs: one JSON object per line.
     Json,
@@ -51,17 +51,17 @@ pub(crate) struct ListenerLimits {
 
 /// How slowly a client may send a body.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Pace {
+pub(crate) struct BodyLimits {
     /// How long the client may send nothing.
     pub(crate) idle: Duration,
     /// Minimum bytes per second, over a minute; 0 for no minimum.
-    pub(crate) least_rate: u64,
+    pub(crate) min_rate: u64,
 }
 
 /// The settings of the package registries.
 #[derive(Clone, Debug)]
 pub(crate) struct PackageSettings {
-    /// Host names that URLs in answers may have.
+    /// Host names that URLs in responses may have.
     pub(crate) names: Vec<String>,
     /// How long a deleted version can be restored.
     pub(crate) keep_deleted: Duration,
@@ -71,15 +71,15 @@ pub(crate) struct PackageSettings {
 
 impl ListenerLimits {
     /// How slowly a client may send a body.
-    pub(crate) fn pace(&self) -> Pace {
-        Pace { idle: self.idle_timeout, least_rate: self.upload_rate }
+    pub(crate) fn body_limits(&self) -> BodyLimits {
+        BodyLimits { idle: self.idle_timeout, min_rate: self.upload_rate }
     }
 }
 
 /// All settings, parsed and consistent.
 #[derive(Clone)]
 pub(crate) struct Settings {
-    /// Folders of the drives.
+    /// Directories of the drives.
     pub(crate) drives: Vec<PathBuf>,
     /// Drives from the file or the variable that a higher layer has replaced.
     pub(crate) overridden_drives: Vec<PathBuf>,

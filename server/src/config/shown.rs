@@ -1,4 +1,4 @@
-//! The settings as people see them, in the console and in `coffer config check`. The table has no
+//! The settings as users see them, in the console and in `coffer config check`. The table has no
 //! secrets, so there are none here.
 
 use coffer_mgmt_api::Setting as Shown;

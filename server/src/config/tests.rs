@@ -1,4 +1,4 @@
-//! What the configuration accepts, which layer wins, and what it refuses.
+//! What the configuration accepts, which layer wins, and what it rejects.
 
 use std::ffi::OsString;
 use std::fs;
@@ -41,7 +41,7 @@ impl Case {
         load(&Flags { config, values }, variables(env))
     }
 
-    /// The problems, each without the folder of the file.
+    /// The problems, each without the directory of the file.
     fn refused(&self, env: &[(&str, &str)]) -> Vec<String> {
         let folder = format!("{}/", self.folder.path().display());
         let Err(problems) = self.load(env, &[]) else { panic!("not refused") };

@@ -16,6 +16,7 @@ use tracing_subscriber::EnvFilter;
 use zeroize::Zeroizing;
 
 use super::env::SecretVariables;
+use super::error::{LOG_LEVELS, ValueError};
 use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
 use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
@@ -87,16 +88,16 @@ pub(super) fn settings(
     if layers.has_problems() { Err(layers.into_problems()) } else { Ok((settings, warnings)) }
 }
 
-/// Somebody who writes `12 m` means months, and `0` no limit: neither may erase the audit.
-fn audit_age(text: &str) -> Result<Duration, String> {
+/// A user who writes `12 m` means months, and `0` no limit: neither may erase the audit.
+fn audit_age(text: &str) -> Result<Duration, ValueError> {
     let age = Some(value::span(text)?).filter(|age| *age >= Duration::from_hours(24));
-    age.ok_or_else(|| format!("{text:?} is less than a day; write days as in 365 d"))
+    age.ok_or_else(|| ValueError::ShorterThanDay(text.to_owned()))
 }
 
 fn protection(layers: &mut Layers) -> Protection {
     let parity = |text: &str| {
         let parity = text.trim().parse().ok().filter(|parity| (1..=PARITY_MAX).contains(parity));
-        parity.ok_or_else(|| format!("{text:?} is no number of drives from 1 to {PARITY_MAX}"))
+        parity.ok_or_else(|| ValueError::Parity(text.to_owned()))
     };
     Protection {
         accept_degraded: layers.value("accept_degraded", value::switch),
@@ -105,23 +106,21 @@ fn protection(layers: &mut Layers) -> Protection {
     }
 }
 
-/// Somebody who writes `1 m` means a month, and `0` never: neither may keep the drive busy.
-fn scrub_every(text: &str) -> Result<Option<Duration>, String> {
+/// A user who writes `1 m` means a month, and `0` never: neither may keep the drive busy.
+fn scrub_every(text: &str) -> Result<Option<Duration>, ValueError> {
     if text.trim() == "never" {
         return Ok(None);
     }
-    let every = value::span(text).map_err(|problem| format!("{problem}; or write never"))?;
+    let every = value::span(text).map_err(|error| ValueError::ScrubInterval(Box::new(error)))?;
     if every < Duration::from_hours(1) {
-        return Err(format!(
-            "{text:?} is neither never nor a time of at least an hour, as in 30 d"
-        ));
+        return Err(ValueError::neither(text, "never", "a time of at least an hour, as in 30 d"));
     }
     Ok(Some(every))
 }
 
-fn audit_entries(text: &str) -> Result<u64, String> {
+fn audit_entries(text: &str) -> Result<u64, ValueError> {
     let entries = value::count(text.trim()).ok().map(|it| it as u64).filter(|it| *it >= 100);
-    entries.ok_or_else(|| format!("{text:?} is not a number of at least 100"))
+    entries.ok_or_else(|| ValueError::unexpected(text, "a number of at least 100"))
 }
 
 fn root(layers: &mut Layers, secrets: &SecretVariables) -> Option<Credentials> {
@@ -208,8 +207,8 @@ fn store_key(
     };
     match key {
         Ok(key) => Some(key),
-        Err(text) => {
-            layers.problem(origin, text);
+        Err(error) => {
+            layers.problem(origin, error.to_string());
             None
         }
     }
@@ -264,12 +263,12 @@ fn bootstrap(
     accounts
 }
 
-fn region(text: &str) -> Result<String, String> {
+fn region(text: &str) -> Result<String, ValueError> {
     let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if text.len() <= 64 && text.chars().all(allowed) {
         Ok(text.to_owned())
     } else {
-        Err(format!("{text:?} is not a region: use at most 64 of a-z, 0-9 and -"))
+        Err(ValueError::unexpected(text, "a region: use at most 64 of a-z, 0-9 and -"))
     }
 }
 
@@ -299,7 +298,7 @@ fn domains(layers: &mut Layers) -> Vec<String> {
 fn names(layers: &mut Layers, key: &'static str, url: Option<&Endpoint>) -> Vec<String> {
     let name = |text: &str| {
         let name = text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase();
-        let refused = || format!("{text:?} is not a name such as console.example.com");
+        let refused = || ValueError::unexpected(text, "a name such as console.example.com");
         if value::is_host_name(&name) { Ok(name) } else { Err(refused()) }
     };
     let mut names = layers.each(key, name);
@@ -310,7 +309,7 @@ fn names(layers: &mut Layers, key: &'static str, url: Option<&Endpoint>) -> Vec<
 fn trusted_proxies(layers: &mut Layers, warnings: &mut Vec<Problem>) -> Vec<Network> {
     let proxies = layers.each("trusted_proxies", |text| {
         Network::parse(text)
-            .ok_or_else(|| format!("{text:?} is not an address or a range such as 10.0.0.0/8"))
+            .ok_or_else(|| ValueError::unexpected(text, "an address or a range such as 10.0.0.0/8"))
     });
     if proxies.iter().any(|network| network.holds_all()) {
         let text = "trusted_proxies contains every address, so any client could pretend to have \
@@ -338,44 +337,41 @@ fn tls(layers: &mut Layers) -> Option<TlsFiles> {
     }
 }
 
-fn log_format(text: &str) -> Result<LogFormat, String> {
+fn log_format(text: &str) -> Result<LogFormat, ValueError> {
     match text {
         "text" => Ok(LogFormat::Text),
         "json" => Ok(LogFormat::Json),
-        _ => Err(format!("{text:?} is neither text nor json")),
+        _ => Err(ValueError::neither(text, "text", "json")),
     }
 }
 
-fn log_level(text: &str) -> Result<String, String> {
-    const LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug", "trace"];
-    let refused = |word: &str| {
-        let near = nearest(word, LEVELS);
-        let hint = near.map(|near| format!("; did you mean {near}?")).unwrap_or_default();
-        format!("{word:?} is none of {}{hint}", LEVELS.join(", "))
-    };
+fn log_level(text: &str) -> Result<String, ValueError> {
     for directive in text.split(',') {
         let level = directive.rsplit('=').next().unwrap_or(directive).trim();
-        if !LEVELS.contains(&level) {
-            return Err(refused(level));
+        if !LOG_LEVELS.contains(&level) {
+            let nearest = nearest(level, LOG_LEVELS);
+            return Err(ValueError::LogLevel { word: level.to_owned(), nearest });
         }
     }
-    EnvFilter::builder().parse(text).map_err(|error| format!("{text:?}: {error}"))?;
+    EnvFilter::builder()
+        .parse(text)
+        .map_err(|error| ValueError::LogFilter { text: text.to_owned(), error })?;
     Ok(text.to_owned())
 }
 
 /// A multiple of 1 MiB, with room for at least one batch of the largest size.
-fn segment_size(text: &str) -> Result<u64, String> {
+fn segment_size(text: &str) -> Result<u64, ValueError> {
     let bytes = at_least(value::size(text)?, 4 << 20, text)? as u64;
     if bytes > 1 << 30 {
-        Err(format!("{text:?} is more than 1 GiB"))
+        Err(ValueError::above(text, "1 GiB"))
     } else if !bytes.is_multiple_of(1 << 20) {
-        Err(format!("{text:?} is not a multiple of 1 MiB"))
+        Err(ValueError::unexpected(text, "a multiple of 1 MiB"))
     } else {
         Ok(bytes)
     }
 }
 
-fn upload_budget(text: &str) -> Result<usize, String> {
+fn upload_budget(text: &str) -> Result<usize, ValueError> {
     // There must be room for a document of the largest size in addition to uploads.
     at_least(value::size(text)?, 32 << 20, text)
 }
@@ -385,14 +381,14 @@ fn limits(layers: &mut Layers) -> ListenerLimits {
         connections: layers.value("limits.connections", |t| {
             let connections = at_least(value::count(t)?, 1, t)?;
             if connections > 1_000_000 {
-                Err(format!("{t:?} is more than 1000000"))
+                Err(ValueError::above(t, "1000000"))
             } else {
                 Ok(connections)
             }
         }),
         header_bytes: layers.value("limits.header_bytes", |t| {
             let bytes = at_least(value::size(t)?, 8 << 10, t)?;
-            if bytes > 1 << 20 { Err(format!("{t:?} is more than 1 MiB")) } else { Ok(bytes) }
+            if bytes > 1 << 20 { Err(ValueError::above(t, "1 MiB")) } else { Ok(bytes) }
         }),
         header_timeout: layers.value("limits.header_timeout", positive_span),
         idle_timeout: layers.value("limits.idle_timeout", positive_span),
@@ -401,11 +397,15 @@ fn limits(layers: &mut Layers) -> ListenerLimits {
     }
 }
 
-fn positive_span(text: &str) -> Result<Duration, String> {
+fn positive_span(text: &str) -> Result<Duration, ValueError> {
     let span = value::span(text)?;
-    if span.is_zero() { Err(format!("{text:?} has to be more than 0")) } else { Ok(span) }
+    if span.is_zero() { Err(ValueError::Zero(text.to_owned())) } else { Ok(span) }
 }
 
-fn at_least(number: usize, least: usize, text: &str) -> Result<usize, String> {
-    if number < least { Err(format!("{text:?} is less than {least}")) } else { Ok(number) }
+fn at_least(number: usize, least: usize, text: &str) -> Result<usize, ValueError> {
+    if number < least {
+        Err(ValueError::BelowMinimum { text: text.to_owned(), min: least })
+    } else {
+        Ok(number)
+    }
 }

@@ -9,21 +9,26 @@ use coffer_types::quantity::{parse_duration, parse_size};
 use coffer_types::text_file;
 use zeroize::Zeroizing;
 
+use super::error::ValueError;
+
 /// An IP address and a port.
-pub(crate) fn address(text: &str) -> Result<SocketAddr, String> {
+pub(crate) fn address(text: &str) -> Result<SocketAddr, ValueError> {
     let expanded = match text.strip_prefix("localhost:") {
         Some(port) => format!("127.0.0.1:{port}"),
         None => text.to_owned(),
     };
     expanded
         .parse()
-        .map_err(|_| format!("{text:?} is not an IP address and port such as 127.0.0.1:9000"))
+        .map_err(|_| ValueError::unexpected(text, "an IP address and port such as 127.0.0.1:9000"))
 }
 
 /// The public URL of a port. S3 clients sign the path, so nothing may follow the port.
-pub(crate) fn url(text: &str) -> Result<Endpoint, String> {
+pub(crate) fn url(text: &str) -> Result<Endpoint, ValueError> {
     Endpoint::read(text).ok_or_else(|| {
-        format!("{text:?} is not a URL of scheme, host and port such as https://s3.example.com")
+        ValueError::unexpected(
+            text,
+            "a URL of scheme, host and port such as https://s3.example.com",
+        )
     })
 }
 
@@ -38,42 +43,42 @@ pub(crate) fn is_host_name(text: &str) -> bool {
 }
 
 /// `true` or `false`.
-pub(crate) fn switch(text: &str) -> Result<bool, String> {
+pub(crate) fn switch(text: &str) -> Result<bool, ValueError> {
     match text {
         "true" | "1" => Ok(true),
         "false" | "0" => Ok(false),
-        _ => Err(format!("{text:?} is neither true nor false")),
+        _ => Err(ValueError::neither(text, "true", "false")),
     }
 }
 
 /// A whole number.
-pub(crate) fn count(text: &str) -> Result<usize, String> {
-    text.replace('_', "").parse().map_err(|_| format!("{text:?} is not a whole number"))
+pub(crate) fn count(text: &str) -> Result<usize, ValueError> {
+    text.replace('_', "").parse().map_err(|_| ValueError::unexpected(text, "a whole number"))
 }
 
 /// A number of bytes: `65536`, `128Mi`, `0.5 GiB`, `1 MB`.
-pub(crate) fn size(text: &str) -> Result<usize, String> {
-    let bytes = parse_size(text).map_err(|error| format!("{text:?} {error}"))?;
-    usize::try_from(bytes).map_err(|_| format!("{text:?} is too large"))
+pub(crate) fn size(text: &str) -> Result<usize, ValueError> {
+    let bytes =
+        parse_size(text).map_err(|error| ValueError::Quantity { text: text.to_owned(), error })?;
+    usize::try_from(bytes).map_err(|_| ValueError::Overflow(text.to_owned()))
 }
 
 /// Bytes per second: a size, with or without `/s`.
-pub(crate) fn rate(text: &str) -> Result<u64, String> {
+pub(crate) fn rate(text: &str) -> Result<u64, ValueError> {
     let size = text.trim_end().strip_suffix("/s").unwrap_or(text);
-    parse_size(size).map_err(|error| format!("{text:?} {error}"))
+    parse_size(size).map_err(|error| ValueError::Quantity { text: text.to_owned(), error })
 }
 
 /// A duration: `500 ms`, `1h30m`, `15 minutes`, `7 d`. A unit is needed.
-pub(crate) fn span(text: &str) -> Result<Duration, String> {
-    parse_duration(text).map_err(|error| format!("{text:?} {error}"))
+pub(crate) fn span(text: &str) -> Result<Duration, ValueError> {
+    parse_duration(text).map_err(|error| ValueError::Quantity { text: text.to_owned(), error })
 }
 
 /// 32 bytes as 64 hexadecimal digits. The text itself is a secret and stays out of the error.
-pub(crate) fn key_bytes(text: &str) -> Result<Zeroizing<[u8; 32]>, String> {
+pub(crate) fn key_bytes(text: &str) -> Result<Zeroizing<[u8; 32]>, ValueError> {
     let text = text.trim();
     if text.len() != 64 || !text.bytes().all(|c| c.is_ascii_hexdigit()) {
-        let hint = "make one with: openssl rand -hex 32";
-        return Err(format!("a store key is 64 hexadecimal digits; {hint}"));
+        return Err(ValueError::StoreKey);
     }
     let mut bytes = Zeroizing::new([0; 32]);
     for (byte, at) in bytes.iter_mut().zip((0..64).step_by(2)) {
@@ -83,7 +88,7 @@ pub(crate) fn key_bytes(text: &str) -> Result<Zeroizing<[u8; 32]>, String> {
 }
 
 /// The key in a file: as text, or the `store.key` that a first start has written to the drive.
-pub(crate) fn key_of_file(bytes: &[u8]) -> Result<Zeroizing<[u8; 32]>, String> {
+pub(crate) fn key_of_file(bytes: &[u8]) -> Result<Zeroizing<[u8; 32]>, ValueError> {
     // A `store.key` is binary, but tools add a BOM or a line ending all the same. Its checksum
     // shows which bytes belong to it.
     let unmarked = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
@@ -92,12 +97,7 @@ pub(crate) fn key_of_file(bytes: &[u8]) -> Result<Zeroizing<[u8; 32]>, String> {
     if let Some(key) = candidates.find_map(|bytes| StoreKey::parse(bytes).ok()) {
         return Ok(Zeroizing::new(*key.as_bytes()));
     }
-    let text = text_file::decode(bytes).map(Zeroizing::new).map_err(|error| {
-        format!(
-            "the file is neither an intact store.key (copy that as a binary file, not through an \
-             editor) nor 64 hexadecimal digits: {error}"
-        )
-    })?;
+    let text = text_file::decode(bytes).map(Zeroizing::new).map_err(ValueError::StoreKeyFile)?;
     key_bytes(&text)
 }
 
@@ -107,7 +107,7 @@ mod tests {
 
     #[test]
     fn addresses() {
-        assert_eq!(address("localhost:80"), Ok(SocketAddr::from(([127, 0, 0, 1], 80))));
+        assert_eq!(address("localhost:80").expect("valid"), SocketAddr::from(([127, 0, 0, 1], 80)));
         assert!(address("[::]:9000").is_ok());
         for text in ["9000", ":9000", "127.0.0.1", "example.com:80", "127.0.0.1:99999"] {
             assert!(address(text).is_err(), "{text}");
@@ -120,7 +120,7 @@ mod tests {
         let key = key_bytes(&format!("{text}\n")).expect("valid");
         assert_eq!(key[..4], [0x00, 0xff, 0x00, 0xff]);
         for text in ["", "00", &"0g".repeat(32), &"é".repeat(32)] {
-            let error = key_bytes(text).expect_err("refused");
+            let error = key_bytes(text).expect_err("refused").to_string();
             assert!(text.is_empty() || text == "00" || !error.contains(text));
         }
     }

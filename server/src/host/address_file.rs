@@ -1,8 +1,8 @@
 //! The addresses of a running server, and the file from which other commands read them.
 //!
-//! A server that is ready writes `endpoints` into the folder of its drive, and removes it when it
-//! stops. It holds a lock on the file while it runs. So a file that a killed server left behind, or
-//! one in a copy of the folder, is not mistaken for that of a running server. It is TOML:
+//! A server that is ready writes `endpoints` into the directory of its drive, and removes it when
+//! it stops. It holds a lock on the file while it runs. So a file that a killed server left behind,
+//! or one in a copy of the directory, is not mistaken for that of a running server. It is TOML:
 //!
 //! ```text
 //! # comment
@@ -27,7 +27,7 @@ use crate::config::Settings;
 
 /// The region if none is configured.
 pub(crate) const DEFAULT_REGION: &str = "us-east-1";
-/// Name of the file within the drive's folder; the engine accepts a file of this name there.
+/// Name of the file within the drive's directory; the engine accepts a file of this name there.
 const FILE: &str = "endpoints";
 /// Its name while it is written.
 const TEMPORARY: &str = "endpoints.tmp";
@@ -60,8 +60,8 @@ impl Endpoints {
     pub(crate) fn of(settings: &Settings, s3: SocketAddr, management: SocketAddr) -> Self {
         let tls = settings.tls.is_some();
         Self {
-            s3: told(settings.s3_url.as_ref(), s3, tls),
-            management: told(settings.management_url.as_ref(), management, tls),
+            s3: public_url(settings.s3_url.as_ref(), s3, tls),
+            management: public_url(settings.management_url.as_ref(), management, tls),
             region: settings.region.clone().unwrap_or_else(|| DEFAULT_REGION.to_owned()),
             local: Some(url(management, tls)),
         }
@@ -92,7 +92,7 @@ impl Endpoints {
         read(drive).is_ok_and(|found| found.is_some())
     }
 
-    /// Writes them to the drive's folder, for other commands to read.
+    /// Writes them to the drive's directory, for other commands to read.
     pub(crate) fn publish(&self, drive: &Path) -> io::Result<Published> {
         let temporary = drive.join(TEMPORARY);
         let mut file = File::create(&temporary)?;
@@ -115,8 +115,8 @@ impl Published {
     }
 }
 
-/// The URL of a port that is shown to people: the one that was set, or else that of its listener.
-fn told(set: Option<&Endpoint>, address: SocketAddr, tls: bool) -> String {
+/// The URL of a port that is shown to users: the one that was set, or else that of its listener.
+fn public_url(set: Option<&Endpoint>, address: SocketAddr, tls: bool) -> String {
     set.map_or_else(|| url(address, tls), Endpoint::url)
 }
 

@@ -1,11 +1,11 @@
 //! The file with the root account's access key.
 //!
-//! The key is kept in the store itself. The file `credentials` in the drive's folder is a copy that
-//! only its owner can read (mode 0600). It is written under a temporary name, synced and renamed,
-//! then the folder is synced. Every start makes it agree with the store again, so a crash or a lost
-//! file does no harm. A configured key is not written to it. The file is a configuration
-//! file of curl, and also TOML. So `curl --config` can sign with it, and the secret appears neither
-//! on a terminal nor in a list of processes:
+//! The key is kept in the store itself. The file `credentials` in the drive's directory is a copy
+//! that only its owner can read (mode 0600). It is written under a temporary name, synced and
+//! renamed, then the directory is synced. Every start makes it agree with the store again, so a
+//! crash or a lost file does no harm. A configured key is not written to it. The file is a
+//! configuration file of curl, and also TOML. So `curl --config` can sign with it, and the secret
+//! appears neither on a terminal nor in a list of processes:
 //!
 //! ```text
 //! # comment
@@ -24,7 +24,7 @@ use zeroize::Zeroizing;
 use crate::config::parse_credentials;
 use crate::text_file::{ReadError, read_text};
 
-/// Name of the file within the drive's folder.
+/// Name of the file within the drive's directory.
 const FILE: &str = "credentials";
 /// Its name while it is written.
 const TEMPORARY: &str = "credentials.tmp";
@@ -109,7 +109,7 @@ fn write_durably(drive: &Path, path: &Path, root: &Credentials) -> io::Result<()
 
 /// Makes a drive's file agree with the root account's valid key. A key that is `configured`
 /// is not written down, and a file with another one is removed, because it misleads.
-pub(crate) fn agree(
+pub(crate) fn synchronize(
     drive: &Path,
     valid: &Credentials,
     configured: bool,
@@ -193,15 +193,15 @@ mod tests {
         let drive = drive.path();
         let (first, second) =
             (Credentials::generate(&SystemRand), Credentials::generate(&SystemRand));
-        agree(drive, &first, false).expect("written");
+        synchronize(drive, &first, false).expect("written");
         assert_eq!(read(drive).expect("readable"), Some(first.clone()));
-        agree(drive, &first, true).expect("left");
+        synchronize(drive, &first, true).expect("left");
         assert_eq!(read(drive).expect("readable"), Some(first));
-        agree(drive, &second, true).expect("removed");
+        synchronize(drive, &second, true).expect("removed");
         assert_eq!(read(drive).expect("readable"), None);
         for damaged in [&b"half a li"[..], b"\0\0\0\0", b"\xe9"] {
             fs::write(path(drive), damaged).expect("written");
-            agree(drive, &second, false).expect("written again");
+            synchronize(drive, &second, false).expect("written again");
             assert_eq!(read(drive).expect("readable").as_ref(), Some(&second));
         }
     }

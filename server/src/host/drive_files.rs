@@ -23,7 +23,7 @@ pub(crate) fn best(drives: &[PathBuf]) -> Option<&Path> {
     drives.iter().map(PathBuf::as_path).min_by_key(lacks)
 }
 
-/// Folders in a sentence.
+/// Directories in a sentence.
 pub(crate) fn names(drives: &[PathBuf]) -> String {
     drives.iter().map(|drive| drive.to_string_lossy()).collect::<Vec<_>>().join(", ")
 }
@@ -72,7 +72,7 @@ impl DriveFiles {
                 continue;
             }
             let published = written.entry(drive.clone()).or_default();
-            match credentials::agree(drive, &self.root_key, self.is_configured) {
+            match credentials::synchronize(drive, &self.root_key, self.is_configured) {
                 Err(error) if drives.len() == 1 => return Err(Failure::from_error(&error)),
                 Err(error) => tracing::warn!(%error, "a drive lacks the credentials file"),
                 Ok(()) => {}

@@ -7,12 +7,13 @@ use rustix::fs::{Access, access};
 
 use crate::failure::Failure;
 
-/// [`check_folder`] for a drive, which belongs to whoever owns its segments.
+/// [`check_folder`] for a drive, which belongs to the owner of its segments.
 pub(crate) fn check_drive(drive: &Path) -> Result<(), Failure> {
     check_folder(&drive.join("seg"))
 }
 
-/// Refuses root in the folder of another user, who could not open the files that root leaves there.
+/// Rejects root in the directory of another user, who could not open the files that root leaves
+/// there.
 pub(crate) fn check_folder(folder: &Path) -> Result<(), Failure> {
     let owner = folder.metadata().map_or(0, |folder| folder.uid());
     let is_root = rustix::process::geteuid().is_root();

@@ -20,7 +20,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::host::stdio::{LAST_WORDS, Outlet};
+use crate::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
 
 /// Time for the engine to close, after the grace of running requests.
 const CLOSE_MAX: Duration = Duration::from_secs(30);
@@ -41,19 +41,19 @@ pub(crate) enum Stage {
 
 /// Sets the stage, for all that watch it.
 #[derive(Debug)]
-pub(crate) struct Stopper(watch::Sender<Stage>);
+pub(crate) struct ShutdownControl(watch::Sender<Stage>);
 
 /// Watches the stage.
 #[derive(Clone, Debug)]
-pub(crate) struct Stopping(watch::Receiver<Stage>);
+pub(crate) struct ShutdownWatch(watch::Receiver<Stage>);
 
 /// Creates the two sides of a stage: one sets it, the other watches it.
-pub(crate) fn stages() -> (Stopper, Stopping) {
-    let (tell, see) = watch::channel(Stage::Running);
-    (Stopper(tell), Stopping(see))
+pub(crate) fn stages() -> (ShutdownControl, ShutdownWatch) {
+    let (sender, receiver) = watch::channel(Stage::Running);
+    (ShutdownControl(sender), ShutdownWatch(receiver))
 }
 
-impl Stopper {
+impl ShutdownControl {
     /// Moves on; a stage never goes back.
     pub(crate) fn advance(&self, to: Stage) {
         self.0.send_if_modified(|stage| {
@@ -66,7 +66,7 @@ impl Stopper {
     }
 }
 
-impl Stopping {
+impl ShutdownWatch {
     /// Completes when the stage is at least this one, or the sender is gone.
     pub(crate) async fn reached(&mut self, least: Stage) {
         // An error means that the sender is gone, which is the end as well.
@@ -76,7 +76,7 @@ impl Stopping {
 
 /// What a signal means to a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Heard {
+enum ReceivedSignal {
     /// A signal to stop, with its name.
     Stop(&'static str),
     /// SIGHUP: the terminal was closed, or files should be read again.
@@ -87,20 +87,20 @@ enum Heard {
 #[derive(Debug)]
 pub(crate) struct StopRequest {
     orderly: Arc<AtomicBool>,
-    asked: watch::Receiver<Option<&'static str>>,
+    stop_receiver: watch::Receiver<Option<&'static str>>,
 }
 
 impl StopRequest {
     /// From now on, a signal begins an orderly stop. Before this call it ends the process at once:
     /// nothing was acknowledged yet, and an index that is only partly opened must not be closed,
     /// because closing would make it durable.
-    pub(crate) fn in_order_from_now(&self) {
+    pub(crate) fn enable_graceful_stop(&self) {
         self.orderly.store(true, Ordering::Relaxed);
     }
 
     /// Waits for the first signal and returns its name.
     pub(crate) async fn wait(&mut self) -> &'static str {
-        match self.asked.wait_for(Option::is_some).await {
+        match self.stop_receiver.wait_for(Option::is_some).await {
             Ok(signal) => signal.unwrap_or_default(),
             Err(_) => "the end of the thread that hears signals",
         }
@@ -108,33 +108,37 @@ impl StopRequest {
 }
 
 /// The part that handles signals.
-struct Attendant {
+struct SignalHandler {
     orderly: Arc<AtomicBool>,
-    ask: watch::Sender<Option<&'static str>>,
+    stop_sender: watch::Sender<Option<&'static str>>,
     /// Maximum time from the first signal to the end of the process.
-    patience: Duration,
+    timeout: Duration,
     /// Whether SIGHUP makes another task read the certificate again.
     reloads: bool,
 }
 
 /// Replaces the default action of signals, which is to end the process at once. `grace` is the time
 /// for running requests to finish; `reloads` says whether SIGHUP reloads the certificate.
-pub(crate) fn hear_signals(grace: Duration, reloads: bool, log: Outlet) -> io::Result<StopRequest> {
+pub(crate) fn handle_signals(
+    grace: Duration,
+    reloads: bool,
+    log: StreamWriter,
+) -> io::Result<StopRequest> {
     let orderly = Arc::new(AtomicBool::new(false));
-    let (ask, asked) = watch::channel(None);
-    let patience = grace + CLOSE_MAX;
-    let attendant = Attendant { orderly: Arc::clone(&orderly), ask, patience, reloads };
+    let (stop_sender, stop_receiver) = watch::channel(None);
+    let timeout = grace + CLOSE_MAX;
+    let handler = SignalHandler { orderly: Arc::clone(&orderly), stop_sender, timeout, reloads };
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut signals = {
         let _entered = runtime.enter();
         Signals::install()?
     };
     thread::Builder::new().name("signals".to_owned()).spawn(move || {
-        let code = runtime.block_on(attendant.attend(async || signals.next().await));
-        log.flush(LAST_WORDS);
+        let code = runtime.block_on(handler.run(async || signals.next().await));
+        log.flush(EXIT_FLUSH_TIMEOUT);
         std::process::exit(code);
     })?;
-    Ok(StopRequest { orderly, asked })
+    Ok(StopRequest { orderly, stop_receiver })
 }
 
 struct Signals {
@@ -152,24 +156,24 @@ impl Signals {
         })
     }
 
-    async fn next(&mut self) -> Heard {
+    async fn next(&mut self) -> ReceivedSignal {
         tokio::select! {
-            _ = self.terminate.recv() => Heard::Stop("SIGTERM"),
-            _ = self.interrupt.recv() => Heard::Stop("SIGINT"),
-            _ = self.hang_up.recv() => Heard::HangUp,
+            _ = self.terminate.recv() => ReceivedSignal::Stop("SIGTERM"),
+            _ = self.interrupt.recv() => ReceivedSignal::Stop("SIGINT"),
+            _ = self.hang_up.recv() => ReceivedSignal::HangUp,
         }
     }
 }
 
-impl Attendant {
+impl SignalHandler {
     /// Handles signals until the process has to end without waiting for its work; returns its exit
     /// code.
-    async fn attend(self, mut next: impl AsyncFnMut() -> Heard) -> i32 {
+    async fn run(self, mut next: impl AsyncFnMut() -> ReceivedSignal) -> i32 {
         let signal = loop {
             match next().await {
-                Heard::Stop(signal) => break signal,
-                Heard::HangUp if self.reloads => {}
-                Heard::HangUp => {
+                ReceivedSignal::Stop(signal) => break signal,
+                ReceivedSignal::HangUp if self.reloads => {}
+                ReceivedSignal::HangUp => {
                     tracing::info!("SIGHUP: without TLS there is nothing to reload");
                 }
             }
@@ -179,21 +183,23 @@ impl Attendant {
             return 0;
         }
         let begun = Instant::now();
-        self.ask.send_replace(Some(signal));
-        let asked_again = async {
+        self.stop_sender.send_replace(Some(signal));
+        let second_signal = async {
             loop {
                 match next().await {
-                    Heard::Stop(signal) if begun.elapsed() >= SAME_SIGNAL => return signal,
-                    Heard::Stop(_) | Heard::HangUp => {}
+                    ReceivedSignal::Stop(signal) if begun.elapsed() >= SAME_SIGNAL => {
+                        return signal;
+                    }
+                    ReceivedSignal::Stop(_) | ReceivedSignal::HangUp => {}
                 }
             }
         };
-        match tokio::time::timeout(self.patience, asked_again).await {
+        match tokio::time::timeout(self.timeout, second_signal).await {
             Ok(signal) => {
                 tracing::warn!(signal, "stopped at once; the next start replays the log");
             }
             Err(_) => {
-                let seconds = self.patience.as_secs();
+                let seconds = self.timeout.as_secs();
                 tracing::error!(
                     seconds,
                     "the server did not shut down in time, so the process ends now; all \
@@ -211,18 +217,18 @@ mod tests {
 
     /// Sends signals at the given seconds to a server that never finishes. Returns the exit code,
     /// the second at which it ended, and whether an orderly stop was requested.
-    async fn play(orderly: bool, signals: &[(u64, Heard)]) -> (i32, u64, bool) {
-        let (ask, asked) = watch::channel(None);
-        let attendant = Attendant {
+    async fn play(orderly: bool, signals: &[(u64, ReceivedSignal)]) -> (i32, u64, bool) {
+        let (stop_sender, stop_receiver) = watch::channel(None);
+        let handler = SignalHandler {
             orderly: Arc::new(AtomicBool::new(orderly)),
-            ask,
-            patience: Duration::from_secs(50),
+            stop_sender,
+            timeout: Duration::from_secs(50),
             reloads: false,
         };
         let begun = Instant::now();
         let mut signals = signals.iter();
-        let code = attendant
-            .attend(async || match signals.next() {
+        let code = handler
+            .run(async || match signals.next() {
                 Some((second, heard)) => {
                     tokio::time::sleep_until(begun + Duration::from_secs(*second)).await;
                     *heard
@@ -230,12 +236,12 @@ mod tests {
                 None => std::future::pending().await,
             })
             .await;
-        (code, begun.elapsed().as_secs(), asked.borrow().is_some())
+        (code, begun.elapsed().as_secs(), stop_receiver.borrow().is_some())
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_server_that_hangs_ends_at_its_time_or_when_asked_again() {
-        let stop = Heard::Stop("SIGTERM");
+        let stop = ReceivedSignal::Stop("SIGTERM");
         assert_eq!(play(true, &[(3, stop)]).await, (1, 53, true));
         assert_eq!(
             play(true, &[(3, stop), (3, stop)]).await,
@@ -243,12 +249,12 @@ mod tests {
             "sent twice, meant once"
         );
         assert_eq!(play(true, &[(3, stop), (3, stop), (5, stop)]).await, (1, 5, true));
-        assert_eq!(play(true, &[(3, stop), (6, Heard::HangUp)]).await, (1, 53, true));
+        assert_eq!(play(true, &[(3, stop), (6, ReceivedSignal::HangUp)]).await, (1, 53, true));
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_start_that_hangs_ends_at_once_and_a_hang_up_ends_nothing() {
-        let stop = Heard::Stop("SIGINT");
-        assert_eq!(play(false, &[(1, Heard::HangUp), (7, stop)]).await, (0, 7, false));
+        let stop = ReceivedSignal::Stop("SIGINT");
+        assert_eq!(play(false, &[(1, ReceivedSignal::HangUp), (7, stop)]).await, (0, 7, false));
     }
 }

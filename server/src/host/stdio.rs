@@ -4,7 +4,7 @@
 //! ```text
 //! push ─► queue, bounded ─► thread ─► write, which may take for ever
 //! ```
-//! Invariants: [`Outlet::push`] never waits for a reader; lines keep their order; when the queue is
+//! Invariants: [`StreamWriter::push`] never waits for a reader; lines keep their order; when the queue is
 //! full its older half is dropped, so that the newest lines survive and gaps are few and long;
 //! dropped lines are counted, and a line marks the gap once the stream is read again. A closed
 //! stream is not an error.
@@ -20,7 +20,7 @@ use std::time::Duration;
 use prometheus_client::metrics::counter::Counter;
 
 /// How long a process that ends waits until its last lines are read.
-pub(crate) const LAST_WORDS: Duration = Duration::from_secs(2);
+pub(crate) const EXIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum number of bytes in the queue; only the newest text may exceed it.
 const WAITING_MAX: usize = 4 << 20;
 /// Pause before writing again to a non-blocking stream that is full. Another program may have made
@@ -29,7 +29,7 @@ const PAUSE: Duration = Duration::from_millis(10);
 
 /// One stream out of the process.
 #[derive(Clone)]
-pub(crate) struct Outlet {
+pub(crate) struct StreamWriter {
     shared: Arc<Shared>,
 }
 
@@ -60,7 +60,7 @@ enum Next {
     Gap(u64),
 }
 
-impl Outlet {
+impl StreamWriter {
     /// Starts a thread that writes to a stream.
     pub(crate) fn to(stream: impl AsFd) -> io::Result<Self> {
         // Uses its own descriptor: a blocked write through the standard stream would hold that
@@ -99,10 +99,10 @@ impl Outlet {
     }
 
     /// Waits until everything is written, but no longer than this.
-    pub(crate) fn flush(&self, patience: Duration) {
+    pub(crate) fn flush(&self, timeout: Duration) {
         let queue = self.shared.lock();
         let pending = |queue: &mut Queue| queue.writing || !queue.lines.is_empty();
-        drop(self.shared.emptied.wait_timeout_while(queue, patience, pending));
+        drop(self.shared.emptied.wait_timeout_while(queue, timeout, pending));
     }
 
     /// The number of dropped lines.
@@ -111,7 +111,7 @@ impl Outlet {
     }
 }
 
-impl Write for Outlet {
+impl Write for StreamWriter {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         self.push(line);
         Ok(line.len())
@@ -215,7 +215,7 @@ mod tests {
     #[test]
     fn lines_that_nobody_reads_hold_nobody_up_and_the_newest_survive() {
         let (reader, writer) = pipe().expect("a pipe");
-        let outlet = Outlet::to(&writer).expect("a thread");
+        let outlet = StreamWriter::to(&writer).expect("a thread");
         drop(writer);
         let all = 10_000;
         for number in 0..all {
@@ -239,7 +239,7 @@ mod tests {
     #[test]
     fn a_flush_waits_until_all_is_written() {
         let (reader, writer) = pipe().expect("a pipe");
-        let outlet = Outlet::to(&writer).expect("a thread");
+        let outlet = StreamWriter::to(&writer).expect("a thread");
         drop(writer);
         let reading = thread::spawn(move || {
             let mut text = vec![0; 200 << 10];
@@ -257,7 +257,7 @@ mod tests {
     #[test]
     fn a_closed_stream_costs_its_lines_and_nothing_else() {
         let (reader, writer) = pipe().expect("a pipe");
-        let outlet = Outlet::to(&writer).expect("a thread");
+        let outlet = StreamWriter::to(&writer).expect("a thread");
         drop((reader, writer));
         for number in 0..3 {
             outlet.push(line(number));

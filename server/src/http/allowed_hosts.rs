@@ -14,11 +14,11 @@ use crate::config::is_host_name;
 
 /// The host names that the port answers to, besides `localhost`.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct KnownNames(Vec<String>);
+pub(crate) struct AllowedHosts(Vec<String>);
 
 /// Why a request is not answered.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum NotHere {
+pub(crate) enum HostError {
     /// It does not say which name it was sent to.
     #[error("the request must have exactly one Host header, with a name or an address")]
     NoHost,
@@ -31,8 +31,8 @@ pub(crate) enum NotHere {
     OtherName(String),
 }
 
-impl NotHere {
-    /// The status of the answer.
+impl HostError {
+    /// The status of the response.
     pub(crate) fn status(&self) -> StatusCode {
         match self {
             Self::NoHost => StatusCode::BAD_REQUEST,
@@ -41,7 +41,7 @@ impl NotHere {
     }
 }
 
-impl KnownNames {
+impl AllowedHosts {
     /// These, in lower case and without a dot at the end.
     pub(crate) fn new(names: Vec<String>) -> Self {
         Self(names)
@@ -49,21 +49,23 @@ impl KnownNames {
 
     /// Whether a request may be answered. The request target may also contain a host; then both
     /// have to be known.
-    pub(crate) fn check(&self, target: &Uri, headers: &HeaderMap) -> Result<(), NotHere> {
+    pub(crate) fn check(&self, target: &Uri, headers: &HeaderMap) -> Result<(), HostError> {
         let mut hosts = headers.get_all(header::HOST).iter();
-        let (Some(host), None) = (hosts.next(), hosts.next()) else { return Err(NotHere::NoHost) };
-        let host = host.to_str().map_err(|_| NotHere::NoHost)?;
+        let (Some(host), None) = (hosts.next(), hosts.next()) else {
+            return Err(HostError::NoHost);
+        };
+        let host = host.to_str().map_err(|_| HostError::NoHost)?;
         self.check_one(host)?;
         target.authority().map_or(Ok(()), |authority| self.check_one(authority.as_str()))
     }
 
-    fn check_one(&self, host: &str) -> Result<(), NotHere> {
-        let name = name_of(host).ok_or(NotHere::NoHost)?;
+    fn check_one(&self, host: &str) -> Result<(), HostError> {
+        let name = name_of(host).ok_or(HostError::NoHost)?;
         let is_address = name.parse::<IpAddr>().is_ok();
         if is_address || name == "localhost" || self.0.contains(&name) {
             Ok(())
         } else {
-            Err(NotHere::OtherName(name))
+            Err(HostError::OtherName(name))
         }
     }
 }
@@ -94,7 +96,8 @@ mod tests {
     use super::*;
 
     fn check(target: &str, hosts: &[&str]) -> Result<(), u16> {
-        let names = KnownNames::new(vec!["console.example.com".to_owned(), "coffer_1".to_owned()]);
+        let names =
+            AllowedHosts::new(vec!["console.example.com".to_owned(), "coffer_1".to_owned()]);
         let request = hosts
             .iter()
             .fold(Request::get(target), |request, host| request.header("host", host.as_bytes()));
@@ -139,7 +142,7 @@ mod tests {
         ] {
             assert_eq!(check("/", &[host]), Err(421), "{host}");
         }
-        let told = NotHere::OtherName("evil".to_owned()).to_string();
+        let told = HostError::OtherName("evil".to_owned()).to_string();
         assert!(told.contains("management.names"), "{told}");
     }
 

@@ -14,11 +14,11 @@ use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Bytes, Frame, Incoming, SizeHint};
 use tokio::time::{Instant, Sleep};
 
-use crate::config::Pace;
+use crate::config::BodyLimits;
 
 /// Any error a body may end with.
 pub(crate) type BoxError = Box<dyn Error + Send + Sync>;
-/// The body of every answer.
+/// The body of every response.
 pub(crate) type ResponseBody = UnsyncBoxBody<Bytes, BoxError>;
 
 /// A body whose bytes are all in memory.
@@ -75,7 +75,7 @@ impl Progress {
 #[derive(Debug)]
 pub(crate) struct RequestBody<B = Incoming> {
     inner: B,
-    pace: Pace,
+    body_limits: BodyLimits,
     timer: Option<Pin<Box<Sleep>>>,
     /// Until when the server waits for the next frame; `None` if it does not wait.
     waiting: Option<Deadlines>,
@@ -93,24 +93,27 @@ struct Deadlines {
 
 impl<B: Body<Data = Bytes>> RequestBody<B> {
     /// Watches a body.
-    pub(crate) fn new(inner: B, pace: Pace, progress: Arc<Progress>) -> Self {
+    pub(crate) fn new(inner: B, body_limits: BodyLimits, progress: Arc<Progress>) -> Self {
         let (timer, waiting) = (None, None);
         let (rated_bytes, rated_left) = (0, RATED_SPAN);
-        Self { inner, pace, timer, waiting, rated_bytes, rated_left, progress }
+        Self { inner, body_limits, timer, waiting, rated_bytes, rated_left, progress }
     }
 
     /// Ready when the client is too slow. Polled while the server waits for a frame.
     fn poll_too_slow(&mut self, cx: &mut Context<'_>) -> Poll<TooSlow> {
         if self.waiting.is_none() {
             let now = Instant::now();
-            self.wait(Deadlines { idle: now + self.pace.idle, rated: now + self.rated_left });
+            self.wait(Deadlines {
+                idle: now + self.body_limits.idle,
+                rated: now + self.rated_left,
+            });
         }
         while let (Some(timer), Some(until)) = (&mut self.timer, self.waiting) {
             ready!(timer.as_mut().poll(cx));
             if until.idle <= until.rated {
                 return Poll::Ready(TooSlow::Stalled);
             }
-            if self.rated_bytes < self.pace.least_rate.saturating_mul(RATED_SPAN.as_secs()) {
+            if self.rated_bytes < self.body_limits.min_rate.saturating_mul(RATED_SPAN.as_secs()) {
                 return Poll::Ready(TooSlow::BelowRate);
             }
             self.rated_bytes = 0;
@@ -164,9 +167,9 @@ where
     }
 }
 
-/// Learns how an answer ended. Called once.
+/// Learns how a response ended. Called once.
 pub(crate) trait Ending: Send + Unpin + 'static {
-    /// The answer is over: all of it was given to the connection, or it was dropped before.
+    /// The response is over: all of it was given to the connection, or it was dropped before.
     fn ended(self, sent: u64, error: Option<String>);
 }
 
@@ -230,7 +233,7 @@ mod tests {
     use super::*;
 
     const IDLE: Duration = Duration::from_secs(10);
-    const PACE: Pace = Pace { idle: IDLE, least_rate: 0 };
+    const PACE: BodyLimits = BodyLimits { idle: IDLE, min_rate: 0 };
 
     #[allow(clippy::unnecessary_wraps)] // the type of a stream's items
     fn frame(text: &'static str) -> Result<Frame<Bytes>, BoxError> {
@@ -257,15 +260,15 @@ mod tests {
 
     /// Reads a body that sends three bytes each second. Returns the number of frames, and why
     /// reading stopped early.
-    async fn dripping(least_rate: u64, seconds: u32) -> (u32, Option<TooSlow>) {
+    async fn dripping(min_rate: u64, seconds: u32) -> (u32, Option<TooSlow>) {
         let drip = stream::unfold(0, |n| async move {
             tokio::time::sleep(Duration::from_secs(1)).await;
             (n < seconds).then(|| (frame("abc"), n + 1))
         });
         let progress = Arc::new(Progress::default());
-        let pace = Pace { idle: IDLE, least_rate };
+        let body_limits = BodyLimits { idle: IDLE, min_rate };
         let body = StreamBody::new(Box::pin(drip));
-        let mut body = RequestBody::new(body, pace, Arc::clone(&progress));
+        let mut body = RequestBody::new(body, body_limits, Arc::clone(&progress));
         let mut frames = 0;
         while let Some(Ok(_)) = body.frame().await {
             frames += 1;
@@ -290,8 +293,8 @@ mod tests {
             Some((frame("abc"), ()))
         });
         let progress = Arc::new(Progress::default());
-        let pace = Pace { idle: IDLE, least_rate: 20 };
-        let mut body = RequestBody::new(StreamBody::new(Box::pin(drip)), pace, progress);
+        let body_limits = BodyLimits { idle: IDLE, min_rate: 20 };
+        let mut body = RequestBody::new(StreamBody::new(Box::pin(drip)), body_limits, progress);
         for _ in 0..1_000 {
             assert!(body.frame().await.expect("goes on").is_ok());
             tokio::time::sleep(Duration::from_secs(1)).await;

@@ -4,33 +4,33 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
-/// How many connections to a port are open, and how many had to give way to others.
+/// How many connections to a port are open, and how many were evicted.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Connections {
+pub(crate) struct ConnectionMetrics {
     open: Gauge,
-    gave_way: Counter,
+    evicted: Counter,
 }
 
 /// One open connection, counted until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Connected(Gauge);
+pub(crate) struct OpenConnection(Gauge);
 
-impl Connections {
+impl ConnectionMetrics {
     /// Counts one more.
-    pub(crate) fn connect(&self) -> Connected {
+    pub(crate) fn connect(&self) -> OpenConnection {
         self.open.inc();
-        Connected(self.open.clone())
+        OpenConnection(self.open.clone())
     }
 
     /// Counts one that is closed to make room for a new one.
-    pub(crate) fn give_way(&self) {
-        self.gave_way.inc();
+    pub(crate) fn count_eviction(&self) {
+        self.evicted.inc();
     }
 
     /// How many were closed to make room for new ones.
     #[cfg(test)]
-    pub(crate) fn gave_way(&self) -> u64 {
-        self.gave_way.get()
+    pub(crate) fn evicted(&self) -> u64 {
+        self.evicted.get()
     }
 
     /// Adds both series to a registry, named after the port.
@@ -38,11 +38,11 @@ impl Connections {
         let about = format!("Open connections to the {port} port");
         registry.register(format!("{port}_connections"), about, self.open.clone());
         let about = format!("Connections to the {port} port that were closed to admit new ones");
-        registry.register(format!("{port}_connections_gave_way"), about, self.gave_way.clone());
+        registry.register(format!("{port}_connections_gave_way"), about, self.evicted.clone());
     }
 }
 
-impl Drop for Connected {
+impl Drop for OpenConnection {
     fn drop(&mut self) {
         self.0.dec();
     }

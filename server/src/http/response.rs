@@ -8,7 +8,7 @@ use hyper::{Response, StatusCode};
 
 use crate::http::body::{ResponseBody, full};
 
-/// The header that ties an answer to its log lines.
+/// The header that ties a response to its log lines.
 pub(crate) const REQUEST_ID_HEADER: &str = "x-amz-request-id";
 
 /// Plain text.
@@ -78,9 +78,9 @@ impl S3Error {
         closes: true,
     };
 
-    /// The answer with this error, for a package tool or for an S3 client. For HEAD, hyper leaves
+    /// The response with this error, for a package tool or for an S3 client. For HEAD, hyper leaves
     /// the body out.
-    pub(crate) fn answer(self, id: RequestId, is_registry: bool) -> Response<ResponseBody> {
+    pub(crate) fn into_response(self, id: RequestId, is_registry: bool) -> Response<ResponseBody> {
         let Self { status, code, message, closes } = self;
         let mut response = if is_registry {
             coffer_package_registries::refusal(status, message)

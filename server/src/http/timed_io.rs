@@ -1,15 +1,15 @@
-//! A connection that does not wait for ever and does not hang up on an answer.
+//! A connection that does not wait for ever and does not hang up on a response.
 //!
 //! * The server gives up on a client that reads no byte for the idle time, so that it cannot hold
-//!   an answer's memory for ever.
-//! * Its seat knows while bytes are on their way to the client, and limits how much is read at
+//!   a response's memory for ever.
+//! * Its slot knows while bytes are on their way to the client, and limits how much is read at
 //!   once.
 //! * A client that expects `100 Continue` gets it for an empty body, too. The HTTP library sends it
 //!   when a body is read, and an empty one never is. That is allowed, but some versions of botocore
 //!   then parse the next response on the connection wrongly, and wait until the connection closes.
 //! * Closing lingers: after the last byte the sending side is shut, and what the client is still
 //!   sending is read and dropped for a moment. Closing with unread bytes would make the kernel
-//!   reset the connection, and the client would lose an early error answer to its upload.
+//!   reset the connection, and the client would lose an early error response to its upload.
 
 use std::io;
 use std::pin::Pin;
@@ -20,7 +20,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf, Take};
 use tokio::time::{Instant, Sleep};
 
-use crate::http::connections::Taken;
+use crate::http::connections::ConnectionSlot;
 
 const CONTINUE: &[u8] = b"HTTP/1.1 100 Continue\r\n\r\n";
 /// How long closing waits for the client to stop sending.
@@ -35,7 +35,7 @@ pub(crate) struct TimedIo<T> {
     closing: Closing,
     /// What is left to send of `100 Continue`.
     interim: &'static [u8],
-    seat: Arc<Taken>,
+    slot: Arc<ConnectionSlot>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,9 +47,9 @@ enum Closing {
 
 impl<T: AsyncRead + AsyncWrite + Unpin> TimedIo<T> {
     /// Watches a stream.
-    pub(crate) fn new(inner: T, idle: Duration, seat: Arc<Taken>) -> Self {
+    pub(crate) fn new(inner: T, idle: Duration, slot: Arc<ConnectionSlot>) -> Self {
         let inner = inner.take(0);
-        Self { inner, idle, timer: None, armed: false, closing: Closing::No, interim: &[], seat }
+        Self { inner, idle, timer: None, armed: false, closing: Closing::No, interim: &[], slot }
     }
 
     fn poll_timer(&mut self, cx: &mut Context<'_>, span: Duration) -> Poll<()> {
@@ -62,9 +62,9 @@ impl<T: AsyncRead + AsyncWrite + Unpin> TimedIo<T> {
         timer.as_mut().poll(cx)
     }
 
-    /// Sends `100 Continue` before the answer that now begins, if it is owed.
+    /// Sends `100 Continue` before the response that now begins, if it is owed.
     fn poll_interim(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        if self.seat.take_owed_continue() {
+        if self.slot.take_owed_continue() {
             self.interim = CONTINUE;
         }
         while !self.interim.is_empty() {
@@ -118,7 +118,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for TimedIo<T> {
         cx: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let read_max = self.seat.read_max() as u64;
+        let read_max = self.slot.read_max() as u64;
         self.inner.set_limit(read_max);
         Pin::new(&mut self.inner).poll_read(cx, buffer)
     }
@@ -130,7 +130,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for TimedIo<T> {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.seat.set_writing(true);
+        self.slot.set_writing(true);
         let polled = match self.poll_interim(cx) {
             Poll::Ready(Ok(())) => Pin::new(self.inner.get_mut()).poll_write(cx, bytes),
             other => other.map_ok(|()| 0),
@@ -143,7 +143,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for TimedIo<T> {
         cx: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.seat.set_writing(true);
+        self.slot.set_writing(true);
         let polled = match self.poll_interim(cx) {
             Poll::Ready(Ok(())) => Pin::new(self.inner.get_mut()).poll_write_vectored(cx, slices),
             other => other.map_ok(|()| 0),
@@ -163,15 +163,15 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for TimedIo<T> {
         }
         let polled = Pin::new(self.inner.get_mut()).poll_flush(cx);
         if polled.is_ready() {
-            self.seat.set_writing(false);
+            self.slot.set_writing(false);
         }
         self.bounded(cx, polled)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         if self.closing == Closing::No {
-            // The client may still be reading its last answer.
-            self.seat.set_writing(true);
+            // The client may still be reading its last response.
+            self.slot.set_writing(true);
             let polled = Pin::new(self.inner.get_mut()).poll_shutdown(cx);
             ready!(self.bounded(cx, polled))?;
             self.closing = Closing::Lingering;
@@ -189,19 +189,19 @@ mod tests {
     use tokio::io::{AsyncWriteExt, duplex};
 
     use super::*;
-    use crate::http::connection_metrics::Connections;
-    use crate::http::connections::Seats;
+    use crate::http::connection_metrics::ConnectionMetrics;
+    use crate::http::connections::ConnectionSlots;
 
     const IDLE: Duration = Duration::from_secs(5);
 
-    async fn seat() -> Arc<Taken> {
-        Arc::new(Seats::new(1, Connections::default()).take().await)
+    async fn slot() -> Arc<ConnectionSlot> {
+        Arc::new(ConnectionSlots::new(1, ConnectionMetrics::default()).take().await)
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_client_that_stops_reading_is_given_up() {
         let (near, mut far) = duplex(16);
-        let mut near = TimedIo::new(near, IDLE, seat().await);
+        let mut near = TimedIo::new(near, IDLE, slot().await);
         near.write_all(&[1; 16]).await.expect("fits");
         let mut taken = [0; 8];
         let slow = async {
@@ -219,7 +219,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn closing_reads_what_still_comes_and_then_stops_waiting() {
         let (near, mut far) = duplex(16);
-        let mut near = TimedIo::new(near, IDLE, seat().await);
+        let mut near = TimedIo::new(near, IDLE, slot().await);
         let sender = tokio::spawn(async move {
             let mut sent = 0_u64;
             while far.write_all(&[0; 8]).await.is_ok() {
@@ -238,7 +238,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_flush_before_every_look_does_not_prolong_closing() {
         let (near, _far) = duplex(16);
-        let mut near = TimedIo::new(near, IDLE, seat().await);
+        let mut near = TimedIo::new(near, IDLE, slot().await);
         let begun = Instant::now();
         std::future::poll_fn(|cx| {
             ready!(Pin::new(&mut near).poll_flush(cx))?;
@@ -254,7 +254,7 @@ mod tests {
         let (near, far) = duplex(16);
         drop(far);
         let begun = Instant::now();
-        TimedIo::new(near, IDLE, seat().await).shutdown().await.expect("closed");
+        TimedIo::new(near, IDLE, slot().await).shutdown().await.expect("closed");
         assert_eq!(begun.elapsed(), Duration::ZERO);
     }
 }

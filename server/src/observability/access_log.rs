@@ -10,13 +10,13 @@ use hyper::{Method, Request, Response, StatusCode, Uri};
 
 use crate::http::body::{Ending, Progress};
 use crate::observability::metrics::Metrics;
-use crate::observability::traffic::Ended;
+use crate::observability::traffic::FinishedRequest;
 
 /// The target of these lines, for `log.level = "info,access=debug"`.
 pub(crate) const TARGET: &str = "access";
 
-/// Which operation an answer belongs to, as S3 names it. The gateway leaves it in the extensions
-/// of its answer.
+/// Which operation a response belongs to, as S3 names it. The gateway leaves it in the extensions
+/// of its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Operation(pub(crate) &'static str);
 
@@ -27,8 +27,8 @@ pub(crate) struct ErrorCode(pub(crate) &'static str);
 /// The status that is recorded if the client disconnected before the response began.
 const CLIENT_GONE: u16 = 499;
 
-/// A request between its head and the last byte of its answer. However it ends, it leaves one line
-/// and is counted once.
+/// A request between its head and the last byte of its response. However it ends, it leaves one
+/// line and is counted once.
 pub(crate) struct Exchange {
     metrics: Arc<Metrics>,
     begun: Instant,
@@ -116,7 +116,7 @@ impl Drop for Exchange {
     fn drop(&mut self) {
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
         let (took, received) = (self.begun.elapsed(), self.progress.received());
-        let ended = Ended { operation: self.op, status, took, received, sent: self.sent };
+        let ended = FinishedRequest { operation: self.op, status, took, received, sent: self.sent };
         self.metrics.requests().count(ended);
         if let Some(code) = self.code {
             self.metrics.count_registry_error(self.op, code);

@@ -7,7 +7,7 @@
 //! ```
 //! Degraded means that something was damaged or that the drive is full; reads and deletes continue,
 //! so it stays ready. Failed means that nothing is written until the next start, which reads what
-//! is really on the drive. A drive whose folder was moved, deleted or unmounted has failed, too,
+//! is really on the drive. A drive whose directory was moved, deleted or unmounted has failed, too,
 //! but then the process still reports that it is alive, because a restart would create a new store
 //! in that place. The health response says why the drive failed.
 //!
@@ -28,18 +28,18 @@ use coffer_types::Timestamp;
 use hyper::{Response, StatusCode};
 use serde::{Serialize, Serializer};
 
-use crate::http::body::ResponseBody;
+use crate::http::body::{BoxError, ResponseBody};
 use crate::http::response;
 
-/// Reads the engine's exact figures; an error is returned as text.
-pub(crate) type ReadStatus = Box<dyn Fn() -> Result<EngineStatus, String> + Send + Sync>;
+/// Reads the engine's exact figures.
+pub(crate) type ReadStatus = Box<dyn Fn() -> Result<EngineStatus, BoxError> + Send + Sync>;
 
 /// Returns the reason if nothing is written until the next start.
 pub(crate) type ReadFailure = Box<dyn Fn() -> Option<EngineFailure> + Send + Sync>;
 
 /// What is known once the engine is open.
 pub(crate) struct Vitals {
-    /// The engine's figures, read again for each answer.
+    /// The engine's statistics, read again for each response.
     pub(crate) status: ReadStatus,
     /// Why nothing is written until the next start, if that is so.
     pub(crate) failure: ReadFailure,
@@ -52,7 +52,7 @@ pub(crate) struct Vitals {
 }
 
 /// The state of this process, from its start to its end.
-pub(crate) struct Life {
+pub(crate) struct Lifecycle {
     begun: Instant,
     vitals: OnceLock<Vitals>,
     stopping: AtomicBool,
@@ -68,7 +68,7 @@ pub(crate) enum State {
     Starting,
     /// Everything works.
     Serving,
-    /// It serves, but something is damaged or refused.
+    /// It serves, but something is damaged or rejected.
     Degraded,
     /// Nothing is written until the next start.
     Failed,
@@ -85,11 +85,11 @@ pub(crate) struct Health {
     pub(crate) version: &'static str,
     /// Seconds since the process began.
     pub(crate) uptime_seconds: u64,
-    /// Why writes are refused, if they are.
+    /// Why writes are rejected, if they are.
     pub(crate) write_refusal: Option<String>,
     /// Number of damages that were found at startup or since then.
     pub(crate) damaged: usize,
-    /// Those damages in words. They may name keys, so only somebody who is signed in gets them.
+    /// Those damages in words. They may name keys, so only signed-in users get them.
     #[serde(serialize_with = "without_names")]
     pub(crate) damage: Vec<String>,
     /// What the start did.
@@ -117,7 +117,7 @@ pub(crate) struct BackupHealth {
     pub(crate) age_seconds: Option<u64>,
     /// Whether the last backup has failed, is damaged, or is overdue.
     pub(crate) failing: bool,
-    /// The same in words. They name the target, so only somebody who is signed in gets them.
+    /// The same in words. They name the target, so only signed-in users get them.
     #[serde(skip)]
     pub(crate) problem: Option<String>,
 }
@@ -161,7 +161,7 @@ pub(crate) struct StoreHealth {
     pub(crate) scrubbed: Option<Timestamp>,
 }
 
-impl Life {
+impl Lifecycle {
     /// A process that begins now.
     pub(crate) fn begin() -> Self {
         Self {
@@ -216,9 +216,9 @@ impl Life {
         self.begun.elapsed()
     }
 
-    /// The engine's figures, if it is open and they can be read, and the number of damages. Both
+    /// The engine's statistics, if it is open and they can be read, and the number of damages. Both
     /// come from one reading, because a reading takes a lock that writes need.
-    pub(crate) fn figures(&self) -> (Option<EngineStatus>, usize) {
+    pub(crate) fn engine_status(&self) -> (Option<EngineStatus>, usize) {
         let Some(vitals) = self.vitals.get() else { return (None, 0) };
         let status = (vitals.status)();
         let damaged = self.damage(vitals, &status).len();
@@ -227,7 +227,7 @@ impl Life {
 
     /// Describes each damage: those that the start found, those found since then, and figures that
     /// cannot be read.
-    fn damage(&self, vitals: &Vitals, status: &Result<EngineStatus, String>) -> Vec<String> {
+    fn damage(&self, vitals: &Vitals, status: &Result<EngineStatus, BoxError>) -> Vec<String> {
         let mut damage = vitals.report.damage.clone();
         match status {
             Ok(status) => damage.extend_from_slice(&status.damage),
@@ -312,8 +312,8 @@ impl StoreHealth {
 }
 
 /// The probe for `live`: it fails if a restart would help.
-pub(crate) fn live(life: &Life) -> Response<ResponseBody> {
-    if life.needs_restart() {
+pub(crate) fn live(lifecycle: &Lifecycle) -> Response<ResponseBody> {
+    if lifecycle.needs_restart() {
         let text = "no writes until the server is restarted; the health endpoint says why\n";
         response::text(StatusCode::SERVICE_UNAVAILABLE, text)
     } else {
@@ -323,8 +323,8 @@ pub(crate) fn live(life: &Life) -> Response<ResponseBody> {
 
 /// The probe for `ready`: it succeeds while the store is open and has not failed, until the process
 /// is stopping.
-pub(crate) fn ready(life: &Life) -> Response<ResponseBody> {
-    if life.is_ready() {
+pub(crate) fn ready(lifecycle: &Lifecycle) -> Response<ResponseBody> {
+    if lifecycle.is_ready() {
         response::text(StatusCode::OK, "ready\n")
     } else {
         response::text(StatusCode::SERVICE_UNAVAILABLE, "not ready\n")
@@ -333,8 +333,8 @@ pub(crate) fn ready(life: &Life) -> Response<ResponseBody> {
 
 /// Everything as JSON, with status 503 while the process is starting, failed or stopping. Nobody
 /// has to sign in for it, so it has no names of what is stored.
-pub(crate) fn health(life: &Life) -> Response<ResponseBody> {
-    let mut health = life.health();
+pub(crate) fn health(lifecycle: &Lifecycle) -> Response<ResponseBody> {
+    let mut health = lifecycle.health();
     for drive in health.protection.iter_mut().flat_map(|all| &mut all.drives) {
         (drive.path, drive.why) = Default::default();
     }
@@ -364,40 +364,40 @@ pub(crate) mod tests {
 
     #[test]
     fn states_follow_the_life_of_the_process() {
-        let life = Life::begin();
-        assert_eq!(life.health().state, State::Starting);
-        assert_eq!(ready(&life).status(), StatusCode::SERVICE_UNAVAILABLE);
-        assert_eq!(health(&life).status(), StatusCode::SERVICE_UNAVAILABLE);
-        assert_eq!(live(&life).status(), StatusCode::OK);
+        let lifecycle = Lifecycle::begin();
+        assert_eq!(lifecycle.health().state, State::Starting);
+        assert_eq!(ready(&lifecycle).status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(health(&lifecycle).status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(live(&lifecycle).status(), StatusCode::OK);
 
-        life.serving(vitals(EngineStatus::default(), &[]));
-        assert_eq!(life.health().state, State::Serving);
-        assert_eq!(life.health().start.expect("started").replayed_commands, 42);
-        assert_eq!(ready(&life).status(), StatusCode::OK);
+        lifecycle.serving(vitals(EngineStatus::default(), &[]));
+        assert_eq!(lifecycle.health().state, State::Serving);
+        assert_eq!(lifecycle.health().start.expect("started").replayed_commands, 42);
+        assert_eq!(ready(&lifecycle).status(), StatusCode::OK);
 
-        life.stop();
-        assert_eq!(life.health().state, State::Stopping);
-        assert_eq!(ready(&life).status(), StatusCode::SERVICE_UNAVAILABLE);
-        assert_eq!(live(&life).status(), StatusCode::OK);
+        lifecycle.stop();
+        assert_eq!(lifecycle.health().state, State::Stopping);
+        assert_eq!(ready(&lifecycle).status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(live(&lifecycle).status(), StatusCode::OK);
     }
 
     #[test]
     fn an_engine_that_needs_another_start_is_neither_ready_nor_alive() {
-        let life = Life::begin();
+        let lifecycle = Lifecycle::begin();
         let mut failed = vitals(EngineStatus::default(), &[]);
         let failure = EngineFailure { why: "a flush failed".to_owned(), restart_mends: true };
         failed.failure = Box::new(move || Some(failure.clone()));
-        life.serving(failed);
-        let told = life.health();
+        lifecycle.serving(failed);
+        let told = lifecycle.health();
         assert_eq!(
             (told.state, told.write_refusal.as_deref()),
             (State::Failed, Some("a flush failed"))
         );
-        for answer in [live(&life), ready(&life), health(&life)] {
+        for answer in [live(&lifecycle), ready(&lifecycle), health(&lifecycle)] {
             assert_eq!(answer.status(), StatusCode::SERVICE_UNAVAILABLE);
         }
-        life.stop();
-        assert_eq!(live(&life).status(), StatusCode::OK, "it ends anyway");
+        lifecycle.stop();
+        assert_eq!(live(&lifecycle).status(), StatusCode::OK, "it ends anyway");
     }
 
     #[test]
@@ -408,30 +408,30 @@ pub(crate) mod tests {
         };
         let cases = [vitals(full, &[]), vitals(EngineStatus::default(), &["bucket/key: rot"])];
         for vitals in cases {
-            let life = Life::begin();
-            life.serving(vitals);
-            assert_eq!(life.health().state, State::Degraded);
-            assert_eq!(ready(&life).status(), StatusCode::OK);
-            assert_eq!(health(&life).status(), StatusCode::OK);
+            let lifecycle = Lifecycle::begin();
+            lifecycle.serving(vitals);
+            assert_eq!(lifecycle.health().state, State::Degraded);
+            assert_eq!(ready(&lifecycle).status(), StatusCode::OK);
+            assert_eq!(health(&lifecycle).status(), StatusCode::OK);
         }
     }
 
     #[test]
     fn names_of_keys_are_not_told_to_everybody() {
-        let life = Life::begin();
-        life.serving(vitals(EngineStatus::default(), &["bucket/secret-plan: rot"]));
-        let public = serde_json::to_string(&life.health()).expect("JSON");
+        let lifecycle = Lifecycle::begin();
+        lifecycle.serving(vitals(EngineStatus::default(), &["bucket/secret-plan: rot"]));
+        let public = serde_json::to_string(&lifecycle.health()).expect("JSON");
         assert!(!public.contains("secret-plan") && public.contains("\"damaged\":1"), "{public}");
-        assert_eq!(life.health().damage, ["bucket/secret-plan: rot"]);
+        assert_eq!(lifecycle.health().damage, ["bucket/secret-plan: rot"]);
     }
 
     #[test]
     fn figures_that_cannot_be_read_are_a_damage() {
-        let life = Life::begin();
+        let lifecycle = Lifecycle::begin();
         let mut broken = vitals(EngineStatus::default(), &[]);
-        broken.status = Box::new(|| Err("the index is gone".to_owned()));
-        life.serving(broken);
-        let health = life.health();
+        broken.status = Box::new(|| Err("the index is gone".into()));
+        lifecycle.serving(broken);
+        let health = lifecycle.health();
         assert_eq!(health.state, State::Degraded);
         assert!(health.damage[0].contains("the index is gone"));
     }

@@ -13,14 +13,18 @@ use tracing_subscriber::prelude::*;
 use tracing_subscriber::util::TryInitError;
 
 use crate::config::LogFormat;
-use crate::host::stdio::Outlet;
+use crate::host::stdio::StreamWriter;
 
 /// How long a panic waits until it is written: the process may end with it.
-const PANIC_PATIENCE: Duration = Duration::from_millis(100);
+const PANIC_FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Begins logging. `level` was checked by the configuration.
-pub(crate) fn begin(format: LogFormat, level: &str, log: &Outlet) -> Result<(), TryInitError> {
-    // The protocol library logs every refused request as an error, and the access log has them
+pub(crate) fn begin(
+    format: LogFormat,
+    level: &str,
+    log: &StreamWriter,
+) -> Result<(), TryInitError> {
+    // The protocol library logs every rejected request as an error, and the access log has them
     // already.
     let filter = EnvFilter::new(format!("s3s=off,{level}"));
     let lines = log.clone();
@@ -38,17 +42,17 @@ pub(crate) fn begin(format: LogFormat, level: &str, log: &Outlet) -> Result<(), 
             tracing_subscriber::registry().with(filter).with(lines).try_init()?;
         }
     }
-    tell_panics(log.clone());
+    log_panics(log.clone());
     Ok(())
 }
 
 /// A panic is a defect: it is logged like everything else, instead of being printed directly.
-fn tell_panics(log: Outlet) {
+fn log_panics(log: StreamWriter) {
     panic::set_hook(Box::new(move |panic| {
         let place = panic.location().map(ToString::to_string).unwrap_or_default();
         let text = panic.payload_as_str().unwrap_or("no message");
         let thread = std::thread::current().name().unwrap_or("unnamed").to_owned();
         tracing::error!(place, thread, "panicked: {text}");
-        log.flush(PANIC_PATIENCE);
+        log.flush(PANIC_FLUSH_TIMEOUT);
     }));
 }

@@ -18,9 +18,9 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 
 use crate::http::body::ResponseBody;
-use crate::http::connection_metrics::Connections;
+use crate::http::connection_metrics::ConnectionMetrics;
 use crate::http::response;
-use crate::observability::health::Life;
+use crate::observability::health::Lifecycle;
 use crate::observability::traffic::{Counters, Totals};
 
 /// Upper bounds of the latency classes in microseconds: 0.1 ms to 25 s.
@@ -30,56 +30,57 @@ const LATENCY_CLASSES: [u64; 14] = [
 ];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Operation {
+struct OperationLabels {
     op: &'static str,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Outcome {
+struct StatusLabels {
     op: &'static str,
     status: u16,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Refusal {
+struct ErrorLabels {
     op: &'static str,
     code: &'static str,
 }
 
-/// All figures of the process.
+/// All metrics of the process.
 pub(crate) struct Metrics {
     registry: Registry,
     requests: Arc<Counters>,
-    s3_connections: Connections,
-    management_connections: Connections,
-    registry_errors: Family<Refusal, Counter>,
+    s3_connections: ConnectionMetrics,
+    management_connections: ConnectionMetrics,
+    registry_errors: Family<ErrorLabels, Counter>,
 }
 
 impl Metrics {
-    /// Figures that begin at zero; the engine's are read from `life` at each scrape.
-    pub(crate) fn new(life: Arc<Life>) -> Self {
+    /// Metrics that begin at zero; the engine's are read from `lifecycle` at each scrape.
+    pub(crate) fn new(lifecycle: Arc<Lifecycle>) -> Self {
         let mut registry = Registry::with_prefix("coffer");
         let requests = Arc::default();
-        registry.register_collector(Box::new(RequestFigures(Arc::clone(&requests))));
-        let (s3_connections, management_connections) = <(Connections, Connections)>::default();
+        registry.register_collector(Box::new(RequestCollector(Arc::clone(&requests))));
+        let (s3_connections, management_connections) =
+            <(ConnectionMetrics, ConnectionMetrics)>::default();
         s3_connections.register(&mut registry, "s3");
         management_connections.register(&mut registry, "management");
-        registry.register_collector(Box::new(EngineFigures(life)));
-        let registry_errors = Family::<Refusal, Counter>::default();
-        let about = "Errors that package tools were answered with, by operation and code";
-        registry.register("registry_errors", about, registry_errors.clone());
+        registry.register_collector(Box::new(EngineCollector(lifecycle)));
+        let registry_errors = Family::<ErrorLabels, Counter>::default();
+        let help = "Errors that package tools were answered with, by operation and code";
+        registry.register("registry_errors", help, registry_errors.clone());
         Self { registry, requests, s3_connections, management_connections, registry_errors }
     }
 
     pub(crate) fn count_registry_error(&self, op: &'static str, code: &'static str) {
-        self.registry_errors.get_or_create(&Refusal { op, code }).inc();
+        self.registry_errors.get_or_create(&ErrorLabels { op, code }).inc();
     }
 
     /// Adds the number of log lines that were dropped because they were not read.
     #[must_use]
     pub(crate) fn counting_dropped(mut self, lines: Counter) -> Self {
-        let about = "Log lines dropped because standard error was not read";
-        self.registry.register("log_dropped_lines", about, lines);
+        let help = "Log lines dropped because standard error was not read";
+        self.registry.register("log_dropped_lines", help, lines);
         self
     }
 
@@ -89,17 +90,17 @@ impl Metrics {
     }
 
     /// The connections to the S3 port, for its listener.
-    pub(crate) fn s3_connections(&self) -> Connections {
+    pub(crate) fn s3_connections(&self) -> ConnectionMetrics {
         self.s3_connections.clone()
     }
 
     /// The connections to the management port, for its listener.
-    pub(crate) fn management_connections(&self) -> Connections {
+    pub(crate) fn management_connections(&self) -> ConnectionMetrics {
         self.management_connections.clone()
     }
 
-    /// The answer to a scrape.
-    pub(crate) fn answer(&self) -> Response<ResponseBody> {
+    /// The response to a scrape.
+    pub(crate) fn response(&self) -> Response<ResponseBody> {
         let mut out = String::new();
         match text::encode(&mut out, &self.registry) {
             Ok(()) => response::with_type(
@@ -116,67 +117,76 @@ impl Metrics {
 
 /// Reads the counters of requests at each scrape.
 #[derive(Debug)]
-struct RequestFigures(Arc<Counters>);
+struct RequestCollector(Arc<Counters>);
 
-impl Collector for RequestFigures {
+impl Collector for RequestCollector {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-        let (totals, mut put) = (self.0.totals(), Put { encoder: &mut encoder });
-        put.statuses(&totals)?;
-        put.latencies(&totals)?;
+        let (totals, mut writer) = (self.0.totals(), MetricWriter { encoder: &mut encoder });
+        writer.statuses(&totals)?;
+        writer.latencies(&totals)?;
         let received = totals.values().map(|total| total.received).sum();
-        put.counter("s3_received_bytes", "Bytes of request bodies", received)?;
+        writer.counter("s3_received_bytes", "Bytes of request bodies", received)?;
         let sent = totals.values().map(|total| total.sent).sum();
-        put.counter("s3_sent_bytes", "Bytes of response bodies", sent)
+        writer.counter("s3_sent_bytes", "Bytes of response bodies", sent)
     }
 }
 
-/// Reads the engine's figures at each scrape.
-struct EngineFigures(Arc<Life>);
+/// Reads the engine's statistics at each scrape.
+struct EngineCollector(Arc<Lifecycle>);
 
-impl Debug for EngineFigures {
+impl Debug for EngineCollector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("EngineFigures")
+        f.write_str("EngineCollector")
     }
 }
 
-impl Collector for EngineFigures {
+impl Collector for EngineCollector {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-        let mut put = Put { encoder: &mut encoder };
-        put.gauge("ready", "1 if the server is ready for requests", u64::from(self.0.is_ready()))?;
-        put.gauge("uptime_seconds", "Seconds since the process began", self.0.uptime().as_secs())?;
-        let (status, damaged) = self.0.figures();
+        let mut writer = MetricWriter { encoder: &mut encoder };
+        writer.gauge(
+            "ready",
+            "1 if the server is ready for requests",
+            u64::from(self.0.is_ready()),
+        )?;
+        writer.gauge(
+            "uptime_seconds",
+            "Seconds since the process began",
+            self.0.uptime().as_secs(),
+        )?;
+        let (status, damaged) = self.0.engine_status();
         let damaged = u64::try_from(damaged).unwrap_or(u64::MAX);
-        put.gauge("damaged", "Damage reports, from startup and since then", damaged)?;
+        writer.gauge("damaged", "Damage reports, from startup and since then", damaged)?;
         if let Some(backup) = self.0.backup() {
-            put.gauge(
+            writer.gauge(
                 "backup_exists",
                 "1 if there is a good backup",
                 backup.good.is_some().into(),
             )?;
-            let about = "1 if the last backup has failed, is damaged or is overdue";
-            put.gauge("backup_failing", about, backup.failing.into())?;
+            let help = "1 if the last backup has failed, is damaged or is overdue";
+            writer.gauge("backup_failing", help, backup.failing.into())?;
             if let Some(age) = backup.age_seconds {
-                put.gauge("backup_age_seconds", "Age of the last good backup", age)?;
+                writer.gauge("backup_age_seconds", "Age of the last good backup", age)?;
             }
         }
         match status {
-            Some(status) => put.engine(&status),
+            Some(status) => writer.engine(&status),
             None => Ok(()),
         }
     }
 }
 
-struct Put<'a, 'e> {
+struct MetricWriter<'a, 'e> {
     encoder: &'a mut DescriptorEncoder<'e>,
 }
 
-impl Put<'_, '_> {
+impl MetricWriter<'_, '_> {
     fn statuses(&mut self, totals: &Totals) -> Result<(), fmt::Error> {
-        let (name, about) = ("s3_requests", "S3 requests by operation and status");
-        let mut family = self.encoder.encode_descriptor(name, about, None, MetricType::Counter)?;
+        let (name, help) = ("s3_requests", "S3 requests by operation and status");
+        let mut family = self.encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
         for (op, total) in totals {
             for (&status, &count) in &total.statuses {
-                ConstCounter::new(count).encode(family.encode_family(&Outcome { op, status })?)?;
+                ConstCounter::new(count)
+                    .encode(family.encode_family(&StatusLabels { op, status })?)?;
             }
         }
         Ok(())
@@ -184,8 +194,8 @@ impl Put<'_, '_> {
 
     fn latencies(&mut self, totals: &Totals) -> Result<(), fmt::Error> {
         let (name, kind) = ("s3_request_seconds", MetricType::Histogram);
-        let about = "Time from a request's header to the last byte of its response";
-        let mut family = self.encoder.encode_descriptor(name, about, None, kind)?;
+        let help = "Time from a request's header to the last byte of its response";
+        let mut family = self.encoder.encode_descriptor(name, help, None, kind)?;
         let bounds =
             LATENCY_CLASSES.map(|micros| (Duration::from_micros(micros).as_secs_f64(), micros));
         for (op, total) in totals {
@@ -195,7 +205,7 @@ impl Put<'_, '_> {
                 classes.push((seconds, within - count));
                 count = within;
             }
-            let (labels, sum) = (Operation { op }, total.took.as_secs_f64());
+            let (labels, sum) = (OperationLabels { op }, total.took.as_secs_f64());
             family
                 .encode_family(&labels)?
                 .encode_histogram::<NoLabelSet>(sum, count, &classes, None)?;
@@ -206,7 +216,7 @@ impl Put<'_, '_> {
     fn engine(&mut self, status: &EngineStatus) -> Result<(), fmt::Error> {
         let scrubbed = status.scrub.last.map_or(0, |pass| pass.began.as_secs());
         let refused = u64::from(status.write_refusal.is_some());
-        for (name, about, value) in [
+        for (name, help, value) in [
             ("writes_refused", "1 while writes are refused or delayed", refused),
             ("drive_total_bytes", "Size of the drive's file system", status.drive_total),
             ("drive_available_bytes", "Free space on the drive", status.drive_available),
@@ -232,9 +242,9 @@ impl Put<'_, '_> {
             ("delete_markers", "Delete markers", status.totals.delete_markers),
             ("object_bytes", "Logical bytes of all versions", status.totals.bytes),
         ] {
-            self.gauge(name, about, value)?;
+            self.gauge(name, help, value)?;
         }
-        for (name, about, value) in [
+        for (name, help, value) in [
             ("commands_applied", "Commands applied since startup", status.commands_applied),
             ("log_flushes", "Flushes of the log since startup", status.log_flushes),
             ("checkpoints", "Checkpoints since startup", status.checkpoints),
@@ -242,13 +252,13 @@ impl Put<'_, '_> {
             ("returned_bytes", "Space returned to the file system", status.returned_bytes),
             ("moved_bytes", "Shards written to heal, drain or balance", status.safety.moved),
         ] {
-            self.counter(name, about, value)?;
+            self.counter(name, help, value)?;
         }
         self.drives(&coffer_mgmt_server::shown_drives(status))
     }
 
     fn drives(&mut self, all: &Drives) -> Result<(), fmt::Error> {
-        type Figure = fn(&DriveInfo) -> u64;
+        type Reading = fn(&DriveInfo) -> u64;
         self.gauge(
             "parity",
             "How many drives the store is meant to be able to lose",
@@ -267,7 +277,7 @@ impl Put<'_, '_> {
         )?;
         self.gauge("pace_percent", "How fast shards are moved; 0 while paused", all.pace.into())?;
         self.gauge("usable_bytes", "What still fits with that parity", all.usable)?;
-        let figures: [(_, _, Figure); _] = [
+        let readings: [(_, _, Reading); _] = [
             ("member_in_service", "1 while a drive is read and written", |it| {
                 it.state.serves().into()
             }),
@@ -277,11 +287,12 @@ impl Put<'_, '_> {
             ("member_damaged", "Damaged fragments on a drive, up to 1000", |it| it.damaged),
             ("member_flush_microseconds", "Recent flushes of a drive", |it| it.latency_micros),
         ];
-        for (name, about, figure) in figures {
+        for (name, help, reading) in readings {
             self.gauges(
-                (name, about),
+                name,
+                help,
                 "slot",
-                all.drives.iter().map(|it| (it.slot.to_string(), figure(it))),
+                all.drives.iter().map(|it| (it.slot.to_string(), reading(it))),
             )?;
         }
         let Some(it) = all.redundancy else { return Ok(()) };
@@ -292,34 +303,35 @@ impl Put<'_, '_> {
             ("unreadable", it.unreadable),
         ];
         let objects = levels.map(|(level, tally)| (level.to_owned(), tally.objects));
-        self.gauges(("redundancy_objects", "Objects at the last count"), "level", objects)?;
+        self.gauges("redundancy_objects", "Objects at the last count", "level", objects)?;
         let extents = levels.map(|(level, tally)| (level.to_owned(), tally.extents));
-        self.gauges(("redundancy_extents", "Extents at the last count"), "level", extents)?;
+        self.gauges("redundancy_extents", "Extents at the last count", "level", extents)?;
         let bytes = levels.map(|(level, tally)| (level.to_owned(), tally.bytes));
-        self.gauges(("redundancy_bytes", "Their bytes"), "level", bytes)
+        self.gauges("redundancy_bytes", "Their bytes", "level", bytes)
     }
 
     fn gauges(
         &mut self,
-        (name, about): (&str, &str),
+        name: &str,
+        help: &str,
         label: &str,
         values: impl IntoIterator<Item = (String, u64)>,
     ) -> Result<(), fmt::Error> {
-        let mut family = self.encoder.encode_descriptor(name, about, None, MetricType::Gauge)?;
+        let mut family = self.encoder.encode_descriptor(name, help, None, MetricType::Gauge)?;
         values.into_iter().try_for_each(|(which, value)| {
             let value = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
             value.encode(family.encode_family(&[(label, which)])?)
         })
     }
 
-    fn gauge(&mut self, name: &str, about: &str, value: u64) -> Result<(), fmt::Error> {
+    fn gauge(&mut self, name: &str, help: &str, value: u64) -> Result<(), fmt::Error> {
         let value = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
-        let encoder = self.encoder.encode_descriptor(name, about, None, MetricType::Gauge)?;
+        let encoder = self.encoder.encode_descriptor(name, help, None, MetricType::Gauge)?;
         value.encode(encoder)
     }
 
-    fn counter(&mut self, name: &str, about: &str, value: u64) -> Result<(), fmt::Error> {
-        let encoder = self.encoder.encode_descriptor(name, about, None, MetricType::Counter)?;
+    fn counter(&mut self, name: &str, help: &str, value: u64) -> Result<(), fmt::Error> {
+        let encoder = self.encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
         ConstCounter::new(value).encode(encoder)
     }
 }
@@ -332,10 +344,10 @@ mod tests {
 
     use super::*;
     use crate::observability::health::tests::vitals;
-    use crate::observability::traffic::Ended;
+    use crate::observability::traffic::FinishedRequest;
 
     async fn scrape(metrics: &Metrics) -> String {
-        let response = metrics.answer();
+        let response = metrics.response();
         assert_eq!(response.status(), StatusCode::OK);
         let bytes = response.into_body().collect().await.expect("read").to_bytes();
         String::from_utf8(bytes.to_vec()).expect("text")
@@ -343,16 +355,22 @@ mod tests {
 
     #[tokio::test]
     async fn a_scrape_shows_requests_and_the_engine() {
-        let life = Arc::new(Life::begin());
-        let metrics = Metrics::new(Arc::clone(&life));
+        let lifecycle = Arc::new(Lifecycle::begin());
+        let metrics = Metrics::new(Arc::clone(&lifecycle));
         let early = scrape(&metrics).await;
         assert!(early.contains("coffer_ready 0\n") && !early.contains("coffer_objects"));
 
         let mut status = EngineStatus { log_flushes: 9, ..EngineStatus::default() };
         status.totals.objects = 3;
-        life.serving(vitals(status, &[]));
+        lifecycle.serving(vitals(status, &[]));
         let (operation, took) = ("PutObject", Duration::from_millis(2));
-        metrics.requests().count(Ended { operation, status: 200, took, received: 4_096, sent: 0 });
+        metrics.requests().count(FinishedRequest {
+            operation,
+            status: 200,
+            took,
+            received: 4_096,
+            sent: 0,
+        });
         let text = scrape(&metrics).await;
         for line in [
             "coffer_ready 1\n",
@@ -371,8 +389,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_scrape_reads_the_engine_once_and_counts_all_damage() {
-        let life = Arc::new(Life::begin());
-        let metrics = Metrics::new(Arc::clone(&life));
+        let lifecycle = Arc::new(Lifecycle::begin());
+        let metrics = Metrics::new(Arc::clone(&lifecycle));
         let readings = Arc::new(AtomicU64::new(0));
         let counted = Arc::clone(&readings);
         let mut vitals = vitals(EngineStatus::default(), &["found by the start"]);
@@ -381,7 +399,7 @@ mod tests {
             let damage = vec!["found by a read".to_owned()];
             Ok(EngineStatus { damage, ..EngineStatus::default() })
         });
-        life.serving(vitals);
+        lifecycle.serving(vitals);
         assert!(scrape(&metrics).await.contains("coffer_damaged 2\n"));
         assert_eq!(readings.load(Ordering::Relaxed), 1);
     }

@@ -1,4 +1,4 @@
-//! The state of the server in figures, for the first page of the console.
+//! The server's state and statistics, for the first page of the console.
 //!
 //! Most of it is read for each request. The sizes of all buckets are kept for a while.
 
@@ -12,17 +12,18 @@ use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::{BucketError, ListBuckets};
 use coffer_types::{AccountId, Clock, Timestamp};
 
-use crate::observability::health::{self, Health, Life, StoreHealth};
+use crate::observability::health::{self, Health, Lifecycle, StoreHealth};
+use crate::observability::traffic::UsageSample;
 
-/// Before a day has passed, its pace says nothing.
+/// Before a day has passed, the growth rate is meaningless.
 const DAY: Duration = Duration::from_hours(24);
-/// Forecasts beyond this are not told.
+/// Forecasts beyond this are not shown.
 const DAYS_MAX: u32 = 5 * 365;
 /// The drive is said to be nearly full from here.
 const NEARLY_FULL_PERCENT: u64 = 85;
-/// Damages that are told in words.
+/// The maximum number of damage reports that are listed.
 const DAMAGES_MAX: usize = 100;
-/// How many of the largest buckets are told.
+/// How many of the largest buckets are listed.
 const LARGEST: usize = 5;
 /// Buckets that are listed at once.
 const PAGE: usize = 1_000;
@@ -40,7 +41,7 @@ pub(crate) struct Overviews {
     engine: Engine,
     /// Only users of the root account see all this, so it is the account that asks.
     root: AccountId,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     began: Timestamp,
     largest: Mutex<Option<Largest>>,
 }
@@ -53,15 +54,20 @@ struct Largest {
 
 impl Overviews {
     /// For an open engine.
-    pub(crate) fn new(engine: Engine, root: AccountId, life: Arc<Life>, clock: &dyn Clock) -> Self {
-        let uptime = u64::try_from(life.uptime().as_millis()).unwrap_or(u64::MAX);
+    pub(crate) fn new(
+        engine: Engine,
+        root: AccountId,
+        lifecycle: Arc<Lifecycle>,
+        clock: &dyn Clock,
+    ) -> Self {
+        let uptime = u64::try_from(lifecycle.uptime().as_millis()).unwrap_or(u64::MAX);
         let began = Timestamp::from_millis(clock.wall().as_millis().saturating_sub(uptime));
-        Self { engine, root, life, began, largest: Mutex::default() }
+        Self { engine, root, lifecycle, began, largest: Mutex::default() }
     }
 
     /// The state now. `growth` is the stored bytes at two times, as far apart as they are known.
-    pub(crate) fn read(&self, traffic: Traffic, growth: Option<[(Timestamp, u64); 2]>) -> Overview {
-        let health = self.life.health();
+    pub(crate) fn read(&self, traffic: Traffic, growth: Option<[UsageSample; 2]>) -> Overview {
+        let health = self.lifecycle.health();
         let store = health.store.as_ref();
         // A drive without a size is one whose size could not be read.
         let drive = store.filter(|store| store.drive_total > 0).map(|store| Drive {
@@ -147,12 +153,12 @@ fn state(state: health::State) -> State {
         health::State::Serving => State::Serving,
         health::State::Degraded => State::Degraded,
         health::State::Failed => State::Failed,
-        // Nobody can ask before the start is over.
+        // The API is not served until startup has finished.
         health::State::Starting | health::State::Stopping => State::Stopping,
     }
 }
 
-/// What the process itself knows to need somebody.
+/// The alerts that the process can raise by itself.
 fn needs(health: &Health) -> Vec<Need> {
     let mut needs = Vec::new();
     if let Some(why) = health.write_refusal.clone() {
@@ -237,12 +243,12 @@ fn nearly_full(store: &StoreHealth) -> Option<u8> {
 
 /// When the available bytes will be used up, if the stored bytes go on growing as they did between
 /// two samples.
-fn forecast(first: (Timestamp, u64), last: (Timestamp, u64), available: u64) -> Forecast {
-    let watched = Duration::from_secs(last.0.as_secs().saturating_sub(first.0.as_secs()));
+fn forecast(first: UsageSample, last: UsageSample, available: u64) -> Forecast {
+    let watched = Duration::from_secs(last.time.as_secs().saturating_sub(first.time.as_secs()));
     if watched < DAY {
         return Forecast::Unknown;
     }
-    let grown = u128::from(last.1.saturating_sub(first.1));
+    let grown = u128::from(last.stored.saturating_sub(first.stored));
     let seconds = u128::from(available) * u128::from(watched.as_secs());
     let days = seconds.checked_div(grown * u128::from(DAY.as_secs()));
     match days.and_then(|days| u32::try_from(days).ok()) {
@@ -263,8 +269,10 @@ mod tests {
     #[test]
     fn a_forecast_needs_a_day_and_growth() {
         let start = Timestamp::default();
-        let after =
-            |hours: u64, stored: u64| (start.plus(Duration::from_hours(hours)), stored * GIB);
+        let after = |hours: u64, stored: u64| UsageSample {
+            time: start.plus(Duration::from_hours(hours)),
+            stored: stored * GIB,
+        };
         let forecast = |last| forecast(after(0, 100), last, 500 * GIB);
         assert_eq!(forecast(after(23, 200)), Forecast::Unknown);
         assert_eq!(forecast(after(24, 105)), Forecast::Within { days: 100 });
@@ -275,9 +283,9 @@ mod tests {
     }
 
     fn needs_of(status: EngineStatus, damage: &[&str]) -> Vec<Need> {
-        let life = Life::begin();
-        life.serving(vitals(status, damage));
-        needs(&life.health())
+        let lifecycle = Lifecycle::begin();
+        lifecycle.serving(vitals(status, damage));
+        needs(&lifecycle.health())
     }
 
     #[test]

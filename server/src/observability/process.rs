@@ -13,7 +13,7 @@ use coffer_storage_engine::Engine;
 use coffer_types::Clock;
 use tokio::task::JoinHandle;
 
-use crate::observability::health::Life;
+use crate::observability::health::Lifecycle;
 use crate::observability::overview::Overviews;
 use crate::observability::traffic::{Counters, History, Journal, SAMPLE_EVERY, Sample, Totals};
 
@@ -23,26 +23,33 @@ const AUDIT_EVERY: Duration = Duration::from_mins(1);
 const LAST_WRITES: Duration = Duration::from_secs(3);
 
 /// This process.
-pub(crate) struct ThisProcess {
+pub(crate) struct ServerProcess {
     overviews: Overviews,
     settings: Vec<Setting>,
-    life: Arc<Life>,
+    lifecycle: Arc<Lifecycle>,
     requests: Arc<Counters>,
     clock: SystemClock,
     history: Mutex<History>,
 }
 
-impl ThisProcess {
+impl ServerProcess {
     pub(crate) fn new(
         overviews: Overviews,
         settings: Vec<Setting>,
-        life: Arc<Life>,
+        lifecycle: Arc<Lifecycle>,
         requests: Arc<Counters>,
     ) -> Self {
         let clock = SystemClock::new();
         let (wall, monotonic) = (clock.wall(), clock.monotonic());
         let first = Sample { wall, monotonic, totals: Totals::new(), stored: None };
-        Self { overviews, settings, life, requests, clock, history: History::begin(first).into() }
+        Self {
+            overviews,
+            settings,
+            lifecycle,
+            requests,
+            clock,
+            history: History::begin(first).into(),
+        }
     }
 
     /// Takes samples until the sender of `stop` is dropped. It blocks, on a drive that hangs for good.
@@ -60,7 +67,7 @@ impl ThisProcess {
             if let Some(other) = first().filter(|first| *first != drive) {
                 (journal, drive) = (Journal::open(&other, |_| ()), other);
             }
-            let stored = self.life.figures().0.map(|status| status.live_bytes);
+            let stored = self.lifecycle.engine_status().0.map(|status| status.live_bytes);
             let ended = self.history().add(Sample { stored, ..self.sample() }, is_last);
             if let Ok(journal) = &mut journal
                 && let Err(error) = journal.write(&ended, || self.history().points())
@@ -80,7 +87,7 @@ impl ThisProcess {
     }
 }
 
-impl Process for ThisProcess {
+impl Process for ServerProcess {
     fn overview(&self, _: &Authorized<action::GetOverview, Server>) -> Overview {
         let traffic = self.history().last_minute(|| self.sample());
         let growth = self.history().growth();
@@ -97,15 +104,15 @@ impl Process for ThisProcess {
 }
 
 /// The periodic work.
-pub(crate) struct Upkeep {
+pub(crate) struct Maintenance {
     audit: Arc<Audit>,
     stop: mpsc::SyncSender<()>,
     recording: JoinHandle<()>,
 }
 
-impl Upkeep {
+impl Maintenance {
     /// Call it inside the tokio runtime to use.
-    pub(crate) fn begin(process: Arc<ThisProcess>, audit: Arc<Audit>, engine: Engine) -> Self {
+    pub(crate) fn begin(process: Arc<ServerProcess>, audit: Arc<Audit>, engine: Engine) -> Self {
         let (stop, stopped) = mpsc::sync_channel(0);
         let recording = tokio::task::spawn_blocking(move || process.record(&engine, &stopped));
         let kept = Arc::clone(&audit);

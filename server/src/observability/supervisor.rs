@@ -1,5 +1,5 @@
-//! What has started this process: systemd, which wants to be told how it is, or a container
-//! runtime, through which people have to run further commands.
+//! What has started this process: systemd, which expects status notifications, or a container
+//! runtime, through which users have to run further commands.
 
 use std::env;
 use std::path::Path;
@@ -7,17 +7,17 @@ use std::sync::Arc;
 
 use sd_notify::NotifyState;
 
-use crate::observability::health::Life;
+use crate::observability::health::Lifecycle;
 
 /// Tells systemd that requests are served. Its watchdog then hears from this process as long as
 /// `/livez` succeeds.
-pub(crate) fn ready(life: Arc<Life>) {
+pub(crate) fn ready(lifecycle: Arc<Lifecycle>) {
     notify(NotifyState::Ready);
-    let Some(patience) = sd_notify::watchdog_enabled() else { return };
+    let Some(timeout) = sd_notify::watchdog_enabled() else { return };
     tokio::spawn(async move {
-        while !life.needs_restart() {
+        while !lifecycle.needs_restart() {
             notify(NotifyState::Watchdog);
-            tokio::time::sleep(patience / 4).await;
+            tokio::time::sleep(timeout / 4).await;
         }
     });
 }

@@ -38,9 +38,9 @@ const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; 
 
 const ASSETS: &str = "/assets/";
 
-/// The answer to a GET or HEAD for a page or a file of the console; `None` if there is none.
-pub(crate) fn answer(path: &str, headers: &HeaderMap) -> Option<Response<ResponseBody>> {
-    PACKED?.answer(path, headers)
+/// The response to a GET or HEAD for a page or a file of the console; `None` if there is none.
+pub(crate) fn respond(path: &str, headers: &HeaderMap) -> Option<Response<ResponseBody>> {
+    PACKED?.respond(path, headers)
 }
 
 /// Whether this build has the console.
@@ -49,10 +49,10 @@ pub(crate) const fn is_built() -> bool {
 }
 
 impl Packed {
-    fn answer(self, path: &str, headers: &HeaderMap) -> Option<Response<ResponseBody>> {
+    fn respond(self, path: &str, headers: &HeaderMap) -> Option<Response<ResponseBody>> {
         if path.starts_with(ASSETS) {
             let asset = self.assets.iter().find(|asset| asset.path == path)?;
-            return Some(asset.answer(headers));
+            return Some(asset.respond(headers));
         }
         // Programs that ask for a path that does not exist have to learn that.
         let is_page = path == "/" || names(headers, header::ACCEPT, "text/html");
@@ -71,7 +71,7 @@ fn page(index: &'static [u8]) -> Response<ResponseBody> {
 }
 
 impl Asset {
-    fn answer(&self, asked: &HeaderMap) -> Response<ResponseBody> {
+    fn respond(&self, asked: &HeaderMap) -> Response<ResponseBody> {
         let accepts = |coding| names(asked, header::ACCEPT_ENCODING, coding);
         let (coding, bytes) = if accepts("br") {
             ("br", self.br)
@@ -132,7 +132,7 @@ mod tests {
 
     fn ask(path: &str, header: HeaderName, value: &'static str) -> Option<Response<ResponseBody>> {
         let headers = HeaderMap::from_iter([(header, HeaderValue::from_static(value))]);
-        SITE.answer(path, &headers)
+        SITE.respond(path, &headers)
     }
 
     #[test]

@@ -1,5 +1,6 @@
-//! The path `/s3/` of the management port: the S3 API for whoever is signed in to the console. So
-//! the browser has no key, and ranges, conditions, checksums and uploads are those of every client.
+//! The path `/s3/` of the management port: the S3 API for users who are signed in to the console.
+//! So the browser has no key, and ranges, conditions, checksums and uploads are those of every
+//! client.
 //!
 //! What a bucket contains is never a part of the console: browsers save it, or show it in a page
 //! that loads it as a picture, but do not run it.
@@ -12,7 +13,7 @@ use hyper::{Request, Uri};
 
 /// Headers that belong to the console or to the management port. Without `Host`, no bucket is taken
 /// from a host name.
-const LEFT_OUT: [HeaderName; 5] = [
+const STRIPPED_HEADERS: [HeaderName; 5] = [
     header::AUTHORIZATION,
     header::COOKIE,
     header::HOST,
@@ -20,9 +21,9 @@ const LEFT_OUT: [HeaderName; 5] = [
     HeaderName::from_static(CONSOLE_HEADER),
 ];
 
-/// Headers of each answer. A browser asks again before it uses what it has kept, so nothing is shown
-/// to the next one who signs in.
-const GUARDS: [(HeaderName, HeaderValue); 3] = [
+/// Headers of each response. A browser asks again before it uses what it has kept, so nothing is
+/// shown to the next one who signs in.
+const SECURITY_HEADERS: [(HeaderName, HeaderValue); 3] = [
     (header::CONTENT_DISPOSITION, HeaderValue::from_static("attachment")),
     (
         header::CONTENT_SECURITY_POLICY,
@@ -35,24 +36,24 @@ const GUARDS: [(HeaderName, HeaderValue); 3] = [
 const MEDIA: [&[u8]; 3] = [b"image/", b"audio/", b"video/"];
 
 /// Whether a path is below `/s3/`.
-pub(crate) fn is_at(path: &str) -> bool {
+pub(crate) fn matches_path(path: &str) -> bool {
     path.starts_with(S3_PATH)
 }
 
 /// The request as the S3 port would get it, from this visitor.
-pub(crate) fn inside<B>(mut request: Request<B>, visitor: Visitor) -> Request<B> {
+pub(crate) fn to_s3_request<B>(mut request: Request<B>, visitor: Visitor) -> Request<B> {
     *request.uri_mut() = below(request.uri());
-    for name in LEFT_OUT {
+    for name in STRIPPED_HEADERS {
         request.headers_mut().remove(name);
     }
     request.extensions_mut().insert(visitor);
     request
 }
 
-/// Adds what keeps an answer from being more than bytes. Only media keep their type: browsers take a
-/// script or a style from nothing else than its own type.
-pub(crate) fn guard(headers: &mut HeaderMap) {
-    for (name, value) in GUARDS {
+/// Adds what keeps a response from being more than bytes. Only media keep their type: browsers take
+/// a script or a style from nothing else than its own type.
+pub(crate) fn add_security_headers(headers: &mut HeaderMap) {
+    for (name, value) in SECURITY_HEADERS {
         headers.insert(name, value);
     }
     let is_media = |kind: &HeaderValue| {
@@ -90,10 +91,10 @@ mod tests {
             .header("if-match", "*");
         let request = request.body(()).expect("a request");
         let session = coffer_types::SessionId::parse(&"0".repeat(32)).expect("valid");
-        let inside = inside(request, Visitor(Principal::Anonymous, session));
-        assert_eq!(inside.uri(), "/photos/a%2Fb?partNumber=1");
-        assert_eq!(inside.headers().keys().collect::<Vec<_>>(), ["if-match"]);
-        assert!(inside.extensions().get::<Visitor>().is_some());
+        let to_s3_request = to_s3_request(request, Visitor(Principal::Anonymous, session));
+        assert_eq!(to_s3_request.uri(), "/photos/a%2Fb?partNumber=1");
+        assert_eq!(to_s3_request.headers().keys().collect::<Vec<_>>(), ["if-match"]);
+        assert!(to_s3_request.extensions().get::<Visitor>().is_some());
     }
 
     #[test]
@@ -108,7 +109,7 @@ mod tests {
     fn what_the_object_says_about_itself_does_not_count() {
         let inline = HeaderValue::from_static("inline");
         let mut headers = HeaderMap::from_iter([(header::CONTENT_DISPOSITION, inline)]);
-        guard(&mut headers);
+        add_security_headers(&mut headers);
         let all: Vec<_> = headers.get_all(header::CONTENT_DISPOSITION).iter().collect();
         assert_eq!(all, ["attachment"]);
 
@@ -118,7 +119,7 @@ mod tests {
             ("Image/png", "Image/png"),
         ] {
             headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
-            guard(&mut headers);
+            add_security_headers(&mut headers);
             assert_eq!(headers[header::CONTENT_TYPE], sent);
         }
     }

@@ -41,7 +41,7 @@ const NO_CONSOLE: &str = "<p>This build has no console: run <code>make run</code
 <code>cargo xtask dist</code> before <code>cargo build</code>.</p>\n";
 
 /// The page as a response. Its content security policy blocks everything from other sources.
-pub(crate) fn answer(health: &Health, addresses: &Addresses) -> Response<ResponseBody> {
+pub(crate) fn respond(health: &Health, addresses: &Addresses) -> Response<ResponseBody> {
     let page = render(health, addresses);
     let mut response = response::with_type(StatusCode::OK, "text/html; charset=utf-8", page);
     response.headers_mut().insert(
@@ -165,14 +165,14 @@ mod tests {
     use coffer_storage_engine::engine::EngineStatus;
 
     use super::*;
-    use crate::observability::health::Life;
+    use crate::observability::health::Lifecycle;
     use crate::observability::health::tests::vitals;
 
     fn page(status: EngineStatus, damage: &[&str]) -> String {
-        let life = Life::begin();
-        life.serving(vitals(status, damage));
+        let lifecycle = Lifecycle::begin();
+        lifecycle.serving(vitals(status, damage));
         let addresses = Addresses { s3: "http://127.0.0.1:9000".to_owned(), tls: false };
-        render(&life.health(), &addresses)
+        render(&lifecycle.health(), &addresses)
     }
 
     #[test]

@@ -1,8 +1,9 @@
 //! `coffer api [METHOD PATH [BODY]]`: calls any endpoint of the management API, for scripts.
 //! Without arguments it prints the table of endpoints.
 //!
-//! The answer is printed as the server sent it. A problem is printed in the same way, for programs,
-//! and in a sentence on standard error, for people. Warnings about policies are repeated there too.
+//! The response is printed as the server sent it. A problem is printed in the same way, for
+//! programs, and in a sentence on standard error, for users. Warnings about policies are repeated
+//! there too.
 
 use std::fmt::Write as _;
 use std::io::{self, Read, Write as _};
@@ -40,7 +41,7 @@ pub(crate) struct ApiArgs {
     remote: RemoteArgs,
 }
 
-/// Carries the command out.
+/// Runs the command.
 pub(crate) fn api(args: &ApiArgs) -> Result<(), Failure> {
     let (Some(method), Some(path)) = (&args.method, &args.path) else {
         return print(&if args.json { table_as_json() } else { table(ENDPOINTS) });
@@ -92,7 +93,7 @@ fn method_of(text: &str) -> Result<&'static str, Failure> {
     found.ok_or_else(|| Failure::usage(format!("the method is one of {}", METHODS.join(", "))))
 }
 
-/// Refuses what cannot be the target of a request, before a key is looked for.
+/// Rejects what cannot be the target of a request, before a key is looked for.
 fn check_path(path: &str) -> Result<(), Failure> {
     if path.starts_with('/') && path.parse::<Uri>().is_ok() {
         return Ok(());
@@ -108,7 +109,7 @@ fn read_body(body: Option<&str>, input: impl Read) -> Result<Vec<u8>, Failure> {
         return Ok(body.unwrap_or_default().as_bytes().to_vec());
     }
     let mut read = Vec::new();
-    // One byte more than allowed is enough for the server to refuse it.
+    // One byte more than allowed is enough for the server to reject it.
     let read_all = input.take(BODY_MAX as u64 + 1).read_to_end(&mut read);
     let failed = |error| Failure::failed(format!("cannot read standard input: {error}"));
     read_all.map(|_| read).map_err(failed)
@@ -121,10 +122,10 @@ fn table_as_json() -> String {
 fn table(lines: &[Line]) -> String {
     let longest = |text: fn(&Line) -> &str| lines.iter().map(|line| text(line).len()).max();
     let path = longest(|line| line.path).unwrap_or_default();
-    let needs = longest(|line| who_may(line.needs)).unwrap_or_default();
+    let needs = longest(|line| required_permission(line.needs)).unwrap_or_default();
     let mut table = String::new();
     for line in lines {
-        let (method, who) = (line.method.as_str(), who_may(line.needs));
+        let (method, who) = (line.method.as_str(), required_permission(line.needs));
         let about = line.about;
         writeln!(table, "{method:<6}  {:<path$}  {who:<needs$}  {about}", line.path)
             .expect("a string takes every text");
@@ -132,7 +133,7 @@ fn table(lines: &[Line]) -> String {
     table
 }
 
-fn who_may(needs: Needs) -> &'static str {
+fn required_permission(needs: Needs) -> &'static str {
     match needs {
         Needs::Nothing => "anybody",
         Needs::Sender => "whoever is signed in",

@@ -45,7 +45,7 @@ pub(crate) struct AuditArgs {
     remote: RemoteArgs,
 }
 
-/// Carries the command out.
+/// Runs the command.
 pub(crate) fn audit(args: AuditArgs) -> Result<(), Failure> {
     let AuditArgs { topic, who, action, target, address, since, until, limit, json, remote } = args;
     let mut list =
@@ -79,14 +79,22 @@ fn as_text(entry: &AuditEntry) -> String {
     line + "\n"
 }
 
-fn topic(text: &str) -> Result<AuditTopic, String> {
-    let names = || AuditTopic::ALL.map(AuditTopic::as_str).join(", ");
-    AuditTopic::named(text).ok_or_else(|| format!("the topics are {}", names()))
+/// Why the value of a filter is rejected.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum FilterError {
+    #[error("the topics are {}", AuditTopic::ALL.map(AuditTopic::as_str).join(", "))]
+    Topic,
+    #[error("write it as in 2026-12-24 or 2026-12-24T18:00+01:00")]
+    Time,
 }
 
-pub(super) fn time(text: &str) -> Result<Timestamp, &'static str> {
+fn topic(text: &str) -> Result<AuditTopic, FilterError> {
+    AuditTopic::named(text).ok_or(FilterError::Topic)
+}
+
+pub(super) fn time(text: &str) -> Result<Timestamp, FilterError> {
     let in_utc = |_| jiff::tz::Offset::UTC.to_timestamp(text.parse()?);
     let time = text.parse::<jiff::Timestamp>().or_else(in_utc);
-    let time = time.map_err(|_| "write it as in 2026-12-24 or 2026-12-24T18:00+01:00")?;
+    let time = time.map_err(|_| FilterError::Time)?;
     Ok(Timestamp::from_millis(time.as_millisecond().try_into().unwrap_or(0)))
 }

@@ -21,7 +21,7 @@ use crate::units::{bytes, utc};
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct BackupArgs {
     #[command(subcommand)]
-    other: Option<Other>,
+    command: Option<BackupCommand>,
     /// Let the store key go along, under the passphrase in this file; once for a target is enough
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
@@ -34,7 +34,7 @@ pub(crate) struct BackupArgs {
 }
 
 #[derive(Subcommand)]
-enum Other {
+enum BackupCommand {
     /// List the backups in a target, the newest first; works without a server, too
     List(TargetArgs),
     /// Read every byte of every backup; exit code 3 if one is damaged; works without a server, too
@@ -47,9 +47,9 @@ enum Other {
 
 #[derive(Args)]
 struct TargetArgs {
-    /// A folder on the server's machine, or s3://bucket/prefix [default: backup.target, or that of
-    /// the last backup]
-    #[arg(value_parser = Location::typed)]
+    /// A directory on the server's machine, or s3://bucket/prefix [default: backup.target, or that
+    /// of the last backup]
+    #[arg(value_parser = Location::from_argument)]
     target: Option<Location>,
     #[command(flatten)]
     job: JobArgs,
@@ -61,14 +61,14 @@ impl TargetArgs {
     }
 }
 
-/// Carries the command out.
+/// Runs the command.
 pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
-    match args.other {
+    match args.command {
         None => {
-            // `coffer backup --json list` would otherwise make a backup into a folder `list`.
+            // `coffer backup --json list` would otherwise make a backup into a directory `list`.
             let commands = ["list", "verify", "status", "cancel"];
             if let Some(word) =
-                commands.iter().find(|it| Location::typed(it).ok() == args.on.target)
+                commands.iter().find(|it| Location::from_argument(it).ok() == args.on.target)
             {
                 return Err(Failure::usage(format!(
                     "write the flags after `coffer backup {word}`"
@@ -84,14 +84,14 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
                 take_over,
             })?)
         }
-        Some(Other::List(on)) => list(&on),
-        Some(Other::Verify(on)) => verify(&on),
-        Some(Other::Status(job)) => {
+        Some(BackupCommand::List(on)) => list(&on),
+        Some(BackupCommand::Verify(on)) => verify(&on),
+        Some(BackupCommand::Status(job)) => {
             job.set_remote(false, None)?;
             let state = job.call(&GetBackupState {})?;
             print(&if job.json { json(&state) } else { status(state) })
         }
-        Some(Other::Cancel(job)) => job.call(&CancelBackupJob {}),
+        Some(BackupCommand::Cancel(job)) => job.call(&CancelBackupJob {}),
     }
 }
 

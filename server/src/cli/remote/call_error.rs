@@ -15,15 +15,15 @@ pub(crate) enum CallError {
          --endpoint"
     )]
     Unreachable(String, String),
-    /// No answer within the time.
+    /// No response within the time.
     #[error(
         "{0} did not answer within {1} s: see whether the server is overloaded, then try again"
     )]
-    Slow(String, u64),
-    /// The answer is not HTTP.
+    TimedOut(String, u64),
+    /// The response is not HTTP.
     #[error("{0} does not speak plain HTTP: if it speaks TLS, write https://, and check the port")]
     NotHttp(String),
-    /// The answer is not TLS.
+    /// The response is not TLS.
     #[error("{0} does not speak TLS: if the server has no certificate, write http://")]
     NotTls(String),
     /// The certificate is not trusted.
@@ -34,7 +34,7 @@ pub(crate) enum CallError {
         "{0} answered with status {1}, but is not the management port of Coffer: name that port \
          with --endpoint; it is 9001 unless configured otherwise"
     )]
-    Stranger(String, u16),
+    NotManagementApi(String, u16),
     /// The connection broke off.
     #[error("the connection to {0} broke off ({1}): try again, and see the server's log")]
     Broken(String, String),
@@ -47,8 +47,8 @@ pub(crate) enum CallError {
     /// The request cannot be sent as it is.
     #[error("the request cannot be sent ({0}): check the names in the command")]
     Unsendable(String),
-    /// The server refused.
-    #[error("{}", told(.0))]
+    /// The server rejected.
+    #[error("{}", describe_problem(.0))]
     Problem(Box<Problem>),
 }
 
@@ -68,9 +68,9 @@ impl CallError {
     }
 
     /// Whether the same call may succeed in a while: the server may be restarting or overloaded.
-    pub(crate) fn may_pass(&self) -> bool {
+    pub(crate) fn is_transient(&self) -> bool {
         match self {
-            Self::Unreachable(..) | Self::Slow(..) | Self::Broken(..) => true,
+            Self::Unreachable(..) | Self::TimedOut(..) | Self::Broken(..) => true,
             Self::Problem(problem) => problem.status == 503,
             _ => false,
         }
@@ -83,7 +83,7 @@ impl CallError {
 }
 
 /// A problem in one line.
-fn told(problem: &Problem) -> String {
+fn describe_problem(problem: &Problem) -> String {
     let Problem { detail, hint, request_id, .. } = problem;
     let hint = hint.as_ref().map(|hint| format!(": {hint}")).unwrap_or_default();
     format!("{detail}{hint} (request {request_id})")
@@ -132,22 +132,22 @@ mod tests {
         };
         for passes in [
             CallError::Unreachable(at(), "refused".to_owned()),
-            CallError::Slow(at(), 30),
+            CallError::TimedOut(at(), 30),
             CallError::Broken(at(), "reset".to_owned()),
             problem(503, "unavailable"),
         ] {
-            assert!(passes.may_pass(), "{passes}");
+            assert!(passes.is_transient(), "{passes}");
         }
         for stays in [
             CallError::NotHttp(at()),
             CallError::NotTls(at()),
             CallError::Untrusted(at(), distrust(Distrust::UnknownIssuer)),
-            CallError::Stranger(at(), 200),
+            CallError::NotManagementApi(at(), 200),
             CallError::Key,
             problem(401, "wrong-key"),
             problem(404, "no-such-bucket"),
         ] {
-            assert!(!stays.may_pass(), "{stays}");
+            assert!(!stays.is_transient(), "{stays}");
         }
         assert!(problem(404, "no-such-bucket").no_bucket());
         assert!(!problem(404, "no-such-endpoint").no_bucket());
@@ -156,17 +156,17 @@ mod tests {
             panic!("no problem")
         };
         hinting.hint = Some("ask for a new one".to_owned());
-        let told = CallError::Problem(hinting).to_string();
-        assert_eq!(told, "a sentence: ask for a new one (request 7)");
+        let describe_problem = CallError::Problem(hinting).to_string();
+        assert_eq!(describe_problem, "a sentence: ask for a new one (request 7)");
     }
 
     #[test]
     fn errors_of_a_handshake_say_which_url_to_write() {
         let endpoint = crate::cli::remote::management_url("https://127.0.0.1:9001").expect("valid");
         let client = HttpClient::new(endpoint.clone(), endpoint, None).expect("a client");
-        let told = |error| CallError::of_http(&client, error).to_string();
-        assert!(told(HttpError::NotTls).contains("write http://"));
-        assert!(told(Distrust::UnknownIssuer.into()).contains("--ca"));
-        assert!(told(Distrust::OtherName.into()).contains("another name"));
+        let describe_problem = |error| CallError::of_http(&client, error).to_string();
+        assert!(describe_problem(HttpError::NotTls).contains("write http://"));
+        assert!(describe_problem(Distrust::UnknownIssuer.into()).contains("--ca"));
+        assert!(describe_problem(Distrust::OtherName.into()).contains("another name"));
     }
 }

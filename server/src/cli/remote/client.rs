@@ -1,7 +1,7 @@
-//! One call: connect, sign, send, read the answer.
+//! One call: connect, sign, send, read the response.
 //!
-//! Invariants: a call has a time limit; of an answer no more than [`ANSWER_MAX`] bytes are
-//! read; an answer that does not come from the management API is recognised.
+//! Invariants: a call has a time limit; of a response no more than [`RESPONSE_MAX`] bytes are
+//! read; a response that does not come from the management API is recognised.
 
 use std::time::Duration;
 
@@ -21,26 +21,26 @@ use hyper::{Request, StatusCode};
 
 use super::call_error::CallError;
 
-/// Time for a call, from connecting to the last byte of its answer.
-const PATIENCE: Duration = Duration::from_secs(30);
-/// The most bytes of an answer.
-const ANSWER_MAX: usize = 4 << 20;
+/// Time for a call, from connecting to the last byte of its response.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// The most bytes of a response.
+const RESPONSE_MAX: usize = 4 << 20;
 
 /// Calls one server with one access key.
 pub(super) struct Client {
     http: HttpClient,
     key: Credentials,
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl Client {
     pub(super) fn new(http: HttpClient, key: Credentials) -> Self {
-        Self { http, key, patience: PATIENCE }
+        Self { http, key, timeout: TIMEOUT }
     }
 
-    /// For calls that take longer than [`PATIENCE`].
-    pub(super) fn waiting(self, patience: Duration) -> Self {
-        Self { patience, ..self }
+    /// For calls that take longer than [`TIMEOUT`].
+    pub(super) fn with_timeout(self, timeout: Duration) -> Self {
+        Self { timeout, ..self }
     }
 
     /// Calls an endpoint.
@@ -55,7 +55,7 @@ impl Client {
         // An endpoint of Coffer, but of another version.
         let status = E::LINE.status;
         serde_json::from_slice(answer)
-            .map_err(|_| CallError::Stranger(self.http.endpoint().url(), status))
+            .map_err(|_| CallError::NotManagementApi(self.http.endpoint().url(), status))
     }
 
     /// Sends a request to a path with its query. Returns the body of a success.
@@ -66,12 +66,12 @@ impl Client {
         body: Vec<u8>,
     ) -> Result<Bytes, CallError> {
         let request = self.request(method, path, body)?;
-        let answered = tokio::time::timeout(self.patience, async {
+        let answered = tokio::time::timeout(self.timeout, async {
             let response = self.http.send(request).await;
             let response = response.map_err(|error| CallError::of_http(&self.http, error))?;
             self.read(response).await
         });
-        let slow = || CallError::Slow(self.http.endpoint().url(), self.patience.as_secs());
+        let slow = || CallError::TimedOut(self.http.endpoint().url(), self.timeout.as_secs());
         answered.await.map_err(|_| slow())?
     }
 
@@ -105,7 +105,8 @@ impl Client {
 
     async fn read(&self, response: Response) -> Result<Bytes, CallError> {
         let status = response.status();
-        let stranger = || CallError::Stranger(self.http.endpoint().url(), status.as_u16());
+        let not_management_api =
+            || CallError::NotManagementApi(self.http.endpoint().url(), status.as_u16());
         if status == StatusCode::NO_CONTENT {
             return Ok(Bytes::new());
         }
@@ -113,14 +114,15 @@ impl Client {
         let is_problem = content_type == PROBLEM_TYPE.as_bytes();
         let is_answer = status.is_success() && content_type == JSON_TYPE.as_bytes();
         if !is_problem && !is_answer {
-            return Err(stranger());
+            return Err(not_management_api());
         }
-        let body = response.bytes(ANSWER_MAX).await;
+        let body = response.bytes(RESPONSE_MAX).await;
         let body = body.map_err(|error| CallError::of_http(&self.http, error))?;
         if is_answer {
             return Ok(body);
         }
-        let mut problem: Box<Problem> = serde_json::from_slice(&body).map_err(|_| stranger())?;
+        let mut problem: Box<Problem> =
+            serde_json::from_slice(&body).map_err(|_| not_management_api())?;
         problem.status = status.as_u16();
         Err(CallError::Problem(problem))
     }

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use coffer_mgmt_api::{AddDrive, CancelDrain, Drain, DrainDrive, ListDrives, SetPace};
 
 use super::drive_facts::{PAUSED, facts, progress};
-use super::job::{LOOK_EVERY, Line};
+use super::job::{POLL_INTERVAL, ProgressLine};
 use super::status::{StatusArgs, table};
 use crate::cli::output::{json, print};
 use crate::failure::Failure;
@@ -21,9 +21,9 @@ const NAME_ALL_DRIVES: &str = "list every drive in the server's settings, so tha
 pub(crate) enum DriveCommand {
     /// Show each drive, and how well they protect what is stored
     List(StatusArgs),
-    /// Take an empty folder into service; if a drive is missing, in its place
+    /// Take an empty directory into service; if a drive is missing, in its place
     Add {
-        /// The folder, on the server's machine
+        /// The directory, on the server's machine
         path: PathBuf,
         #[command(flatten)]
         args: StatusArgs,
@@ -42,7 +42,7 @@ pub(crate) enum DriveCommand {
 
 #[derive(Args)]
 pub(crate) struct DrainArgs {
-    /// The folder, on the server's machine
+    /// The directory, on the server's machine
     path: PathBuf,
     /// Only say what it would mean
     #[arg(long, group = "instead")]
@@ -58,7 +58,7 @@ pub(crate) struct DrainArgs {
 }
 
 impl DriveCommand {
-    /// Carries the command out.
+    /// Runs the command.
     pub(crate) fn run(&self) -> Result<(), Failure> {
         let args = match self {
             Self::List(args) => args,
@@ -103,7 +103,7 @@ impl DrainArgs {
         if self.preview || self.no_wait {
             return Ok(());
         }
-        let mut line = Line::new();
+        let mut line = ProgressLine::new();
         loop {
             let all = server.call(&ListDrives {})?;
             let Some(drive) = all.drives.iter().rfind(|drive| drive.path == path) else { break };
@@ -121,7 +121,7 @@ impl DrainArgs {
             let waits =
                 if all.pace == 0 { PAUSED } else { "waiting for counts, dumps and backups" };
             line.show(&all.moving.map_or_else(|| waits.to_owned(), progress));
-            thread::sleep(LOOK_EVERY);
+            thread::sleep(POLL_INTERVAL);
         }
         drop(line);
         if *is_json {

@@ -19,9 +19,9 @@ use crate::failure::Failure;
 use crate::units;
 
 /// How often the server is asked for its progress.
-const ASK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the server may be unreachable during the sweep, for example because it restarts.
-const AWAY_MAX: Duration = Duration::from_secs(60);
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What to empty, and how.
 #[derive(Args)]
@@ -51,10 +51,10 @@ struct Target {
     prefix: String,
 }
 
-/// The answer as JSON.
+/// The response as JSON.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Told<'a> {
+struct EmptyReport<'a> {
     bucket: &'a BucketName,
     prefix: &'a str,
     /// Whether the sweep is over.
@@ -63,7 +63,7 @@ struct Told<'a> {
     sweeps: &'a [Sweep],
 }
 
-/// Carries the command out.
+/// Runs the command.
 pub(crate) fn empty(args: &EmptyArgs) -> Result<(), Failure> {
     let target = Target::parse(args)?;
     let client = args.remote.client()?;
@@ -84,14 +84,14 @@ pub(crate) fn empty(args: &EmptyArgs) -> Result<(), Failure> {
     let ask = EmptyBucket { prefix: target.prefix.clone(), up_to: Some(up_to) };
     let emptied = runtime.block_on(client.call(&target.bucket, &ask))?;
     if !args.json {
-        print(&format!("{} was deleted.\n", target.words()))?;
+        print(&format!("{} was deleted.\n", target.describe()))?;
     }
     let left = if args.no_wait {
         emptied.sweeps
     } else {
         runtime.block_on(follow(&client, &target, emptied.sweeps))?
     };
-    tell(args.json, &target, &left, begun.elapsed())
+    print_report(args.json, &target, &left, begun.elapsed())
 }
 
 impl Target {
@@ -110,7 +110,7 @@ impl Target {
         Ok(Self { bucket, prefix })
     }
 
-    fn words(&self) -> String {
+    fn describe(&self) -> String {
         let Self { bucket, prefix } = self;
         if prefix.is_empty() {
             format!("Everything in the bucket {bucket}")
@@ -126,9 +126,9 @@ impl Target {
 }
 
 fn confirm(target: &Target) -> Result<(), Failure> {
-    let words = target.words();
+    let describe = target.describe();
     let ask = format!(
-        "{words} will be deleted for good: objects, all their versions, open uploads. Anything \
+        "{describe} will be deleted for good: objects, all their versions, open uploads. Anything \
          written from now on is kept.\nTo continue, type the name of the bucket: "
     );
     let mut line = String::new();
@@ -149,18 +149,18 @@ async fn follow(
     mut sweeps: Vec<Sweep>,
 ) -> Result<Vec<Sweep>, Failure> {
     let mut progress = Progress::begin();
-    let mut heard = Instant::now();
+    let mut last_response = Instant::now();
     while let Some(sweep) = target.sweep(&sweeps) {
         progress.show(sweep);
-        tokio::time::sleep(ASK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         match client.call(&target.bucket, &ListSweeps {}).await {
             Ok(answer) => {
-                heard = Instant::now();
+                last_response = Instant::now();
                 sweeps = answer.sweeps;
             }
-            // Somebody deleted the empty bucket.
+            // Another client deleted the empty bucket.
             Err(error) if error.no_bucket() => sweeps.clear(),
-            Err(error) if error.may_pass() && heard.elapsed() < AWAY_MAX => {}
+            Err(error) if error.is_transient() && last_response.elapsed() < RECONNECT_TIMEOUT => {}
             Err(error) => {
                 return Err(Failure::failed(format!(
                     "everything was deleted and the server is freeing the space, but the progress \
@@ -172,12 +172,17 @@ async fn follow(
     Ok(sweeps)
 }
 
-fn tell(json: bool, target: &Target, left: &[Sweep], took: Duration) -> Result<(), Failure> {
+fn print_report(
+    json: bool,
+    target: &Target,
+    left: &[Sweep],
+    took: Duration,
+) -> Result<(), Failure> {
     let swept = target.sweep(left).is_none();
     if json {
         let Target { bucket, prefix } = target;
-        let told = Told { bucket, prefix, swept, sweeps: left };
-        let text = serde_json::to_string_pretty(&told).expect("plain fields always become JSON");
+        let report = EmptyReport { bucket, prefix, swept, sweeps: left };
+        let text = serde_json::to_string_pretty(&report).expect("plain fields always become JSON");
         return print(&(text + "\n"));
     }
     print(&if swept {
@@ -234,17 +239,17 @@ mod tests {
         args: EmptyArgs,
     }
 
-    fn target(words: &[&str]) -> Result<Target, Failure> {
-        let line = ["empty"].iter().chain(words);
+    fn target(describe: &[&str]) -> Result<Target, Failure> {
+        let line = ["empty"].iter().chain(describe);
         Target::parse(&Line::try_parse_from(line).expect("a command line").args)
     }
 
     #[test]
     fn the_target_is_told_in_words() {
         let all = target(&["photos"]).expect("valid");
-        assert_eq!(all.words(), "Everything in the bucket photos");
+        assert_eq!(all.describe(), "Everything in the bucket photos");
         let some = target(&["photos", "--prefix", "-a\n"]).expect("valid");
-        assert_eq!(some.words(), "Everything in the bucket photos that begins with \"-a\\n\"");
+        assert_eq!(some.describe(), "Everything in the bucket photos that begins with \"-a\\n\"");
     }
 
     #[test]

@@ -12,12 +12,12 @@ use serde::Deserialize;
 use super::call_error::CallError;
 use super::{connect, management_url, runtime};
 use crate::cli::output::print;
-use crate::config::{ENDPOINT_VARIABLE, Settings, USUAL_DRIVE};
+use crate::config::{DEFAULT_DRIVE, ENDPOINT_VARIABLE, Settings};
 use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
 
 /// Less than the image's `HEALTHCHECK` waits, so that its log has the reason.
-const PATIENCE: Duration = Duration::from_secs(4);
+const TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The part of `/healthz` that is put into words.
 #[derive(Deserialize)]
@@ -27,7 +27,7 @@ struct Health {
     damaged: u64,
 }
 
-/// Carries the command out; the drive `is_named` on its line, or only by the settings.
+/// Runs the command; the drive `is_named` on its line, or only by the settings.
 /// `/healthz` has the status of `/readyz`, and says why.
 pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<(), Failure> {
     let of = |drive: &Path| Endpoints::find(settings, drive).nearest_management().to_owned();
@@ -37,11 +37,11 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
             return Err(Failure::failed(format!("no server is ready on {}", drive.display())));
         }
         Some(drive) => of(drive),
-        None => std::env::var(ENDPOINT_VARIABLE).unwrap_or_else(|_| of(Path::new(USUAL_DRIVE))),
+        None => std::env::var(ENDPOINT_VARIABLE).unwrap_or_else(|_| of(Path::new(DEFAULT_DRIVE))),
     };
     let endpoint = management_url(url)?;
     let client = connect(endpoint.clone(), endpoint, Some(Trust::anybody()))?;
-    let asked = runtime()?.block_on(async { tokio::time::timeout(PATIENCE, ask(&client)).await });
+    let asked = runtime()?.block_on(async { tokio::time::timeout(TIMEOUT, ask(&client)).await });
     let (is_ready, body) = match asked {
         Ok(Err(CallError::Unreachable(_, why))) => {
             return Err(Failure::failed(format!(
@@ -49,7 +49,7 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
             )));
         }
         Ok(answer) => answer?,
-        Err(_) => return Err(CallError::Slow(url.to_owned(), PATIENCE.as_secs()).into()),
+        Err(_) => return Err(CallError::TimedOut(url.to_owned(), TIMEOUT.as_secs()).into()),
     };
     let Health { state, write_refusal, damaged } = serde_json::from_slice(&body).map_err(|_| {
         Failure::failed(format!("{url} is not Coffer: name the folder of the server's drive"))

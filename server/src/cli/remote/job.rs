@@ -13,7 +13,7 @@ use coffer_storage_engine::backup::{BackupError, Progress, Repository};
 use super::client::Client;
 use super::{RemoteArgs, runtime};
 use crate::backup;
-use crate::backup::messages::{Ended, Pace};
+use crate::backup::messages::{JobOutcome, ProgressSample, RateMeter};
 use crate::backup::{S3Access, TargetKey};
 use crate::cli::offline;
 use crate::cli::output::print;
@@ -21,7 +21,7 @@ use crate::config::Location;
 use crate::failure::Failure;
 use crate::host::address_file::DEFAULT_REGION;
 
-pub(super) const LOOK_EVERY: Duration = Duration::from_millis(250);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a verification without a server retries a request to S3.
 pub(super) const LONG_RETRY: Duration = Duration::from_mins(10);
 /// How often progress is written if it does not go to a terminal.
@@ -66,15 +66,15 @@ impl JobArgs {
     }
 
     /// Whether a target can be read without a server, and is to be: because none answers, or
-    /// because its way to S3 must not be replaced by one that is only looked at.
+    /// because its S3 endpoint must not be replaced by one that is only looked at.
     pub(super) fn is_local(&self) -> Result<bool, Failure> {
         let (None, Ok(client)) = (&self.s3_url, self.server.client()) else { return Ok(true) };
         let asked = runtime()?.block_on(client.call(&(), &GetBackupState {}));
-        Ok(asked.is_err_and(|error| error.may_pass()))
+        Ok(asked.is_err_and(|error| error.is_transient()))
     }
 
-    /// Tells the server the way to S3, if one is given. Only a backup `replaces` the one that it has:
-    /// the schedule depends on it. It has to lead to `target`.
+    /// Sends the S3 endpoint to the server, if one is given. Only a backup `replaces` the one that
+    /// it has: the schedule depends on it. It has to lead to `target`.
     pub(super) fn set_remote(&self, replaces: bool, target: Option<String>) -> Result<(), Failure> {
         let Some(Remote { url, region, key, session_token, virtual_host }) = self.remote()? else {
             return Ok(());
@@ -125,14 +125,15 @@ impl JobArgs {
             // A pipe, as from `<(...)`, can be read only once.
             let key_file = self.s3_key_file.as_deref().filter(|file| file.is_file());
             let access = remote.as_ref().map(|remote| S3Access { remote, key_file, retry });
-            let repository = backup::repository(target, access).map_err(Failure::usage)?;
+            let repository = backup::repository(target, access)
+                .map_err(|error| Failure::usage(error.to_string()))?;
             let progress = Arc::<Progress>::default();
             let watched = Arc::clone(&progress);
             let watch = tokio::spawn(async move {
-                let (mut line, mut pace) = (Line::new(), Pace::default());
+                let (mut line, mut rate_meter) = (ProgressLine::new(), RateMeter::default());
                 loop {
-                    tokio::time::sleep(LOOK_EVERY).await;
-                    line.show(&pace.tell(watched.read()));
+                    tokio::time::sleep(POLL_INTERVAL).await;
+                    line.show(&rate_meter.describe(ProgressSample::of(&watched)));
                 }
             });
             let done = work(repository, &progress).await;
@@ -143,7 +144,7 @@ impl JobArgs {
         })?
     }
 
-    pub(super) fn end(&self, (state, message): Ended) -> Result<(), Failure> {
+    pub(super) fn end(&self, JobOutcome { state, message }: JobOutcome) -> Result<(), Failure> {
         if self.json {
             print(&format!("{}\n", serde_json::json!({ "state": state, "message": message })))?;
         }
@@ -156,11 +157,11 @@ impl JobArgs {
     }
 }
 
-async fn follow(client: &Client, mut job: BackupJob) -> Result<Ended, Failure> {
-    let mut line = Line::new();
+async fn follow(client: &Client, mut job: BackupJob) -> Result<JobOutcome, Failure> {
+    let mut line = ProgressLine::new();
     while job.state == JobState::Running {
         line.show(&job.message);
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let jobs = client.call(&(), &GetBackupState {}).await?.jobs;
         job = jobs.into_iter().find(|other| other.began == job.began).ok_or_else(|| {
             Failure::failed(
@@ -168,15 +169,15 @@ async fn follow(client: &Client, mut job: BackupJob) -> Result<Ended, Failure> {
             )
         })?;
     }
-    Ok((job.state, job.message))
+    Ok(JobOutcome::new(job.state, job.message))
 }
 
 /// Progress on standard error. Nobody may be reading it.
-pub(super) struct Line {
+pub(super) struct ProgressLine {
     logged: Instant,
 }
 
-impl Line {
+impl ProgressLine {
     pub(super) fn new() -> Self {
         Self { logged: Instant::now() }
     }
@@ -191,7 +192,7 @@ impl Line {
     }
 }
 
-impl Drop for Line {
+impl Drop for ProgressLine {
     fn drop(&mut self) {
         self.show("");
     }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use coffer_access::{Credentials, Secret};
 
 use crate::config::{
-    ACCESS_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE, USUAL_DRIVE,
+    ACCESS_VARIABLE, DEFAULT_DRIVE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, SECRET_VARIABLE,
 };
 use crate::failure::Failure;
 use crate::host::credentials::{self, CredentialsError};
@@ -17,7 +17,7 @@ const VARIABLES: [(&str, &str); 3] = [
     (ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE),
 ];
 
-/// Finds the access key. A pair of which only one half is set is refused, not ignored.
+/// Finds the access key. A pair of which only one half is set is rejected, not ignored.
 pub(super) fn find(
     file: Option<&Path>,
     variable: impl Fn(&str) -> Option<String>,
@@ -29,7 +29,7 @@ pub(super) fn find(
     }
     // Inside a container, commands have the environment of the server.
     let of_server = || {
-        let drive = variable(super::DRIVES_VARIABLE).unwrap_or_else(|| USUAL_DRIVE.to_owned());
+        let drive = variable(super::DRIVES_VARIABLE).unwrap_or_else(|| DEFAULT_DRIVE.to_owned());
         let drive = drive.split(',').map(|it| credentials::path(Path::new(it.trim())));
         let files = variable("COFFER_ROOT_KEY_FILE").map(PathBuf::from).into_iter().chain(drive);
         let read = files.map(|file| credentials::read_file(&file));

@@ -51,7 +51,7 @@ use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
 
 /// The URL of the management port if none is given.
-const USUAL_ENDPOINT: &str = "http://127.0.0.1:9001";
+const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:9001";
 /// The variable of the setting `drives`.
 const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
 
@@ -62,7 +62,7 @@ struct RemoteArgs {
     /// this machine]
     #[arg(long, value_name = "URL", env = config::ENDPOINT_VARIABLE, global = true)]
     endpoint: Option<String>,
-    /// File with the access key, such as ./data/credentials, or its folder [default: the key in
+    /// File with the access key, such as ./data/credentials, or its directory [default: the key in
     /// COFFER_ACCESS_KEY and COFFER_SECRET_KEY, else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY]
     #[arg(long, value_name = "FILE", global = true)]
     credentials: Option<PathBuf>,
@@ -91,13 +91,13 @@ impl RemoteArgs {
         {
             return local_client(&loaded.settings, drive, key()?, ca);
         }
-        let endpoint = management_url(self.endpoint.as_deref().unwrap_or(USUAL_ENDPOINT))?;
+        let endpoint = management_url(self.endpoint.as_deref().unwrap_or(DEFAULT_ENDPOINT))?;
         let (key, tls) = (key()?, endpoint.tls.then(|| trust(ca)).transpose()?);
         Ok(Client::new(connect(endpoint.clone(), endpoint, tls)?, key))
     }
 }
 
-/// A client of the server on a drive of this machine. It asks for the name that people use, but
+/// A client of the server on a drive of this machine. It asks for the name that users know, but
 /// connects to the listener: that name may lead to a proxy, or nowhere.
 fn local_client(
     settings: &Settings,

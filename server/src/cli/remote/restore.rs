@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 use super::audit::time;
 use super::job::JobArgs;
 use super::passphrase;
-use crate::backup::messages::{self, Ended, SETTING};
+use crate::backup::messages::{self, JobOutcome, SETTING};
 use crate::config::{Flags, Location, Settings};
 use crate::failure::Failure;
 use crate::host::owner;
@@ -27,10 +27,11 @@ use crate::wiring;
 
 #[derive(Args)]
 pub(crate) struct RestoreArgs {
-    /// Where the backups are: a folder, or s3://bucket/prefix
-    #[arg(value_parser = Location::typed)]
+    /// Where the backups are: a directory, or s3://bucket/prefix
+    #[arg(value_parser = Location::from_argument)]
     source: Location,
-    /// Empty folders for the whole store, one for each drive; any number, whatever the original had
+    /// Empty directories for the whole store, one for each drive; any number, whatever the original
+    /// had
     #[arg(required_unless_present = "bucket")]
     drive: Vec<PathBuf>,
     /// Take the newest backup that is not later, as in 2026-12-24T18:00 (UTC) [default: the newest]
@@ -65,7 +66,7 @@ pub(crate) struct RestoreArgs {
 }
 
 impl RestoreArgs {
-    /// Carries the command out. Only a whole store needs the settings that `load` reads.
+    /// Runs the command. Only a whole store needs the settings that `load` reads.
     pub(crate) fn run(
         self,
         load: impl FnOnce(&Flags) -> Result<Settings, Failure>,
@@ -83,16 +84,16 @@ impl RestoreArgs {
         let which = number.map(Which::Number).or(at.map(Which::At)).unwrap_or(Which::Newest);
         let retry = settings.backup.s3_retry;
         self.job.end(self.job.locally(&self.source, retry, async |repository, progress| {
-            self.whole(&repository.find(which).await?, settings, progress).await
+            self.restore_store(&repository.find(which).await?, settings, progress).await
         })?)
     }
 
-    async fn whole(
+    async fn restore_store(
         &self,
         backup: &Backup,
         mut settings: Settings,
         progress: &Progress,
-    ) -> Result<Ended, Failure> {
+    ) -> Result<JobOutcome, Failure> {
         if let Some(file) = &self.passphrase_file
             && backup.has_key()
         {
@@ -112,7 +113,7 @@ impl RestoreArgs {
         let made = backup.summary().time;
         let last = LastBackup { made, good: (lacking == 0).then_some(made), unfinished: false };
         self.first_start(config, last).await.map_err(|error| Failure::from_error(&*error))?;
-        Ok(told(backup, &self.drive, opens == Some(true), lacking))
+        Ok(describe_restore(backup, &self.drive, opens == Some(true), lacking))
     }
 
     /// Proves that the store opens, and removes what its key does not.
@@ -132,13 +133,13 @@ impl RestoreArgs {
     }
 }
 
-fn ask_for_key(was_given: bool, went_along: bool) -> Failure {
+fn ask_for_key(was_given: bool, is_in_backup: bool) -> Failure {
     let what = if was_given {
         "this is not the store key of the backup"
     } else {
         "the store key is needed"
     };
-    let or = if went_along {
+    let or = if is_in_backup {
         ", or the passphrase under which it went along with --passphrase-file"
     } else {
         ""
@@ -149,7 +150,12 @@ fn ask_for_key(was_given: bool, went_along: bool) -> Failure {
     ))
 }
 
-fn told(backup: &Backup, drives: &[PathBuf], has_secrets: bool, lacking: u64) -> Ended {
+fn describe_restore(
+    backup: &Backup,
+    drives: &[PathBuf],
+    has_secrets: bool,
+    lacking: u64,
+) -> JobOutcome {
     let drives: Vec<_> = drives.iter().map(|drive| quoted(&drive.to_string_lossy())).collect();
     let (summary, drive) = (backup.summary(), drives.join(" "));
     let mut lines = vec![format!("{} is restored.", messages::holds(backup.number, summary))];
@@ -173,9 +179,9 @@ fn told(backup: &Backup, drives: &[PathBuf], has_secrets: bool, lacking: u64) ->
             .to_owned(),
     );
     if lacking == 0 {
-        return (JobState::Done, lines.join("\n"));
+        return JobOutcome::new(JobState::Done, lines.join("\n"));
     }
     lines
         .push(format!("The bytes of some objects are missing: `coffer check {drive}` names them."));
-    (JobState::Damaged, lines.join("\n"))
+    JobOutcome::new(JobState::Damaged, lines.join("\n"))
 }

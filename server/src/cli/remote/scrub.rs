@@ -6,9 +6,9 @@ use clap::Args;
 use coffer_mgmt_api::{BeginScrub, CancelScrub, GetScrub};
 use coffer_storage_engine::backup::Stage;
 
-use super::job::{LOOK_EVERY, Line};
+use super::job::{POLL_INTERVAL, ProgressLine};
 use super::status::{StatusArgs, status};
-use crate::backup::messages::Pace;
+use crate::backup::messages::{ProgressSample, RateMeter};
 use crate::failure::Failure;
 
 #[derive(Args)]
@@ -23,7 +23,7 @@ pub(crate) struct ScrubArgs {
     status: StatusArgs,
 }
 
-/// Carries the command out.
+/// Runs the command.
 pub(crate) fn scrub(args: &ScrubArgs) -> Result<(), Failure> {
     let server = &args.status.server;
     if args.cancel {
@@ -33,10 +33,15 @@ pub(crate) fn scrub(args: &ScrubArgs) -> Result<(), Failure> {
     if args.no_wait {
         return Ok(());
     }
-    let (before, mut line, mut pace) = (scrub.last, Line::new(), Pace::default());
+    let (before, mut line, mut rate_meter) =
+        (scrub.last, ProgressLine::new(), RateMeter::default());
     while let Some(pass) = scrub.running.filter(|_| scrub.last == before) {
-        line.show(&pace.tell((Stage::Bytes, pass.done, pass.expected)));
-        thread::sleep(LOOK_EVERY);
+        line.show(&rate_meter.describe(ProgressSample {
+            stage: Stage::Bytes,
+            done: pass.done,
+            expected: pass.expected,
+        }));
+        thread::sleep(POLL_INTERVAL);
         scrub = server.call(&GetScrub {})?;
     }
     drop(line);

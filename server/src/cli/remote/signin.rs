@@ -1,7 +1,7 @@
 //! `coffer signin [DRIVE]`: prints a link that opens the console of a running server and signs in,
 //! once.
 //!
-//! The link names the URL that people use. The command itself connects to the listener on this
+//! The link names the URL that users know. The command itself connects to the listener on this
 //! machine: inside a container, for example, the public name often leads nowhere.
 
 use std::io::{self, Write};
@@ -16,7 +16,7 @@ use crate::config::Settings;
 use crate::failure::Failure;
 use crate::host::shell::quoted;
 
-/// Carries the command out. Only the link goes to standard output, so that
+/// Runs the command. Only the link goes to standard output, so that
 /// `xdg-open "$(coffer signin)"` opens it.
 pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Result<(), Failure> {
     let key = keys::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok())?;

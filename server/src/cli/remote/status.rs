@@ -35,7 +35,7 @@ struct Status {
     needs: Vec<Need>,
 }
 
-/// Carries the command out.
+/// Runs the command.
 pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
     let Overview { state, stored, backup, needs, .. } = args.server.call(&GetOverview {})?;
     let drives = args.server.call(&ListDrives {}).ok();

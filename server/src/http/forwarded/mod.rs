@@ -29,14 +29,14 @@ const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto")
 
 /// What the ports need to know to find the sender of a request.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Senders {
+pub(crate) struct ClientResolver {
     /// Whether the ports speak TLS.
     pub(crate) tls: bool,
     /// Proxies that may say who a client is.
     pub(crate) proxies: Vec<Network>,
 }
 
-impl Senders {
+impl ClientResolver {
     /// The sender of a request that was received from `peer`. Sets the request's `Host` back if a
     /// trusted proxy changed it.
     pub(crate) fn client<B>(&self, request: &mut Request<B>, peer: SocketAddr) -> Client {
@@ -51,10 +51,10 @@ impl Senders {
         // The version on this connection is the proxy's choice, not the client's.
         let mut client = Client { tls_version: None, ..direct };
         let mut hops = 0;
-        for told in from_the_last(headers, &FORWARDED_FOR) {
+        for entry in entries_in_reverse(headers, &FORWARDED_FOR) {
             // Ignore everything to the left of an entry that is not an address: it is unknown who
             // added it.
-            let Some(address) = told.and_then(address_of) else { break };
+            let Some(address) = entry.and_then(address_of) else { break };
             client = Client { address, port: None, ..client };
             hops += 1;
             if !self.trusts(address) {
@@ -63,18 +63,19 @@ impl Senders {
         }
         // Use the value from the proxy that the client connected to. Some proxies keep the existing
         // value and do not add their own.
-        let said_there =
-            |name: &HeaderName| from_the_last(headers, name).take(hops.max(1)).last().flatten();
-        match said_there(&FORWARDED_PROTO) {
+        let forwarded_value = |name: &HeaderName| {
+            entries_in_reverse(headers, name).take(hops.max(1)).last().flatten()
+        };
+        match forwarded_value(&FORWARDED_PROTO) {
             Some(scheme) if scheme.eq_ignore_ascii_case("https") => client.tls = true,
             Some(scheme) if scheme.eq_ignore_ascii_case("http") => client.tls = false,
             _ => {}
         }
-        if hops == 0 && said_there(&FORWARDED_PROTO).is_none() {
+        if hops == 0 && forwarded_value(&FORWARDED_PROTO).is_none() {
             // Nothing was forwarded: the client itself is in a trusted network.
             client = direct;
         }
-        if let Some(host) = said_there(&FORWARDED_HOST).and_then(host_of) {
+        if let Some(host) = forwarded_value(&FORWARDED_HOST).and_then(host_of) {
             send_to(request, host);
         }
         client
@@ -87,7 +88,7 @@ impl Senders {
 
 /// The entries of a list that may be spread over several headers, the last one first; `None` stands
 /// for a header that is not text.
-fn from_the_last<'h>(
+fn entries_in_reverse<'h>(
     headers: &'h HeaderMap,
     name: &HeaderName,
 ) -> impl Iterator<Item = Option<&'h str>> {

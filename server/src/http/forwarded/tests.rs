@@ -5,13 +5,13 @@ use super::*;
 /// The sender as the log names it, its scheme, and the `Host` that the request has afterwards.
 fn seen(proxies: &[&str], peer: &str, headers: &[(&str, &str)]) -> (String, &'static str, String) {
     let proxies = proxies.iter().map(|text| Network::parse(text).expect("a network")).collect();
-    let senders = Senders { tls: false, proxies };
+    let client_resolver = ClientResolver { tls: false, proxies };
     let mut request = Request::get("/a?b").header("host", "inside:9000");
     for (name, value) in headers {
         request = request.header(*name, *value);
     }
     let mut request = request.body(()).expect("a request");
-    let client = senders.client(&mut request, peer.parse().expect("an address"));
+    let client = client_resolver.client(&mut request, peer.parse().expect("an address"));
     let hosts = request.headers().get_all("host").iter();
     let hosts: Vec<&str> = hosts.map(|host| host.to_str().expect("text")).collect();
     (client.to_string(), client.scheme(), hosts.join(" and "))
@@ -49,7 +49,7 @@ fn of_a_chain_the_last_address_that_is_not_trusted_counts() {
         let headers: Vec<_> = chain.iter().map(|text| ("x-forwarded-for", *text)).collect();
         seen(&["10.0.0.0/8"], "10.0.0.2:5000", &headers).0
     };
-    // The client claims to be somebody else.
+    // The client claims to be another one.
     assert_eq!(client(&["127.0.0.1, 203.0.113.7"]), "203.0.113.7");
     assert_eq!(client(&["127.0.0.1, 203.0.113.7, 10.0.0.9"]), "203.0.113.7");
     assert_eq!(client(&["127.0.0.1", "203.0.113.7,10.0.0.9 , 10.0.0.8"]), "203.0.113.7");
@@ -88,11 +88,11 @@ fn scheme_and_host_are_those_that_the_first_proxy_heard() {
 #[test]
 fn a_target_with_a_host_gets_the_one_that_the_client_sent() {
     let proxies = vec![Network::parse("10.0.0.2").expect("a network")];
-    let senders = Senders { tls: true, proxies };
+    let client_resolver = ClientResolver { tls: true, proxies };
     let request = Request::get("http://inside:9000/a?b").header("x-forwarded-host", "outside");
     let mut request = request.body(()).expect("a request");
     let peer = SocketAddr::from(([10, 0, 0, 2], 5_000));
-    assert_eq!(senders.client(&mut request, peer).scheme(), "https");
+    assert_eq!(client_resolver.client(&mut request, peer).scheme(), "https");
     assert_eq!(request.uri(), "/a?b");
     assert_eq!(request.headers()["host"], "outside");
 }
@@ -100,14 +100,14 @@ fn a_target_with_a_host_gets_the_one_that_the_client_sent() {
 #[test]
 fn the_tls_version_of_a_proxy_is_not_that_of_its_client() {
     let proxies = vec![Network::parse("10.0.0.0/8").expect("a network")];
-    let senders = Senders { tls: true, proxies };
+    let client_resolver = ClientResolver { tls: true, proxies };
     let version = |peer: &str, headers: &[(&str, &str)]| {
         let mut request = Request::get("/").extension(TlsVersion::V1_3);
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
         let mut request = request.body(()).expect("a request");
-        senders.client(&mut request, peer.parse().expect("an address")).tls_version
+        client_resolver.client(&mut request, peer.parse().expect("an address")).tls_version
     };
     assert_eq!(version("192.0.2.1:5000", &SAID), Some(TlsVersion::V1_3));
     assert_eq!(version("10.0.0.2:5000", &[]), Some(TlsVersion::V1_3));

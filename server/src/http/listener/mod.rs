@@ -1,7 +1,7 @@
 //! One port: accepts connections, speaks TLS if there is a certificate, and HTTP/1.1.
 //!
 //! Invariants: the number of connections is bounded, and one above the bound replaces an idle one
-//! or waits ([`Seats`]); a request head that is malformed, too slow or far too large is rejected by
+//! or waits ([`ConnectionSlots`]); a request head that is malformed, too slow or far too large is rejected by
 //! hyper and never reaches the handler; small packets are sent at once (`TCP_NODELAY`), and the
 //! head of a response is sent in one write with the part of the body that is ready.
 
@@ -29,10 +29,10 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ProtocolVersion;
 
 use crate::config::ListenerLimits;
-use crate::host::shutdown::{Stage, Stopping};
+use crate::host::shutdown::{ShutdownWatch, Stage};
 use crate::http::body::BoxError;
-use crate::http::connection_metrics::Connections;
-use crate::http::connections::{Answer, Running, Seats, Taken};
+use crate::http::connection_metrics::ConnectionMetrics;
+use crate::http::connections::{ConnectionSlot, ConnectionSlots, RunningRequest, TrackedResponse};
 use crate::http::timed_io::TimedIo;
 
 /// Maximum number of bytes buffered for one connection, in each direction.
@@ -43,17 +43,17 @@ const HEADER_COUNT_MAX: usize = 1_024;
 /// Pause after a failed accept: the usual cause, no free descriptor, does not pass at once.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Answers requests.
+/// Handles requests.
 pub(crate) trait Handler: Send + Sync + 'static {
-    /// The body of its answers.
+    /// The body of its responses.
     type Body: Body<Data = Bytes, Error = BoxError> + Send + Unpin + 'static;
 
-    /// Answers one request of `peer`, which is running until its answer was sent.
+    /// Handles one request of `peer`, which is running until its response was sent.
     fn handle(
         &self,
         request: Request<Incoming>,
         peer: SocketAddr,
-        running: &Running,
+        running: &RunningRequest,
     ) -> impl Future<Output = Response<Self::Body>> + Send;
 }
 
@@ -86,18 +86,18 @@ impl Listener {
     pub(crate) async fn serve<H: Handler>(
         self,
         handler: Arc<H>,
-        connections: Connections,
-        mut stopping: Stopping,
+        connections: ConnectionMetrics,
+        mut stopping: ShutdownWatch,
     ) {
-        let seats = Seats::new(self.limits.connections, connections);
+        let slots = ConnectionSlots::new(self.limits.connections, connections);
         let http = self.http();
         loop {
             let accepted = tokio::select! {
                 biased;
                 () = stopping.reached(Stage::Draining) => break,
-                accepted = self.accept(&seats) => accepted,
+                accepted = self.accept(&slots) => accepted,
             };
-            let Some((stream, peer, taken)) = accepted else {
+            let Some((stream, peer, slot)) = accepted else {
                 tokio::time::sleep(ACCEPT_PAUSE).await;
                 continue;
             };
@@ -109,16 +109,19 @@ impl Listener {
                 stopping: stopping.clone(),
                 peer,
             };
-            tokio::spawn(connection.run(stream, taken));
+            tokio::spawn(connection.run(stream, slot));
         }
         drop(self.socket);
         // Connections end at the latest when they are cut.
-        seats.all_free().await;
+        slots.all_free().await;
     }
 
-    async fn accept(&self, seats: &Arc<Seats>) -> Option<(TcpStream, SocketAddr, Taken)> {
+    async fn accept(
+        &self,
+        slots: &Arc<ConnectionSlots>,
+    ) -> Option<(TcpStream, SocketAddr, ConnectionSlot)> {
         match self.socket.accept().await {
-            Ok((stream, peer)) => Some((stream, socket::canonical(peer), seats.take().await)),
+            Ok((stream, peer)) => Some((stream, socket::canonical(peer), slots.take().await)),
             Err(error) => {
                 tracing::warn!(%error, "a connection could not be accepted");
                 None
@@ -128,7 +131,7 @@ impl Listener {
 
     fn http(&self) -> http1::Builder {
         let mut http = http1::Builder::new();
-        // Heads up to twice the limit are parsed, so that the handler can refuse them with an error
+        // Heads up to twice the limit are parsed, so that the handler can reject them with an error
         // message.
         http.timer(TokioTimer::new())
             .header_read_timeout(self.limits.header_timeout)
@@ -152,34 +155,34 @@ struct Connection<H> {
     tls: Option<TlsAcceptor>,
     limits: ListenerLimits,
     handler: Arc<H>,
-    stopping: Stopping,
+    stopping: ShutdownWatch,
     peer: SocketAddr,
 }
 
 impl<H: Handler> Connection<H> {
-    async fn run(self, stream: TcpStream, taken: Taken) {
-        let (peer, taken) = (self.peer, Arc::new(taken));
+    async fn run(self, stream: TcpStream, slot: ConnectionSlot) {
+        let (peer, slot) = (self.peer, Arc::new(slot));
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%peer, %error, "the connection closed before it was used");
             return;
         }
-        let mut talk = pin!(self.talk(stream, Arc::clone(&taken)));
-        let gave_way = poll_fn(|cx| {
-            taken.attend(cx);
-            match talk.as_mut().poll(cx) {
+        let mut handshake_and_serve = pin!(self.handshake_and_serve(stream, Arc::clone(&slot)));
+        let evicted = poll_fn(|cx| {
+            slot.register_waker(cx);
+            match handshake_and_serve.as_mut().poll(cx) {
                 Poll::Ready(()) => Poll::Ready(false),
-                Poll::Pending => taken.poll_leave().map(|()| true),
+                Poll::Pending => slot.poll_evicted().map(|()| true),
             }
         });
-        if gave_way.await {
+        if evicted.await {
             tracing::debug!(%peer, "the connection was closed to make room for a new one");
         }
     }
 
-    async fn talk(self, stream: TcpStream, taken: Arc<Taken>) {
+    async fn handshake_and_serve(self, stream: TcpStream, slot: Arc<ConnectionSlot>) {
         let peer = self.peer;
         let Some(tls) = self.tls.clone() else {
-            return self.speak(stream, taken, None).await;
+            return self.serve_http(stream, slot, None).await;
         };
         match tokio::time::timeout(self.limits.header_timeout, tls.accept(stream)).await {
             Ok(Ok(stream)) => {
@@ -188,34 +191,34 @@ impl<H: Handler> Connection<H> {
                     Some(ProtocolVersion::TLSv1_3) => Some(TlsVersion::V1_3),
                     _ => None,
                 };
-                self.speak(stream, taken, version).await;
+                self.serve_http(stream, slot, version).await;
             }
             Ok(Err(error)) => tracing::debug!(%peer, %error, "the TLS handshake failed"),
             Err(_) => tracing::debug!(%peer, "the TLS handshake took too long"),
         }
     }
 
-    async fn speak<T: AsyncRead + AsyncWrite + Unpin + Send>(
+    async fn serve_http<T: AsyncRead + AsyncWrite + Unpin + Send>(
         mut self,
         stream: T,
-        taken: Arc<Taken>,
+        slot: Arc<ConnectionSlot>,
         tls_version: Option<TlsVersion>,
     ) {
         let peer = self.peer;
         let stream =
-            TokioIo::new(TimedIo::new(stream, self.limits.idle_timeout, Arc::clone(&taken)));
-        let (handler, seat) = (Arc::clone(&self.handler), Arc::clone(&taken));
+            TokioIo::new(TimedIo::new(stream, self.limits.idle_timeout, Arc::clone(&slot)));
+        let (handler, watched_slot) = (Arc::clone(&self.handler), Arc::clone(&slot));
         let service = service_fn(move |mut request: Request<Incoming>| {
             if let Some(version) = tls_version {
                 request.extensions_mut().insert(version);
             }
-            let (handler, running) = (Arc::clone(&handler), taken.request());
+            let (handler, running) = (Arc::clone(&handler), slot.request());
             if awaits_continue(&request) {
-                taken.owe_continue();
+                slot.owe_continue();
             }
             async move {
                 let response = handler.handle(request, peer, &running).await;
-                Ok::<_, Infallible>(response.map(|body| Answer::new(body, running)))
+                Ok::<_, Infallible>(response.map(|body| TrackedResponse::new(body, running)))
             }
         });
         let mut connection = pin!(self.http.serve_connection(stream, service));
@@ -232,7 +235,7 @@ impl<H: Handler> Connection<H> {
                     ended = connection => ended,
                     () = cut.reached(Stage::Cut) => {
                         // Others are only waiting for their client to close.
-                        if seat.is_serving() {
+                        if watched_slot.is_serving() {
                             tracing::warn!(%peer, "a request was aborted at shutdown");
                         }
                         return;

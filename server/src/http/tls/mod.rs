@@ -21,13 +21,13 @@ use tokio_rustls::rustls::{self, CertificateError, RootCertStore, ServerConfig, 
 use zeroize::Zeroizing;
 
 use crate::config::TlsFiles;
-use crate::host::shutdown::{Stage, Stopping};
+use crate::host::shutdown::{ShutdownWatch, Stage};
 use crate::text_file::{ReadError, read_text};
 
 /// How often the files are looked at.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// After how long the log says that the files cannot be read.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why a certificate cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -50,10 +50,10 @@ pub(crate) enum TlsError {
     /// They belong to different pairs.
     #[error("the key in {1} does not belong to the certificate in {0}")]
     Mismatch(PathBuf, PathBuf),
-    /// Every client would refuse it, and the one in use is valid.
+    /// Every client would reject it, and the one in use is valid.
     #[error("the certificate in {0} expired {1} days ago")]
     Expired(PathBuf, u64),
-    /// The library refused the set-up.
+    /// The library rejected the set-up.
     #[error("TLS cannot be set up")]
     SetUp(#[source] rustls::Error),
 }
@@ -109,50 +109,50 @@ impl Certificate {
     }
 
     /// Reloads when the files change and at SIGHUP, until stopping begins.
-    pub(crate) async fn follow(self: Arc<Self>, mut stopping: Stopping) -> io::Result<()> {
+    pub(crate) async fn follow(self: Arc<Self>, mut stopping: ShutdownWatch) -> io::Result<()> {
         let mut hang_up = signal(SignalKind::hangup())?;
         let mut seen = self.stamps();
         loop {
             tokio::select! {
                 () = stopping.reached(Stage::Draining) => return Ok(()),
                 _ = hang_up.recv() => seen = None,
-                () = tokio::time::sleep(LOOK_EVERY) => {}
+                () = tokio::time::sleep(POLL_INTERVAL) => {}
             }
             seen = tokio::select! {
                 () = stopping.reached(Stage::Draining) => return Ok(()),
-                now = self.look(seen) => now,
+                now = self.reload_if_changed(seen) => now,
             };
         }
     }
 
     /// Reloads if the files have changed, and returns their stamps. Reads them on a thread of its
     /// own: a file on a mount that hangs must not keep requests waiting.
-    async fn look(self: &Arc<Self>, seen: Option<Stamps>) -> Option<Stamps> {
+    async fn reload_if_changed(self: &Arc<Self>, seen: Option<Stamps>) -> Option<Stamps> {
         let certificate = Arc::clone(self);
-        let mut look = tokio::task::spawn_blocking(move || {
+        let mut reload_if_changed = tokio::task::spawn_blocking(move || {
             let now = certificate.stamps();
             if now != seen {
-                certificate.reload_and_tell();
+                certificate.reload_and_log();
             }
             now
         });
         let ended = tokio::select! {
-            ended = &mut look => ended,
-            () = tokio::time::sleep(PATIENCE) => {
+            ended = &mut reload_if_changed => ended,
+            () = tokio::time::sleep(TIMEOUT) => {
                 tracing::error!(
                     cert = %self.files.cert.display(),
                     key = %self.files.key.display(),
                     "the certificate cannot be read again: its files do not answer; the old one \
                      stays in use"
                 );
-                look.await
+                reload_if_changed.await
             }
         };
         // After a panic the files are read once more.
         ended.unwrap_or(None)
     }
 
-    fn reload_and_tell(&self) {
+    fn reload_and_log(&self) {
         let cert = self.files.cert.display();
         match self.reload() {
             Ok(()) => tracing::info!(%cert, "the certificate was reloaded"),
@@ -217,7 +217,8 @@ fn certified(files: &TlsFiles) -> Result<CertifiedKey, TlsError> {
 
 /// For how many days a certificate has been expired; `None` if it is valid still.
 ///
-/// Verified against no root at all, every certificate is refused, but an expired one for that reason.
+/// Verified against no root at all, every certificate is rejected, but an expired one for that
+/// reason.
 fn expired_for(certified: &CertifiedKey) -> Option<u64> {
     let certificate = ParsedCertificate::try_from(certified.end_entity_cert().ok()?).ok()?;
     let (now, roots) = (UnixTime::now(), RootCertStore::empty());

@@ -120,7 +120,7 @@ async fn changed_files_are_noticed_without_a_signal() {
     let later = SystemTime::now() + Duration::from_secs(2);
     let cert = fs::File::options().write(true).open(folder.path().join("cert.pem"));
     cert.expect("there").set_modified(later).expect("set");
-    tokio::time::sleep(LOOK_EVERY * 2).await;
+    tokio::time::sleep(POLL_INTERVAL * 2).await;
     tokio::time::resume();
     assert!(shakes_hands(&acceptor, &second).await);
     stop.advance(Stage::Draining);

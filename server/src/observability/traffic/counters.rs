@@ -8,7 +8,7 @@ use super::latency::Latency;
 
 /// A request that is over.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Ended {
+pub(crate) struct FinishedRequest {
     pub(crate) operation: &'static str,
     pub(crate) status: u16,
     pub(crate) took: Duration,
@@ -36,7 +36,7 @@ pub(crate) type Totals = BTreeMap<&'static str, Total>;
 pub(crate) struct Counters(RwLock<BTreeMap<&'static str, Mutex<Total>>>);
 
 impl Counters {
-    pub(crate) fn count(&self, ended: Ended) {
+    pub(crate) fn count(&self, ended: FinishedRequest) {
         let add = |total: &Mutex<Total>| {
             let mut total = total.lock().unwrap_or_else(PoisonError::into_inner);
             *total.statuses.entry(ended.status).or_default() += 1;

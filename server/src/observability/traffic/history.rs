@@ -3,7 +3,7 @@
 //! Every period is the difference between two samples of the counters, so the percentiles of ten
 //! minutes are those of their requests, not an average of percentiles. Periods are counted from the
 //! start of the process and measured by the monotonic clock; the wall clock only dates them. Answers
-//! change only with a sample, however often somebody asks.
+//! change only with a sample, however often a client polls.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -29,6 +29,13 @@ pub(crate) struct Sample {
     pub(crate) totals: Totals,
     /// Bytes that objects take on the drive, if that was read.
     pub(crate) stored: Option<u64>,
+}
+
+/// The bytes stored at one moment.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct UsageSample {
+    pub(crate) time: Timestamp,
+    pub(crate) stored: u64,
 }
 
 /// Requests, client errors, server errors, bytes received, bytes sent, p50, p99. An array, because
@@ -131,9 +138,10 @@ impl History {
     }
 
     /// The oldest and the newest figure of stored bytes within a month.
-    pub(crate) fn growth(&self) -> Option<[(Timestamp, u64); 2]> {
+    pub(crate) fn growth(&self) -> Option<[UsageSample; 2]> {
         let points = self.rings[TimeRange::Month as usize].before(self.newest().wall);
-        let mut known = points.filter_map(|point| Some((point.began, point.stored?)));
+        let mut known = points
+            .filter_map(|point| Some(UsageSample { time: point.began, stored: point.stored? }));
         Some([known.next()?, known.next_back()?])
     }
 

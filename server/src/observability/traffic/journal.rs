@@ -1,6 +1,6 @@
-//! `traffic.jsonl` in the folder of the drive: one line of JSON for each period that is over, so that
-//! the next start knows them. Lines are appended without a flush, and the file is written anew when
-//! most of its lines are too old.
+//! `traffic.jsonl` in the directory of the drive: one line of JSON for each period that is over, so
+//! that the next start knows them. Lines are appended without a flush, and the file is written anew
+//! when most of its lines are too old.
 //!
 //! It is not part of the store. A line that cannot be read is a gap in the charts, and the file may be
 //! deleted.
@@ -27,13 +27,13 @@ pub(crate) struct Journal {
     folder: File,
     lines: usize,
     /// Whether the file lacks something, or may end within a line.
-    is_spoilt: bool,
+    needs_rewrite: bool,
 }
 
 impl Journal {
     /// Opens the journal of a drive, and passes each of its periods to `take`.
     pub(crate) fn open(drive: &Path, mut take: impl FnMut(Point)) -> io::Result<Self> {
-        let mut journal = Self { folder: File::open(drive)?, lines: 0, is_spoilt: false };
+        let mut journal = Self { folder: File::open(drive)?, lines: 0, needs_rewrite: false };
         let mut file = match journal.file(FILE, OFlags::RDONLY) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(journal),
             file => BufReader::new(file?),
@@ -43,7 +43,7 @@ impl Journal {
             journal.lines += 1;
             match serde_json::from_slice(&line) {
                 Ok(point) if line.ends_with(b"\n") => take(point),
-                _ => journal.is_spoilt = true,
+                _ => journal.needs_rewrite = true,
             }
             line.clear();
         }
@@ -56,12 +56,12 @@ impl Journal {
         new: &[Arc<Point>],
         all: impl FnOnce() -> Vec<Arc<Point>>,
     ) -> io::Result<()> {
-        let appends = !self.is_spoilt && self.lines < LINES_MAX;
+        let appends = !self.needs_rewrite && self.lines < LINES_MAX;
         let written = match self.file(FILE, OFlags::WRONLY | OFlags::APPEND) {
             Ok(file) if appends => write_lines(file, new).map(|()| self.lines += new.len()),
             _ => self.replace(&all()),
         };
-        self.is_spoilt = written.is_err();
+        self.needs_rewrite = written.is_err();
         written
     }
 

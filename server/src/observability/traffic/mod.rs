@@ -1,4 +1,4 @@
-//! S3 requests in figures, for Prometheus and for the console.
+//! S3 request statistics, for Prometheus and for the console.
 //!
 //! ```text
 //! request ─► Counters (only grow) ─┬─► /metrics
@@ -13,6 +13,6 @@ mod latency;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use counters::{Counters, Ended, Totals};
-pub(crate) use history::{History, SAMPLE_EVERY, Sample};
+pub(crate) use counters::{Counters, FinishedRequest, Totals};
+pub(crate) use history::{History, SAMPLE_EVERY, Sample, UsageSample};
 pub(crate) use journal::Journal;

@@ -16,7 +16,7 @@ fn sample(counters: &Counters, seconds: u64) -> Sample {
 
 fn count(counters: &Counters, operation: &'static str, status: u16, micros: u64) {
     let took = Duration::from_micros(micros);
-    counters.count(Ended { operation, status, took, received: 1, sent: 2 });
+    counters.count(FinishedRequest { operation, status, took, received: 1, sent: 2 });
 }
 
 fn periods(history: &History, range: TimeRange, operation: Option<&str>) -> Vec<Period> {
@@ -77,7 +77,10 @@ fn memory_and_journal_are_bounded_and_outlive_a_restart_with_a_torn_line() {
     let mut again = History::begin(sample(&counters, TICKS * 10));
     let mut journal = Journal::open(drive.path(), |point| again.restore(point)).expect("opens");
     assert_eq!(all(&again), all(&history));
-    assert_eq!(again.growth().map(|ends| ends.map(|(_, stored)| stored)), Some([600, TICKS * 10]));
+    assert_eq!(
+        again.growth().map(|ends| ends.map(|sample| sample.stored)),
+        Some([600, TICKS * 10])
+    );
     let ended = again.add(sample(&counters, TICKS * 10 + 3), true);
     assert!(all(&again).iter().all(|periods| periods.last().is_some_and(|last| last.started)));
     journal.write(&ended, || again.points()).expect("written");

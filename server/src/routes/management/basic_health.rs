@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::http::body::ResponseBody;
 use crate::http::response;
-use crate::observability::health::{Life, State};
+use crate::observability::health::{Lifecycle, State};
 
 // Lists of what is allowed, so that a field that is added to the full response stays out.
 const FIELDS: &[&str] =
@@ -16,8 +16,8 @@ const START_FIELDS: &[&str] =
 const STORE_FIELDS: &[&str] =
     &["drive_total", "drive_available", "live_bytes", "buckets", "objects", "bytes"];
 
-pub(super) fn response(life: &Life) -> Response<ResponseBody> {
-    let health = life.health();
+pub(super) fn response(lifecycle: &Lifecycle) -> Response<ResponseBody> {
+    let health = lifecycle.health();
     let status = match health.state {
         State::Serving | State::Degraded => StatusCode::OK,
         State::Starting | State::Failed | State::Stopping => StatusCode::SERVICE_UNAVAILABLE,

@@ -15,27 +15,26 @@ use hyper::body::Incoming;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{HeaderMap, Method, Request, Response, StatusCode};
 
-use crate::config::Pace;
-use crate::http::allowed_hosts::{KnownNames, NotHere};
+use crate::config::BodyLimits;
+use crate::http::allowed_hosts::{AllowedHosts, HostError};
 use crate::http::body::{BoxError, RequestBody, ResponseBody};
-use crate::http::connections::{Awaited, Running};
-use crate::http::forwarded::Senders;
+use crate::http::connections::{PendingBody, RunningRequest};
+use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Handler;
 use crate::http::response::{self, RequestIds};
-use crate::observability::health::{self, Life};
+use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
-use crate::routes::console_assets;
-use crate::routes::console_s3;
-use crate::routes::s3::{Front, S3Door};
+use crate::routes::s3::{Backend, S3Handler};
 use crate::routes::status_page::{self, Addresses};
+use crate::routes::{console_assets, console_s3};
 
 /// Paths that are answered under any host name: orchestrators and Prometheus use names of their
 /// own, and these responses contain neither names nor contents of what is stored.
 const OPEN_PATHS: [&str; 4] = ["/livez", "/readyz", "/healthz", "/metrics"];
 
 /// Headers of every response, so that no other page can load it, show it in a frame, or learn the
-/// address that somebody comes from.
-const GUARDS: [(HeaderName, HeaderValue); 4] = [
+/// address that a user comes from.
+const SECURITY_HEADERS: [(HeaderName, HeaderValue); 4] = [
     (
         HeaderName::from_static("cross-origin-resource-policy"),
         HeaderValue::from_static("same-origin"),
@@ -46,9 +45,9 @@ const GUARDS: [(HeaderName, HeaderValue); 4] = [
 ];
 
 /// The management port.
-pub(crate) struct Management<F> {
-    s3: Arc<S3Door<F>>,
-    life: Arc<Life>,
+pub(crate) struct ManagementHandler<F> {
+    s3: Arc<S3Handler<F>>,
+    lifecycle: Arc<Lifecycle>,
     metrics: Arc<Metrics>,
     addresses: Addresses,
     config: ManagementConfig,
@@ -56,31 +55,31 @@ pub(crate) struct Management<F> {
     api: OnceLock<ManagementApi>,
 }
 
-/// What the port needs to know.
+/// The settings of the management handler.
 #[derive(Clone, Debug)]
 pub(crate) struct ManagementConfig {
     /// How slowly a client may send a body.
-    pub(crate) pace: Pace,
+    pub(crate) body_limits: BodyLimits,
     /// Where request ids begin.
     pub(crate) first_request: u64,
     /// Which proxies are trusted to say where requests come from.
-    pub(crate) senders: Arc<Senders>,
+    pub(crate) client_resolver: Arc<ClientResolver>,
     /// Names that the port answers to.
-    pub(crate) names: KnownNames,
+    pub(crate) names: AllowedHosts,
 }
 
-impl<F: Front> Management<F> {
+impl<F: Backend> ManagementHandler<F> {
     /// A port that reports `life`, and passes requests for bytes on to `s3`. Its API answers 503
     /// until [`Self::open`].
     pub(crate) fn new(
-        s3: Arc<S3Door<F>>,
-        life: Arc<Life>,
+        s3: Arc<S3Handler<F>>,
+        lifecycle: Arc<Lifecycle>,
         metrics: Arc<Metrics>,
         addresses: Addresses,
         config: ManagementConfig,
     ) -> Self {
         let requests = RequestIds::from(config.first_request);
-        Self { s3, life, metrics, addresses, config, requests, api: OnceLock::new() }
+        Self { s3, lifecycle, metrics, addresses, config, requests, api: OnceLock::new() }
     }
 
     /// Lets requests through to the API. Called once.
@@ -92,25 +91,30 @@ impl<F: Front> Management<F> {
         &self,
         request: Request<Incoming>,
         client: Client,
-        known: Result<(), NotHere>,
-        running: &Running,
+        known: Result<(), HostError>,
+        running: &RunningRequest,
     ) -> Response<ResponseBody> {
         let id = self.requests.next();
         let response = match (known, self.api.get()) {
             (Err(not), _) => coffer_mgmt_server::not_here(id, not.status(), not.to_string()),
             (Ok(()), None) => coffer_mgmt_server::starting(id),
             (Ok(()), Some(api)) => {
-                let pace = self.config.pace;
-                let watched =
-                    |body| Awaited::new(RequestBody::new(body, pace, Arc::default()), running);
+                let body_limits = self.config.body_limits;
+                let watched = |body| {
+                    PendingBody::new(RequestBody::new(body, body_limits, Arc::default()), running)
+                };
                 api.answer(request.map(watched), id, client).await
             }
         };
         response.map(|body| body.map_err(BoxError::from).boxed_unsync())
     }
 
-    /// Passes a request on to the S3 gateway, if somebody who is signed in sent it.
-    async fn visit(&self, request: Request<Incoming>, client: Client) -> Response<ResponseBody> {
+    /// Passes a request on to the S3 gateway, if a signed-in user sent it.
+    async fn forward_to_s3(
+        &self,
+        request: Request<Incoming>,
+        client: Client,
+    ) -> Response<ResponseBody> {
         let id = self.requests.next();
         let visitor = match self.api.get() {
             None => Err(Box::new(coffer_mgmt_server::starting(id))),
@@ -121,10 +125,10 @@ impl<F: Front> Management<F> {
             Ok((visitor, session)) => {
                 // Without a body there is nothing to guard, and the console reads the headers.
                 let reads_headers = request.method() == Method::HEAD;
-                let request = console_s3::inside(request, Visitor(visitor, session));
+                let request = console_s3::to_s3_request(request, Visitor(visitor, session));
                 let mut response = self.s3.serve(request, client).await;
                 if !reads_headers {
-                    console_s3::guard(response.headers_mut());
+                    console_s3::add_security_headers(response.headers_mut());
                 }
                 response.map(BodyExt::boxed_unsync)
             }
@@ -141,14 +145,14 @@ impl<F: Front> Management<F> {
             response.headers_mut().insert(header::ALLOW, allowed);
             return response;
         }
-        let console = || if reads { console_assets::answer(path, headers) } else { None };
+        let console = || if reads { console_assets::respond(path, headers) } else { None };
         match path {
             "/" => console()
-                .unwrap_or_else(|| status_page::answer(&self.life.health(), &self.addresses)),
-            "/livez" => health::live(&self.life),
-            "/readyz" => health::ready(&self.life),
-            "/healthz" => health::health(&self.life),
-            "/metrics" => self.metrics.answer(),
+                .unwrap_or_else(|| status_page::respond(&self.lifecycle.health(), &self.addresses)),
+            "/livez" => health::live(&self.lifecycle),
+            "/readyz" => health::ready(&self.lifecycle),
+            "/healthz" => health::health(&self.lifecycle),
+            "/metrics" => self.metrics.response(),
             _ => console().unwrap_or_else(|| {
                 response::text(StatusCode::NOT_FOUND, "not found; the console is at /\n")
             }),
@@ -156,20 +160,20 @@ impl<F: Front> Management<F> {
     }
 }
 
-impl<F: Front> Handler for Management<F> {
+impl<F: Backend> Handler for ManagementHandler<F> {
     type Body = ResponseBody;
 
     async fn handle(
         &self,
         mut request: Request<Incoming>,
         peer: SocketAddr,
-        running: &Running,
+        running: &RunningRequest,
     ) -> Response<ResponseBody> {
-        let client = self.config.senders.client(&mut request, peer);
+        let client = self.config.client_resolver.client(&mut request, peer);
         let known = self.config.names.check(request.uri(), request.headers());
         let path = request.uri().path();
         let mut response = match known {
-            Err(NotHere::OtherName(_))
+            Err(HostError::OtherName(_))
                 if path.starts_with(coffer_mgmt_api::ROOT)
                     && needs_signature(request.headers()) =>
             {
@@ -185,12 +189,12 @@ impl<F: Front> Handler for Management<F> {
                 if path == "/healthz"
                     && matches!(*request.method(), Method::GET | Method::HEAD) =>
             {
-                basic_health::response(&self.life)
+                basic_health::response(&self.lifecycle)
             }
-            _ if console_s3::is_at(path) => self.visit(request, client).await,
+            _ if console_s3::matches_path(path) => self.forward_to_s3(request, client).await,
             _ => self.respond(request.method(), path, request.headers()),
         };
-        for (name, value) in GUARDS {
+        for (name, value) in SECURITY_HEADERS {
             response.headers_mut().insert(name, value);
         }
         response
@@ -212,27 +216,38 @@ mod tests {
 
     use super::*;
     use crate::observability::health::tests::vitals;
-    use crate::routes::s3::DoorConfig;
+    use crate::routes::s3::S3HandlerConfig;
     use crate::wiring::Gateway;
 
     #[test]
     fn probes_answer_by_path_and_method() {
-        let life = Arc::new(Life::begin());
-        let metrics = Arc::new(Metrics::new(Arc::clone(&life)));
+        let lifecycle = Arc::new(Lifecycle::begin());
+        let metrics = Arc::new(Metrics::new(Arc::clone(&lifecycle)));
         let addresses = Addresses { s3: "http://127.0.0.1:9000".to_owned(), tls: false };
-        let (pace, senders) =
-            (Pace { idle: Duration::from_secs(1), least_rate: 0 }, Arc::default());
-        let door = DoorConfig {
+        let (body_limits, client_resolver) =
+            (BodyLimits { idle: Duration::from_secs(1), min_rate: 0 }, Arc::default());
+        let s3_handler = S3HandlerConfig {
             domains: Vec::new(),
             header_bytes: 8 << 10,
-            pace,
+            body_limits,
             first_request: 1,
-            senders: Arc::clone(&senders),
+            client_resolver: Arc::clone(&client_resolver),
         };
-        let s3 = S3Door::<Gateway>::new(door, Arc::clone(&life), Arc::clone(&metrics));
-        let config =
-            ManagementConfig { pace, first_request: 7, senders, names: KnownNames::default() };
-        let port = Management::new(Arc::new(s3), Arc::clone(&life), metrics, addresses, config);
+        let s3 =
+            S3Handler::<Gateway>::new(s3_handler, Arc::clone(&lifecycle), Arc::clone(&metrics));
+        let config = ManagementConfig {
+            body_limits,
+            first_request: 7,
+            client_resolver,
+            names: AllowedHosts::default(),
+        };
+        let port = ManagementHandler::new(
+            Arc::new(s3),
+            Arc::clone(&lifecycle),
+            metrics,
+            addresses,
+            config,
+        );
         let headers = HeaderMap::new();
         let status = |method: &Method, path| port.respond(method, path, &headers).status().as_u16();
         for (path, starting) in
@@ -241,7 +256,7 @@ mod tests {
             assert_eq!(status(&Method::GET, path), starting, "{path}");
             assert_eq!(status(&Method::POST, path), 405, "{path}");
         }
-        life.serving(vitals(EngineStatus::default(), &[]));
+        lifecycle.serving(vitals(EngineStatus::default(), &[]));
         for path in ["/livez", "/readyz", "/healthz", "/metrics", "/"] {
             assert_eq!(status(&Method::GET, path), 200, "{path}");
             assert_eq!(status(&Method::HEAD, path), 200, "{path}");

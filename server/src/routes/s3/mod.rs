@@ -20,66 +20,70 @@ use futures::FutureExt;
 use hyper::body::Incoming;
 use hyper::{Method, Request, Response, header};
 
-use crate::config::Pace;
+use crate::config::BodyLimits;
 use crate::http::body::{CountedBody, Progress, RequestBody, ResponseBody, TooSlow};
-use crate::http::connections::Running;
-use crate::http::forwarded::Senders;
+use crate::http::connections::RunningRequest;
+use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Handler;
 use crate::http::response::{self, REQUEST_ID_HEADER, RequestIds, S3Error};
 use crate::observability::access_log::Exchange;
-use crate::observability::health::{self, Life};
+use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
 
-/// The body of an answer; that of a probe leaves no line in the log.
+/// The body of a response; that of a probe leaves no line in the log.
 pub(crate) type Counted = CountedBody<Option<Exchange>>;
 
 /// What answers the requests of S3 and of package tools.
-pub(crate) trait Front: Send + Sync + 'static {
+pub(crate) trait Backend: Send + Sync + 'static {
     /// Whether the path or the host name of a request is that of a registry.
     fn has_registry_for<B>(&self, request: &Request<B>) -> bool;
 
-    /// Answers one request. Its id is in the extensions.
-    fn answer(
+    /// Handles one request. Its id is in the extensions.
+    fn call(
         &self,
         request: Request<RequestBody>,
         is_registry: bool,
     ) -> impl Future<Output = Response<ResponseBody>> + Send;
 }
 
-/// What the door needs to know.
+/// The settings of the S3 handler.
 #[derive(Clone, Debug)]
-pub(crate) struct DoorConfig {
+pub(crate) struct S3HandlerConfig {
     /// Domains whose subdomains name buckets.
     pub(crate) domains: Vec<String>,
     /// Bytes of a request's line and headers.
     pub(crate) header_bytes: usize,
     /// How slowly a client may send a body.
-    pub(crate) pace: Pace,
+    pub(crate) body_limits: BodyLimits,
     /// Where request ids begin.
     pub(crate) first_request: u64,
     /// Which proxies are trusted to say where requests come from.
-    pub(crate) senders: Arc<Senders>,
+    pub(crate) client_resolver: Arc<ClientResolver>,
 }
 
 /// The S3 port.
-pub(crate) struct S3Door<F> {
-    front: OnceLock<F>,
-    life: Arc<Life>,
+pub(crate) struct S3Handler<F> {
+    backend: OnceLock<F>,
+    lifecycle: Arc<Lifecycle>,
     metrics: Arc<Metrics>,
-    config: DoorConfig,
+    config: S3HandlerConfig,
     requests: RequestIds,
 }
 
-impl<F: Front> S3Door<F> {
-    /// A door that answers 503 until [`Self::open`].
-    pub(crate) fn new(config: DoorConfig, life: Arc<Life>, metrics: Arc<Metrics>) -> Self {
+impl<F: Backend> S3Handler<F> {
+    /// A handler that returns 503 until [`Self::open`].
+    pub(crate) fn new(
+        config: S3HandlerConfig,
+        lifecycle: Arc<Lifecycle>,
+        metrics: Arc<Metrics>,
+    ) -> Self {
         let requests = RequestIds::from(config.first_request);
-        Self { front: OnceLock::new(), life, metrics, config, requests }
+        Self { backend: OnceLock::new(), lifecycle, metrics, config, requests }
     }
 
     /// Lets requests through. Called once.
-    pub(crate) fn open(&self, front: F) {
-        assert!(self.front.set(front).is_ok(), "a door opens once");
+    pub(crate) fn open(&self, backend: F) {
+        assert!(self.backend.set(backend).is_ok(), "the handler opens once");
     }
 
     async fn respond(
@@ -88,24 +92,26 @@ impl<F: Front> S3Door<F> {
         id: RequestId,
         progress: &Arc<Progress>,
     ) -> Response<ResponseBody> {
-        let front = self.front.get();
+        let backend = self.backend.get();
         // The host names of repositories are not known while the store starts.
         let by_path = || is_registry_path(request.uri().path());
-        let is_registry = front.map_or_else(by_path, |front| front.has_registry_for(&request))
+        let is_registry = backend
+            .map_or_else(by_path, |backend| backend.has_registry_for(&request))
             && !names_bucket(&request, &self.config.domains);
-        let refuse = |error: S3Error| error.answer(id, is_registry);
+        let refuse = |error: S3Error| error.into_response(id, is_registry);
         if head_bytes(&request) > self.config.header_bytes {
             return refuse(S3Error::HEADERS_TOO_LARGE);
         }
-        let Some(front) = front else { return refuse(S3Error::STARTING) };
-        let pace = self.config.pace;
-        let mut request = request.map(|body| RequestBody::new(body, pace, Arc::clone(progress)));
+        let Some(backend) = backend else { return refuse(S3Error::STARTING) };
+        let body_limits = self.config.body_limits;
+        let mut request =
+            request.map(|body| RequestBody::new(body, body_limits, Arc::clone(progress)));
         request.extensions_mut().insert(id);
         // In a box, because it is large: otherwise each connection would hold and copy its bytes.
-        let answer = Box::pin(front.answer(request, is_registry));
+        let answer = Box::pin(backend.call(request, is_registry));
         // A panic ends this request only. An index that was damaged while it is open is one cause.
         let Ok(response) = AssertUnwindSafe(answer).catch_unwind().await else {
-            self.life.note_panic();
+            self.lifecycle.note_panic();
             return refuse(S3Error::PANICKED);
         };
         // Whatever error the gateway returned for the incomplete body, the cause was the slow
@@ -121,7 +127,7 @@ impl<F: Front> S3Door<F> {
         }
     }
 
-    /// Answers a request of this client, counts it, and logs it.
+    /// Handles a request of this client, counts it, and logs it.
     pub(crate) async fn serve(
         &self,
         mut request: Request<Incoming>,
@@ -145,25 +151,25 @@ impl<F: Front> S3Door<F> {
             return None;
         }
         match name {
-            "live" => Some(health::live(&self.life)),
-            "ready" => Some(health::ready(&self.life)),
-            "health" => Some(health::health(&self.life)),
-            "metrics" => Some(self.metrics.answer()),
+            "live" => Some(health::live(&self.lifecycle)),
+            "ready" => Some(health::ready(&self.lifecycle)),
+            "health" => Some(health::health(&self.lifecycle)),
+            "metrics" => Some(self.metrics.response()),
             _ => None,
         }
     }
 }
 
-impl<F: Front> Handler for S3Door<F> {
+impl<F: Backend> Handler for S3Handler<F> {
     type Body = Counted;
 
     async fn handle(
         &self,
         mut request: Request<Incoming>,
         peer: SocketAddr,
-        _running: &Running,
+        _running: &RunningRequest,
     ) -> Response<Counted> {
-        let client = self.config.senders.client(&mut request, peer);
+        let client = self.config.client_resolver.client(&mut request, peer);
         match self.probe(&request) {
             Some(answer) => answer.map(|body| CountedBody::new(body, None)),
             None => self.serve(request, client).await,

@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout};
 
 use super::*;
 use crate::config::ListenerLimits;
-use crate::host::shutdown::{Stage, Stopper, stages};
+use crate::host::shutdown::{ShutdownControl, Stage, stages};
 use crate::http::body::full;
 use crate::http::listener::Listener;
 use crate::observability::access_log::Operation;
@@ -29,7 +29,7 @@ const LIMITS: ListenerLimits = ListenerLimits {
     upload_rate: 0,
     shutdown_grace: Duration::from_millis(300),
 };
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Answers by path.
 #[derive(Clone, Default)]
@@ -38,12 +38,12 @@ struct Dummy {
     release: Arc<Notify>,
 }
 
-impl Front for Dummy {
+impl Backend for Dummy {
     fn has_registry_for<B>(&self, _: &Request<B>) -> bool {
         false
     }
 
-    async fn answer(&self, request: Request<RequestBody>, _: bool) -> Response<ResponseBody> {
+    async fn call(&self, request: Request<RequestBody>, _: bool) -> Response<ResponseBody> {
         let path = request.uri().path().to_owned();
         let mut response = match path.as_str() {
             "/refuse" => status(StatusCode::FORBIDDEN, "no"),
@@ -72,33 +72,37 @@ fn status(status: StatusCode, text: &'static str) -> Response<ResponseBody> {
 
 struct Port {
     address: SocketAddr,
-    door: Arc<S3Door<Dummy>>,
-    life: Arc<Life>,
+    s3_handler: Arc<S3Handler<Dummy>>,
+    lifecycle: Arc<Lifecycle>,
     metrics: Arc<Metrics>,
     dummy: Dummy,
-    stop: Stopper,
+    stop: ShutdownControl,
     serving: JoinHandle<()>,
 }
 
 impl Port {
     async fn starting(limits: ListenerLimits) -> Self {
-        let life = Arc::new(Life::begin());
-        let metrics = Arc::new(Metrics::new(Arc::clone(&life)));
-        let config = DoorConfig {
+        let lifecycle = Arc::new(Lifecycle::begin());
+        let metrics = Arc::new(Metrics::new(Arc::clone(&lifecycle)));
+        let config = S3HandlerConfig {
             domains: vec!["s3.test".to_owned()],
             header_bytes: limits.header_bytes,
-            pace: limits.pace(),
+            body_limits: limits.body_limits(),
             first_request: 1,
-            senders: Arc::default(),
+            client_resolver: Arc::default(),
         };
-        let door = Arc::new(S3Door::new(config, Arc::clone(&life), Arc::clone(&metrics)));
+        let s3_handler =
+            Arc::new(S3Handler::new(config, Arc::clone(&lifecycle), Arc::clone(&metrics)));
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let listener = Listener::bind(any, None, limits).await.expect("a free port");
         let address = listener.address().expect("bound");
         let (stop, stopping) = stages();
-        let serving =
-            tokio::spawn(listener.serve(Arc::clone(&door), metrics.s3_connections(), stopping));
-        Self { address, door, life, metrics, dummy: Dummy::default(), stop, serving }
+        let serving = tokio::spawn(listener.serve(
+            Arc::clone(&s3_handler),
+            metrics.s3_connections(),
+            stopping,
+        ));
+        Self { address, s3_handler, lifecycle, metrics, dummy: Dummy::default(), stop, serving }
     }
 
     async fn open() -> Self {
@@ -107,8 +111,8 @@ impl Port {
 
     async fn open_with(limits: ListenerLimits) -> Self {
         let port = Self::starting(limits).await;
-        port.life.serving(vitals(EngineStatus::default(), &[]));
-        port.door.open(port.dummy.clone());
+        port.lifecycle.serving(vitals(EngineStatus::default(), &[]));
+        port.s3_handler.open(port.dummy.clone());
         port
     }
 
@@ -116,7 +120,7 @@ impl Port {
         TcpStream::connect(self.address).await.expect("connected")
     }
 
-    /// One request on a connection of its own; the answer until the connection closes.
+    /// One request on a connection of its own; the response until the connection closes.
     async fn ask(&self, request: &str) -> String {
         let mut stream = self.connect().await;
         stream.write_all(request.as_bytes()).await.expect("sent");
@@ -130,7 +134,7 @@ impl Port {
 
 async fn read_to_end(stream: &mut TcpStream) -> String {
     let mut text = Vec::new();
-    let read = timeout(PATIENCE, stream.read_to_end(&mut text)).await.expect("in time");
+    let read = timeout(TIMEOUT, stream.read_to_end(&mut text)).await.expect("in time");
     read.expect("no reset");
     String::from_utf8_lossy(&text).into_owned()
 }
@@ -140,7 +144,7 @@ async fn read_until(stream: &mut TcpStream, text: &str) -> String {
     let mut all = Vec::new();
     while !String::from_utf8_lossy(&all).contains(text) {
         let mut buffer = [0; 1024];
-        let read = timeout(PATIENCE, stream.read(&mut buffer)).await.expect("in time");
+        let read = timeout(TIMEOUT, stream.read(&mut buffer)).await.expect("in time");
         let read = read.expect("no reset");
         assert!(read > 0, "ended after {:?}", String::from_utf8_lossy(&all));
         all.extend_from_slice(&buffer[..read]);
@@ -154,7 +158,7 @@ async fn a_panic_ends_one_request_and_is_reported() {
     let answer = port.get("/panic", "x").await;
     assert!(answer.starts_with("HTTP/1.1 500 ") && answer.contains("InternalError"), "{answer}");
     assert!(port.get("/small", "x").await.starts_with("HTTP/1.1 200 "));
-    let health = port.life.health();
+    let health = port.lifecycle.health();
     assert_eq!((health.state, health.damaged), (State::Degraded, 1));
     assert!(health.damage[0].contains("restart the server"));
 }
@@ -178,13 +182,13 @@ async fn probes_answer_before_the_store_is_open_and_requests_wait_politely() {
         assert!(port.get(path, "bucket.s3.test").await.contains("<Code>ServiceUnavailable"));
     }
 
-    port.life.serving(vitals(EngineStatus::default(), &[]));
-    port.door.open(port.dummy.clone());
+    port.lifecycle.serving(vitals(EngineStatus::default(), &[]));
+    port.s3_handler.open(port.dummy.clone());
     assert!(port.get("/-/ready", "x").await.starts_with("HTTP/1.1 200 "));
     let answer = port.get("/bucket/key", "x").await;
     assert!(answer.starts_with("HTTP/1.1 200 ") && answer.contains("x-amz-request-id: "));
 
-    port.life.stop();
+    port.lifecycle.stop();
     assert!(port.get("/-/ready", "x").await.starts_with("HTTP/1.1 503 "));
     assert!(port.get("/-/live", "x").await.starts_with("HTTP/1.1 200 "));
 }
@@ -235,7 +239,7 @@ async fn a_head_that_never_ends_is_cut() {
     stream.write_all(b"GET / HTTP/1.1\r\nhost: x\r\n").await.expect("sent");
     let begun = Instant::now();
     assert_eq!(read_to_end(&mut stream).await, "");
-    assert!(begun.elapsed() >= LIMITS.header_timeout / 2 && begun.elapsed() < PATIENCE);
+    assert!(begun.elapsed() >= LIMITS.header_timeout / 2 && begun.elapsed() < TIMEOUT);
 }
 
 #[tokio::test]
@@ -256,7 +260,7 @@ async fn a_refused_upload_still_reads_its_answer() {
     let body = vec![0; 16 << 20];
     let head = format!("PUT /refuse HTTP/1.1\r\nhost: x\r\ncontent-length: {}\r\n\r\n", body.len());
     stream.write_all(head.as_bytes()).await.expect("sent");
-    let sent = timeout(PATIENCE, stream.write_all(&body)).await.expect("in time");
+    let sent = timeout(TIMEOUT, stream.write_all(&body)).await.expect("in time");
     sent.expect("the connection is not reset while the body is under way");
     let answer = read_to_end(&mut stream).await;
     assert!(answer.starts_with("HTTP/1.1 403 ") && answer.ends_with("no"), "{answer}");
@@ -278,17 +282,17 @@ async fn small_answers_leave_in_one_piece() {
 
 #[tokio::test]
 async fn a_full_port_closes_the_silent_connection_and_never_a_running_request() {
-    let limits = ListenerLimits { connections: 1, header_timeout: PATIENCE, ..LIMITS };
+    let limits = ListenerLimits { connections: 1, header_timeout: TIMEOUT, ..LIMITS };
     let port = Port::open_with(limits).await;
     let mut first = port.connect().await;
     first.write_all(b"GET /wait HTTP/1.1\r\nhost: x\r\n\r\n").await.expect("sent");
-    timeout(PATIENCE, port.dummy.entered.notified()).await.expect("it runs");
+    timeout(TIMEOUT, port.dummy.entered.notified()).await.expect("it runs");
     let second = port.get("/", "x");
     tokio::pin!(second);
     let early = timeout(Duration::from_millis(200), &mut second).await;
     assert!(early.is_err(), "answered although the only place is busy");
     port.dummy.release.notify_one();
-    let answer = timeout(PATIENCE, second).await.expect("the first one is silent now");
+    let answer = timeout(TIMEOUT, second).await.expect("the first one is silent now");
     assert!(answer.starts_with("HTTP/1.1 200 "), "{answer}");
     assert!(read_to_end(&mut first).await.ends_with("waited"), "answered, then closed");
 
@@ -296,20 +300,20 @@ async fn a_full_port_closes_the_silent_connection_and_never_a_running_request() 
     for silent in [&b""[..], b"GET / HTTP/1.1\r\nhost: "] {
         let mut stream = port.connect().await;
         stream.write_all(silent).await.expect("sent");
-        let answer = timeout(PATIENCE, port.get("/", "x")).await.expect("nobody waits for it");
+        let answer = timeout(TIMEOUT, port.get("/", "x")).await.expect("nobody waits for it");
         assert!(answer.starts_with("HTTP/1.1 200 "), "{answer}");
     }
 }
 
 #[tokio::test]
 async fn running_requests_finish_and_idle_connections_close_at_shutdown() {
-    let port = Port::open_with(ListenerLimits { header_timeout: PATIENCE, ..LIMITS }).await;
+    let port = Port::open_with(ListenerLimits { header_timeout: TIMEOUT, ..LIMITS }).await;
     let mut idle = port.connect().await;
     idle.write_all(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await.expect("sent");
     read_until(&mut idle, "200 OK").await;
     let mut busy = port.connect().await;
     busy.write_all(b"GET /wait HTTP/1.1\r\nhost: x\r\n\r\n").await.expect("sent");
-    timeout(PATIENCE, port.dummy.entered.notified()).await.expect("it runs");
+    timeout(TIMEOUT, port.dummy.entered.notified()).await.expect("it runs");
 
     port.stop.advance(Stage::Draining);
     let rest = read_to_end(&mut idle).await;
@@ -319,7 +323,7 @@ async fn running_requests_finish_and_idle_connections_close_at_shutdown() {
     port.dummy.release.notify_one();
     assert!(read_to_end(&mut busy).await.ends_with("waited"));
     drop(busy);
-    timeout(PATIENCE, port.serving).await.expect("in time").expect("no panic");
+    timeout(TIMEOUT, port.serving).await.expect("in time").expect("no panic");
     assert!(TcpStream::connect(port.address).await.is_err(), "no new connections");
 }
 
@@ -328,11 +332,11 @@ async fn a_request_that_never_ends_is_cut_at_last() {
     let mut port = Port::open().await;
     let mut busy = port.connect().await;
     busy.write_all(b"GET /wait HTTP/1.1\r\nhost: x\r\n\r\n").await.expect("sent");
-    timeout(PATIENCE, port.dummy.entered.notified()).await.expect("it runs");
+    timeout(TIMEOUT, port.dummy.entered.notified()).await.expect("it runs");
     port.stop.advance(Stage::Draining);
     assert!(timeout(Duration::from_millis(200), &mut port.serving).await.is_err());
     port.stop.advance(Stage::Cut);
-    timeout(PATIENCE, port.serving).await.expect("in time").expect("no panic");
+    timeout(TIMEOUT, port.serving).await.expect("in time").expect("no panic");
     assert_eq!(read_to_end(&mut busy).await, "");
 }
 
@@ -361,7 +365,7 @@ async fn a_client_that_leaves_is_counted_too() {
     let port = Port::open().await;
     let mut stream = port.connect().await;
     stream.write_all(b"GET /wait HTTP/1.1\r\nhost: x\r\n\r\n").await.expect("sent");
-    timeout(PATIENCE, port.dummy.entered.notified()).await.expect("it runs");
+    timeout(TIMEOUT, port.dummy.entered.notified()).await.expect("it runs");
     assert!(port.get("/-/metrics", "x").await.contains("coffer_s3_connections 2\n"));
     drop(stream);
     let gone = "coffer_s3_requests_total{op=\"none\",status=\"499\"} 1\n";
@@ -372,7 +376,7 @@ async fn a_client_that_leaves_is_counted_too() {
             assert!(figures.contains("coffer_s3_connections 1\n"), "{figures}");
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "{gone} is not in:\n{figures}");
+        assert!(begun.elapsed() < TIMEOUT, "{gone} is not in:\n{figures}");
     }
 }
 
@@ -430,16 +434,17 @@ async fn the_line_of_a_request_has_its_id_and_no_secret() {
 
 #[test]
 fn request_ids_do_not_repeat() {
-    let life = Arc::new(Life::begin());
-    let metrics = Arc::new(Metrics::new(Arc::clone(&life)));
-    let config = DoorConfig {
+    let lifecycle = Arc::new(Lifecycle::begin());
+    let metrics = Arc::new(Metrics::new(Arc::clone(&lifecycle)));
+    let config = S3HandlerConfig {
         domains: Vec::new(),
         header_bytes: 1,
-        pace: LIMITS.pace(),
+        body_limits: LIMITS.body_limits(),
         first_request: u64::MAX - 3,
-        senders: Arc::default(),
+        client_resolver: Arc::default(),
     };
-    let door: S3Door<Dummy> = S3Door::new(config, life, metrics);
-    let ids: std::collections::BTreeSet<u64> = (0..1_000).map(|_| door.requests.next().0).collect();
+    let s3_handler: S3Handler<Dummy> = S3Handler::new(config, lifecycle, metrics);
+    let ids: std::collections::BTreeSet<u64> =
+        (0..1_000).map(|_| s3_handler.requests.next().0).collect();
     assert_eq!(ids.len(), 1_000);
 }

@@ -28,7 +28,11 @@ const DOCUMENTS: [Document; 6] = [
     Document { label: "/healthz", place: "server/src/observability/health", name: "Health" },
     Document { label: "coffer api --json", place: ENDPOINTS, name: "Line" },
     Document { label: "coffer check --json", place: "server/src/", name: "CheckReport" },
-    Document { label: "coffer empty --json", place: "server/src/cli/remote/empty", name: "Told" },
+    Document {
+        label: "coffer empty --json",
+        place: "server/src/cli/remote/empty",
+        name: "EmptyReport",
+    },
     Document {
         label: "coffer status --json",
         place: "server/src/cli/remote/status",

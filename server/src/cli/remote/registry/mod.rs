@@ -6,7 +6,7 @@ mod terminal;
 mod token;
 
 use clap::{Args, Subcommand};
-use coffer_mgmt_api::Endpoint;
+use coffer_mgmt_api::{CreateRepository, Endpoint};
 use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName};
 use serde::Serialize;
 
@@ -20,7 +20,7 @@ use crate::failure::Failure;
 pub(crate) struct RegistryArgs {
     #[command(subcommand)]
     command: Command,
-    /// Print the answer as JSON
+    /// Print the response as JSON
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -46,7 +46,7 @@ enum Command {
         #[arg(long)]
         take_over: bool,
         #[command(flatten)]
-        terms: Terms,
+        terms: RepositoryOptions,
     },
     /// List the repositories
     List,
@@ -63,7 +63,7 @@ enum Command {
         #[arg(value_parser = repository)]
         name: RepositoryName,
         #[command(flatten)]
-        terms: Terms,
+        terms: RepositoryOptions,
     },
     /// Delete a repository
     Delete {
@@ -108,7 +108,7 @@ enum Command {
     /// Keep a version for those who use it, but let nobody choose it any more
     Yank {
         #[command(flatten)]
-        version: Which,
+        version: VersionArgs,
         /// Why; npm and pip show it
         #[arg(long, default_value = "")]
         reason: String,
@@ -117,11 +117,11 @@ enum Command {
         undo: bool,
     },
     /// Delete a version or a tag; it can be restored for a while (packages.keep_deleted)
-    Remove(Which),
+    Remove(VersionArgs),
     /// Bring a deleted version back, or let a tag name what it has named before
     Restore {
         #[command(flatten)]
-        version: Which,
+        version: VersionArgs,
         /// That of the manifest, or of a file of the version [default: the last that it had before]
         #[arg(long)]
         digest: Option<String>,
@@ -131,7 +131,7 @@ enum Command {
 }
 
 #[derive(Args)]
-struct Terms {
+struct RepositoryOptions {
     /// Whether everybody may read it [at first: false]
     #[arg(long)]
     public: Option<bool>,
@@ -147,7 +147,7 @@ struct Terms {
 }
 
 #[derive(Args)]
-struct Which {
+struct VersionArgs {
     /// The repository
     #[arg(value_parser = repository)]
     name: RepositoryName,
@@ -166,11 +166,18 @@ fn printable(error: impl Into<Failure>) -> Failure {
 }
 
 impl RegistryArgs {
-    /// Carries the command out.
+    /// Runs the command.
     pub(crate) fn run(&self) -> Result<(), Failure> {
         match &self.command {
             Command::Create { name, format, bucket, prefix, take_over, terms } => {
-                self.create((name, *format), (bucket.clone(), prefix.clone(), *take_over), terms)
+                self.create(&CreateRepository {
+                    name: name.clone(),
+                    format: *format,
+                    bucket: bucket.clone(),
+                    prefix: prefix.clone(),
+                    take_over: *take_over,
+                    terms: terms.change(),
+                })
             }
             Command::List => self.list(),
             Command::Show { name, client } => self.show(name, client.as_deref()),
@@ -203,7 +210,7 @@ impl RegistryArgs {
         output::print(&text().split('\n').map(one_line).collect::<Vec<_>>().join("\n"))
     }
 
-    /// Says that something without an answer is done.
+    /// Says that something without a response is done.
     fn done(&self, sentence: &str) -> Result<(), Failure> {
         self.print(&serde_json::json!({"done": sentence}), || one_line(sentence) + "\n")
     }

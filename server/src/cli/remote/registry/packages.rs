@@ -4,7 +4,7 @@ use coffer_mgmt_api::{DeletePackage, GetPackage, ListPackages, RestorePackage, Y
 use coffer_types::RepositoryName;
 use coffer_types::package::{Package, PackageLine};
 
-use super::{RegistryArgs, Which, one_line};
+use super::{RegistryArgs, VersionArgs, one_line};
 use crate::failure::Failure;
 
 use crate::units::{bytes, utc};
@@ -32,27 +32,31 @@ impl RegistryArgs {
         self.print(&package, || shown(&package))
     }
 
-    pub(super) fn yank(&self, which: &Which, reason: Option<String>) -> Result<(), Failure> {
+    pub(super) fn yank(&self, args: &VersionArgs, reason: Option<String>) -> Result<(), Failure> {
         let state = if reason.is_some() { "yanked" } else { "not yanked any more" };
-        let (name, version) = (which.package.clone(), which.version.clone());
-        self.call(&which.name, &YankPackage { name, version, reason })?;
-        self.is(which, state)
+        let (name, version) = (args.package.clone(), args.version.clone());
+        self.call(&args.name, &YankPackage { name, version, reason })?;
+        self.is(args, state)
     }
 
-    pub(super) fn remove(&self, which: &Which) -> Result<(), Failure> {
-        let (name, version) = (which.package.clone(), which.version.clone());
-        self.call(&which.name, &DeletePackage { name, version })?;
-        self.is(which, "deleted; for a while, coffer registry restore brings it back")
+    pub(super) fn remove(&self, args: &VersionArgs) -> Result<(), Failure> {
+        let (name, version) = (args.package.clone(), args.version.clone());
+        self.call(&args.name, &DeletePackage { name, version })?;
+        self.is(args, "deleted; for a while, coffer registry restore brings it back")
     }
 
-    pub(super) fn restore(&self, which: &Which, digest: Option<String>) -> Result<(), Failure> {
-        let (name, version) = (which.package.clone(), which.version.clone());
-        self.call(&which.name, &RestorePackage { name, version, digest })?;
-        self.is(which, "restored")
+    pub(super) fn restore(
+        &self,
+        args: &VersionArgs,
+        digest: Option<String>,
+    ) -> Result<(), Failure> {
+        let (name, version) = (args.package.clone(), args.version.clone());
+        self.call(&args.name, &RestorePackage { name, version, digest })?;
+        self.is(args, "restored")
     }
 
-    fn is(&self, which: &Which, state: &str) -> Result<(), Failure> {
-        self.done(&format!("{} {} is {state}.", which.package, which.version))
+    fn is(&self, args: &VersionArgs, state: &str) -> Result<(), Failure> {
+        self.done(&format!("{} {} is {state}.", args.package, args.version))
     }
 }
 

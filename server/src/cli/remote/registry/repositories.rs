@@ -7,20 +7,20 @@ use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, DeleteRepository, Endpoint, LeftObjects, ListRepositories,
     PurgeRepository, ReindexRepository, Repository, VerifyRepository,
 };
+use coffer_types::RepositoryName;
 use coffer_types::package::Checked;
-use coffer_types::{BucketName, PackageFormat, RepositoryName};
 
-use super::{RegistryArgs, Terms, one_line, printable};
-use crate::cli::remote::job::Line;
+use super::{RegistryArgs, RepositoryOptions, one_line, printable};
+use crate::cli::remote::job::ProgressLine;
 use crate::cli::remote::runtime;
 use crate::failure::Failure;
 use crate::units::bytes;
 
 /// Time for a step of verifying, which reads at least one whole package or layer.
-const STEP_PATIENCE: Duration = Duration::from_hours(6);
+const STEP_TIMEOUT: Duration = Duration::from_hours(6);
 
-impl Terms {
-    fn change(&self) -> ChangeRepository {
+impl RepositoryOptions {
+    pub(super) fn change(&self) -> ChangeRepository {
         let named = |all: &Vec<String>| all.iter().filter(|it| !it.is_empty()).cloned().collect();
         ChangeRepository {
             public: self.public,
@@ -32,15 +32,8 @@ impl Terms {
 }
 
 impl RegistryArgs {
-    pub(super) fn create(
-        &self,
-        (name, format): (&RepositoryName, PackageFormat),
-        (bucket, prefix, take_over): (Option<BucketName>, Option<String>, bool),
-        terms: &Terms,
-    ) -> Result<(), Failure> {
-        let (name, terms) = (name.clone(), terms.change());
-        let create = CreateRepository { name, format, bucket, prefix, take_over, terms };
-        let made = self.call(&(), &create)?;
+    pub(super) fn create(&self, request: &CreateRepository) -> Result<(), Failure> {
+        let made = self.call(&(), request)?;
         self.print(&made, || with_setup(&made))
     }
 
@@ -75,7 +68,11 @@ impl RegistryArgs {
         self.print(setup, || format!("{}\n", setup.lines))
     }
 
-    pub(super) fn set(&self, name: &RepositoryName, terms: &Terms) -> Result<(), Failure> {
+    pub(super) fn set(
+        &self,
+        name: &RepositoryName,
+        terms: &RepositoryOptions,
+    ) -> Result<(), Failure> {
         let changed = self.call(name, &terms.change())?;
         self.print(&changed, || facts(&changed))
     }
@@ -99,7 +96,7 @@ impl RegistryArgs {
     }
 
     pub(super) fn purge(&self, name: &RepositoryName) -> Result<(), Failure> {
-        let told = |sum: &Checked| match (&sum.next, sum.problems.len()) {
+        let describe = |sum: &Checked| match (&sum.next, sum.problems.len()) {
             (Some(_), _) => "Removing what was deleted".to_owned(),
             (None, 0) => {
                 "All that was deleted is gone; its space returns in the background.".to_owned()
@@ -108,18 +105,18 @@ impl RegistryArgs {
                 "Some of what was deleted is still there: try again in a minute.".to_owned()
             }
         };
-        self.walk(name, told, |after| PurgeRepository { after })
+        self.walk(name, describe, |after| PurgeRepository { after })
     }
 
     /// Takes all steps, and adds them up.
     fn walk<E: Endpoint<At = RepositoryName, Answer = Checked>>(
         &self,
         name: &RepositoryName,
-        told: impl Fn(&Checked) -> String,
+        describe: impl Fn(&Checked) -> String,
         step: impl Fn(Option<String>) -> E,
     ) -> Result<(), Failure> {
-        let (runtime, client) = (runtime()?, self.server.client()?.waiting(STEP_PATIENCE));
-        let (mut sum, mut line) = (Checked::default(), Line::new());
+        let (runtime, client) = (runtime()?, self.server.client()?.with_timeout(STEP_TIMEOUT));
+        let (mut sum, mut line) = (Checked::default(), ProgressLine::new());
         loop {
             let done =
                 runtime.block_on(client.call(name, &step(sum.next.take()))).map_err(printable)?;
@@ -130,11 +127,11 @@ impl RegistryArgs {
             if sum.next.is_none() {
                 break;
             }
-            line.show(&told(&sum));
+            line.show(&describe(&sum));
         }
         drop(line);
         let problems = sum.problems.iter().map(|problem| one_line(problem) + "\n");
-        self.print(&sum, || problems.collect::<String>() + &told(&sum) + "\n")?;
+        self.print(&sum, || problems.collect::<String>() + &describe(&sum) + "\n")?;
         match sum.problems.len() {
             0 => Ok(()),
             count => Err(Failure::found(format!("problems in the repository {name}: {count}"))),
