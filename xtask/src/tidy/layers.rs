@@ -1,21 +1,33 @@
-//! Rooms of the engine: its modules import downward only, by the floors in the table in
-//! ARCHITECTURE.md.
+//! Layers: the modules of the engine and of the server import downward only, as ARCHITECTURE.md
+//! describes.
 //!
-//! A room is a file or a folder of `storage-engine/src`. It may import every room of a lower floor,
-//! and those of its own floor as long as there is no cycle. So each room can be read, tested and
-//! changed by knowing only the rooms that it imports. Test code may import anything, and so may
-//! `lib.rs`, which declares all rooms. The rule sees paths that begin with `crate::`, in a `use` or
-//! where they are used.
+//! A module here is a file or a directory directly in the crate's `src`. It may import any module
+//! of a lower layer, and modules of its own layer as long as there is no cycle. So each module can
+//! be read, tested and changed knowing only what it imports. Test code may import anything, and so
+//! may the crate root. The rule sees paths that begin with `crate::`, in a `use` or inline.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Finding;
 use super::source::{Repository, Source};
 
-const ENGINE: &str = "storage-engine/src/";
+/// The modules of a crate by layer, lowest first.
+type Layers = &'static [&'static [&'static str]];
 
-/// The rooms by floor, the lowest first.
-const FLOORS: &[&[&str]] = &[
+/// A crate whose modules are layered.
+struct LayeredCrate {
+    src: &'static str,
+    /// The file in `src` that declares the modules.
+    root: &'static str,
+    layers: Layers,
+}
+
+const CRATES: [LayeredCrate; 2] = [
+    LayeredCrate { src: "storage-engine/src/", root: "lib.rs", layers: ENGINE_LAYERS },
+    LayeredCrate { src: "server/src/", root: "main.rs", layers: SERVER_LAYERS },
+];
+
+const ENGINE_LAYERS: Layers = &[
     // Values, and what needs nothing but them.
     &["damage", "encryption", "error", "limits", "model", "planted", "read_gate", "switch", "sync"],
     // Bytes on disk, the world as traits, and what needs only these.
@@ -46,7 +58,18 @@ const FLOORS: &[&[&str]] = &[
     &["fuzzing", "ports/suite"],
 ];
 
-/// An import of another room.
+const SERVER_LAYERS: Layers = &[
+    &["failure", "text_file", "units"],
+    &["config"],
+    &["host"],
+    &["http"],
+    &["observability"],
+    &["backup", "routes"],
+    &["wiring"],
+    &["cli"],
+];
+
+/// An import of another module.
 struct Import<'a> {
     source: &'a Source,
     line: usize,
@@ -55,68 +78,74 @@ struct Import<'a> {
 }
 
 pub(super) fn check(repository: &Repository) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    let mut level = Vec::new();
-    for source in &repository.sources {
-        let Some(path) = source.path.strip_prefix(ENGINE).filter(|path| *path != "lib.rs") else {
-            continue;
-        };
-        if source.is_test_line(1) {
-            continue;
-        }
-        let Some((floor, from)) = room(path.trim_end_matches(".rs")) else {
-            findings.push(without_floor(source, 1, path));
-            continue;
-        };
-        for (line, path) in crate_paths(source) {
-            let Some((below, to)) = room(&path) else {
-                findings.push(without_floor(source, line, &path));
-                continue;
-            };
-            let import = Import { source, line, from, to };
-            if below > floor {
-                findings.push(import.refused("stands above it"));
-            } else if below == floor && from != to {
-                level.push(import);
-            }
-        }
-    }
-    let mut arrows: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-    for import in &level {
-        arrows.entry(import.from).or_default().insert(import.to);
-    }
-    let circles = level.iter().filter(|import| leads(&arrows, import.to, import.from));
-    findings.extend(circles.map(|import| import.refused("imports it in turn, on the same floor")));
-    findings
+    CRATES.iter().flat_map(|layered| layered.check(repository)).collect()
 }
 
-fn without_floor(source: &Source, line: usize, path: &str) -> Finding {
+impl LayeredCrate {
+    fn check(&self, repository: &Repository) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        let mut same_layer = Vec::new();
+        for source in &repository.sources {
+            let Some(path) = source.path.strip_prefix(self.src) else { continue };
+            if path == self.root || source.is_test_line(1) {
+                continue;
+            }
+            let Some((from_layer, from)) = self.module(path.trim_end_matches(".rs")) else {
+                findings.push(without_layer(source, 1, path));
+                continue;
+            };
+            for (line, path) in crate_paths(source) {
+                let Some((to_layer, to)) = self.module(&path) else {
+                    findings.push(without_layer(source, line, &path));
+                    continue;
+                };
+                let import = Import { source, line, from, to };
+                if to_layer > from_layer {
+                    findings.push(import.rejected("is in a higher layer"));
+                } else if to_layer == from_layer && from != to {
+                    same_layer.push(import);
+                }
+            }
+        }
+        // Upward imports are reported above, so any remaining cycle lies within one layer.
+        let mut graph: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for import in &same_layer {
+            graph.entry(import.from).or_default().insert(import.to);
+        }
+        let cycles = same_layer.iter().filter(|import| reaches(&graph, import.to, import.from));
+        findings.extend(cycles.map(|import| import.rejected("closes a cycle within the layer")));
+        findings
+    }
+
+    /// The layer and the module of a path below `src`, written with `/`. The longest match wins.
+    fn module(&self, path: &str) -> Option<(usize, &'static str)> {
+        let contains = |module: &str| {
+            path.strip_prefix(module).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
+        let layers = self.layers.iter().enumerate();
+        let modules =
+            layers.flat_map(|(layer, names)| names.iter().map(move |name| (layer, *name)));
+        modules.filter(|(_, name)| contains(name)).max_by_key(|(_, name)| name.len())
+    }
+}
+
+fn without_layer(source: &Source, line: usize, path: &str) -> Finding {
     let advice = format!(
-        "`{path}` is in no room that has a floor; give it one in xtask/src/tidy/rooms.rs and in \
-         ARCHITECTURE.md, or move it into one that has"
+        "`{path}` is in no layer; add its module to xtask/src/tidy/layers.rs and to \
+         ARCHITECTURE.md, or move it into an existing module"
     );
-    source.finding(line, "room", advice)
+    source.finding(line, "layer", advice)
 }
 
 impl Import<'_> {
-    fn refused(&self, why: &str) -> Finding {
+    fn rejected(&self, reason: &str) -> Finding {
         let Self { from, to, .. } = self;
         let advice = format!(
-            "the room `{from}` may not import `{to}`, which {why}; move what both need to a lower \
-             room, or the code to where it may ask"
+            "the module `{from}` may not import `{to}`, which {reason}; move what both need to a \
+             lower layer, or move this code up"
         );
-        self.source.finding(self.line, "room", advice)
+        self.source.finding(self.line, "layer", advice)
     }
-}
-
-/// The room of a path below the engine's root, with `/`, and its floor.
-fn room(path: &str) -> Option<(usize, &'static str)> {
-    let holds = |room: &str| {
-        path.strip_prefix(room).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-    };
-    let rooms =
-        FLOORS.iter().enumerate().flat_map(|(floor, rooms)| rooms.iter().map(move |r| (floor, *r)));
-    rooms.filter(|(_, room)| holds(room)).max_by_key(|(_, room)| room.len())
 }
 
 /// Paths from the root of the crate, with `/`, outside test code.
@@ -135,16 +164,16 @@ fn crate_paths(source: &Source) -> BTreeSet<(usize, String)> {
     ours.collect()
 }
 
-/// Whether arrows lead from one room to another.
-fn leads(arrows: &BTreeMap<&str, BTreeSet<&str>>, from: &str, to: &str) -> bool {
+/// Whether one module imports another, directly or indirectly.
+fn reaches(graph: &BTreeMap<&str, BTreeSet<&str>>, from: &str, to: &str) -> bool {
     let mut seen = BTreeSet::new();
     let mut next = vec![from];
-    while let Some(room) = next.pop() {
-        if room == to {
+    while let Some(module) = next.pop() {
+        if module == to {
             return true;
         }
-        if seen.insert(room) {
-            next.extend(arrows.get(room).into_iter().flatten());
+        if seen.insert(module) {
+            next.extend(graph.get(module).into_iter().flatten());
         }
     }
     false
@@ -155,7 +184,7 @@ mod tests {
     use super::check;
     use crate::tidy::tree::{Tree, places};
 
-    /// An engine whose rooms import downward only.
+    /// An engine whose modules import downward only.
     fn engine() -> Tree {
         Tree::new()
             .with("storage-engine/src/lib.rs", "mod store;\npub use crate::engine::Engine;\n")
@@ -169,12 +198,12 @@ mod tests {
     }
 
     #[test]
-    fn downward_and_along_a_floor_is_allowed() {
+    fn downward_and_within_a_layer_is_allowed() {
         assert_eq!(check(&engine().read()), []);
     }
 
     #[test]
-    fn upward_is_refused_with_line_and_rooms() {
+    fn upward_is_rejected_with_line_and_modules() {
         let text = "use std::fmt;\nuse crate::{\n    model::ETag,\n    object::get,\n};\n\
                     fn f() { crate::engine::x() }\n";
         let tree = engine().with("storage-engine/src/metadata/rows/mod.rs", text);
@@ -182,16 +211,16 @@ mod tests {
         assert_eq!(
             places(&findings),
             [
-                "storage-engine/src/metadata/rows/mod.rs:4: room",
-                "storage-engine/src/metadata/rows/mod.rs:6: room",
+                "storage-engine/src/metadata/rows/mod.rs:4: layer",
+                "storage-engine/src/metadata/rows/mod.rs:6: layer",
             ]
         );
-        let said = "the room `metadata` may not import `object`, which stands above it";
-        assert!(findings[0].advice.starts_with(said), "{findings:?}");
+        let expected = "the module `metadata` may not import `object`, which is in a higher layer";
+        assert!(findings[0].advice.starts_with(expected), "{findings:?}");
     }
 
     #[test]
-    fn a_circle_on_a_floor_is_refused_wherever_it_could_be_cut() {
+    fn a_cycle_in_a_layer_is_reported_at_each_of_its_imports() {
         let text = "use crate::store::Store;\nuse crate::feed::Feed;\n";
         let tree = engine()
             .with("storage-engine/src/bucket/read.rs", text)
@@ -200,9 +229,9 @@ mod tests {
         assert_eq!(
             places(&check(&tree.read())),
             [
-                "storage-engine/src/bucket/read.rs:2: room",
-                "storage-engine/src/feed.rs:1: room",
-                "storage-engine/src/object/get.rs:1: room",
+                "storage-engine/src/bucket/read.rs:2: layer",
+                "storage-engine/src/feed.rs:1: layer",
+                "storage-engine/src/object/get.rs:1: layer",
             ]
         );
     }
@@ -213,17 +242,33 @@ mod tests {
         let tree = engine().with("storage-engine/src/model/mod.rs", text);
         assert_eq!(check(&tree.read()), []);
         let tree = engine().with("storage-engine/src/ports/mod.rs", "use crate::ports::suite;\n");
-        assert_eq!(places(&check(&tree.read())), ["storage-engine/src/ports/mod.rs:1: room"]);
+        assert_eq!(places(&check(&tree.read())), ["storage-engine/src/ports/mod.rs:1: layer"]);
     }
 
     #[test]
-    fn a_room_needs_a_floor() {
+    fn the_server_has_layers_of_its_own() {
+        let tree = engine()
+            .with("server/src/main.rs", "use crate::cli::run;\n")
+            .with("server/src/cli/serve.rs", "use crate::http::listener::Listener;\n")
+            .with("server/src/backup/mod.rs", "use crate::config::Settings;\n");
+        assert_eq!(check(&tree.read()), []);
+        let tree = tree
+            .with("server/src/config/mod.rs", "use crate::host::credentials;\n")
+            .with("server/src/store.rs", "//! A module of the engine, but not of the server.\n");
+        assert_eq!(
+            places(&check(&tree.read())),
+            ["server/src/config/mod.rs:1: layer", "server/src/store.rs:1: layer"]
+        );
+    }
+
+    #[test]
+    fn a_module_needs_a_layer() {
         let tree = engine()
             .with("storage-engine/src/helper/mod.rs", "//! Helps.\n")
             .with("storage-engine/src/store.rs", "use crate::helper::help;\n");
         assert_eq!(
             places(&check(&tree.read())),
-            ["storage-engine/src/helper/mod.rs:1: room", "storage-engine/src/store.rs:1: room"]
+            ["storage-engine/src/helper/mod.rs:1: layer", "storage-engine/src/store.rs:1: layer"]
         );
     }
 }

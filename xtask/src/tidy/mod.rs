@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `arrow` | a dependency between our crates that the drawing in ARCHITECTURE.md does not have |
 //! | `door` | a front that names the engine itself, and not `access::Store` |
-//! | `room` | an import inside the engine that goes upward, or closes a cycle |
+//! | `layer` | an import inside the engine or the server that goes upward, or closes a cycle |
 //! | `module-doc` | a `.rs` file that does not open with `//!` |
 //! | `file-length`, `function-length` | more than 800 and 70 lines |
 //! | `word`, `protocol-crate` | the front's protocols in the engine, as a word or as a dependency |
