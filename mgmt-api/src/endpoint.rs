@@ -100,6 +100,16 @@ pub enum Needs {
     Action(&'static str),
 }
 
+impl Me {
+    /// Whether a call that needs this may succeed, so that it is worth offering.
+    pub fn meets(&self, needs: Needs) -> bool {
+        match needs {
+            Needs::Action(action) => self.may.iter().any(|may| may == action),
+            Needs::Nothing | Needs::Sender => true,
+        }
+    }
+}
+
 /// One line of the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Line {

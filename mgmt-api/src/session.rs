@@ -81,16 +81,6 @@ pub struct Me {
     pub server: Place,
 }
 
-impl Me {
-    /// Whether a call that needs this may succeed, so that it is worth offering.
-    pub fn meets(&self, needs: crate::Needs) -> bool {
-        match needs {
-            crate::Needs::Action(action) => self.may.iter().any(|may| may == action),
-            crate::Needs::Nothing | crate::Needs::Sender => true,
-        }
-    }
-}
-
 /// A server, as its users see it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -1,11 +1,11 @@
-//! The responses of commands, on standard output. Log lines and failures go through
+//! The results of commands, on standard output. Log lines and failures go through
 //! [`crate::host::stdio`].
 
 use std::io::{self, Write};
 
 use crate::failure::Failure;
 
-/// Writes the response of a command to standard output.
+/// Writes the result of a command to standard output.
 pub(crate) fn print(text: &str) -> Result<(), Failure> {
     let mut out = io::stdout().lock();
     out.write_all(text.as_bytes())

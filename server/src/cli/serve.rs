@@ -128,11 +128,8 @@ async fn serve(settings: &Settings, shares: Shares, log: &StreamWriter) -> Resul
     let connections = metrics.management_connections();
     let management =
         tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
-    let s3 = tokio::spawn(ports.s3.serve(
-        Arc::clone(&s3_handler),
-        metrics.s3_connections(),
-        stopping_s3,
-    ));
+    let connections = metrics.s3_connections();
+    let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&s3_handler), connections, stopping_s3));
 
     let opened = wiring::open(settings).await?;
     let drives = &opened.engine.drive_folders();
@@ -147,7 +144,7 @@ async fn serve(settings: &Settings, shares: Shares, log: &StreamWriter) -> Resul
     stop.enable_graceful_stop();
     let expiry = tokio::spawn(gateway.registries.clone().keep_up());
     s3_handler.open(gateway);
-    lifecycle.serving(vitals); // last: whoever sees that the store is ready sends requests at once
+    lifecycle.serving(vitals); // last: clients send requests as soon as it is ready
     let out = print_banner(&StartupInfo {
         drive,
         others: drives.len().saturating_sub(1),
@@ -185,7 +182,7 @@ async fn serve(settings: &Settings, shares: Shares, log: &StreamWriter) -> Resul
     Ok(())
 }
 
-/// What answers on the two ports, at first only to probes.
+/// The handlers of the two ports. Until the store is open they serve only probes.
 fn port_handlers(
     settings: &Settings,
     endpoints: &Endpoints,

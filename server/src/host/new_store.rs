@@ -13,10 +13,12 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use coffer_storage_engine::drive::OsFileSystem;
 use coffer_storage_engine::drive::layout::DrivePaths;
 use coffer_storage_engine::drive::mount_table::{self, Mount};
 use coffer_storage_engine::format::identity::Identity;
 use coffer_storage_engine::format::roster::Roster;
+use coffer_storage_engine::ports::FileSystem;
 
 use crate::config::Settings;
 use crate::failure::Failure;
@@ -50,7 +52,8 @@ pub(crate) fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failur
         return Ok(named.clone());
     }
     // These are never opened: any user could have put a directory there.
-    let parents = named.iter().filter_map(|drive| Some(absolute(drive).parent()?.to_owned()));
+    let parents =
+        named.iter().filter_map(|drive| Some(OsFileSystem.absolute(drive).parent()?.to_owned()));
     let found = search(parents.chain(mount_points()), named, with_entries);
     if !found.is_empty() {
         let found: Vec<_> = found.into_iter().map(|drive| drive.path).collect();
@@ -90,13 +93,13 @@ struct FoundDrive {
 impl FoundDrive {
     fn at(path: &Path) -> Option<Self> {
         let Identity { drive, roster, .. } = read_identity(path)?;
-        let (path, slot) = (absolute(path), roster.slot(drive)?);
+        let (path, slot) = (OsFileSystem.absolute(path), roster.slot(drive)?);
         (roster.has(slot) && path == Path::new(&roster.names([slot])))
             .then_some(Self { path, roster })
     }
 
     fn has_member_at(&self, path: &Path) -> bool {
-        let path = absolute(path);
+        let path = OsFileSystem.absolute(path);
         self.roster.slots().any(|slot| path == Path::new(&self.roster.names([slot])))
     }
 
@@ -113,7 +116,7 @@ fn search(
     candidates: fn(PathBuf) -> Vec<PathBuf>,
 ) -> Vec<FoundDrive> {
     let places: BTreeSet<_> = places.collect();
-    let named: Vec<_> = named.iter().map(|drive| absolute(drive)).collect();
+    let named: Vec<_> = named.iter().map(|drive| OsFileSystem.absolute(drive)).collect();
     let found = in_parallel(places.into_iter().collect(), move |place| {
         let drives = candidates(place).into_iter().filter_map(|path| FoundDrive::at(&path));
         drives.filter(|drive| drive.knows_one_of(&named)).collect::<Vec<_>>()
@@ -147,11 +150,6 @@ fn read_identity(drive: &Path) -> Option<Identity> {
         fs::File::open(file).ok()?.take(IDENTITY_MAX).read_to_end(&mut bytes).ok()?;
         Identity::parse(&bytes).ok()
     })
-}
-
-/// The form in which a store records paths.
-fn absolute(path: &Path) -> PathBuf {
-    std::path::absolute(path).map_or_else(|_| path.to_owned(), |path| path.components().collect())
 }
 
 /// Examines each path on a thread of its own, and yields the results that arrive in time.

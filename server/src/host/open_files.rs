@@ -36,7 +36,7 @@ pub(crate) fn raise_limits() {
         let mut limit = getrlimit(resource);
         if limit.current != limit.maximum {
             limit.current = limit.maximum;
-            // If this is rejected, the present limit stays in effect.
+            // If this fails, the present limit stays in effect.
             let _ = setrlimit(resource, limit);
         }
     }
@@ -45,7 +45,7 @@ pub(crate) fn raise_limits() {
 /// Makes a write beyond the limit on the size of a file fail. Without this it would end the process
 /// by a signal, and nobody would learn why. Needs a runtime.
 pub(crate) fn outlive_size_limit() {
-    // Listening to the signal once is enough. If it is rejected, nothing is worse than before.
+    // Listening to the signal once is enough. If it fails, nothing is worse than before.
     let _ = signal(SignalKind::from_raw(Signal::XFSZ.as_raw()));
 }
 

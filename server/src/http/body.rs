@@ -233,7 +233,7 @@ mod tests {
     use super::*;
 
     const IDLE: Duration = Duration::from_secs(10);
-    const PACE: BodyLimits = BodyLimits { idle: IDLE, min_rate: 0 };
+    const LIMITS: BodyLimits = BodyLimits { idle: IDLE, min_rate: 0 };
 
     #[allow(clippy::unnecessary_wraps)] // the type of a stream's items
     fn frame(text: &'static str) -> Result<Frame<Bytes>, BoxError> {
@@ -248,7 +248,7 @@ mod tests {
         });
         let progress = Arc::new(Progress::default());
         let body = StreamBody::new(Box::pin(slow));
-        let mut body = RequestBody::new(body, PACE, Arc::clone(&progress));
+        let mut body = RequestBody::new(body, LIMITS, Arc::clone(&progress));
         for _ in 0..3 {
             assert!(body.frame().await.expect("goes on").is_ok());
         }
@@ -305,7 +305,7 @@ mod tests {
     async fn time_in_which_nobody_reads_does_not_count() {
         let frames = stream::iter([frame("a"), frame("b")]);
         let progress = Arc::new(Progress::default());
-        let mut body = RequestBody::new(StreamBody::new(frames), PACE, Arc::clone(&progress));
+        let mut body = RequestBody::new(StreamBody::new(frames), LIMITS, Arc::clone(&progress));
         assert!(body.frame().await.expect("goes on").is_ok());
         tokio::time::sleep(IDLE * 3).await;
         assert!(body.frame().await.expect("goes on").is_ok());

@@ -74,7 +74,7 @@ impl Exchange {
     }
 
     /// Takes the status and the operation from the response, for the log line.
-    pub(crate) fn answered<B>(&mut self, response: &Response<B>) {
+    pub(crate) fn record_response<B>(&mut self, response: &Response<B>) {
         self.status = Some(response.status());
         self.op = response.extensions().get::<Operation>().map_or(self.op, |op| op.0);
         self.code = response.extensions().get::<ErrorCode>().map(|code| code.0);

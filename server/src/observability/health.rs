@@ -68,7 +68,7 @@ pub(crate) enum State {
     Starting,
     /// Everything works.
     Serving,
-    /// It serves, but something is damaged or rejected.
+    /// It serves, but data is damaged or writes are rejected.
     Degraded,
     /// Nothing is written until the next start.
     Failed,

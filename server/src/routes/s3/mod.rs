@@ -140,7 +140,7 @@ impl<F: Backend> S3Handler<F> {
         if !response.headers().contains_key(REQUEST_ID_HEADER) {
             response.headers_mut().insert(REQUEST_ID_HEADER, response::id_value(id));
         }
-        exchange.answered(&response);
+        exchange.record_response(&response);
         response.map(|body| CountedBody::new(body, Some(exchange)))
     }
 
