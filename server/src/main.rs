@@ -4,7 +4,8 @@
 //! Modules import downward only, which `cargo xtask tidy` checks:
 //!
 //! ```text
-//! cli ─► wiring ─► routes, backup ─► observability ─► http ─► host ─► config ─► failure, text_file, units
+//! cli ─► wiring ─► routes, backup ─► observability ─► http ─► host ─► config
+//!     ─► failure, text_file, units
 //! ```
 
 mod backup;
@@ -14,6 +15,8 @@ mod failure;
 mod host;
 mod http;
 mod observability;
+#[cfg(test)]
+mod reference;
 mod routes;
 mod text_file;
 mod units;

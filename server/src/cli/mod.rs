@@ -1,6 +1,7 @@
 //! Commands, flags and exit codes: 0 done, 1 failed, 2 wrong usage, 3 found a problem.
 
 mod banner;
+mod generate;
 mod offline;
 mod output;
 mod remote;
@@ -11,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory, Parser, Subcommand};
 use coffer_mgmt_api::Setting;
 
 use self::output::print;
@@ -34,29 +35,29 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Serve the store on a drive
+    /// Start the server on one or more drives
     Serve(Box<ServeArgs>),
-    /// Delete everything in a bucket of a running server, or below a prefix: objects, all their
-    /// versions and open uploads; takes effect at once and cannot be undone
+    /// Permanently delete all objects, versions and multipart uploads in a bucket, or under a
+    /// prefix
     Empty(Box<EmptyArgs>),
-    /// Back up the whole store of a running server; only what the target lacks is copied
+    /// Create an incremental backup of a running server, or list and verify backups
     Backup(Box<BackupArgs>),
-    /// Bring a backup back: all of it into an empty directory, or a bucket into a running server
+    /// Restore a backup: the whole store into empty directories, or one bucket into a running
+    /// server
     Restore(Box<RestoreArgs>),
-    /// Show how a running server stands, and what needs you; exit code 3 if it is not healthy
+    /// Show the health, drives and alerts of a running server; exit code 3 if it is unhealthy
     Status(Box<StatusArgs>),
-    /// Make a running server read and verify all objects now; exit code 3 if it is not healthy
+    /// Verify the checksums of all stored data on a running server; exit code 3 if it is unhealthy
     Scrub(Box<ScrubArgs>),
-    /// List, add and drain the drives of a running server
+    /// List, add and drain drives, and throttle rebuilds and rebalancing
     #[command(subcommand)]
     Drive(Box<DriveCommand>),
-    /// Create repositories for cargo, npm, pip, docker and plain files, and manage their packages
+    /// Manage package repositories for cargo, npm, PyPI, OCI images and plain files
     Registry(Box<remote::RegistryArgs>),
-    /// Check the configuration
+    /// Validate the configuration
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// Read and verify everything on drives that no server is using, and report what is wrong;
-    /// exit code 3 if anything is
+    /// Check the integrity of a stopped store; exit code 3 if problems are found
     Check {
         #[command(flatten)]
         drive: DriveArgs,
@@ -64,114 +65,126 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// Rebuild the index of a drive that no server is using, from its dumps and its log
+    /// Rebuild the metadata index of a stopped store from its index snapshots and write-ahead log
+    /// (WAL)
     RebuildIndex {
         #[command(flatten)]
         drive: DriveArgs,
-        /// Accept that acknowledged writes were lost, and continue with what is left
+        /// Continue even if acknowledged writes were lost
         #[arg(long)]
         accept_loss: bool,
-        /// Although drives are missing that could have gone on without these
+        /// Continue even if the missing drives could hold newer writes (split-brain risk)
         #[arg(long)]
         accept_degraded: bool,
     },
-    /// Go on without a store key that is lost for good: buckets, objects, groups and policies stay,
-    /// all users and access keys are deleted
+    /// Replace a lost store key; deletes all users and access keys, and keeps buckets, objects,
+    /// groups and policies
     ResetStoreKey {
         #[command(flatten)]
         drive: DriveArgs,
-        /// Really do it
+        /// Confirm the deletion
         #[arg(long)]
         yes: bool,
-        /// Although drives are missing, on which the key may still be
+        /// Continue even if drives are missing that may still hold the key
         #[arg(long)]
         accept_degraded: bool,
     },
-    /// Ask the server on this machine whether it is ready; exit code 1 if it is not
+    /// Check whether the local server is ready (readiness probe); exit code 1 if it is not
     Health {
         #[command(flatten)]
         drive: DriveArgs,
-        /// Print all that it says about its health, as JSON
+        /// Print the full health report as JSON
         #[arg(long)]
         json: bool,
     },
-    /// Print shell commands that set up aws-cli and SDKs for this store, for use as
-    /// eval "$(coffer env ./data)"
+    /// Print environment variables for the AWS CLI and SDKs, for use as eval "$(coffer env ./data)"
     Env(DriveArgs),
-    /// List who did what on a running server, the newest first
+    /// List the audit log of a running server, newest first
     Audit(Box<AuditArgs>),
-    /// Call any endpoint of the management API of a running server; without arguments, list them
+    /// Call an endpoint of the management API; without arguments, list all endpoints
     Api(Box<ApiArgs>),
-    /// Print a link that opens the console of the running server and signs you in, once
+    /// Print a one-time sign-in link for the web console
     Signin {
         #[command(flatten)]
         drive: DriveArgs,
-        /// PEM file with the certificates to trust [default: those that this machine trusts]
+        /// PEM file with trusted CA certificates [default: the system trust store]
         #[arg(long, value_name = "FILE", env = CA_VARIABLE)]
         ca: Option<PathBuf>,
+    },
+    /// Print a shell completion script
+    Completions {
+        /// Shell to generate the script for
+        shell: clap_complete::Shell,
+    },
+    /// Write the man pages: coffer.1, and one page per subcommand
+    Man {
+        /// Output directory; created if missing
+        #[arg(value_name = "DIR")]
+        directory: PathBuf,
     },
 }
 
 #[derive(Subcommand)]
 enum ConfigCommand {
-    /// Print the settings in effect and where they come from; exit code 3 if something is wrong
+    /// Print the effective settings and their sources; exit code 3 if any is invalid
     Check(Box<ServeArgs>),
 }
 
 #[derive(Args)]
 struct ServeArgs {
-    /// Directory of the drive; created if it is missing
+    /// Data directories, one per drive; created if missing
     #[arg(value_name = "DRIVE")]
     drives: Vec<String>,
-    /// Configuration file [default: coffer.toml, if there is one]
+    /// Configuration file [default: coffer.toml, if it exists]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Address of the S3 port [default: 127.0.0.1:9000]
+    /// Listen address of the S3 API [default: 127.0.0.1:9000]
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<String>,
-    /// Address of the console, health and metrics [default: 127.0.0.1:9001]
+    /// Listen address of the console, management API, health probes and metrics [default:
+    /// 127.0.0.1:9001]
     #[arg(long, value_name = "ADDRESS")]
     management_listen: Option<String>,
-    /// The only region that request signatures may name [default: any]
+    /// Accept only requests signed for this region [default: any]
     #[arg(long)]
     region: Option<String>,
-    /// Domain whose subdomains are bucket names; may be given several times
+    /// Base domain for virtual-hosted-style bucket URLs; repeatable
     #[arg(long, value_name = "DOMAIN")]
     domain: Vec<String>,
-    /// PEM file with the certificate chain; reloaded when it changes
+    /// PEM file with the TLS certificate chain; reloaded when it changes
     #[arg(long, value_name = "FILE")]
     tls_cert: Option<String>,
-    /// PEM file with the private key of the certificate
+    /// PEM file with the TLS private key
     #[arg(long, value_name = "FILE")]
     tls_key: Option<String>,
-    /// Format of log lines: text or json [default: text]
+    /// Log format: text or json [default: text]
     #[arg(long, value_name = "FORMAT")]
     log_format: Option<String>,
-    /// Log level: off, error, warn, info, debug or trace, also for one target, as in
+    /// Log level: off, error, warn, info, debug or trace, optionally per target, as in
     /// info,access=debug [default: info]
     #[arg(long, value_name = "LEVEL")]
     log_level: Option<String>,
-    /// File with the root account's access key, as ACCESS-KEY-ID:SECRET [default: the first start
-    /// makes a key]
+    /// File with the root access key, as ACCESS-KEY-ID:SECRET [default: generated at first start]
     #[arg(long, value_name = "FILE")]
     root_key_file: Option<String>,
-    /// File with the key that encrypts the stored secrets, if it should not be on the drive
+    /// File with the store key, which encrypts stored secrets [default: store.key on the drive]
     #[arg(long, value_name = "FILE")]
     store_key_file: Option<String>,
-    /// Accept that acknowledged writes were lost, and start with what is left; needed only once
+    /// Start even if acknowledged writes were lost; use for one start only
     #[arg(long)]
     accept_loss: bool,
-    /// Write although the missing drives could have gone on without these; needed only once
+    /// Accept writes even if the missing drives could hold newer ones (split-brain risk); use for
+    /// one start only
     #[arg(long)]
     accept_degraded: bool,
 }
 
 #[derive(Args)]
 struct DriveArgs {
-    /// Directories of the drives [default: the configured ones, or ./data]
+    /// Data directories [default: the configured drives, or ./data]
     #[arg(value_name = "DRIVE")]
     drives: Vec<String>,
-    /// Configuration file [default: coffer.toml, if there is one]
+    /// Configuration file [default: coffer.toml, if it exists]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
 }
@@ -205,6 +218,11 @@ impl DriveArgs {
         let drives = (!self.drives.is_empty()).then_some(("drives", self.drives));
         Flags { config: self.config, values: drives.into_iter().collect() }
     }
+}
+
+/// The definition of all commands and flags.
+pub(crate) fn command_tree() -> clap::Command {
+    Cli::command()
 }
 
 /// Runs the command line of this process.
@@ -278,6 +296,8 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
             let (loaded, drive) = load_for_drive(&drive.flags(), log)?;
             print(&shell::exports(&loaded.settings, &drive)?)
         }
+        Command::Completions { shell } => print(&generate::completions(command_tree(), shell)),
+        Command::Man { directory } => generate::man_pages(command_tree(), &directory),
         Command::Audit(args) => remote::audit(*args),
         Command::Api(args) => remote::api(&args),
         Command::Signin { drive, ca } => {
@@ -347,8 +367,6 @@ fn config_check(flags: &Flags) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
     use crate::config::SETTINGS;
 

@@ -91,7 +91,7 @@ fn report_unknown(name: &str, layers: &mut Layers) {
     } else if let Some(intended) = near_miss(name) {
         layers.problem(origin, format!("no such setting; did you mean {intended}?"));
     } else {
-        layers.warning(origin, "ignored: no such setting; docs/settings.md lists all");
+        layers.warning(origin, "ignored: no such setting; docs/reference/settings.md lists all");
     }
 }
 

@@ -125,7 +125,7 @@ impl Reader<'_> {
             .chain([BOOTSTRAP_ACCOUNT]);
         let hint = match nearest(path, known) {
             Some(near) => format!("did you mean {near:?}?"),
-            None => "docs/settings.md lists all keys".to_owned(),
+            None => "docs/reference/settings.md lists all keys".to_owned(),
         };
         self.problem(line, format!("unknown key {path:?}; {hint}"));
     }

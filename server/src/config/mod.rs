@@ -31,11 +31,13 @@ pub(crate) use layers::{Origin, Problem};
 pub(crate) use settings::{
     BodyLimits, ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles,
 };
-#[cfg(test)]
-pub(crate) use table::SETTINGS;
 pub(crate) use table::{
     ACCESS_VARIABLE, CA_VARIABLE, ENDPOINT_VARIABLE, ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE,
     SECRET_VARIABLE,
+};
+#[cfg(test)]
+pub(crate) use table::{
+    BOOTSTRAP_ACCOUNT, BOOTSTRAP_KEYS, OTHER_VARIABLES, REMOTE_VARIABLES, SETTINGS,
 };
 pub(crate) use value::{is_host_name, size, url};
 

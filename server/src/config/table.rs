@@ -2,7 +2,7 @@
 //! some, as a flag.
 //!
 //! Everything else about settings is derived from it: which keys a file may hold, the names of the
-//! variables, the defaults. A test compares `docs/settings.md` with it.
+//! variables, the defaults, and `docs/reference/settings.md`.
 
 /// One setting.
 #[derive(Debug)]
@@ -15,66 +15,236 @@ pub(crate) struct Setting {
     pub(crate) default: &'static str,
     /// Whether it takes a list.
     pub(crate) list: bool,
-    /// What it is for, in a few words.
+    /// A short description, which the console shows too.
     pub(crate) about: &'static str,
+    /// The rest of its entry in the settings reference, as Markdown.
+    #[cfg_attr(not(test), allow(dead_code))] // only the generator of that page reads it
+    pub(crate) details: &'static str,
 }
 
 const fn one(key: &'static str, flag: Option<&'static str>, default: &'static str) -> Setting {
-    Setting { key, flag, default, list: false, about: "" }
+    Setting { key, flag, default, list: false, about: "", details: "" }
 }
 
 const fn many(key: &'static str, flag: Option<&'static str>) -> Setting {
-    Setting { key, flag, default: "", list: true, about: "" }
+    Setting { key, flag, default: "", list: true, about: "", details: "" }
 }
 
-/// All settings with one value or a list of values, in the order of `docs/settings.md`.
+/// All settings with one value or a list of values, in the order of the reference.
 pub(crate) const SETTINGS: &[Setting] = &[
-    many("drives", Some("DRIVE")).about("The folders that hold the store"),
+    many("drives", Some("DRIVE")).about("Data directories, one per drive").details(
+        "Required. They are created for a new store. An empty directory joins an existing \
+         store; one with other files in it is rejected.",
+    ),
     one("root_key_file", Some("--root-key-file"), "")
-        .about("The access key of the root account, if the store is not to make one"),
+        .about("File with the root access key")
+        .details(
+            "One line, `ACCESS-KEY-ID:SECRET`, or a copy of a `credentials` file; meant for \
+             Docker, Kubernetes and systemd secrets. Without it the first start generates a key. \
+             To rotate the key, change the file and restart.",
+        ),
     one("store_key_file", Some("--store-key-file"), "")
-        .about("The key that seals secrets, if it is not on the drive"),
-    one("create_store", None, "true").about("Create a new store if all directories are empty"),
+        .about("File with the store key, which encrypts stored secrets")
+        .details(
+            "64 hexadecimal digits (`openssl rand -hex 32`), or a `store.key` moved off a drive. \
+             Without it the first start writes a new key to `store.key` on the drive, mode 0600. \
+             Back it up: losing it loses all users and access keys.",
+        ),
+    one("create_store", None, "true")
+        .about("Create a new store if all directories are empty")
+        .details(
+            "Set it to `false` after the first start, so that a replaced or unmounted disk stops \
+             the start instead of serving an empty store.",
+        ),
     one("accept_loss", Some("--accept-loss"), "false")
-        .about("Start although acknowledged writes were lost"),
+        .about("Start even if acknowledged writes were lost")
+        .details(
+            "Without it, a start that finds a gap in the write-ahead log (WAL) reports what is \
+             affected and changes nothing. Use it for one start only.",
+        ),
     one("accept_degraded", Some("--accept-degraded"), "false")
-        .about("Write although half of the drives are missing"),
-    one("parity", None, "").about("How many drives may be lost, if more than usual"),
-    one("heal_after", None, "15 min").about("How long a drive that is away is waited for"),
-    one("segment_size", None, "").about("The length of a segment file"),
-    one("s3.listen", Some("--listen"), "127.0.0.1:9000").about("Where S3 is served"),
-    one("s3.region", Some("--region"), "").about("The only region that signatures may name"),
-    many("s3.domains", Some("--domain")).about("Domains whose subdomains name buckets"),
-    one("s3.url", None, "").about("How clients reach S3"),
-    one("s3.block_public_access", None, "true").about("New buckets refuse public policies"),
+        .about("Accept writes with half of the drives missing")
+        .details(
+            "This applies to one of two drives, or two of four, where the missing ones could hold \
+             newer writes (split-brain risk). Use it for one start only.",
+        ),
+    one("parity", None, "")
+        .about("Number of drive failures to survive, if above the default")
+        .details(
+            "From 1 to 10, and at most all drives but one. The default depends on the number of \
+             drives. Existing data is converted in the background. Only a drain lowers it again.",
+        ),
+    one("heal_after", None, "15 min")
+        .about("Delay before the data of an offline drive is rebuilt")
+        .details("Data with no redundancy left is rebuilt at once."),
+    one("segment_size", None, "").about("Size of a segment file").details(
+        "Whole MiB, from 4 MiB to 1 GiB; fixed at a drive's first start. By default it \
+             depends on the file system: 4 MiB to 64 MiB, and 256 MiB from 1 TiB. Free space and \
+             the WAL are both kept in whole segments.",
+    ),
+    one("s3.listen", Some("--listen"), "127.0.0.1:9000")
+        .about("Listen address of the S3 API")
+        .details(
+            "An IP address and port. It also serves `/-/live`, `/-/ready`, `/-/health` and \
+             `/-/metrics`.",
+        ),
+    one("s3.region", Some("--region"), "")
+        .about("The only region that requests may be signed for")
+        .details(
+            "If unset, any region is accepted, and a bucket is in the region it was created for, \
+             or else `us-east-1`. If set, all buckets are in this region, and the error for \
+             another region names the right one.",
+        ),
+    many("s3.domains", Some("--domain"))
+        .about("Base domains for virtual-hosted-style bucket URLs")
+        .details("With `s3.example.com`, the host `photos.s3.example.com` is the bucket `photos`."),
+    one("s3.url", None, "").about("Public URL of the S3 API").details(
+        "Scheme, host and port, without a path. The startup message, `coffer env`, the \
+             console and the `Location` of a completed upload use it. By default they use the \
+             listen address, and `Location` the host of the request.",
+    ),
+    one("s3.block_public_access", None, "true")
+        .about("Block public policies on new buckets")
+        .details("As on Amazon S3, the owner can change this for each bucket."),
     one("management.listen", Some("--management-listen"), "127.0.0.1:9001")
-        .about("Where the console, its API and the probes are served"),
-    one("management.url", None, "").about("How people reach the console"),
-    many("management.names", None).about("Further host names of the console"),
-    many("trusted_proxies", None).about("Proxies that may say who the client is"),
-    one("tls.cert", Some("--tls-cert"), "").about("The certificate chain of both ports"),
-    one("tls.key", Some("--tls-key"), "").about("The private key of the certificate"),
-    one("log.format", Some("--log-format"), "text").about("Log lines as text or as JSON"),
-    one("log.level", Some("--log-level"), "info").about("Which lines are logged"),
-    one("audit.max_age", None, "365 d").about("How long entries of the audit are kept"),
-    one("audit.max_entries", None, "100000").about("Entries kept for each account and topic"),
-    one("backup.target", None, "").about("Where backups go: a folder, or s3://bucket/prefix"),
-    one("backup.schedule", None, "").about("When backups are made: at 02:30 UTC, or every 6 h"),
-    one("backup.keep", None, "30").about("How many backups a target keeps"),
-    one("backup.hold_max", None, "10 GiB").about("Deleted bytes kept for a running backup"),
-    one("backup.s3_key_file", None, "").about("File with the key for s3://, read for each request"),
-    one("backup.s3_retry", None, "10 min").about("How long a request to s3:// is retried"),
-    one("scrub.every", None, "30 d").about("How often all that is stored is read, or never"),
-    many("packages.names", None).about("Host names that URLs in answers of registries may have"),
-    one("packages.keep_deleted", None, "7 d").about("How long a deleted version can be restored"),
-    one("packages.keep_unused", None, "1 d").about("How long layers without an image are kept"),
-    one("limits.connections", None, "4096").about("Connections to the S3 port at once"),
-    one("limits.header_bytes", None, "64 KiB").about("The size of a request's line and headers"),
-    one("limits.header_timeout", None, "30 s").about("Time for a request's headers to arrive"),
-    one("limits.idle_timeout", None, "30 s").about("Time without a byte before a transfer ends"),
-    one("limits.upload_rate", None, "10 kB").about("Bytes a second that an upload must reach"),
-    one("limits.upload_budget", None, "128 MiB").about("Memory for the bodies of all uploads"),
-    one("limits.shutdown_grace", None, "20 s").about("Time for requests to finish at a stop"),
+        .about("Listen address of the console, management API and probes")
+        .details(
+            "`/livez`, `/readyz`, `/healthz` and `/metrics` need no authentication, and name no \
+             buckets or objects. Keep the port internal, and use TLS on a shared network: users \
+             send passwords to it.",
+        ),
+    one("management.url", None, "").about("Public URL of the console").details(
+        "Written like `s3.url`. Its host is an allowed host name, and sign-in links begin \
+             with it.",
+    ),
+    many("management.names", None)
+        .about("Additional allowed host names of the management port")
+        .details(
+            "Without scheme or port. `localhost` and IP addresses are always allowed; other names \
+             get 421, which prevents DNS rebinding.",
+        ),
+    many("trusted_proxies", None)
+        .about("Reverse proxies whose X-Forwarded headers are trusted")
+        .details("Addresses and CIDR ranges, such as `10.0.0.2` or `10.0.0.0/8`."),
+    one("tls.cert", Some("--tls-cert"), "")
+        .about("TLS certificate chain of both ports")
+        .details("PEM, with the server's certificate first. If set, both ports accept only TLS."),
+    one("tls.key", Some("--tls-key"), "").about("TLS private key").details(
+        "Unencrypted PEM. Both files are reloaded on SIGHUP and when they change (checked \
+             every 5 s). If the new pair is unusable, the old one stays in use and the log says \
+             why.",
+    ),
+    one("log.format", Some("--log-format"), "text").about("Log format: text or json").details(
+        "Logs go to standard error. If more than 4 MiB are waiting to be read, the oldest \
+             lines are dropped and counted in `coffer_log_dropped_lines_total`, and a line marks \
+             the gap.",
+    ),
+    one("log.level", Some("--log-level"), "info")
+        .about("Log level, optionally per target")
+        .details(
+            "`off`, `error`, `warn`, `info`, `debug` or `trace`. `info,access=debug` enables the \
+             access log, and `s3s=debug` the protocol library's log. Signatures and secrets are \
+             never logged.",
+        ),
+    one("audit.max_age", None, "365 d").about("Retention period of the audit log").details(
+        "At least one day. Downtime counts as one hour at most, so a wrong clock deletes \
+             nothing.",
+    ),
+    one("audit.max_entries", None, "100000")
+        .about("Maximum number of audit entries per account and topic")
+        .details("At least 100. The oldest entries are removed once a minute."),
+    one("backup.target", None, "")
+        .about("Default backup target: a directory or s3://bucket/prefix")
+        .details("A directory must be an absolute path. Scheduled backups need this setting."),
+    one("backup.schedule", None, "")
+        .about("Backup schedule: a UTC time (02:30) or an interval (6 h)")
+        .details(
+            "The first backup, and one that was missed, starts at once. A failed one is retried \
+             after 15 minutes.",
+        ),
+    one("backup.keep", None, "30").about("Number of backups to retain in a target").details(
+        "Counts scheduled and manual backups; `0` keeps all. If all retained backups lack \
+             corrupt objects, the last complete one is kept too.",
+    ),
+    one("backup.hold_max", None, "10 GiB")
+        .about("Maximum deleted data retained for a running backup")
+        .details(
+            "Beyond that, or when the drive needs the space, the backup is aborted and the store \
+             keeps serving.",
+        ),
+    one("backup.s3_key_file", None, "")
+        .about("File with the access key for s3:// targets")
+        .details(
+            "Replaces the stored key. It is read for each request, so temporary keys can rotate.",
+        ),
+    one("backup.s3_retry", None, "10 min")
+        .about("Retry timeout for requests to s3:// targets")
+        .details(
+            "Applies to 503 and other temporary errors. A lost connection is retried for at most \
+             one minute.",
+        ),
+    one("scrub.every", None, "30 d")
+        .about("Interval between scrubs (checksum verification), or never")
+        .details("At least `1 h`. With `never`, only `coffer scrub` starts one."),
+    many("packages.names", None)
+        .about("Host names allowed in the URLs of registry responses")
+        .details("Clients that use another name get the first one."),
+    one("packages.keep_deleted", None, "7 d")
+        .about("Retention period of deleted package versions")
+        .details(
+            "Until it expires, a deleted version, tag or manifest can be restored. A change \
+             applies to later deletions.",
+        ),
+    one("packages.keep_unused", None, "1 d")
+        .about("Retention period of unreferenced layers and abandoned uploads")
+        .details("It must be well above the duration of the longest push."),
+    one("limits.connections", None, "4096")
+        .about("Maximum concurrent connections to the S3 port")
+        .details(
+            "The management port allows 128. At the limit, a new connection evicts the longest \
+             idle one, or waits if none is idle. One slot in eight is reserved for requests \
+             shorter than 10 s: if longer ones exceed their share while a connection waits, the \
+             newest is aborted. `coffer_s3_connections_gave_way_total` counts evictions. The \
+             effective limit is lower with fewer than about 4,700 open files (`ulimit -Hn`), and \
+             under a memory limit it is one per MiB above 96.",
+        ),
+    one("limits.header_bytes", None, "64 KiB")
+        .about("Maximum size of the request line and headers")
+        .details(
+            "From 8 KiB to 1 MiB. Larger requests get 400 `RequestHeaderSectionTooLarge`, and 431 \
+             above twice the limit. The headers alone are always limited to 16 KiB.",
+        ),
+    one("limits.header_timeout", None, "30 s")
+        .about("Timeout for receiving the request headers")
+        .details("It is also the keep-alive timeout and the TLS handshake timeout."),
+    one("limits.idle_timeout", None, "30 s")
+        .about("Timeout for a stalled upload or download")
+        .details(
+            "An upload that sends nothing for this long gets 400 `RequestTimeout`. A client that \
+             stops reading is disconnected.",
+        ),
+    one("limits.upload_rate", None, "10 kB")
+        .about("Minimum upload rate, in bytes per second")
+        .details(
+            "Averaged over a minute, excluding time in which the server does not read. A slower \
+             upload gets 400 `RequestTimeout`. `0` disables the check.",
+        ),
+    one("limits.upload_budget", None, "128 MiB")
+        .about("Memory limit for the request bodies of all uploads")
+        .details(
+            "At least 32 MiB, and above that at most an eighth of the process's memory limit. \
+             Each upload also has 16 KiB of its own, so small ones never wait. Under memory \
+             pressure, buffered data is written early. Request documents above 8 KiB (delete \
+             lists, part lists) are buffered whole and share a quarter of the budget, at least 16 \
+             MiB; one that takes over a minute to arrive gets 400 `RequestTimeout`.",
+        ),
+    one("limits.shutdown_grace", None, "20 s")
+        .about("Graceful shutdown timeout for running requests")
+        .details(
+            "After SIGTERM or SIGINT, requests get this long before they are aborted. A second \
+             signal at least a second later, or a hang of 30 s more, ends the process with exit \
+             code 1. No acknowledged write is lost.",
+        ),
 ];
 
 /// The array of tables that defines additional accounts.
@@ -109,6 +279,10 @@ pub(crate) const REMOTE_VARIABLES: &[&str] =
 impl Setting {
     const fn about(self, about: &'static str) -> Self {
         Self { about, ..self }
+    }
+
+    const fn details(self, details: &'static str) -> Self {
+        Self { details, ..self }
     }
 
     /// The setting with this key.

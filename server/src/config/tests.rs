@@ -9,7 +9,6 @@ use coffer_storage_engine::format::store_key::StoreKey;
 use tempfile::TempDir;
 use zeroize::Zeroizing;
 
-use super::table::{BOOTSTRAP_ACCOUNT, BOOTSTRAP_KEYS, OTHER_VARIABLES, REMOTE_VARIABLES};
 use super::*;
 
 const ID: &str = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
@@ -413,35 +412,4 @@ fn names_of_variables_are_unlike_each_other() {
     names.sort();
     names.dedup();
     assert_eq!(names.len(), all);
-}
-
-#[test]
-fn the_documentation_lists_every_setting() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/settings.md");
-    let text = fs::read_to_string(&path).expect("docs/settings.md");
-    let is_row = |line: &&str| line.starts_with("| `") && !line.starts_with("| `/");
-    let rows: Vec<&str> = text.lines().filter(is_row).collect();
-    for setting in SETTINGS {
-        let key = format!("| `{}` |", setting.key);
-        let row = rows.iter().find(|row| row.starts_with(&key)).expect(setting.key);
-        let variable = format!("`{}`", setting.variable());
-        assert!(row.contains(&variable), "{variable} in {row}");
-        if let Some(flag) = setting.flag {
-            assert!(row.contains(flag), "{flag} in {row}");
-        }
-        assert!(row.contains(setting.default), "{} in {row}", setting.default);
-    }
-    for name in OTHER_VARIABLES.iter().chain(REMOTE_VARIABLES) {
-        assert!(rows.iter().any(|row| row.starts_with(&format!("| `{name}` |"))), "{name}");
-    }
-    for key in BOOTSTRAP_KEYS {
-        assert!(rows.iter().any(|row| row.starts_with(&format!("| `{key}` |"))), "{key}");
-    }
-    assert!(text.contains(&format!("[[{BOOTSTRAP_ACCOUNT}]]")));
-    let variables = OTHER_VARIABLES.len() + REMOTE_VARIABLES.len();
-    assert_eq!(
-        rows.len(),
-        SETTINGS.len() + variables + BOOTSTRAP_KEYS.len(),
-        "a row about nothing"
-    );
 }

@@ -37,7 +37,9 @@ impl ConnectionMetrics {
     pub(crate) fn register(&self, registry: &mut Registry, port: &str) {
         let about = format!("Open connections to the {port} port");
         registry.register(format!("{port}_connections"), about, self.open.clone());
-        let about = format!("Connections to the {port} port that were closed to admit new ones");
+        let about = format!(
+            "Connections to the {port} port evicted because the connection limit was reached"
+        );
         registry.register(format!("{port}_connections_gave_way"), about, self.evicted.clone());
     }
 }

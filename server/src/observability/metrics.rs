@@ -67,7 +67,7 @@ impl Metrics {
         management_connections.register(&mut registry, "management");
         registry.register_collector(Box::new(EngineCollector(lifecycle)));
         let registry_errors = Family::<ErrorLabels, Counter>::default();
-        let help = "Errors that package tools were answered with, by operation and code";
+        let help = "Error responses of the package registries, by operation and error code";
         registry.register("registry_errors", help, registry_errors.clone());
         Self { registry, requests, s3_connections, management_connections, registry_errors }
     }
@@ -79,7 +79,7 @@ impl Metrics {
     /// Adds the number of log lines that were dropped because they were not read.
     #[must_use]
     pub(crate) fn counting_dropped(mut self, lines: Counter) -> Self {
-        let help = "Log lines dropped because standard error was not read";
+        let help = "Log lines dropped because the consumer of standard error was too slow";
         self.registry.register("log_dropped_lines", help, lines);
         self
     }
@@ -125,9 +125,17 @@ impl Collector for RequestCollector {
         writer.statuses(&totals)?;
         writer.latencies(&totals)?;
         let received = totals.values().map(|total| total.received).sum();
-        writer.counter("s3_received_bytes", "Bytes of request bodies", received)?;
+        writer.counter(
+            "s3_received_bytes",
+            "Request body bytes received by the S3 API and the registries",
+            received,
+        )?;
         let sent = totals.values().map(|total| total.sent).sum();
-        writer.counter("s3_sent_bytes", "Bytes of response bodies", sent)
+        writer.counter(
+            "s3_sent_bytes",
+            "Response body bytes sent by the S3 API and the registries",
+            sent,
+        )
     }
 }
 
@@ -145,27 +153,35 @@ impl Collector for EngineCollector {
         let mut writer = MetricWriter { encoder: &mut encoder };
         writer.gauge(
             "ready",
-            "1 if the server is ready for requests",
+            "1 if the server is ready to serve requests (readiness probe)",
             u64::from(self.0.is_ready()),
         )?;
         writer.gauge(
             "uptime_seconds",
-            "Seconds since the process began",
+            "Time since the process started, in seconds",
             self.0.uptime().as_secs(),
         )?;
         let (status, damaged) = self.0.engine_status();
         let damaged = u64::try_from(damaged).unwrap_or(u64::MAX);
-        writer.gauge("damaged", "Damage reports, from startup and since then", damaged)?;
+        writer.gauge(
+            "damaged",
+            "Reports of corruption or other damage, found at startup or since",
+            damaged,
+        )?;
         if let Some(backup) = self.0.backup() {
             writer.gauge(
                 "backup_exists",
-                "1 if there is a good backup",
+                "1 if at least one intact backup exists",
                 backup.good.is_some().into(),
             )?;
-            let help = "1 if the last backup has failed, is damaged or is overdue";
+            let help = "1 if the last backup failed, is corrupt or is overdue";
             writer.gauge("backup_failing", help, backup.failing.into())?;
             if let Some(age) = backup.age_seconds {
-                writer.gauge("backup_age_seconds", "Age of the last good backup", age)?;
+                writer.gauge(
+                    "backup_age_seconds",
+                    "Age of the last intact backup, in seconds; absent if there is none",
+                    age,
+                )?;
             }
         }
         match status {
@@ -181,7 +197,10 @@ struct MetricWriter<'a, 'e> {
 
 impl MetricWriter<'_, '_> {
     fn statuses(&mut self, totals: &Totals) -> Result<(), fmt::Error> {
-        let (name, help) = ("s3_requests", "S3 requests by operation and status");
+        let (name, help) = (
+            "s3_requests",
+            "S3 and registry requests, by operation and HTTP status; 499 means the client disconnected",
+        );
         let mut family = self.encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
         for (op, total) in totals {
             for (&status, &count) in &total.statuses {
@@ -194,7 +213,8 @@ impl MetricWriter<'_, '_> {
 
     fn latencies(&mut self, totals: &Totals) -> Result<(), fmt::Error> {
         let (name, kind) = ("s3_request_seconds", MetricType::Histogram);
-        let help = "Time from a request's header to the last byte of its response";
+        let help =
+            "Request latency in seconds, from the request headers to the last byte of the response";
         let mut family = self.encoder.encode_descriptor(name, help, None, kind)?;
         let bounds =
             LATENCY_CLASSES.map(|micros| (Duration::from_micros(micros).as_secs_f64(), micros));
@@ -214,78 +234,170 @@ impl MetricWriter<'_, '_> {
     }
 
     fn engine(&mut self, status: &EngineStatus) -> Result<(), fmt::Error> {
-        let scrubbed = status.scrub.last.map_or(0, |pass| pass.began.as_secs());
-        let refused = u64::from(status.write_refusal.is_some());
+        self.space(status)?;
+        self.contents(status)?;
+        self.activity(status)?;
+        let drives = coffer_mgmt_server::shown_drives(status);
+        self.protection(&drives)?;
+        self.drives(&drives)
+    }
+
+    fn space(&mut self, status: &EngineStatus) -> Result<(), fmt::Error> {
+        let rejected = u64::from(status.write_refusal.is_some());
         for (name, help, value) in [
-            ("writes_refused", "1 while writes are refused or delayed", refused),
-            ("drive_total_bytes", "Size of the drive's file system", status.drive_total),
-            ("drive_available_bytes", "Free space on the drive", status.drive_available),
-            ("drive_reusable_bytes", "Free space within the store's files", status.drive_reusable),
+            (
+                "writes_refused",
+                "1 if writes are rejected or stalled, for example because the drives are full",
+                rejected,
+            ),
+            (
+                "drive_total_bytes",
+                "Total capacity of the drives' file systems, each counted once",
+                status.drive_total,
+            ),
+            (
+                "drive_available_bytes",
+                "Free space on the drives' file systems",
+                status.drive_available,
+            ),
+            (
+                "drive_reusable_bytes",
+                "Free space in allocated segment files, which the file system counts as used",
+                status.drive_reusable,
+            ),
             (
                 "drive_reserved_bytes",
-                "Free space kept for deletes and dumps",
+                "Free space reserved for deletes and index snapshots, unavailable to uploads",
                 status.drive_reserved,
             ),
-            ("segments_log", "Segments of the log", status.segments_log),
-            ("segments_bulk", "Segments that hold large objects", status.segments_bulk),
-            ("segments_free", "Free segments, ready for use", status.segments_free),
-            ("live_bytes", "Stored bytes that are in use", status.live_bytes),
+            ("segments_log", "Segment files of the write-ahead log (WAL)", status.segments_log),
             (
-                "scrub_running",
-                "1 during a pass of the scrub",
-                status.scrub.running.is_some().into(),
+                "segments_bulk",
+                "Segment files that hold the data of large objects",
+                status.segments_bulk,
             ),
-            ("scrub_last_timestamp_seconds", "When its last complete pass began, or 0", scrubbed),
-            ("buckets", "Buckets", status.buckets),
-            ("objects", "Keys with a current version", status.totals.objects),
-            ("versions", "Versions, including current ones", status.totals.versions),
-            ("delete_markers", "Delete markers", status.totals.delete_markers),
-            ("object_bytes", "Logical bytes of all versions", status.totals.bytes),
+            ("segments_free", "Empty segment files, ready for reuse", status.segments_free),
+            (
+                "live_bytes",
+                "Bytes in segment files that are still referenced, excluding garbage",
+                status.live_bytes,
+            ),
         ] {
             self.gauge(name, help, value)?;
         }
+        Ok(())
+    }
+
+    fn contents(&mut self, status: &EngineStatus) -> Result<(), fmt::Error> {
+        let scrubbed = status.scrub.last.map_or(0, |pass| pass.began.as_secs());
         for (name, help, value) in [
-            ("commands_applied", "Commands applied since startup", status.commands_applied),
-            ("log_flushes", "Flushes of the log since startup", status.log_flushes),
-            ("checkpoints", "Checkpoints since startup", status.checkpoints),
-            ("dumps", "Dumps since startup", status.dumps),
-            ("returned_bytes", "Space returned to the file system", status.returned_bytes),
-            ("moved_bytes", "Shards written to heal, drain or balance", status.safety.moved),
+            (
+                "scrub_running",
+                "1 while a scrub (background checksum verification) is running",
+                status.scrub.running.is_some().into(),
+            ),
+            (
+                "scrub_last_timestamp_seconds",
+                "Start of the last completed scrub as Unix time; 0 if there was none",
+                scrubbed,
+            ),
+            ("buckets", "Number of buckets", status.buckets),
+            ("objects", "Number of objects (keys with a current version)", status.totals.objects),
+            (
+                "versions",
+                "Number of object versions, including current ones",
+                status.totals.versions,
+            ),
+            ("delete_markers", "Number of delete markers", status.totals.delete_markers),
+            (
+                "object_bytes",
+                "Logical size of all object versions, before replication or erasure coding",
+                status.totals.bytes,
+            ),
+        ] {
+            self.gauge(name, help, value)?;
+        }
+        Ok(())
+    }
+
+    fn activity(&mut self, status: &EngineStatus) -> Result<(), fmt::Error> {
+        for (name, help, value) in [
+            ("commands_applied", "Metadata changes applied since startup", status.commands_applied),
+            (
+                "log_flushes",
+                "Flushes (fsync) of the write-ahead log (WAL) since startup",
+                status.log_flushes,
+            ),
+            ("checkpoints", "Index checkpoints since startup", status.checkpoints),
+            ("dumps", "Index snapshots written since startup", status.dumps),
+            (
+                "returned_bytes",
+                "Bytes of free segment files returned to the file system since startup",
+                status.returned_bytes,
+            ),
+            (
+                "moved_bytes",
+                "Shard bytes written by rebuilds, drains and rebalancing since startup",
+                status.safety.moved,
+            ),
         ] {
             self.counter(name, help, value)?;
         }
-        self.drives(&coffer_mgmt_server::shown_drives(status))
+        Ok(())
     }
 
-    fn drives(&mut self, all: &Drives) -> Result<(), fmt::Error> {
-        type Reading = fn(&DriveInfo) -> u64;
+    fn protection(&mut self, all: &Drives) -> Result<(), fmt::Error> {
         self.gauge(
             "parity",
-            "How many drives the store is meant to be able to lose",
+            "Number of drive failures that the store is configured to survive",
             all.parity.into(),
         )?;
-        self.gauge("safe", "1 while it can", all.safe.into())?;
+        self.gauge(
+            "safe",
+            "1 if the store can lose `parity` drives without data loss; 0 while it is degraded",
+            all.safe.into(),
+        )?;
         self.gauge(
             "write_tolerance",
-            "How many more drives may fail before writes stop",
+            "Number of further drive failures before writes stop",
             all.write_tolerance.into(),
         )?;
         self.gauge(
             "drives_on_shared_devices",
-            "Drives that are on the same disk as another drive",
+            "Number of drives that share a physical disk with another drive",
             all.shared_devices.iter().flatten().count() as u64,
         )?;
-        self.gauge("pace_percent", "How fast shards are moved; 0 while paused", all.pace.into())?;
-        self.gauge("usable_bytes", "What still fits with that parity", all.usable)?;
+        self.gauge(
+            "pace_percent",
+            "Throttle for rebuilds, drains and rebalancing, in percent of time; 0 if paused",
+            all.pace.into(),
+        )?;
+        self.gauge(
+            "usable_bytes",
+            "Remaining capacity for large objects at the current parity",
+            all.usable,
+        )
+    }
+
+    fn drives(&mut self, all: &Drives) -> Result<(), fmt::Error> {
+        type Reading = fn(&DriveInfo) -> u64;
         let readings: [(_, _, Reading); _] = [
-            ("member_in_service", "1 while a drive is read and written", |it| {
-                it.state.serves().into()
+            ("member_in_service", "1 if the drive is online", |it| it.state.serves().into()),
+            ("member_total_bytes", "Capacity of the drive", |it| it.total),
+            (
+                "member_available_bytes",
+                "Free space of the drive, including empty segment files",
+                |it| it.available,
+            ),
+            ("member_stored_bytes", "Bytes of live data on the drive", |it| it.stored),
+            ("member_damaged", "Known corrupt fragments on the drive, capped at 1000", |it| {
+                it.damaged
             }),
-            ("member_total_bytes", "Size of a drive", |it| it.total),
-            ("member_available_bytes", "Free space of a drive", |it| it.available),
-            ("member_stored_bytes", "Shards on a drive", |it| it.stored),
-            ("member_damaged", "Damaged fragments on a drive, up to 1000", |it| it.damaged),
-            ("member_flush_microseconds", "Recent flushes of a drive", |it| it.latency_micros),
+            (
+                "member_flush_microseconds",
+                "Recent flush (fsync) latency of the drive, or the length of a current stall",
+                |it| it.latency_micros,
+            ),
         ];
         for (name, help, reading) in readings {
             self.gauges(
@@ -303,11 +415,26 @@ impl MetricWriter<'_, '_> {
             ("unreadable", it.unreadable),
         ];
         let objects = levels.map(|(level, tally)| (level.to_owned(), tally.objects));
-        self.gauges("redundancy_objects", "Objects at the last count", "level", objects)?;
+        self.gauges(
+            "redundancy_objects",
+            "Object versions and open uploads by redundancy level; absent with one drive",
+            "level",
+            objects,
+        )?;
         let extents = levels.map(|(level, tally)| (level.to_owned(), tally.extents));
-        self.gauges("redundancy_extents", "Extents at the last count", "level", extents)?;
+        self.gauges(
+            "redundancy_extents",
+            "Extents (units of data placement) by redundancy level; absent with one drive",
+            "level",
+            extents,
+        )?;
         let bytes = levels.map(|(level, tally)| (level.to_owned(), tally.bytes));
-        self.gauges("redundancy_bytes", "Their bytes", "level", bytes)
+        self.gauges(
+            "redundancy_bytes",
+            "Object bytes by redundancy level; absent with one drive",
+            "level",
+            bytes,
+        )
     }
 
     fn gauges(

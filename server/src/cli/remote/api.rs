@@ -24,17 +24,16 @@ const METHODS: [&str; 4] = ["GET", "POST", "PUT", "DELETE"];
 /// What to call.
 #[derive(Args)]
 pub(crate) struct ApiArgs {
-    /// GET, POST, PUT or DELETE
+    /// HTTP method: GET, POST, PUT or DELETE
     #[arg(value_name = "METHOD", requires = "path")]
     method: Option<String>,
-    /// Path with its query, as /api/v1/me
+    /// Path and query, such as /api/v1/me
     #[arg(value_name = "PATH")]
     path: Option<String>,
-    /// JSON to send; - reads it from standard input, which keeps secrets out of the list of
-    /// processes
+    /// JSON request body; - reads standard input, which keeps secrets out of the process list
     #[arg(value_name = "BODY")]
     body: Option<String>,
-    /// Print the table of endpoints as JSON
+    /// Print the list of endpoints as JSON
     #[arg(long, conflicts_with = "method")]
     json: bool,
     #[command(flatten)]

@@ -14,31 +14,32 @@ use crate::units::utc;
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
 pub(crate) struct AuditArgs {
-    /// Only identity, buckets, packages, settings, sessions or refusals
+    /// Filter by topic: identity, buckets, packages, settings, sessions or refusals (denied
+    /// requests)
     #[arg(long, value_parser = topic)]
     topic: Option<AuditTopic>,
-    /// Only of this user, access key or session; a part of the name is enough
+    /// Filter by user, access key or session (substring match)
     #[arg(long, value_name = "NAME")]
     who: Option<String>,
-    /// Only actions with this in their name, as in DeleteUser
+    /// Filter by action, such as DeleteUser (substring match)
     #[arg(long, value_name = "TEXT")]
     action: Option<String>,
-    /// Only targets with this in their name, as in bucket/photos
+    /// Filter by resource, such as bucket/photos (substring match)
     #[arg(long, value_name = "TEXT")]
     target: Option<String>,
-    /// Only from this client address; a part of it is enough
+    /// Filter by client IP address (substring match)
     #[arg(long)]
     address: Option<String>,
-    /// Not before this time, as in 2026-12-24 (UTC) or 2026-12-24T18:00+01:00
+    /// Show entries at or after this time, such as 2026-12-24 (UTC) or 2026-12-24T18:00+01:00
     #[arg(long, value_name = "TIME", value_parser = time)]
     since: Option<Timestamp>,
-    /// Before this time
+    /// Show entries before this time
     #[arg(long, value_name = "TIME", value_parser = time)]
     until: Option<Timestamp>,
-    /// Print at most so many entries [default: all]
+    /// Maximum number of entries [default: all]
     #[arg(long, value_name = "NUMBER")]
     limit: Option<usize>,
-    /// Print JSON lines, with the state before and after
+    /// Print JSON lines, including the state before and after each change
     #[arg(long)]
     json: bool,
     #[command(flatten)]

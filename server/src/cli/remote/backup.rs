@@ -22,11 +22,10 @@ use crate::units::{bytes, utc};
 pub(crate) struct BackupArgs {
     #[command(subcommand)]
     command: Option<BackupCommand>,
-    /// Let the store key go along, under the passphrase in this file; once for a target is enough
+    /// Include the store key, encrypted with the passphrase in this file; needed once per target
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
-    /// Use the target although it was emptied, or another copy of this store has made the last
-    /// backup there
+    /// Use the target even if it was emptied, or was last written by another copy of this store
     #[arg(long)]
     take_over: bool,
     #[command(flatten)]
@@ -35,20 +34,20 @@ pub(crate) struct BackupArgs {
 
 #[derive(Subcommand)]
 enum BackupCommand {
-    /// List the backups in a target, the newest first; works without a server, too
+    /// List the backups in a target, newest first; also works without a server
     List(TargetArgs),
-    /// Read every byte of every backup; exit code 3 if one is damaged; works without a server, too
+    /// Verify all data of all backups; exit code 3 if one is corrupt; also works without a server
     Verify(TargetArgs),
-    /// Show the schedule, and the last jobs of the server
+    /// Show the backup schedule and recent jobs
     Status(JobArgs),
-    /// Stop the server's running backup, verification or restore; Ctrl-C stops only the waiting
+    /// Cancel the running backup, verification or restore; Ctrl-C only stops waiting for it
     Cancel(JobArgs),
 }
 
 #[derive(Args)]
 struct TargetArgs {
-    /// A directory on the server's machine, or s3://bucket/prefix [default: backup.target, or that
-    /// of the last backup]
+    /// A directory on the server, or s3://bucket/prefix [default: backup.target, or the target of
+    /// the last backup]
     #[arg(value_parser = Location::from_argument)]
     target: Option<Location>,
     #[command(flatten)]

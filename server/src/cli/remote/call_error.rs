@@ -47,7 +47,7 @@ pub(crate) enum CallError {
     /// The request cannot be sent as it is.
     #[error("the request cannot be sent ({0}): check the names in the command")]
     Unsendable(String),
-    /// The server rejected.
+    /// The server rejected the request.
     #[error("{}", describe_problem(.0))]
     Problem(Box<Problem>),
 }

@@ -19,20 +19,21 @@ const NAME_ALL_DRIVES: &str = "list every drive in the server's settings, so tha
 
 #[derive(Subcommand)]
 pub(crate) enum DriveCommand {
-    /// Show each drive, and how well they protect what is stored
+    /// Show the state, usage and latency of each drive, and the redundancy of the store
     List(StatusArgs),
-    /// Take an empty directory into service; if a drive is missing, in its place
+    /// Add an empty directory as a drive; it replaces a missing drive if there is one
     Add {
-        /// The directory, on the server's machine
+        /// The drive's directory on the server
         path: PathBuf,
         #[command(flatten)]
         args: StatusArgs,
     },
-    /// Move everything off a drive, and wait until it has left the store
+    /// Decommission a drive: move its data to the other drives, and wait until it is removed
     Drain(DrainArgs),
-    /// Slow down, speed up or pause healing, draining and balancing; last copies never wait
+    /// Throttle or pause rebuilds, drains and rebalancing; data with no redundancy left is always
+    /// rebuilt at full speed
     Pace {
-        /// Their share of the time while clients are served, 33 at first; 0 pauses them
+        /// Percentage of time for this work while clients are active (initially 33); 0 pauses it
         #[arg(value_parser = clap::value_parser!(u8).range(..=100))]
         percent: u8,
         #[command(flatten)]
@@ -42,15 +43,15 @@ pub(crate) enum DriveCommand {
 
 #[derive(Args)]
 pub(crate) struct DrainArgs {
-    /// The directory, on the server's machine
+    /// The drive's directory on the server
     path: PathBuf,
-    /// Only say what it would mean
+    /// Dry run: show how the data would be redistributed
     #[arg(long, group = "instead")]
     preview: bool,
-    /// Keep a drive that is being drained; Ctrl-C ends only the waiting
+    /// Cancel a running drain and keep the drive; Ctrl-C only stops waiting for it
     #[arg(long, group = "instead")]
     cancel: bool,
-    /// Return at once; `coffer status` shows the progress
+    /// Return immediately; `coffer status` shows the progress
     #[arg(long, group = "instead")]
     no_wait: bool,
     #[command(flatten)]

@@ -29,13 +29,13 @@ pub(crate) struct EmptyArgs {
     /// Name of the bucket
     #[arg(value_name = "BUCKET")]
     bucket: String,
-    /// Delete only keys that begin with this [default: all keys]
+    /// Delete only keys with this prefix [default: all keys]
     #[arg(long, value_name = "PREFIX", allow_hyphen_values = true)]
     prefix: Option<String>,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
-    /// Do not wait until the space is freed
+    /// Do not wait until the space is reclaimed
     #[arg(long)]
     no_wait: bool,
     /// Print the result as JSON
@@ -51,7 +51,7 @@ struct Target {
     prefix: String,
 }
 
-/// The response as JSON.
+/// The output of `--json`.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct EmptyReport<'a> {

@@ -30,17 +30,18 @@ const LOG_EVERY: Duration = Duration::from_secs(10);
 /// How the server and the target are reached, and how the result is shown.
 #[derive(Args)]
 pub(super) struct JobArgs {
-    /// The endpoint of s3://. A server keeps it, sealed with its key, for all later commands
+    /// Endpoint URL for s3:// targets; the server stores it, with the encrypted key, for later
+    /// commands
     #[arg(long, value_name = "URL", requires = "s3_key_file")]
     s3_url: Option<String>,
-    /// File with the access key for that endpoint, as ACCESS-KEY-ID:SECRET or as a credentials file
-    /// of AWS, which may have a session token
+    /// File with the access key for that endpoint: ACCESS-KEY-ID:SECRET, or an AWS credentials
+    /// file, optionally with a session token
     #[arg(long, value_name = "FILE", requires = "s3_url")]
     s3_key_file: Option<PathBuf>,
-    /// Its region [default: us-east-1]
+    /// Region of that endpoint [default: us-east-1]
     #[arg(long, value_name = "REGION", requires = "s3_url")]
     s3_region: Option<String>,
-    /// Put the bucket into the host name of that endpoint instead of the path
+    /// Use virtual-hosted-style instead of path-style URLs for that endpoint
     #[arg(long, requires = "s3_url")]
     s3_virtual_host: bool,
     /// Print the result as JSON

@@ -58,15 +58,15 @@ const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
 /// Which server, and who asks.
 #[derive(Args)]
 struct RemoteArgs {
-    /// URL of the management port [default: that of the server on COFFER_DRIVES, else port 9001 of
-    /// this machine]
+    /// URL of the management port [default: the server running on COFFER_DRIVES, else
+    /// http://127.0.0.1:9001]
     #[arg(long, value_name = "URL", env = config::ENDPOINT_VARIABLE, global = true)]
     endpoint: Option<String>,
-    /// File with the access key, such as ./data/credentials, or its directory [default: the key in
-    /// COFFER_ACCESS_KEY and COFFER_SECRET_KEY, else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY]
+    /// Credentials file, such as ./data/credentials, or its directory [default: COFFER_ACCESS_KEY
+    /// and COFFER_SECRET_KEY, else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY]
     #[arg(long, value_name = "FILE", global = true)]
     credentials: Option<PathBuf>,
-    /// PEM file with the certificates to trust [default: those that this machine trusts]
+    /// PEM file with trusted CA certificates [default: the system trust store]
     #[arg(long, value_name = "FILE", env = CA_VARIABLE, global = true)]
     ca: Option<PathBuf>,
 }

@@ -27,38 +27,40 @@ use crate::wiring;
 
 #[derive(Args)]
 pub(crate) struct RestoreArgs {
-    /// Where the backups are: a directory, or s3://bucket/prefix
+    /// Backup location: a directory, or s3://bucket/prefix
     #[arg(value_parser = Location::from_argument)]
     source: Location,
-    /// Empty directories for the whole store, one for each drive; any number, whatever the original
-    /// had
+    /// Empty directories for a full restore, one per drive; their number may differ from the
+    /// original
     #[arg(required_unless_present = "bucket")]
     drive: Vec<PathBuf>,
-    /// Take the newest backup that is not later, as in 2026-12-24T18:00 (UTC) [default: the newest]
+    /// Restore the newest backup made at or before this time, such as 2026-12-24T18:00 (UTC)
+    /// [default: the newest]
     #[arg(long, value_name = "TIME", value_parser = time)]
     at: Option<Timestamp>,
-    /// Take the backup with this number
+    /// Restore the backup with this number
     #[arg(long, conflicts_with = "at")]
     number: Option<u64>,
-    /// The store key: a copy of store.key, or its 64 hexadecimal digits. It is written to DRIVE
+    /// File with the store key: a copy of store.key, or 64 hexadecimal digits; it is written to
+    /// DRIVE
     #[arg(long, value_name = "FILE", group = "key")]
     store_key_file: Option<String>,
-    /// The passphrase under which the store key went along
+    /// File with the passphrase that encrypts the store key in the backup
     #[arg(long, value_name = "FILE", group = "key")]
     passphrase_file: Option<PathBuf>,
-    /// The store key is lost: restore all but users and access keys, and list those
+    /// Restore without the store key; users and access keys are listed, but not restored
     #[arg(long, group = "key")]
     without_store_key: bool,
-    /// Restore what can be read of a damaged backup; `coffer check` then names what is missing
+    /// Restore the readable part of a corrupt backup; `coffer check` then lists what is missing
     #[arg(long)]
     accept_loss: bool,
-    /// Bring only this bucket back, into the running server. Nothing that is there is replaced
+    /// Restore only this bucket, into the running server; existing objects are not overwritten
     #[arg(long, value_name = "NAME", value_parser = BucketName::parse, conflicts_with_all = ["drive", "key", "accept_loss"])]
     bucket: Option<BucketName>,
-    /// Only its keys that begin with this
+    /// Restore only keys with this prefix
     #[arg(long, conflicts_with = "drive")]
     prefix: Option<String>,
-    /// Into a bucket of this name, instead of its own
+    /// Restore into a bucket with this name [default: the original name]
     #[arg(long = "as", value_name = "NAME", value_parser = BucketName::parse, conflicts_with = "drive")]
     into: Option<BucketName>,
     #[command(flatten)]

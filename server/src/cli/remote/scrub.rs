@@ -13,10 +13,10 @@ use crate::failure::Failure;
 
 #[derive(Args)]
 pub(crate) struct ScrubArgs {
-    /// End the running pass instead; Ctrl-C ends only the waiting
+    /// Cancel the running scrub; Ctrl-C only stops waiting for it
     #[arg(long)]
     cancel: bool,
-    /// Return at once; `coffer status` shows the progress
+    /// Return immediately; `coffer status` shows the progress
     #[arg(long, conflicts_with = "cancel")]
     no_wait: bool,
     #[command(flatten)]

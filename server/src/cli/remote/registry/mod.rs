@@ -20,7 +20,7 @@ use crate::failure::Failure;
 pub(crate) struct RegistryArgs {
     #[command(subcommand)]
     command: Command,
-    /// Print the response as JSON
+    /// Print the result as JSON
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -29,20 +29,21 @@ pub(crate) struct RegistryArgs {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Create a repository; it is private unless said otherwise
+    /// Create a repository, private by default
     Create {
+        /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
-        /// files, cargo, npm, pypi or oci
+        /// Package format: files, cargo, npm, pypi or oci
         #[arg(long)]
         format: PackageFormat,
-        /// The bucket for its objects; created if it is missing [default: packages]
+        /// Bucket that stores the packages; created if missing [default: packages]
         #[arg(long, value_parser = |name: &str| BucketName::parse(name))]
         bucket: Option<BucketName>,
-        /// What their keys begin with [default: NAME/]
+        /// Key prefix within the bucket [default: NAME/]
         #[arg(long)]
         prefix: Option<String>,
-        /// Serve the packages that lie there already: left by a deleted repository, or restored
+        /// Adopt existing packages under the prefix, left by a deleted repository or a restore
         #[arg(long)]
         take_over: bool,
         #[command(flatten)]
@@ -50,16 +51,18 @@ enum Command {
     },
     /// List the repositories
     List,
-    /// Show a repository, with the lines to paste for each client
+    /// Show a repository and the setup commands for its clients
     Show {
+        /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
-        /// Print only the lines for this one, such as cargo, npm, uv or docker
+        /// Print only the setup for this client, such as cargo, npm, uv or docker
         #[arg(long)]
         client: Option<String>,
     },
-    /// Change who reads a repository, and its limits
+    /// Change the visibility and limits of a repository
     Set {
+        /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
         #[command(flatten)]
@@ -67,92 +70,100 @@ enum Command {
     },
     /// Delete a repository
     Delete {
+        /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
-        /// What becomes of its objects, unless it is empty; deleting them cannot be undone
+        /// Keep or permanently delete its objects; required unless it is empty
         #[arg(long, value_parser = ["keep", "delete"])]
         objects: Option<String>,
     },
-    /// Hash every artifact again; exit code 3 if anything is wrong
+    /// Verify the checksums of all artifacts; exit code 3 if problems are found
     Verify {
+        /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
     },
-    /// Write all that clients read again, from the records of the packages
+    /// Regenerate the package indexes from the package records
     Reindex {
+        /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
     },
-    /// Remove all deleted versions, tags and manifests now, to free their space; cannot be undone
+    /// Permanently remove deleted versions, tags and manifests, and reclaim their space
     Purge {
+        /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
-        /// Really do it
+        /// Confirm the permanent deletion
         #[arg(long, required = true)]
         yes: bool,
     },
-    /// Find packages by a part of their name
+    /// Search packages by name
     Search {
+        /// Substring of a package name; omit it to list all packages
         #[arg(default_value = "")]
         text: String,
-        /// Only in this repository
+        /// Search only this repository
         #[arg(long, value_parser = repository)]
         repository: Option<RepositoryName>,
     },
     /// Show a package with its versions, or an image with its tags
     Package {
+        /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
+        /// Package or image name
         package: String,
     },
-    /// Keep a version for those who use it, but let nobody choose it any more
+    /// Yank a version: existing users can still download it, but resolvers no longer select it
     Yank {
         #[command(flatten)]
         version: VersionArgs,
-        /// Why; npm and pip show it
+        /// Reason, which npm and pip display
         #[arg(long, default_value = "")]
         reason: String,
-        /// Let it be chosen again
+        /// Undo the yank
         #[arg(long, conflicts_with = "reason")]
         undo: bool,
     },
-    /// Delete a version or a tag; it can be restored for a while (packages.keep_deleted)
+    /// Delete a version or a tag; it can be restored until packages.keep_deleted expires
     Remove(VersionArgs),
-    /// Bring a deleted version back, or let a tag name what it has named before
+    /// Restore a deleted version, or point a tag back to an earlier manifest
     Restore {
         #[command(flatten)]
         version: VersionArgs,
-        /// That of the manifest, or of a file of the version [default: the last that it had before]
+        /// Digest of the manifest, or of a file of the version [default: the previous one]
         #[arg(long)]
         digest: Option<String>,
     },
-    /// Make an access key that publishes one package or reads a repository, and print it as a token
+    /// Create a token (a scoped access key) that publishes one package or reads a repository
     Token(TokenArgs),
 }
 
 #[derive(Args)]
 struct RepositoryOptions {
-    /// Whether everybody may read it [at first: false]
+    /// Allow anonymous reads [initially: false]
     #[arg(long)]
     public: Option<bool>,
-    /// Whether a version may get other bytes, and a tag move [at first: only for oci]
+    /// Allow overwriting versions and moving tags [initially: true for oci, else false]
     #[arg(long)]
     replace: Option<bool>,
-    /// The size of a file or layer [at first: 5 GiB; 100 GiB for oci]
+    /// Maximum size of a file or layer [initially: 5 GiB; 100 GiB for oci]
     #[arg(long, value_name = "SIZE", value_parser = crate::config::size)]
     largest_file: Option<usize>,
-    /// Host name at whose root it answers, too; may be given several times; "" for none
+    /// Also serve the repository at the root of this host name; repeatable; "" clears the list
     #[arg(long, value_name = "NAME")]
     host: Option<Vec<String>>,
 }
 
 #[derive(Args)]
 struct VersionArgs {
-    /// The repository
+    /// Repository name
     #[arg(value_parser = repository)]
     name: RepositoryName,
+    /// Package or image name
     package: String,
-    /// Of an image: a tag, or the digest of a manifest
+    /// Version; for an image, a tag or a manifest digest
     version: String,
 }
 

@@ -19,18 +19,19 @@ const ABOUT_MAX: usize = 200;
 
 #[derive(Args)]
 pub(super) struct TokenArgs {
+    /// Repository name
     #[arg(value_parser = repository)]
     name: RepositoryName,
-    /// The package that the key reads and publishes
+    /// Package that the token may read and publish
     #[arg(required_unless_present = "read_only")]
     package: Option<String>,
-    /// The key only reads: the package, or without one the whole repository
+    /// Allow only reading: the package if one is given, else the whole repository
     #[arg(long)]
     read_only: bool,
-    /// After how many days it ends
+    /// Days until the token expires
     #[arg(long, default_value_t = 90, value_parser = clap::value_parser!(u16).range(1..))]
     days: u16,
-    /// Whose key it is [default: your own]
+    /// User who owns the token [default: the caller]
     #[arg(long, value_parser = |name: &str| UserName::parse(name))]
     user: Option<UserName>,
 }

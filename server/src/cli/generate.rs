@@ -1,0 +1,69 @@
+//! `coffer completions` and `coffer man`: shell completions and man pages, generated from the
+//! definition of the command line.
+
+use std::fs;
+use std::path::Path;
+
+use clap::Command;
+use clap_complete::Shell;
+
+use crate::failure::Failure;
+
+/// The completion script for a shell.
+pub(super) fn completions(mut command: Command, shell: Shell) -> String {
+    // The generator panics on a write error, so it writes to memory and not to a pipe.
+    let mut script = Vec::new();
+    let name = command.get_name().to_owned();
+    clap_complete::generate(shell, &mut command, name, &mut script);
+    String::from_utf8_lossy(&script).into_owned()
+}
+
+/// Writes `coffer.1`, and a page such as `coffer-drive-add.1` for each subcommand.
+pub(super) fn man_pages(command: Command, directory: &Path) -> Result<(), Failure> {
+    let written =
+        fs::create_dir_all(directory).and_then(|()| clap_mangen::generate_to(command, directory));
+    written.map_err(|error| {
+        Failure::failed(format!("cannot write man pages to {}: {error}", directory.display()))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::ValueEnum;
+
+    use super::*;
+    use crate::cli::command_tree;
+
+    #[test]
+    fn every_shell_completes_subcommands_and_flags() {
+        for shell in Shell::value_variants() {
+            let script = completions(command_tree(), *shell);
+            for word in ["coffer", "rebuild-index", "management-listen", "no-wait"] {
+                assert!(script.contains(word), "{shell} lacks {word}");
+            }
+        }
+        assert!(completions(command_tree(), Shell::Zsh).starts_with("#compdef coffer"));
+    }
+
+    #[test]
+    fn every_subcommand_gets_a_man_page() {
+        let parent = tempfile::tempdir().expect("a directory");
+        let directory = parent.path().join("man/man1");
+        man_pages(command_tree(), &directory).expect("written");
+        let page = |name: &str| fs::read_to_string(directory.join(name)).expect(name);
+        assert!(page("coffer.1").contains(".TH coffer 1"));
+        for command in command_tree().get_subcommands() {
+            assert!(page(&format!("coffer-{}.1", command.get_name())).contains(".SH SYNOPSIS"));
+        }
+        let drain = page("coffer-drive-drain.1");
+        assert!(drain.contains("preview") && drain.contains("COFFER_ENDPOINT"), "{drain}");
+        assert!(!directory.join("coffer-help.1").exists());
+    }
+
+    #[test]
+    fn an_unusable_directory_is_an_error() {
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        let error = man_pages(command_tree(), file.path()).expect_err("not a directory");
+        assert!(error.to_string().starts_with("cannot write man pages to /"), "{error}");
+    }
+}
