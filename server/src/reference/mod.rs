@@ -12,14 +12,16 @@ const REGENERATE: &str = "COFFER_WRITE_DOCS=1 cargo test -p coffer --bins refere
 
 /// Compares a page with the generated lines, or rewrites it.
 fn check_page(name: &str, lines: &[String]) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference").join(name);
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference");
+    let path = directory.join(name);
     let expected =
         format!("<!-- Generated from the code by `{REGENERATE}`. -->\n\n{}\n", lines.join("\n"));
     if std::env::var_os("COFFER_WRITE_DOCS").is_some_and(|value| value == "1") {
+        fs::create_dir_all(&directory).expect("the directory is writable");
         fs::write(&path, &expected).expect("the page is writable");
     }
-    let actual = fs::read_to_string(&path).unwrap_or_default();
-    assert!(actual == expected, "docs/reference/{name} is out of date: run `{REGENERATE}`");
+    let is_current = fs::read_to_string(&path).is_ok_and(|page| page == expected);
+    assert!(is_current, "docs/reference/{name} is out of date: run `{REGENERATE}`");
 }
 
 /// A row of a Markdown table.

@@ -59,7 +59,7 @@ const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
 #[derive(Args)]
 struct RemoteArgs {
     /// URL of the management port [default: the server running on COFFER_DRIVES, else
-    /// http://127.0.0.1:9001]
+    /// port 9001 on localhost]
     #[arg(long, value_name = "URL", env = config::ENDPOINT_VARIABLE, global = true)]
     endpoint: Option<String>,
     /// Credentials file, such as ./data/credentials, or its directory [default: COFFER_ACCESS_KEY
