@@ -15,6 +15,7 @@
 
 mod archive;
 mod cargo;
+mod digest;
 mod failure;
 mod files;
 mod format;
@@ -28,6 +29,7 @@ mod npm;
 mod oci;
 mod package;
 mod pypi;
+mod record;
 mod registries;
 mod service;
 mod shared;
@@ -35,7 +37,7 @@ mod store;
 mod text;
 
 pub use failure::{Failure, Kind};
-pub use manage::{Caller, Check, NewRepository, NewTerms};
+pub use manage::{Caller, Check, NewRepository, NewTerms, PackageQuery, VersionRef};
 pub use registries::{Outcome, Registries};
 pub use service::{Answer, Mount, is_registry_path, redacted_path, refusal};
 pub use shared::RegistriesConfig;

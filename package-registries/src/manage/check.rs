@@ -10,7 +10,7 @@ use super::upkeep::carry_out;
 use crate::failure::{Failure, Kind};
 use crate::npm;
 use crate::oci::Image;
-use crate::package::{RECORDS, Record};
+use crate::record::{RECORDS, Record};
 use crate::registries::{Registries, format_of};
 use crate::store::{Due, MARKER, SUMMARIES, Writer};
 
@@ -58,7 +58,8 @@ impl Registries {
         &self,
         caller: &Caller,
         name: &RepositoryName,
-        (check, after): (Check, Option<&str>),
+        check: Check,
+        after: Option<&str>,
     ) -> Result<Checked, Failure> {
         let writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
         let is_images = writer.repository().format == PackageFormat::Oci;

@@ -17,7 +17,8 @@ use crate::archive;
 use crate::failure::Failure;
 use crate::format::Format;
 use crate::json::{self, Fields};
-use crate::package::{Edit, README_MAX, Version};
+use crate::package::{Edit, README_MAX};
+use crate::record::Version;
 use crate::store::{Asker, Reader, Writer};
 use crate::text::cut;
 
@@ -102,7 +103,7 @@ pub(crate) async fn upgrade(edit: &mut Edit<'_>, mut budget: u64) -> Result<(), 
             }
         }
         version.details = Some(json::raw(&manifest));
-        coffer_front::yield_now().await;
+        coffer_http_common::yield_now().await;
     }
     result
 }

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `arrow` | a dependency between our crates that the drawing in ARCHITECTURE.md does not have |
 //! | `door` | a front that names the engine itself, and not `access::Store` |
-//! | `room` | an import inside the engine that goes upward, or closes a cycle |
+//! | `layer` | an import inside the engine or the server that goes upward, or closes a cycle |
 //! | `module-doc` | a `.rs` file that does not open with `//!` |
 //! | `file-length`, `function-length` | more than 800 and 70 lines |
 //! | `word`, `protocol-crate` | the front's protocols in the engine, as a word or as a dependency |
@@ -23,8 +23,8 @@ mod callers;
 mod calls;
 mod door;
 pub(crate) mod interface;
+mod layers;
 mod order;
-mod rooms;
 mod shape;
 mod source;
 #[cfg(test)]
@@ -74,7 +74,7 @@ pub(crate) fn check(root: &Path) -> Result<Report> {
     let mut findings = repository.unreadable.clone();
     findings.extend(arrows::check(&repository));
     findings.extend(door::check(&repository));
-    findings.extend(rooms::check(&repository));
+    findings.extend(layers::check(&repository));
     findings.extend(shape::check(&repository));
     findings.extend(words::check(&repository));
     findings.extend(calls::check(&repository));

@@ -1,0 +1,410 @@
+//! Commands, flags and exit codes: 0 done, 1 failed, 2 wrong usage, 3 found a problem.
+
+mod banner;
+mod generate;
+mod offline;
+mod output;
+mod remote;
+mod serve;
+
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::{Args, CommandFactory, Parser, Subcommand};
+use coffer_mgmt_api::Setting;
+
+use self::output::print;
+use self::remote::{
+    ApiArgs, AuditArgs, BackupArgs, DriveCommand, EmptyArgs, RestoreArgs, ScrubArgs, StatusArgs,
+};
+use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
+use crate::failure::Failure;
+use crate::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
+use crate::host::{open_files, shell};
+use crate::http::tls::Certificate;
+use crate::observability::logging;
+
+#[derive(Parser)]
+#[command(name = "coffer", version, about = "An S3-compatible object store", max_term_width = 100)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Start the server on one or more drives
+    Serve(Box<ServeArgs>),
+    /// Permanently delete all objects, versions and multipart uploads in a bucket, or under a
+    /// prefix
+    Empty(Box<EmptyArgs>),
+    /// Create an incremental backup of a running server, or list and verify backups
+    Backup(Box<BackupArgs>),
+    /// Restore a backup: the whole store into empty directories, or one bucket into a running
+    /// server
+    Restore(Box<RestoreArgs>),
+    /// Show the health, drives and alerts of a running server; exit code 3 if it is unhealthy
+    Status(Box<StatusArgs>),
+    /// Verify the checksums of all stored data on a running server; exit code 3 if it is unhealthy
+    Scrub(Box<ScrubArgs>),
+    /// List, add and drain drives, and throttle rebuilds and rebalancing
+    #[command(subcommand)]
+    Drive(Box<DriveCommand>),
+    /// Manage package repositories for cargo, npm, PyPI, OCI images and plain files
+    Registry(Box<remote::RegistryArgs>),
+    /// Validate the configuration
+    #[command(subcommand)]
+    Config(ConfigCommand),
+    /// Check the integrity of a stopped store; exit code 3 if problems are found
+    Check {
+        #[command(flatten)]
+        drive: DriveArgs,
+        /// Print the report as JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Rebuild the metadata index of a stopped store from its index snapshots and write-ahead log
+    /// (WAL)
+    RebuildIndex {
+        #[command(flatten)]
+        drive: DriveArgs,
+        /// Continue even if acknowledged writes were lost
+        #[arg(long)]
+        accept_loss: bool,
+        /// Continue even if the missing drives could hold newer writes (split-brain risk)
+        #[arg(long)]
+        accept_degraded: bool,
+    },
+    /// Replace a lost store key; deletes all users and access keys, and keeps buckets, objects,
+    /// groups and policies
+    ResetStoreKey {
+        #[command(flatten)]
+        drive: DriveArgs,
+        /// Confirm the deletion
+        #[arg(long)]
+        yes: bool,
+        /// Continue even if drives are missing that may still hold the key
+        #[arg(long)]
+        accept_degraded: bool,
+    },
+    /// Check whether the local server is ready (readiness probe); exit code 1 if it is not
+    Health {
+        #[command(flatten)]
+        drive: DriveArgs,
+        /// Print the full health report as JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Print environment variables for the AWS CLI and SDKs, for use as eval "$(coffer env ./data)"
+    Env(DriveArgs),
+    /// List the audit log of a running server, newest first
+    Audit(Box<AuditArgs>),
+    /// Call an endpoint of the management API; without arguments, list all endpoints
+    Api(Box<ApiArgs>),
+    /// Print a one-time sign-in link for the web console
+    Signin {
+        #[command(flatten)]
+        drive: DriveArgs,
+        /// PEM file with trusted CA certificates [default: the system trust store]
+        #[arg(long, value_name = "FILE", env = CA_VARIABLE)]
+        ca: Option<PathBuf>,
+    },
+    /// Print a shell completion script
+    Completions {
+        /// Shell to generate the script for
+        shell: clap_complete::Shell,
+    },
+    /// Write the man pages: coffer.1, and one page per subcommand
+    Man {
+        /// Output directory; created if missing
+        #[arg(value_name = "DIR")]
+        directory: PathBuf,
+    },
+}
+
+#[derive(Subcommand)]
+enum ConfigCommand {
+    /// Print the effective settings and their sources; exit code 3 if any is invalid
+    Check(Box<ServeArgs>),
+}
+
+#[derive(Args)]
+struct ServeArgs {
+    /// Data directories, one per drive; created if missing
+    #[arg(value_name = "DRIVE")]
+    drives: Vec<String>,
+    /// Configuration file [default: coffer.toml, if it exists]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Listen address of the S3 API [default: 127.0.0.1:9000]
+    #[arg(long, value_name = "ADDRESS")]
+    listen: Option<String>,
+    /// Listen address of the console, management API, health probes and metrics [default:
+    /// 127.0.0.1:9001]
+    #[arg(long, value_name = "ADDRESS")]
+    management_listen: Option<String>,
+    /// Accept only requests signed for this region [default: any]
+    #[arg(long)]
+    region: Option<String>,
+    /// Base domain for virtual-hosted-style bucket URLs; repeatable
+    #[arg(long, value_name = "DOMAIN")]
+    domain: Vec<String>,
+    /// PEM file with the TLS certificate chain; reloaded when it changes
+    #[arg(long, value_name = "FILE")]
+    tls_cert: Option<String>,
+    /// PEM file with the TLS private key
+    #[arg(long, value_name = "FILE")]
+    tls_key: Option<String>,
+    /// Log format: text or json [default: text]
+    #[arg(long, value_name = "FORMAT")]
+    log_format: Option<String>,
+    /// Log level: off, error, warn, info, debug or trace, optionally per target, as in
+    /// info,access=debug [default: info]
+    #[arg(long, value_name = "LEVEL")]
+    log_level: Option<String>,
+    /// File with the root access key, as ACCESS-KEY-ID:SECRET [default: generated at first start]
+    #[arg(long, value_name = "FILE")]
+    root_key_file: Option<String>,
+    /// File with the store key, which encrypts stored secrets [default: store.key on the drive]
+    #[arg(long, value_name = "FILE")]
+    store_key_file: Option<String>,
+    /// Start even if acknowledged writes were lost; use for one start only
+    #[arg(long)]
+    accept_loss: bool,
+    /// Accept writes even if the missing drives could hold newer ones (split-brain risk); use for
+    /// one start only
+    #[arg(long)]
+    accept_degraded: bool,
+}
+
+#[derive(Args)]
+struct DriveArgs {
+    /// Data directories [default: the configured drives, or ./data]
+    #[arg(value_name = "DRIVE")]
+    drives: Vec<String>,
+    /// Configuration file [default: coffer.toml, if it exists]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+}
+
+impl ServeArgs {
+    fn flags(self) -> Flags {
+        let one = |key, value: Option<String>| value.map(|value| (key, vec![value]));
+        let many = |key, values: Vec<String>| (!values.is_empty()).then_some((key, values));
+        let accept_loss = self.accept_loss.then(|| "true".to_owned());
+        let values = [
+            many("drives", self.drives),
+            one("root_key_file", self.root_key_file),
+            one("store_key_file", self.store_key_file),
+            one("accept_loss", accept_loss),
+            one("accept_degraded", self.accept_degraded.then(|| "true".to_owned())),
+            one("s3.listen", self.listen),
+            one("s3.region", self.region),
+            many("s3.domains", self.domain),
+            one("management.listen", self.management_listen),
+            one("tls.cert", self.tls_cert),
+            one("tls.key", self.tls_key),
+            one("log.format", self.log_format),
+            one("log.level", self.log_level),
+        ];
+        Flags { config: self.config, values: values.into_iter().flatten().collect() }
+    }
+}
+
+impl DriveArgs {
+    fn flags(self) -> Flags {
+        let drives = (!self.drives.is_empty()).then_some(("drives", self.drives));
+        Flags { config: self.config, values: drives.into_iter().collect() }
+    }
+}
+
+/// The definition of all commands and flags.
+pub(crate) fn command_tree() -> clap::Command {
+    Cli::command()
+}
+
+/// Runs the command line of this process.
+pub(crate) fn run() -> ExitCode {
+    let command = Cli::parse().command;
+    let log = match StreamWriter::to(io::stderr()) {
+        Ok(log) => log,
+        Err(error) => {
+            let _ = writeln!(io::stderr(), "coffer: cannot log to standard error: {error}");
+            return ExitCode::FAILURE;
+        }
+    };
+    // A server has to exit even if its log is not read; other commands wait until it is.
+    let timeout = match command {
+        Command::Serve(_) => EXIT_FLUSH_TIMEOUT,
+        _ => Duration::MAX,
+    };
+    let code = match dispatch(command, &log) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(failure) => {
+            log.push(format!("coffer: {failure}\n"));
+            failure.code()
+        }
+    };
+    log.flush(timeout);
+    code
+}
+
+fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
+    open_files::raise_limits();
+    match command {
+        Command::Serve(args) => {
+            let loaded = load(&args.flags())?;
+            begin_log(&loaded, log)?;
+            serve::run(&loaded.settings, log)
+        }
+        Command::Empty(args) => remote::empty(&args),
+        Command::Backup(args) => remote::backup(*args),
+        Command::Restore(args) => args.run(|flags| {
+            let loaded = load(flags)?;
+            begin_log(&loaded, log)?;
+            Ok(loaded.settings)
+        }),
+        Command::Status(args) => remote::status(&args),
+        Command::Drive(command) => command.run(),
+        Command::Scrub(args) => remote::scrub(&args),
+        Command::Registry(args) => args.run(),
+        Command::Config(ConfigCommand::Check(args)) => config_check(&args.flags()),
+        Command::Check { drive, json } => {
+            let (loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
+            offline::check(&loaded.settings, json)
+        }
+        Command::RebuildIndex { drive, accept_loss, accept_degraded } => {
+            let (mut loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;
+            loaded.settings.accept_loss |= accept_loss;
+            loaded.settings.protection.accept_degraded |= accept_degraded;
+            offline::rebuild_index(&loaded.settings)
+        }
+        Command::ResetStoreKey { drive, yes, accept_degraded } => {
+            let mut flags = drive.flags().without_root_key();
+            flags
+                .values
+                .extend(accept_degraded.then(|| ("accept_degraded", vec!["true".to_owned()])));
+            offline::reset_store_key(&load_for_drive(&flags, log)?.0.settings, yes)
+        }
+        Command::Health { drive, json } => {
+            let is_named = !drive.drives.is_empty();
+            remote::health(&load(&drive.flags().without_root_key())?.settings, is_named, json)
+        }
+        Command::Env(drive) => {
+            let (loaded, drive) = load_for_drive(&drive.flags(), log)?;
+            print(&shell::exports(&loaded.settings, &drive)?)
+        }
+        Command::Completions { shell } => print(&generate::completions(command_tree(), shell)),
+        Command::Man { directory } => generate::man_pages(command_tree(), &directory),
+        Command::Audit(args) => remote::audit(*args),
+        Command::Api(args) => remote::api(&args),
+        Command::Signin { drive, ca } => {
+            let (loaded, drive) = load_for_drive(&drive.flags(), log)?;
+            remote::signin(&loaded.settings, &drive, ca.as_deref())
+        }
+    }
+}
+
+fn load(flags: &Flags) -> Result<Loaded, Failure> {
+    config::load(flags, std::env::vars_os())
+        .map_err(|problems| Failure::usage(config::lines(&problems)))
+}
+
+/// Also returns the drive that has the server's own files.
+fn load_for_drive(flags: &Flags, log: &StreamWriter) -> Result<(Loaded, PathBuf), Failure> {
+    let mut loaded = load(flags)?;
+    begin_log(&loaded, log)?;
+    let drives = &mut loaded.settings.drives;
+    if drives.is_empty() && Path::new(DEFAULT_DRIVE).is_dir() {
+        drives.push(DEFAULT_DRIVE.into());
+    }
+    let unnamed = || Failure::usage("name the folder of the store, for example ./data");
+    let drive = crate::host::drive_files::best(drives).ok_or_else(unnamed)?.to_owned();
+    Ok((loaded, drive))
+}
+
+fn begin_log(loaded: &Loaded, log: &StreamWriter) -> Result<(), Failure> {
+    logging::begin(loaded.settings.log_format, &loaded.settings.log_level, log)
+        .map_err(|error| Failure::from_error(&error))?;
+    for warning in &loaded.warnings {
+        tracing::warn!("{warning}");
+    }
+    Ok(())
+}
+
+fn config_check(flags: &Flags) -> Result<(), Failure> {
+    let loaded = config::load(flags, std::env::vars_os())
+        .map_err(|problems| Failure::found(config::lines(&problems)))?;
+    if let Some(files) = loaded.settings.tls.clone() {
+        Certificate::load(files)
+            .map_err(|error| Failure::found(Failure::from_error(&error).to_string()))?;
+    }
+    let mut lines = vec![match &loaded.file {
+        Some(file) => format!(
+            "{} is valid. The settings in effect, and where they come from:",
+            file.display()
+        ),
+        None => "There is no configuration file. The settings in effect, and where they come from:"
+            .to_owned(),
+    }];
+    lines.extend(loaded.settings.shown.iter().map(|Setting { key, value, source, .. }| {
+        let origin = source.as_deref().unwrap_or("default");
+        let value = if value.is_empty() { "(not set)" } else { value };
+        format!("  {key:<24} {value:<28} {origin}")
+    }));
+    lines.extend(
+        loaded
+            .settings
+            .bootstrap_accounts
+            .iter()
+            .map(|account| format!("  account {:<16} {}", account.name.as_str(), account.id)),
+    );
+    lines.extend(loaded.warnings.iter().map(|warning| format!("warning: {warning}")));
+    print(&(lines.join("\n") + "\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::SETTINGS;
+
+    #[test]
+    fn the_command_line_is_consistent() {
+        Cli::command().debug_assert();
+    }
+
+    #[test]
+    fn every_flag_of_the_table_exists_and_sets_its_key() {
+        for setting in SETTINGS {
+            let Some(flag) = setting.flag else { continue };
+            let value = match setting.key {
+                "accept_loss" | "accept_degraded" => "true",
+                _ => "value",
+            };
+            let line = match flag {
+                "DRIVE" => vec!["coffer", "serve", value],
+                "--accept-loss" | "--accept-degraded" => vec!["coffer", "serve", flag],
+                _ => vec!["coffer", "serve", flag, value],
+            };
+            let cli = Cli::try_parse_from(&line).expect(flag);
+            let Command::Serve(args) = cli.command else { panic!("not serve: {line:?}") };
+            assert_eq!(args.flags().values, [(setting.key, vec![value.to_owned()])]);
+        }
+    }
+
+    #[test]
+    fn every_flag_of_serve_is_in_the_table() {
+        let command = Cli::command();
+        let serve = command.find_subcommand("serve").expect("it exists");
+        for argument in serve.get_arguments() {
+            let Some(long) = argument.get_long() else {
+                continue;
+            };
+            let flag = format!("--{long}");
+            let known = SETTINGS.iter().any(|setting| setting.flag == Some(&flag));
+            assert!(known || ["--config", "--help"].contains(&flag.as_str()), "{flag}");
+        }
+    }
+}

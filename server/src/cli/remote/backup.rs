@@ -1,0 +1,154 @@
+//! `coffer backup [TARGET]`, and `coffer backup list | verify | status | cancel`. The first two of
+//! these also work without a server, which is when they are needed most.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    Backup, BackupState, CancelBackupJob, CreateBackup, GetBackupState, Hidden, ListBackups,
+    VerifyBackups,
+};
+
+use super::job::{JobArgs, LONG_RETRY};
+use super::passphrase;
+use crate::backup::{BRIEF_RETRY, messages};
+use crate::cli::output::{json, print};
+use crate::config::Location;
+use crate::failure::Failure;
+use crate::units::{bytes, utc};
+
+#[derive(Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct BackupArgs {
+    #[command(subcommand)]
+    command: Option<BackupCommand>,
+    /// Include the store key, encrypted with the passphrase in this file; needed once per target
+    #[arg(long, value_name = "FILE")]
+    passphrase_file: Option<PathBuf>,
+    /// Use the target even if it was emptied, or was last written by another copy of this store
+    #[arg(long)]
+    take_over: bool,
+    #[command(flatten)]
+    on: TargetArgs,
+}
+
+#[derive(Subcommand)]
+enum BackupCommand {
+    /// List the backups in a target, newest first; also works without a server
+    List(TargetArgs),
+    /// Verify all data of all backups; exit code 3 if one is corrupt; also works without a server
+    Verify(TargetArgs),
+    /// Show the backup schedule and recent jobs
+    Status(JobArgs),
+    /// Cancel the running backup, verification or restore; Ctrl-C only stops waiting for it
+    Cancel(JobArgs),
+}
+
+#[derive(Args)]
+struct TargetArgs {
+    /// A directory on the server, or s3://bucket/prefix [default: backup.target, or the target of
+    /// the last backup]
+    #[arg(value_parser = Location::from_argument)]
+    target: Option<Location>,
+    #[command(flatten)]
+    job: JobArgs,
+}
+
+impl TargetArgs {
+    fn named(&self) -> Option<String> {
+        self.target.as_ref().map(Location::to_string)
+    }
+}
+
+/// Runs the command.
+pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
+    match args.command {
+        None => {
+            // `coffer backup --json list` would otherwise make a backup into a directory `list`.
+            let commands = ["list", "verify", "status", "cancel"];
+            if let Some(word) =
+                commands.iter().find(|it| Location::from_argument(it).ok() == args.on.target)
+            {
+                return Err(Failure::usage(format!(
+                    "write the flags after `coffer backup {word}`"
+                )));
+            }
+            let passphrase = args.passphrase_file.as_deref().map(passphrase::read).transpose()?;
+            let passphrase = passphrase.map(|text| Hidden::new(text.as_str()));
+            let (job, take_over) = (&args.on.job, args.take_over);
+            job.set_remote(true, args.on.named())?;
+            job.follow(job.call(&CreateBackup {
+                target: args.on.named(),
+                passphrase,
+                take_over,
+            })?)
+        }
+        Some(BackupCommand::List(on)) => list(&on),
+        Some(BackupCommand::Verify(on)) => verify(&on),
+        Some(BackupCommand::Status(job)) => {
+            job.set_remote(false, None)?;
+            let state = job.call(&GetBackupState {})?;
+            print(&if job.json { json(&state) } else { status(state) })
+        }
+        Some(BackupCommand::Cancel(job)) => job.call(&CancelBackupJob {}),
+    }
+}
+
+fn list(on: &TargetArgs) -> Result<(), Failure> {
+    let listed = match &on.target {
+        Some(target) if on.job.is_local()? => {
+            on.job.locally(target, BRIEF_RETRY, async |repository, _| {
+                Ok(messages::list(&repository).await?)
+            })?
+        }
+        _ => on.job.call(&ListBackups { target: on.named() })?,
+    };
+    if on.job.json {
+        return print(&json(&listed));
+    }
+    if listed.backups.is_empty() {
+        return Err(Failure::failed("there are no backups: check the target, or make one"));
+    }
+    let head = "number  time                       objects        size      copied\n".to_owned();
+    print(
+        &listed
+            .backups
+            .into_iter()
+            .fold(head, |text, backup| text + line(backup).trim_end() + "\n"),
+    )
+}
+
+fn line(backup: Backup) -> String {
+    let Backup { number, objects, .. } = backup;
+    let figures = backup.time.map(|time| {
+        let (size, copied) = (bytes(backup.bytes), bytes(backup.written));
+        format!("{}  {objects:>12}  {size:>10}  {copied:>10}  ", utc(time))
+    });
+    format!("{number:>6}  {}{}", figures.unwrap_or_default(), backup.problem.unwrap_or_default())
+}
+
+fn verify(on: &TargetArgs) -> Result<(), Failure> {
+    match &on.target {
+        Some(target) if on.job.is_local()? => {
+            let verified = on.job.locally(target, LONG_RETRY, async |it, progress| {
+                Ok(it.verify(progress).await?)
+            })?;
+            on.job.end(messages::verified(&verified))
+        }
+        _ => on.job.follow(on.job.call(&VerifyBackups { target: on.named() })?),
+    }
+}
+
+fn status(BackupState { target, next, remote, jobs }: BackupState) -> String {
+    let facts = [
+        ("Target", target),
+        ("Next backup", next.map(|it| utc(it).to_string())),
+        ("S3 endpoint", remote),
+    ];
+    let facts =
+        facts.map(|(name, value)| format!("{name:<13}{}\n", value.as_deref().unwrap_or("none")));
+    let jobs = jobs.iter().map(|job| {
+        format!("{}  {:?}  {}: {}\n", utc(job.began), job.state, job.title, job.message)
+    });
+    facts.into_iter().chain(jobs).collect()
+}

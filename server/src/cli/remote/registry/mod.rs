@@ -1,0 +1,228 @@
+//! `coffer registry`: the repositories of a running server, and their packages.
+
+mod packages;
+mod repositories;
+mod terminal;
+mod token;
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{CreateRepository, Endpoint};
+use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName};
+use serde::Serialize;
+
+use self::terminal::{escape_json, one_line};
+use self::token::TokenArgs;
+use super::{RemoteArgs, runtime};
+use crate::cli::output;
+use crate::failure::Failure;
+
+#[derive(Args)]
+pub(crate) struct RegistryArgs {
+    #[command(subcommand)]
+    command: Command,
+    /// Print the result as JSON
+    #[arg(long, global = true)]
+    json: bool,
+    #[command(flatten)]
+    server: RemoteArgs,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Create a repository, private by default
+    Create {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+        /// Package format: files, cargo, npm, pypi or oci
+        #[arg(long)]
+        format: PackageFormat,
+        /// Bucket that stores the packages; created if missing [default: packages]
+        #[arg(long, value_parser = |name: &str| BucketName::parse(name))]
+        bucket: Option<BucketName>,
+        /// Key prefix within the bucket [default: NAME/]
+        #[arg(long)]
+        prefix: Option<String>,
+        /// Adopt existing packages under the prefix, left by a deleted repository or a restore
+        #[arg(long)]
+        take_over: bool,
+        #[command(flatten)]
+        terms: RepositoryOptions,
+    },
+    /// List the repositories
+    List,
+    /// Show a repository and the setup commands for its clients
+    Show {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+        /// Print only the setup for this client, such as cargo, npm, uv or docker
+        #[arg(long)]
+        client: Option<String>,
+    },
+    /// Change the visibility and limits of a repository
+    Set {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+        #[command(flatten)]
+        terms: RepositoryOptions,
+    },
+    /// Delete a repository
+    Delete {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+        /// Keep or permanently delete its objects; required unless it is empty
+        #[arg(long, value_parser = ["keep", "delete"])]
+        objects: Option<String>,
+    },
+    /// Verify the checksums of all artifacts; exit code 3 if problems are found
+    Verify {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+    },
+    /// Regenerate the package indexes from the package records
+    Reindex {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+    },
+    /// Permanently remove deleted versions, tags and manifests, and reclaim their space
+    Purge {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+        /// Confirm the permanent deletion
+        #[arg(long, required = true)]
+        yes: bool,
+    },
+    /// Search packages by name
+    Search {
+        /// Substring of a package name; omit it to list all packages
+        #[arg(default_value = "")]
+        text: String,
+        /// Search only this repository
+        #[arg(long, value_parser = repository)]
+        repository: Option<RepositoryName>,
+    },
+    /// Show a package with its versions, or an image with its tags
+    Package {
+        /// Repository name
+        #[arg(value_parser = repository)]
+        name: RepositoryName,
+        /// Package or image name
+        package: String,
+    },
+    /// Yank a version: existing users can still download it, but resolvers no longer select it
+    Yank {
+        #[command(flatten)]
+        version: VersionArgs,
+        /// Reason, which npm and pip display
+        #[arg(long, default_value = "")]
+        reason: String,
+        /// Undo the yank
+        #[arg(long, conflicts_with = "reason")]
+        undo: bool,
+    },
+    /// Delete a version or a tag; it can be restored until packages.keep_deleted expires
+    Remove(VersionArgs),
+    /// Restore a deleted version, or point a tag back to an earlier manifest
+    Restore {
+        #[command(flatten)]
+        version: VersionArgs,
+        /// Digest of the manifest, or of a file of the version [default: the previous one]
+        #[arg(long)]
+        digest: Option<String>,
+    },
+    /// Create a token (a scoped access key) that publishes one package or reads a repository
+    Token(TokenArgs),
+}
+
+#[derive(Args)]
+struct RepositoryOptions {
+    /// Allow anonymous reads [initially: false]
+    #[arg(long)]
+    public: Option<bool>,
+    /// Allow overwriting versions and moving tags [initially: true for oci, else false]
+    #[arg(long)]
+    replace: Option<bool>,
+    /// Maximum size of a file or layer [initially: 5 GiB; 100 GiB for oci]
+    #[arg(long, value_name = "SIZE", value_parser = crate::config::size)]
+    largest_file: Option<usize>,
+    /// Also serve the repository at the root of this host name; repeatable; "" clears the list
+    #[arg(long, value_name = "NAME")]
+    host: Option<Vec<String>>,
+}
+
+#[derive(Args)]
+struct VersionArgs {
+    /// Repository name
+    #[arg(value_parser = repository)]
+    name: RepositoryName,
+    /// Package or image name
+    package: String,
+    /// Version; for an image, a tag or a manifest digest
+    version: String,
+}
+
+fn repository(name: &str) -> Result<RepositoryName, InvalidText> {
+    RepositoryName::parse(name)
+}
+
+/// The server's errors may quote the name of a file.
+fn printable(error: impl Into<Failure>) -> Failure {
+    Failure::failed(one_line(&error.into().to_string()))
+}
+
+impl RegistryArgs {
+    /// Runs the command.
+    pub(crate) fn run(&self) -> Result<(), Failure> {
+        match &self.command {
+            Command::Create { name, format, bucket, prefix, take_over, terms } => {
+                self.create(&CreateRepository {
+                    name: name.clone(),
+                    format: *format,
+                    bucket: bucket.clone(),
+                    prefix: prefix.clone(),
+                    take_over: *take_over,
+                    terms: terms.change(),
+                })
+            }
+            Command::List => self.list(),
+            Command::Show { name, client } => self.show(name, client.as_deref()),
+            Command::Set { name, terms } => self.set(name, terms),
+            Command::Delete { name, objects } => self.delete(name, objects.as_deref()),
+            Command::Verify { name } => self.verify(name),
+            Command::Reindex { name } => self.reindex(name),
+            Command::Purge { name, .. } => self.purge(name),
+            Command::Search { text, repository } => self.search(text, repository.clone()),
+            Command::Package { name, package } => self.package(name, package),
+            Command::Yank { version, reason, undo } => {
+                self.yank(version, (!undo).then(|| reason.clone()))
+            }
+            Command::Remove(version) => self.remove(version),
+            Command::Restore { version, digest } => self.restore(version, digest.clone()),
+            Command::Token(token) => self.token(token),
+        }
+    }
+
+    fn call<E: Endpoint>(&self, at: &E::At, request: &E) -> Result<E::Answer, Failure> {
+        runtime()?.block_on(self.server.client()?.call(at, request)).map_err(printable)
+    }
+
+    /// Prints a response. `text` must pass whatever a publisher wrote through [`one_line`]; this
+    /// only makes sure that no other control character than its own line breaks is left.
+    fn print(&self, answer: &impl Serialize, text: impl FnOnce() -> String) -> Result<(), Failure> {
+        if self.json {
+            return output::print(&escape_json(&output::json(answer)));
+        }
+        output::print(&text().split('\n').map(one_line).collect::<Vec<_>>().join("\n"))
+    }
+
+    /// Says that something without a response is done.
+    fn done(&self, sentence: &str) -> Result<(), Failure> {
+        self.print(&serde_json::json!({"done": sentence}), || one_line(sentence) + "\n")
+    }
+}

@@ -1,0 +1,212 @@
+//! The S3 port: what happens to a request before and after the gateway.
+//!
+//! ```text
+//! request ─► probe? ─► head small enough? ─► engine open? ─► gateway ─► too slow? ─► answer
+//!               │             │                   │                        │
+//!             health         400                 503                      400
+//! ```
+//! Every response, except those of probes, carries a request id, is counted, and is logged in one
+//! line.
+
+use std::future::Future;
+use std::net::SocketAddr;
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, OnceLock};
+
+use coffer_access::Client;
+use coffer_package_registries::is_registry_path;
+use coffer_types::RequestId;
+use futures::FutureExt;
+use hyper::body::Incoming;
+use hyper::{Method, Request, Response, header};
+
+use crate::config::BodyLimits;
+use crate::http::body::{CountedBody, Progress, RequestBody, ResponseBody, TooSlow};
+use crate::http::connections::RunningRequest;
+use crate::http::forwarded::ClientResolver;
+use crate::http::listener::Handler;
+use crate::http::response::{self, REQUEST_ID_HEADER, RequestIds, S3Error};
+use crate::observability::access_log::Exchange;
+use crate::observability::health::{self, Lifecycle};
+use crate::observability::metrics::Metrics;
+
+/// The body of a response; that of a probe leaves no line in the log.
+pub(crate) type Counted = CountedBody<Option<Exchange>>;
+
+/// What answers the requests of S3 and of package tools.
+pub(crate) trait Backend: Send + Sync + 'static {
+    /// Whether the path or the host name of a request is that of a registry.
+    fn has_registry_for<B>(&self, request: &Request<B>) -> bool;
+
+    /// Handles one request. Its id is in the extensions.
+    fn call(
+        &self,
+        request: Request<RequestBody>,
+        is_registry: bool,
+    ) -> impl Future<Output = Response<ResponseBody>> + Send;
+}
+
+/// The settings of the S3 handler.
+#[derive(Clone, Debug)]
+pub(crate) struct S3HandlerConfig {
+    /// Domains whose subdomains name buckets.
+    pub(crate) domains: Vec<String>,
+    /// Bytes of a request's line and headers.
+    pub(crate) header_bytes: usize,
+    /// How slowly a client may send a body.
+    pub(crate) body_limits: BodyLimits,
+    /// Where request ids begin.
+    pub(crate) first_request: u64,
+    /// Which proxies are trusted to say where requests come from.
+    pub(crate) client_resolver: Arc<ClientResolver>,
+}
+
+/// The S3 port.
+pub(crate) struct S3Handler<F> {
+    backend: OnceLock<F>,
+    lifecycle: Arc<Lifecycle>,
+    metrics: Arc<Metrics>,
+    config: S3HandlerConfig,
+    requests: RequestIds,
+}
+
+impl<F: Backend> S3Handler<F> {
+    /// A handler that returns 503 until [`Self::open`].
+    pub(crate) fn new(
+        config: S3HandlerConfig,
+        lifecycle: Arc<Lifecycle>,
+        metrics: Arc<Metrics>,
+    ) -> Self {
+        let requests = RequestIds::from(config.first_request);
+        Self { backend: OnceLock::new(), lifecycle, metrics, config, requests }
+    }
+
+    /// Lets requests through. Called once.
+    pub(crate) fn open(&self, backend: F) {
+        assert!(self.backend.set(backend).is_ok(), "the handler opens once");
+    }
+
+    async fn respond(
+        &self,
+        request: Request<Incoming>,
+        id: RequestId,
+        progress: &Arc<Progress>,
+    ) -> Response<ResponseBody> {
+        let backend = self.backend.get();
+        // The host names of repositories are not known while the store starts.
+        let by_path = || is_registry_path(request.uri().path());
+        let is_registry = backend
+            .map_or_else(by_path, |backend| backend.has_registry_for(&request))
+            && !names_bucket(&request, &self.config.domains);
+        let refuse = |error: S3Error| error.into_response(id, is_registry);
+        if head_bytes(&request) > self.config.header_bytes {
+            return refuse(S3Error::HEADERS_TOO_LARGE);
+        }
+        let Some(backend) = backend else { return refuse(S3Error::STARTING) };
+        let body_limits = self.config.body_limits;
+        let mut request =
+            request.map(|body| RequestBody::new(body, body_limits, Arc::clone(progress)));
+        request.extensions_mut().insert(id);
+        // In a box, because it is large: otherwise each connection would hold and copy its bytes.
+        let answer = Box::pin(backend.call(request, is_registry));
+        // A panic ends this request only. An index that was damaged while it is open is one cause.
+        let Ok(response) = AssertUnwindSafe(answer).catch_unwind().await else {
+            self.lifecycle.note_panic();
+            return refuse(S3Error::PANICKED);
+        };
+        // Whatever error the gateway returned for the incomplete body, the cause was the slow
+        // client.
+        match progress.too_slow() {
+            Some(TooSlow::Stalled) if !response.status().is_success() => {
+                refuse(S3Error::REQUEST_TIMEOUT)
+            }
+            Some(TooSlow::BelowRate) if !response.status().is_success() => {
+                refuse(S3Error::BELOW_RATE)
+            }
+            _ => response,
+        }
+    }
+
+    /// Handles a request of this client, counts it, and logs it.
+    pub(crate) async fn serve(
+        &self,
+        mut request: Request<Incoming>,
+        client: Client,
+    ) -> Response<Counted> {
+        let id = self.requests.next();
+        let mut exchange = Exchange::begin(Arc::clone(&self.metrics), &request, id, client);
+        request.extensions_mut().insert(client);
+        let mut response = self.respond(request, id, exchange.progress()).await;
+        if !response.headers().contains_key(REQUEST_ID_HEADER) {
+            response.headers_mut().insert(REQUEST_ID_HEADER, response::id_value(id));
+        }
+        exchange.record_response(&response);
+        response.map(|body| CountedBody::new(body, Some(exchange)))
+    }
+
+    fn probe<B>(&self, request: &Request<B>) -> Option<Response<ResponseBody>> {
+        let name = request.uri().path().strip_prefix("/-/")?;
+        let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
+        if !is_read || names_bucket(request, &self.config.domains) {
+            return None;
+        }
+        match name {
+            "live" => Some(health::live(&self.lifecycle)),
+            "ready" => Some(health::ready(&self.lifecycle)),
+            "health" => Some(health::health(&self.lifecycle)),
+            "metrics" => Some(self.metrics.response()),
+            _ => None,
+        }
+    }
+}
+
+impl<F: Backend> Handler for S3Handler<F> {
+    type Body = Counted;
+
+    async fn handle(
+        &self,
+        mut request: Request<Incoming>,
+        peer: SocketAddr,
+        _running: &RunningRequest,
+    ) -> Response<Counted> {
+        let client = self.config.client_resolver.client(&mut request, peer);
+        match self.probe(&request) {
+            Some(answer) => answer.map(|body| CountedBody::new(body, None)),
+            None => self.serve(request, client).await,
+        }
+    }
+}
+
+impl crate::http::body::Ending for Option<Exchange> {
+    fn ended(self, sent: u64, error: Option<String>) {
+        if let Some(exchange) = self {
+            exchange.ended(sent, error);
+        }
+    }
+}
+
+/// Bytes of a request's line and headers, as sent over the network.
+fn head_bytes<B>(request: &Request<B>) -> usize {
+    let line = request.method().as_str().len() + request.uri().path().len();
+    let query = request.uri().query().map_or(0, str::len);
+    let headers = request.headers().iter();
+    let headers: usize = headers.map(|(name, value)| name.as_str().len() + value.len() + 4).sum();
+    line + query + headers + "  HTTP/1.1\r\n\r\n".len()
+}
+
+/// Whether the host is a subdomain of one of the domains, and so names a bucket.
+fn names_bucket<B>(request: &Request<B>, domains: &[String]) -> bool {
+    let from_header = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
+    let Some(host) = request.uri().host().or(from_header) else {
+        return false;
+    };
+    // Cuts off the port. An IPv6 address without a port loses its end instead, but it is in no
+    // domain anyway.
+    let host = host.rsplit_once(':').map_or(host, |(name, _)| name).to_ascii_lowercase();
+    domains.iter().any(|domain| {
+        host.strip_suffix(domain.as_str()).is_some_and(|rest| rest.len() > 1 && rest.ends_with('.'))
+    })
+}
+
+#[cfg(test)]
+mod tests;
