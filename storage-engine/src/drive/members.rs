@@ -73,6 +73,16 @@ impl Members {
         self.in_service().filter(move |pool| stays(pool) || !are_enough)
     }
 
+    /// The slots of [`Self::targets`].
+    pub(crate) fn target_slots(&self) -> impl Iterator<Item = Slot> + Clone {
+        self.targets().map(|pool| pool.slot())
+    }
+
+    /// How many drives are open, including those that have failed.
+    pub(crate) fn open_count(&self) -> usize {
+        self.pools.len()
+    }
+
     /// Whether every later start would find one of these drives.
     fn is_quorum<'a>(&self, pools: impl Iterator<Item = &'a Pool>) -> bool {
         pools.filter(|pool| self.roster.counts(pool.slot())).count() > self.roster.parity.into()
