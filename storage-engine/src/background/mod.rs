@@ -9,12 +9,14 @@
 mod damaged;
 pub(crate) mod dump;
 pub(crate) mod gc;
+mod headless;
 pub(crate) mod index_check;
 mod index_compaction;
 pub(crate) mod keepers;
 mod mover;
 pub(crate) mod orphans;
 pub(crate) mod presence;
+mod roster;
 pub(crate) mod scrub;
 pub(crate) mod sweep;
 

@@ -10,7 +10,6 @@
 //! a thread, on which it may block.
 
 mod plan;
-mod roster;
 mod tally;
 mod verify;
 
@@ -21,7 +20,7 @@ use coffer_types::{ExtentId, GroupId};
 
 use self::plan::{Balance, Move, Plan, Shards, Situation, Urgency};
 use self::tally::{Level, Tallies};
-use super::{JobError, damaged, keepers};
+use super::{JobError, damaged, headless, roster};
 use crate::drive::members::Stamp;
 use crate::error::chain;
 use crate::extents::{Census, Extent, Layout, Moved, Moving};
@@ -102,7 +101,7 @@ impl Mover {
             passed?;
         }
         if store.drives().members().may_write().is_ok() {
-            self.discard_headless().await?;
+            headless::discard(store).await?;
             let update = store.drives().set().change(|members, new| {
                 roster::update(store, members, new);
                 Ok::<_, DriveError>(())
@@ -139,22 +138,6 @@ impl Mover {
             drop(members);
             store.sleep(left.min(store.limits().look_every)).await;
         }
-    }
-
-    /// Deletes the segments without a header whose shards are healed. They may have been log, too.
-    async fn discard_headless(&self) -> Result<(), JobError> {
-        for drive in self.store.drives().serving() {
-            for id in drive.pool().headless() {
-                let row = drive.shards().segment(id);
-                if row.is_some_and(|row| row.live_records > 0) || !keepers::have_all(&self.store) {
-                    continue;
-                }
-                row.map(|row| drive.shards().forget_segment(id, row.generation)).transpose()?;
-                drive.wait(drive.checkpoint()).await?;
-                drive.pool().run("discard", move |pool| pool.discard(id)).await.transpose()?;
-            }
-        }
-        Ok(())
     }
 
     fn now(&self) -> Duration {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::background::roster::is_awaited;
 use crate::drive::LocalDrive;
 use crate::drive::members::Members;
 use crate::extents::{Extent, Layout, Targets};
@@ -66,14 +67,6 @@ pub(super) struct Situation {
     /// Drives that are away and may return soon.
     awaited: Vec<Slot>,
     parity: u8,
-}
-
-/// Whether a drive that is away is still waited for.
-pub(super) fn is_awaited(store: &Store, members: &Members, slot: Slot) -> bool {
-    let (now, since) =
-        (store.world().clock.monotonic(), store.drives().absences().get(&slot).map(|it| it.since));
-    !members.roster.is_draining(slot)
-        && since.is_none_or(|since| now.saturating_sub(since) < store.local().heal_after)
 }
 
 impl Situation {

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use super::plan::is_awaited;
-use crate::background::keepers;
+use super::keepers;
 use crate::drive::members::Members;
 use crate::drive::{capacity, placement};
 use crate::format::roster::{Roster, Slot};
@@ -27,6 +26,14 @@ pub(super) fn update(store: &Store, members: &Members, roster: &mut Roster) {
     if new != *roster && keepers::have_all(store) && store.extents().is_counted() {
         *roster = new;
     }
+}
+
+/// Whether a drive that is away is still waited for.
+pub(super) fn is_awaited(store: &Store, members: &Members, slot: Slot) -> bool {
+    let (now, since) =
+        (store.world().clock.monotonic(), store.drives().absences().get(&slot).map(|it| it.since));
+    !members.roster.is_draining(slot)
+        && since.is_none_or(|since| now.saturating_sub(since) < store.local().heal_after)
 }
 
 /// Whether the store now has the space for the parity that was held back, or no longer wants it.
