@@ -10,8 +10,9 @@ use tokio::sync::OnceCell;
 use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog};
 use crate::damage::FailedReads;
 use crate::drive::drives::Drives;
+use crate::drive::port_set::DrivePorts;
 use crate::encryption::Sealer;
-use crate::extents::Extents;
+use crate::extents::{Extents, large_extents};
 use crate::format::identity::Identity;
 use crate::format::store_key::StoreKey;
 use crate::index::{Index, IndexView};
@@ -149,6 +150,11 @@ impl Store {
         &self.shared.local.drives
     }
 
+    /// The drives as ports, for work that does not depend on where a drive is.
+    pub(crate) fn drive_ports(&self) -> &DrivePorts {
+        self.shared.extents.drive_ports()
+    }
+
     /// The log that commands go to.
     pub(crate) fn log(&self) -> &dyn MetadataLog {
         &*self.shared.log
@@ -260,15 +266,12 @@ impl Store {
         if self.is_closing() {
             return Err(MetadataError::Unavailable);
         }
-        let _pins = if self.drives().is_many() {
-            Some(self.extents().reinforce(group, &mut command, &small).await?)
+        let large = large_extents(&mut command, &small);
+        let _pins = if self.drive_ports().is_many() {
+            Some(self.extents().reinforce(group, &mut command, &large).await?)
         } else {
             None
         };
-        let mut written = Vec::new();
-        command.each_new_extent(&mut |new| {
-            written.extend(small.iter().all(|shard| shard.extent != new.id).then_some(new.id));
-        });
         let applied = if self.is_urgent {
             self.local().log.propose_urgent(group, command, small, self.asker).await
         } else {
@@ -276,7 +279,7 @@ impl Store {
         };
         // Such a command was not logged, so nothing else would release its bytes before the next start.
         if matches!(applied, Err(MetadataError::DriveFull)) {
-            drop(self.extents().written(written));
+            drop(self.extents().written(large.iter().map(|new| new.id).collect()));
         }
         Ok(applied?.outcome)
     }

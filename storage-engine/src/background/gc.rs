@@ -85,7 +85,7 @@ fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataEr
         let row = parse_gc_key(&row?.0).ok_or(MetadataError::Row { table: "gc" })?;
         match &mut hold {
             Some(hold) if hold.needs(group, row) => {
-                hold.keep(group, row, store.extents().stored(row.1));
+                hold.keep(group, row, store.drives().stored(row.1));
             }
             _ if store.extents().is_leased(row.1) => {}
             _ => rows.push(row),

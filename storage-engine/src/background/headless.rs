@@ -13,7 +13,7 @@ pub(super) async fn discard(store: &Store) -> Result<(), JobError> {
                 continue;
             }
             row.map(|row| drive.shards().forget_segment(id, row.generation)).transpose()?;
-            drive.wait(drive.checkpoint()).await?;
+            drive.checkpoint().await?;
             drive.pool().run("discard", move |pool| pool.discard(id)).await.transpose()?;
         }
     }

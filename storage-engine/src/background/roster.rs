@@ -1,16 +1,24 @@
 //! What follows for the roster once log, dumps and extents are where they should be.
 
-use std::sync::Arc;
-
 use super::keepers;
+use crate::drive::capacity;
 use crate::drive::members::Members;
-use crate::drive::{capacity, placement};
 use crate::format::roster::{Roster, Slot};
+use crate::ports::DriveError;
 use crate::store::Store;
+
+/// Applies [`update`] and makes the result durable.
+pub(super) async fn commit_update(store: &Store) -> Result<(), DriveError> {
+    let changed = store.drives().set().change(|members, roster| {
+        update(store, members, roster);
+        Ok(())
+    });
+    changed.await
+}
 
 /// Drives that have caught up count again, and those that nothing needs any more leave. It has to be
 /// asked while the roster is locked: until then the log could go on with fewer copies.
-pub(super) fn update(store: &Store, members: &Members, roster: &mut Roster) {
+fn update(store: &Store, members: &Members, roster: &mut Roster) {
     let mut new = roster.clone();
     for pool in members.targets() {
         new.seats[usize::from(pool.slot())].is_behind = false;
@@ -45,15 +53,13 @@ fn may_release_parity(store: &Store, members: &Members) -> bool {
     {
         return false;
     }
-    // No extent has fewer parity bytes than the widest geometry, so this is an upper bound.
     let drives = store.drives().serving();
-    let data = u64::from(placement::data_shards(drives.len(), members.parity()));
-    let stored = store.extents().live_bytes() / (data + u64::from(members.parity())) * data;
+    let stored = capacity::max_object_bytes(&drives, members.parity());
     capacity::affords_parity(&drives, stored, parity)
 }
 
 fn may_leave(store: &Store, members: &Members, roster: &Roster, slot: Slot) -> bool {
-    let is_written = store.drives().get(slot).is_some_and(|it| Arc::strong_count(&it.writers) > 1);
+    let is_written = store.drive_ports().is_pinned(slot);
     // A backup may still need extents that have no row any more.
     let is_held = store.hold().as_ref().is_some_and(|hold| hold.released().is_none());
     let is_target = members.targets().any(|pool| pool.slot() == slot);

@@ -17,7 +17,6 @@ use crate::commit::{KeptDumps, group_name};
 use crate::drive::LocalDrive;
 use crate::drive::layout::member::MemberFolder;
 use crate::drive::pool::SegmentPool;
-use crate::drive::verify::Flaw;
 use crate::error::chain;
 use crate::extents::Extent;
 use crate::format::scrub::{Pass, Running, Scrub};
@@ -25,7 +24,7 @@ use crate::index::dump;
 use crate::metadata::MetadataError;
 use crate::metadata::tables::EXTENTS;
 use crate::model::all_groups;
-use crate::ports::ShardRange;
+use crate::ports::{Flaw, ShardRange};
 use crate::store::Store;
 use crate::tasks::blocking;
 

@@ -26,6 +26,14 @@ pub(crate) fn sizes(drives: &[Arc<LocalDrive>]) -> Vec<u64> {
     drives.iter().zip(free).map(|(drive, free)| free + drive.shards().live_bytes()).collect()
 }
 
+/// The bytes of objects on drives whose extents have this parity. No extent has fewer parity bytes
+/// than the widest geometry, so this is an upper bound.
+pub(crate) fn max_object_bytes(drives: &[Arc<LocalDrive>], parity: u8) -> u64 {
+    let live: u64 = drives.iter().map(|drive| drive.shards().live_bytes()).sum();
+    let data = u64::from(placement::data_shards(drives.len(), parity));
+    live / (data + u64::from(parity)) * data
+}
+
 /// Whether a store with `stored` bytes of objects can raise its parity without running out of space:
 /// enough drives take new shards now, and it is at most half full afterwards.
 pub(crate) fn affords_parity(drives: &[Arc<LocalDrive>], stored: u64, parity: u8) -> bool {

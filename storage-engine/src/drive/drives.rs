@@ -6,13 +6,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, Guard};
+use coffer_types::ExtentId;
 
 use super::LocalDrive;
 use super::health::Fault;
 use super::members::Members;
 use super::set::DriveSet;
 use crate::format::roster::Slot;
-use crate::ports::DriveError;
+use crate::ports::{Drive, DriveError};
 
 /// Why a drive is out of service, and since which monotonic time.
 #[derive(Clone, Debug)]
@@ -22,11 +23,27 @@ pub(crate) struct Absence {
     pub(crate) since: Duration,
 }
 
+/// A drive from the moment it is opened until it is closed.
+#[derive(Debug)]
+pub(super) struct OpenedDrive {
+    local: Arc<LocalDrive>,
+    /// What extents and the mover call.
+    pub(super) port: Arc<dyn Drive>,
+    /// Every [`super::port_set::DrivePin`] of the drive holds a clone.
+    pub(super) pins: Arc<()>,
+}
+
+impl OpenedDrive {
+    fn new(local: Arc<LocalDrive>) -> Arc<Self> {
+        Arc::new(Self { port: local.clone(), local, pins: Arc::default() })
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct Drives {
     set: Arc<DriveSet>,
     /// Never empty. A drive that has failed stays until it is opened again.
-    open: ArcSwap<BTreeMap<Slot, Arc<LocalDrive>>>,
+    pub(super) open: ArcSwap<BTreeMap<Slot, Arc<OpenedDrive>>>,
     absences: Mutex<BTreeMap<Slot, Absence>>,
     /// Locked while a drive is added or opened again.
     pub(crate) opening: tokio::sync::Mutex<()>,
@@ -40,7 +57,8 @@ impl Drives {
         open: impl Iterator<Item = LocalDrive>,
         absences: BTreeMap<Slot, Absence>,
     ) -> Arc<Self> {
-        let open = ArcSwap::from_pointee(open.map(|it| (it.slot(), Arc::new(it))).collect());
+        let open = open.map(|drive| (drive.slot(), OpenedDrive::new(Arc::new(drive))));
+        let open = ArcSwap::from_pointee(open.collect());
         let (opening, needs_restart) = Default::default();
         Arc::new(Self { set, open, absences: absences.into(), opening, needs_restart })
     }
@@ -58,25 +76,51 @@ impl Drives {
     }
 
     pub(crate) fn get(&self, slot: Slot) -> Option<Arc<LocalDrive>> {
-        self.open.load().get(&slot).cloned()
+        self.open.load().get(&slot).map(|drive| Arc::clone(&drive.local))
     }
 
     pub(crate) fn all(&self) -> Vec<Arc<LocalDrive>> {
-        self.open.load().values().cloned().collect()
+        self.open.load().values().map(|drive| Arc::clone(&drive.local)).collect()
     }
 
     /// Those that have not failed. The only drive of a store serves reads even then.
     pub(crate) fn serving(&self) -> Vec<Arc<LocalDrive>> {
-        let (mut all, members) = (self.all(), self.members());
-        all.retain(|drive| !members.roster.is_many() || members.serves(drive.slot()));
-        all
+        self.map_serving(|drive| Arc::clone(&drive.local))
+    }
+
+    pub(super) fn map_serving<T>(&self, select: impl Fn(&OpenedDrive) -> T) -> Vec<T> {
+        let (open, members) = (self.open.load(), self.members());
+        let serving =
+            open.iter().filter(|(slot, _)| !members.roster.is_many() || members.serves(**slot));
+        serving.map(|(_, drive)| select(drive)).collect()
     }
 
     /// The only drive, or else the first one that serves, if any does.
     pub(crate) fn first(&self) -> Arc<LocalDrive> {
+        self.map_first(|drive| Arc::clone(&drive.local))
+    }
+
+    pub(super) fn map_first<T>(&self, select: impl Fn(&OpenedDrive) -> T) -> T {
         let open = self.open.load();
-        let first = open.values().min_by_key(|drive| drive.pool().has_failed());
-        Arc::clone(first.expect("the last drive stays open"))
+        let first = open.values().min_by_key(|drive| drive.port.fault().is_some());
+        select(first.expect("the last drive stays open"))
+    }
+
+    /// The bytes that the shards of an extent take on this node.
+    pub(crate) fn stored(&self, extent: ExtentId) -> u64 {
+        let held = self.serving().into_iter().filter_map(|drive| drive.shards().held(extent).ok());
+        held.flatten().filter_map(|held| held.len).sum()
+    }
+
+    /// Puts another implementation of the port in front of each open drive.
+    #[cfg(test)]
+    pub(crate) fn wrap_ports(&self, wrap: impl Fn(Arc<dyn Drive>) -> Arc<dyn Drive>) {
+        self.edit(|open| {
+            for drive in open.values_mut() {
+                let (local, pins) = (Arc::clone(&drive.local), Arc::clone(&drive.pins));
+                *drive = Arc::new(OpenedDrive { local, port: wrap(Arc::clone(&drive.port)), pins });
+            }
+        });
     }
 
     /// Whether a drive is given up because it does not answer.
@@ -91,7 +135,8 @@ impl Drives {
 
     /// A drive can be found here before anything is placed on it.
     pub(crate) async fn insert(&self, drive: &Arc<LocalDrive>) -> Result<(), DriveError> {
-        let open = || self.edit(|open| drop(open.insert(drive.slot(), Arc::clone(drive))));
+        let opened = OpenedDrive::new(Arc::clone(drive));
+        let open = || self.edit(|open| drop(open.insert(drive.slot(), Arc::clone(&opened))));
         self.set.insert(drive.pool(), open).await?;
         self.absences().remove(&drive.slot());
         Ok(())
@@ -103,7 +148,7 @@ impl Drives {
         self.edit(|open| drop((open.len() > 1).then(|| open.remove(&slot))));
     }
 
-    fn edit(&self, edit: impl Fn(&mut BTreeMap<Slot, Arc<LocalDrive>>)) {
+    fn edit(&self, edit: impl Fn(&mut BTreeMap<Slot, Arc<OpenedDrive>>)) {
         self.open.rcu(|open| {
             let mut open = BTreeMap::clone(open);
             edit(&mut open);

@@ -20,23 +20,11 @@ use std::{fmt, io};
 
 use futures::future::{Either, select};
 
+pub use crate::ports::Fault;
 use crate::switch::Switch;
 
 /// A write, a flush or a check of the folder that takes longer is reported.
 pub(crate) const SILENT_MAX: Duration = Duration::from_secs(10);
-
-/// How a drive has failed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
-    /// It is not in its folder.
-    Gone,
-    /// Its file system takes no writes.
-    ReadOnly,
-    /// It did not answer, while the other drives did.
-    Hung,
-    /// Any other error.
-    Io,
-}
 
 impl Fault {
     /// What an error of the file system says.

@@ -1,5 +1,7 @@
 //! The local implementation of [`Drive`], with the parts that only a local drive has.
 
+use std::collections::BTreeMap;
+use std::future::pending;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -21,8 +23,8 @@ use crate::error::chain;
 use crate::format::roster::Slot;
 use crate::limits::Limits;
 use crate::ports::{
-    Drive, DriveError, DriveStatus, Fragment, HeldShard, LaneNumber, ReadError, Receipt,
-    ShardRange, World, WriteClass,
+    DamagedFragment, Drive, DriveError, DriveStatus, Fault, Flaw, Fragment, HeldShard, LaneNumber,
+    ReadError, Receipt, ShardKey, ShardRange, World, WriteClass,
 };
 
 /// A drive that is open. Cheap to clone.
@@ -35,8 +37,6 @@ pub(crate) struct LocalDrive {
     bulk: Arc<Bulk>,
     log: Arc<LogSegments>,
     reader: Reader,
-    /// Whoever writes a shard to the drive holds a clone.
-    pub(crate) writers: Arc<()>,
 }
 
 impl LocalDrive {
@@ -56,7 +56,6 @@ impl LocalDrive {
             shards: Arc::clone(shards),
             bulk: Arc::new(Bulk::start(world, limits, pool, shards, term)),
             log: Arc::clone(log),
-            writers: Arc::default(),
             reader: Reader {
                 pool: Arc::clone(pool),
                 shards: Arc::clone(shards),
@@ -73,7 +72,7 @@ impl LocalDrive {
     }
 
     /// Waits for work on the drive. One of several is not waited for after it has failed.
-    pub(crate) async fn wait<T>(
+    async fn wait<T>(
         &self,
         work: impl Future<Output = Result<T, DriveError>>,
     ) -> Result<T, DriveError> {
@@ -138,6 +137,12 @@ impl LocalDrive {
         self.bulk.close().await;
     }
 
+    fn list_damaged(&self, limit: usize) -> Result<Vec<DamagedFragment>, ShardIndexError> {
+        let keys = self.shards.damaged(limit)?.into_iter().map(|(key, _)| key);
+        keys.map(|key| Ok(DamagedFragment { key, exists: self.shards.get(key)?.is_some() }))
+            .collect()
+    }
+
     fn forget(&self, extents: &[ExtentId]) -> Result<(), DriveError> {
         let removed = self.shards.remove_extents(extents);
         removed.map(drop).map_err(|error| self.index_failed(&error))
@@ -145,6 +150,14 @@ impl LocalDrive {
 }
 
 impl Drive for LocalDrive {
+    fn slot(&self) -> Slot {
+        self.pool.slot()
+    }
+
+    fn is_one_of_many(&self) -> bool {
+        self.pool.is_one_of_many()
+    }
+
     fn choose_lane(&self) -> LaneNumber {
         self.bulk.choose()
     }
@@ -154,11 +167,11 @@ impl Drive for LocalDrive {
         lane: LaneNumber,
         fragment: Fragment,
     ) -> BoxFuture<'_, Result<Receipt, DriveError>> {
-        Box::pin(self.bulk.append(lane, fragment))
+        Box::pin(self.wait(self.bulk.append(lane, fragment)))
     }
 
     fn flush(&self, receipts: Vec<Receipt>) -> BoxFuture<'_, Result<(), DriveError>> {
-        Box::pin(self.bulk.flush(receipts))
+        Box::pin(self.wait(self.bulk.flush(receipts)))
     }
 
     fn read(&self, range: ShardRange) -> BoxFuture<'_, Result<Bytes, ReadError>> {
@@ -169,19 +182,58 @@ impl Drive for LocalDrive {
         self.reader.stream(ranges).boxed()
     }
 
-    fn held(&self, extent: ExtentId) -> Result<Vec<HeldShard>, ReadError> {
-        Ok(self.shards.held(extent)?)
+    fn held(&self, extent: ExtentId) -> BoxFuture<'_, Result<Vec<HeldShard>, ReadError>> {
+        Box::pin(async move { Ok(self.shards.held(extent)?) })
+    }
+
+    fn held_or_fail(&self, extent: ExtentId) -> BoxFuture<'_, Result<Vec<HeldShard>, DriveError>> {
+        Box::pin(async move { self.shards.held(extent).map_err(|error| self.index_failed(&error)) })
+    }
+
+    fn verify_shards(
+        &self,
+        ranges: Vec<ShardRange>,
+    ) -> BoxFuture<'_, Result<BTreeMap<ExtentId, Flaw>, ReadError>> {
+        Box::pin(async move {
+            let Some(&ShardRange { extent, .. }) = ranges.first() else {
+                return Ok(BTreeMap::new());
+            };
+            let drive = self.clone();
+            let flaws = self.pool.run("verify", move |_| drive.verify(ranges)).await;
+            flaws
+                .ok_or_else(|| ReadError::NotNow { extent, why: "a drive has failed".to_owned() })?
+        })
+    }
+
+    fn damaged(&self, limit: usize) -> BoxFuture<'_, Result<Vec<DamagedFragment>, DriveError>> {
+        Box::pin(async move { self.list_damaged(limit).map_err(|error| self.index_failed(&error)) })
+    }
+
+    fn recheck(&self, key: ShardKey) -> BoxFuture<'_, Result<bool, ReadError>> {
+        Box::pin(async move { self.is_damaged(key) })
+    }
+
+    fn forget_damaged(&self, key: ShardKey) -> BoxFuture<'_, Result<(), DriveError>> {
+        Box::pin(async move {
+            self.shards.forget_damaged(key).map_err(|error| self.index_failed(&error))
+        })
     }
 
     fn release<'a>(&'a self, extents: &'a [ExtentId]) -> BoxFuture<'a, Result<(), DriveError>> {
         Box::pin(async { self.forget(extents) })
     }
 
+    fn release_shard(&self, extent: ExtentId, shard: u16) -> BoxFuture<'_, Result<(), DriveError>> {
+        Box::pin(async move {
+            self.shards.remove_shard(extent, shard).map_err(|error| self.index_failed(&error))
+        })
+    }
+
     fn checkpoint(&self) -> BoxFuture<'_, Result<(), DriveError>> {
-        Box::pin(async {
+        Box::pin(self.wait(async {
             let done = self.shards.checkpoint(&self.world.runtime).await;
             done.map_err(|error| self.index_failed(&error))
-        })
+        }))
     }
 
     /// Drops the unflushed fragments first, so that no later flush makes them visible.
@@ -202,6 +254,26 @@ impl Drive for LocalDrive {
 
     fn admit(&self, class: WriteClass) -> Result<(), DriveError> {
         self.bulk.admit(class)
+    }
+
+    fn accepts_shards(&self) -> bool {
+        self.admit(WriteClass::Normal).is_ok() && !self.refuses_uploads()
+    }
+
+    fn free_bytes(&self) -> u64 {
+        self.pool.room()
+    }
+
+    fn live_bytes(&self) -> u64 {
+        self.shards.live_bytes()
+    }
+
+    fn fault(&self) -> Option<Fault> {
+        self.pool.health().fault()
+    }
+
+    fn until_failed(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async { self.pool.health().unless_failed(pending()).await.unwrap_or(()) })
     }
 
     fn status(&self) -> DriveStatus {

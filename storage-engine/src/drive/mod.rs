@@ -14,6 +14,7 @@ pub mod mount_table;
 mod os_file;
 pub mod placement;
 pub mod pool;
+pub(crate) mod port_set;
 pub(crate) mod read;
 mod reader;
 mod refused;
@@ -24,7 +25,7 @@ mod space;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
-pub(crate) mod verify;
+mod verify;
 
 pub use os_file::OsFileSystem;
 pub(crate) use os_file::is_media_error;

@@ -15,19 +15,10 @@ use super::read::{LOOKUPS, read_error};
 use super::shards::{Location, ShardKey};
 use crate::format::block_checksums;
 use crate::limits::BLOCK_LEN;
-use crate::ports::{OpenMode, ReadError, ShardRange};
+use crate::ports::{Flaw, OpenMode, ReadError, ShardRange};
 
 /// Fragments that begin within the same window of a segment may be read together.
 const WINDOW: u64 = 1 << 20;
-
-/// What is wrong with a shard.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Flaw {
-    /// The drive has no place for some of its bytes. It may have been released a moment ago.
-    Missing,
-    /// Some of its bytes cannot be read, or are not what was written. It is listed as damaged.
-    Damaged,
-}
 
 type Placed = (ShardKey, Location);
 

@@ -13,6 +13,7 @@ use crate::limits::Limits;
 use crate::metadata::MetadataError;
 use crate::metadata::command::NewExtent;
 use crate::metadata::rows::{ExtentRow, ExtentRun, Row};
+use crate::ports::HeldShard;
 
 /// A geometry, and the drive of each of its shards.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -103,6 +104,11 @@ impl Extent {
 
     pub(crate) fn shard_len(&self) -> u64 {
         self.layout.geometry.shard_len(self.len)
+    }
+
+    /// Whether what a drive holds of one of its shards is complete and not known to be damaged.
+    pub(crate) fn is_whole_shard(&self, held: &HeldShard) -> bool {
+        held.is_whole && held.len == Some(self.shard_len())
     }
 
     /// As a command names it.

@@ -1,7 +1,7 @@
 //! Extents on drives: writing, reading and releasing them.
 //!
 //! Use cases know extents and runs of them. How those become shards, fragments and lanes, and on
-//! which drives, is decided here.
+//! which drives, is decided here. Drives are reached only through the [`Drive`] port.
 
 mod census;
 mod code;
@@ -20,11 +20,10 @@ use coffer_types::{ExtentId, WriterEpoch};
 use futures::future::join_all;
 
 use self::leases::Leases;
-use crate::drive::LocalDrive;
-use crate::drive::drives::Drives;
+use crate::drive::port_set::DrivePorts;
 use crate::index::Index;
 use crate::limits::Limits;
-use crate::ports::{Drive, DriveError, WriteClass};
+use crate::ports::{Drive, DriveError, Runtime, WriteClass};
 use crate::sync::lock;
 
 pub(crate) use census::Census;
@@ -32,6 +31,7 @@ pub use census::{Moved, Moving, Redundancy, Tally};
 pub(crate) use layout::{Extent, Layout, Targets};
 pub(crate) use pieces::Pieces;
 pub(crate) use read::Opened;
+pub(crate) use reinforce::large_extents;
 pub(crate) use stripes::Stripes;
 pub(crate) use write::{ExtentWriter, Written};
 
@@ -43,10 +43,11 @@ const MISSED_MAX: usize = 1 << 20;
 /// The extents of a store.
 #[derive(Debug)]
 pub(crate) struct Extents {
-    drives: Arc<Drives>,
+    drives: DrivePorts,
     /// By group number.
     indexes: Vec<Index>,
     limits: Limits,
+    runtime: Arc<dyn Runtime>,
     epoch: WriterEpoch,
     next: AtomicU64,
     leases: Arc<Leases>,
@@ -61,15 +62,17 @@ pub(crate) struct Extents {
 impl Extents {
     /// New extents get the ids from `first` on.
     pub(crate) fn new(
-        drives: &Arc<Drives>,
+        drives: DrivePorts,
         indexes: &[Index],
         limits: &Limits,
+        runtime: &Arc<dyn Runtime>,
         first: ExtentId,
     ) -> Arc<Self> {
         Arc::new(Self {
-            drives: Arc::clone(drives),
+            drives,
             indexes: indexes.to_vec(),
             limits: limits.clone(),
+            runtime: Arc::clone(runtime),
             epoch: first.epoch,
             next: first.counter.into(),
             leases: Arc::default(),
@@ -79,6 +82,10 @@ impl Extents {
             needs_count: false.into(),
             had_request: false.into(),
         })
+    }
+
+    pub(crate) fn drive_ports(&self) -> &DrivePorts {
+        &self.drives
     }
 
     /// An id that is higher than those of all extents so far.
@@ -101,11 +108,10 @@ impl Extents {
     /// Where shards may go now.
     pub(crate) fn targets(&self) -> Result<Targets, DriveError> {
         let members = self.drives.members();
-        let (parity, all) = (members.parity(), members.targets().map(|pool| pool.slot()));
-        let all: Vec<_> = all.collect();
+        let (parity, all) = (members.parity(), members.target_slots().collect::<Vec<_>>());
         let open = all.iter().filter_map(|slot| self.drives.get(*slot));
-        let roomy = open.filter(|it| it.admit(WriteClass::Normal).is_ok() && !it.refuses_uploads());
-        let rooms = roomy.map(|drive| (drive.slot(), drive.pool().room())).collect();
+        let roomy = open.filter(|drive| drive.accepts_shards());
+        let rooms = roomy.map(|drive| (drive.slot(), drive.free_bytes())).collect();
         // Last, because the parity is too low if drives have failed meanwhile.
         members.may_write()?;
         Ok(Targets::new(parity, all, rooms, &self.limits))
@@ -125,13 +131,13 @@ impl Extents {
             missed.extend(extents.iter().take(room));
         }
         for drive in self.drives.serving() {
-            self.unless_alone(&drive, drive.release(extents).await)?;
+            self.unless_alone(&*drive, drive.release(extents).await)?;
         }
         Ok(())
     }
 
     /// Releases on a drive that has returned what was released without it.
-    pub(crate) async fn catch_up(&self, drive: &LocalDrive) {
+    pub(crate) async fn catch_up(&self, drive: &dyn Drive) {
         let is_last = self.drives.members().away().next().is_none();
         let missed = if is_last {
             std::mem::take(&mut *lock(&self.missed))
@@ -147,17 +153,17 @@ impl Extents {
     /// Makes durable where extents are, and which were released.
     pub(crate) async fn checkpoint(&self) -> Result<(), DriveError> {
         let drives = self.drives.serving();
-        let all: Vec<_> = drives.iter().map(|drive| drive.wait(drive.checkpoint())).collect();
+        let all: Vec<_> = drives.iter().map(|drive| drive.checkpoint()).collect();
         drives
             .iter()
             .zip(join_all(all).await)
-            .try_for_each(|(it, done)| self.unless_alone(it, done))
+            .try_for_each(|(drive, done)| self.unless_alone(&**drive, done))
     }
 
     /// One of several drives holds nobody up: it is searched for what it missed when it is opened.
     fn unless_alone(
         &self,
-        drive: &LocalDrive,
+        drive: &dyn Drive,
         done: Result<(), DriveError>,
     ) -> Result<(), DriveError> {
         if let (Err(error), true) = (&done, self.drives.is_many()) {
@@ -169,13 +175,7 @@ impl Extents {
 
     /// The bytes that all shards take.
     pub(crate) fn live_bytes(&self) -> u64 {
-        self.drives.serving().iter().map(|drive| drive.shards().live_bytes()).sum()
-    }
-
-    /// The bytes that the shards of an extent take.
-    pub(crate) fn stored(&self, extent: ExtentId) -> u64 {
-        let held = self.drives.serving().into_iter().filter_map(|drive| drive.held(extent).ok());
-        held.flatten().filter_map(|held| held.len).sum()
+        self.drives.serving().iter().map(|drive| drive.live_bytes()).sum()
     }
 
     pub(crate) fn census(&self) -> MutexGuard<'_, Census> {

@@ -18,13 +18,11 @@ use futures::stream::{self, BoxStream};
 
 use super::code::Decoder;
 use super::{Extent, Extents, Layout, Pieces, UNIT_MAX};
-use crate::drive::LocalDrive;
-use crate::drive::health::Fault;
 use crate::format::geometry::{COPY, Geometry, Stripe};
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::ExtentRun;
 use crate::planted::PlantedBug;
-use crate::ports::{Drive, ReadError, ShardRange};
+use crate::ports::{Drive, Fault, ReadError, ShardRange};
 
 /// How long one drive is waited for while others may answer.
 const PATIENCE: Duration = Duration::from_millis(250);
@@ -46,7 +44,7 @@ struct Sources {
     geometry: Geometry,
     shard_len: u64,
     /// Weak, so that a slow download does not keep a drive that has failed from being opened again.
-    shards: Vec<(usize, Weak<LocalDrive>)>,
+    shards: Vec<(usize, Weak<dyn Drive>)>,
 }
 
 impl Extents {
@@ -93,7 +91,7 @@ impl Extents {
         let (shard_len, layout) =
             row.map_or_else(|| (0, Layout::only()), |it| (it.shard_len(), it.layout));
         let shards = layout.shards().filter_map(|(slot, shard)| {
-            let serves = |it: &Arc<LocalDrive>| !it.pool().has_failed() || !self.drives.is_many();
+            let serves = |drive: &Arc<dyn Drive>| drive.fault().is_none() || !self.drives.is_many();
             let drive = self.drives.get(slot).filter(serves)?;
             Some((Geometry::of_shard(shard).1, Arc::downgrade(&drive)))
         });
@@ -102,40 +100,44 @@ impl Extents {
     }
 
     /// What all drives have of an extent, even those that take no more writes.
-    fn search(&self, extent: ExtentId) -> Vec<Sources> {
+    async fn search(&self, extent: ExtentId) -> Vec<Sources> {
         let mut found = BTreeMap::<_, Vec<_>>::new();
         let mut drives = self.drives.all();
-        drives.retain(|it| !matches!(it.pool().health().fault(), Some(Fault::Gone | Fault::Hung)));
+        drives.retain(|drive| !matches!(drive.fault(), Some(Fault::Gone | Fault::Hung)));
         for drive in drives {
-            for held in drive.held(extent).unwrap_or_default() {
+            for held in drive.held(extent).await.unwrap_or_default() {
                 let (geometry, index) = Geometry::of_shard(held.shard);
                 if let Some(len) = held.len.filter(|_| index < geometry.width()) {
                     found.entry((geometry, len)).or_default().push((index, Arc::clone(&drive)));
                 }
             }
         }
-        let sources = |((geometry, shard_len), mut shards): (_, Vec<(usize, Arc<LocalDrive>)>)| {
-            shards.sort_by_cached_key(|(index, drive)| (drive.pool().has_failed(), *index));
+        let sources = |((geometry, shard_len), mut shards): (_, Vec<(usize, Arc<dyn Drive>)>)| {
+            shards.sort_by_cached_key(|(index, drive)| (drive.fault().is_some(), *index));
             let shards = shards.iter().map(|(index, drive)| (*index, Arc::downgrade(drive)));
             Sources { geometry, shard_len, shards: shards.collect() }
         };
         found.into_iter().map(sources).collect()
     }
-}
 
-/// Waits for a drive: briefly, or else until it fails.
-async fn wait<T>(drive: &LocalDrive, is_brief: bool, work: impl Future<Output = T>) -> Option<T> {
-    let pool = drive.pool();
-    if !pool.is_one_of_many() || (pool.has_failed() && !is_brief) {
-        return Some(work.await);
-    }
-    if !is_brief {
-        return pool.health().unless_failed(work).await;
-    }
-    // The timer is made only if the bytes are not in memory.
-    match select(pin!(work), pin!(async { pool.world().runtime.sleep(PATIENCE).await })).await {
-        Either::Left((done, _)) => Some(done),
-        Either::Right(_) => None,
+    /// Waits for a drive: briefly, or else until it fails.
+    async fn wait<T>(
+        &self,
+        drive: &dyn Drive,
+        is_brief: bool,
+        work: impl Future<Output = T>,
+    ) -> Option<T> {
+        if !drive.is_one_of_many() || (drive.fault().is_some() && !is_brief) {
+            return Some(work.await);
+        }
+        // Polled after the work, so it allocates nothing if the bytes are in memory.
+        let give_up = async {
+            if is_brief { self.runtime.sleep(PATIENCE) } else { drive.until_failed() }.await;
+        };
+        match select(pin!(work), pin!(give_up)).await {
+            Either::Left((done, _)) => Some(done),
+            Either::Right(_) => None,
+        }
     }
 }
 
@@ -192,7 +194,7 @@ impl RunReader {
         loop {
             if let Some((at, stream)) = open {
                 let drive = self.sources.shards[*at].1.upgrade()?;
-                match wait(&drive, true, stream.next()).await {
+                match self.extents.wait(&*drive, true, stream.next()).await {
                     Some(Some(piece)) => return Some(piece),
                     Some(None) => {}
                     None => {
@@ -223,13 +225,13 @@ impl RunReader {
 
     async fn gather(&mut self) -> Result<(Stripe, Units), ReadError> {
         let (run, mut errors) = (self.left, Vec::new());
-        if let Some(found) = self.sources.gather(run, true, &mut errors).await {
+        if let Some(found) = self.sources.gather(&self.extents, run, true, &mut errors).await {
             return Ok(found);
         }
         for _ in 0..SEARCHES {
             errors.clear();
-            for mut sources in self.extents.search(run.extent) {
-                if let Some(found) = sources.gather(run, false, &mut errors).await {
+            for mut sources in self.extents.search(run.extent).await {
+                if let Some(found) = sources.gather(&self.extents, run, false, &mut errors).await {
                     self.sources = sources;
                     return Ok(found);
                 }
@@ -264,6 +266,7 @@ impl Sources {
     /// Enough units of the stripe in which a run begins. Sources that fail are asked last from then on.
     async fn gather(
         &mut self,
+        extents: &Extents,
         ExtentRun { extent, offset, len }: ExtentRun,
         is_brief: bool,
         errors: &mut Vec<ReadError>,
@@ -286,14 +289,14 @@ impl Sources {
                 let (shard, offset) = (geometry.shard(index), stripe.shard_offset);
                 let range = ShardRange { extent, shard, offset, len: stripe.unit };
                 reads.push(async move {
-                    (index, wait(&drive, is_brief, drive.read(range)).await, drive)
+                    (index, extents.wait(&*drive, is_brief, drive.read(range)).await, drive)
                 });
             }
             for (index, read, drive) in join_all(reads).await {
                 match read {
                     Some(Ok(unit)) => drop(units.insert(index, unit)),
                     Some(Err(ReadError::Corrupt { .. }))
-                        if drive.pool().planted().is(PlantedBug::DamagedBlockDecoded) =>
+                        if extents.limits.planted.is(PlantedBug::DamagedBlockDecoded) =>
                     {
                         units.insert(index, (0..stripe.unit).map(|_| 0).collect());
                     }

@@ -9,7 +9,7 @@ use futures::future::join_all;
 
 use super::code::Encoder;
 use super::{Extent, Extents, Pieces};
-use crate::drive::LocalDrive;
+use crate::drive::port_set::{DrivePin, PinnedDrive};
 use crate::format::geometry::Geometry;
 use crate::format::roster::Slot;
 use crate::limits::BLOCK_LEN;
@@ -36,26 +36,26 @@ struct Shard {
     slot: Slot,
     /// Weak, because a drive that has failed cannot be opened again while anything holds it, and a
     /// client can keep an upload open for as long as it likes.
-    drive: Weak<LocalDrive>,
+    drive: Weak<dyn Drive>,
     lane: LaneNumber,
     receipts: Vec<Receipt>,
-    _writer: Arc<()>,
+    _pin: DrivePin,
 }
 
 impl Shard {
-    fn drive(&self) -> Result<Arc<LocalDrive>, DriveError> {
+    fn drive(&self) -> Result<Arc<dyn Drive>, DriveError> {
         self.drive.upgrade().ok_or_else(drive_has_left)
     }
 
     async fn append(&mut self, fragment: Fragment) -> Result<(), DriveError> {
         let drive = self.drive()?;
-        self.receipts.push(drive.wait(drive.append(self.lane, fragment)).await?);
+        self.receipts.push(drive.append(self.lane, fragment).await?);
         Ok(())
     }
 
     async fn flush(&mut self) -> Result<(), DriveError> {
         let drive = self.drive()?;
-        drive.wait(drive.flush(std::mem::take(&mut self.receipts))).await
+        drive.flush(std::mem::take(&mut self.receipts)).await
     }
 }
 
@@ -69,17 +69,9 @@ impl Stripes {
         let (&Extent { id, group, .. }, geometry) = (extent, extent.layout.geometry);
         let wanted = extent.layout.shards().enumerate().filter(|(_, shard)| !whole.contains(shard));
         let shards = wanted.filter_map(|(index, (slot, _))| {
-            let drive = extents.drives.get(slot)?;
+            let PinnedDrive { drive, pin } = extents.drives.pin(slot)?;
             let (lane, receipts) = (drive.choose_lane(), Vec::new());
-            let writer = Arc::clone(&drive.writers);
-            Some(Shard {
-                index,
-                slot,
-                drive: Arc::downgrade(&drive),
-                lane,
-                receipts,
-                _writer: writer,
-            })
+            Some(Shard { index, slot, drive: Arc::downgrade(&drive), lane, receipts, _pin: pin })
         });
         let step = step(geometry, extents.limits.fragment_max);
         let (waiting, shards) = (Pieces::default(), shards.collect());

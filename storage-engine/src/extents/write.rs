@@ -12,7 +12,7 @@ use super::{Extent, Extents, Layout, Stripes};
 use crate::format::roster::Slot;
 use crate::metadata::command::NewExtent;
 use crate::planted::PlantedBug;
-use crate::ports::{Drive, DriveError, ReadError, SmallShard};
+use crate::ports::{DriveError, ReadError, SmallShard};
 
 /// The most bytes of one extent, so that large objects spread over the drives.
 const EXTENT_MAX: u64 = 64 << 20;
@@ -111,7 +111,7 @@ impl Extents {
         mut whole: Vec<(Slot, u16)>,
     ) -> Result<(), DriveError> {
         // A drive that has failed may be closed by now, so there is one more round than drives.
-        for others in (0..=self.drives.members().pools().count()).rev() {
+        for others in (0..=self.drives.members().open_count()).rev() {
             whole.extend(stripes.flush().await);
             if extent.layout.shards().all(|shard| whole.contains(&shard)) {
                 return Ok(());

@@ -3,12 +3,17 @@
 //! ```text
 //! choose_lane ─► append .. append ─► flush        fragments durable and findable
 //! read, stream                                    verified
-//! release ─► checkpoint                           forgotten, and durably so
+//! release, release_shard ─► checkpoint            forgotten, and durably so
+//! held, verify_shards, damaged ─► recheck         what needs repair
 //! ```
 //!
 //! This port does not cover where bytes lie on a drive, how space is reclaimed, and how a drive
 //! starts. Each implementation does that itself: a local drive in this process, a remote one would
 //! do it on its own node.
+//!
+//! Arguments and results are plain values, so that they can cross a network; a [`Receipt`] is the
+//! caller's end of one request. Methods that look at stored data return a future. The others do not
+//! wait for a peer: a remote drive returns the last state that it knows.
 //!
 //! The contract, which [`super::suite::drive`] checks:
 //! - Appended data cannot be read before a flush that covers it has succeeded. It can be read as
@@ -19,7 +24,11 @@
 //! - Bytes are returned only if they are what was written: exactly the requested range, or an
 //!   error. Absent, damaged and unreadable bytes are three different errors, and a temporary
 //!   problem, which says nothing about the bytes, is a fourth.
+//! - A drive that [is one of many](Drive::is_one_of_many) does not hold up writers: once it has
+//!   failed, `append`, `flush` and `checkpoint` return [`DriveError::NotNow`], even if they were
+//!   already waiting for the device.
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -31,10 +40,17 @@ use futures::stream::BoxStream;
 use tokio::sync::oneshot;
 
 use super::Space;
+use crate::format::roster::Slot;
 use crate::format::shard_row::ShardKey;
 
 /// A drive.
 pub trait Drive: Send + Sync + Debug + 'static {
+    /// The number by which the rows of extents refer to the drive.
+    fn slot(&self) -> Slot;
+
+    /// Whether the store has other drives, so that callers can give up on this one.
+    fn is_one_of_many(&self) -> bool;
+
     /// Chooses the lane for a new extent. All its fragments must go there, in order. Lanes do not
     /// wait for each other.
     fn choose_lane(&self) -> LaneNumber;
@@ -66,11 +82,38 @@ pub trait Drive: Send + Sync + Debug + 'static {
     fn stream(&self, ranges: Vec<ShardRange>) -> BoxStream<'static, Result<Bytes, ReadError>>;
 
     /// What the drive has of an extent, by the numbers of the shards. Reads none of their bytes.
-    fn held(&self, extent: ExtentId) -> Result<Vec<HeldShard>, ReadError>;
+    fn held(&self, extent: ExtentId) -> BoxFuture<'_, Result<Vec<HeldShard>, ReadError>>;
+
+    /// Like [`Self::held`], for callers that repair what is missing. If one of many drives cannot
+    /// read its index, it fails, so that it gets no repaired shards.
+    fn held_or_fail(&self, extent: ExtentId) -> BoxFuture<'_, Result<Vec<HeldShard>, DriveError>>;
+
+    /// Reads the whole shards that these ranges are in from the device, bypassing caches, and
+    /// returns the extents whose shard is flawed. An error says nothing about the shards.
+    fn verify_shards(
+        &self,
+        ranges: Vec<ShardRange>,
+    ) -> BoxFuture<'_, Result<BTreeMap<ExtentId, Flaw>, ReadError>>;
+
+    /// The first `limit` fragments that are listed as damaged, ordered by key. Reads and
+    /// verification add to the list.
+    fn damaged(&self, limit: usize) -> BoxFuture<'_, Result<Vec<DamagedFragment>, DriveError>>;
+
+    /// Reads a fragment from the device and returns whether it is damaged; if so, it is listed. A
+    /// fragment that does not exist is not damaged. A local drive blocks the polling thread, so
+    /// only tasks with their own thread may call this.
+    fn recheck(&self, key: ShardKey) -> BoxFuture<'_, Result<bool, ReadError>>;
+
+    /// Removes a fragment from the list of damaged ones, if it is listed.
+    fn forget_damaged(&self, key: ShardKey) -> BoxFuture<'_, Result<(), DriveError>>;
 
     /// Forgets the shards of extents that no row refers to: from now on, reads report them as
     /// absent. Unknown extents are not an error. The release is durable after [`Self::checkpoint`].
     fn release<'a>(&'a self, extents: &'a [ExtentId]) -> BoxFuture<'a, Result<(), DriveError>>;
+
+    /// Like [`Self::release`], for one shard that the row of its extent does not place here. Other
+    /// shards of the extent stay.
+    fn release_shard(&self, extent: ExtentId, shard: u16) -> BoxFuture<'_, Result<(), DriveError>>;
 
     /// Makes all earlier releases durable.
     fn checkpoint(&self) -> BoxFuture<'_, Result<(), DriveError>>;
@@ -83,6 +126,23 @@ pub trait Drive: Send + Sync + Debug + 'static {
     /// Whether a write of this class would be accepted now. This is cheap, because every upload
     /// checks it first.
     fn admit(&self, class: WriteClass) -> Result<(), DriveError>;
+
+    /// Whether new shards should be placed here. Stricter than [`Self::admit`]: a drive may have
+    /// space for small objects, but none for fragments.
+    fn accepts_shards(&self) -> bool;
+
+    /// The bytes that uploads may still use, without the reserve.
+    fn free_bytes(&self) -> u64;
+
+    /// The payload bytes of all shards.
+    fn live_bytes(&self) -> u64;
+
+    /// How the drive has failed, if it has. This is cheap. A failure is final: a drive that
+    /// returns is a new instance.
+    fn fault(&self) -> Option<Fault>;
+
+    /// Completes once the drive has failed.
+    fn until_failed(&self) -> BoxFuture<'_, ()>;
 
     /// The state of the drive.
     fn status(&self) -> DriveStatus;
@@ -192,6 +252,24 @@ pub struct HeldShard {
     pub is_whole: bool,
 }
 
+/// What is wrong with a shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Flaw {
+    /// The drive has no place for some of its bytes. It may have been released a moment ago.
+    Missing,
+    /// Some of its bytes cannot be read, or are not what was written. It is listed as damaged.
+    Damaged,
+}
+
+/// An entry in a drive's list of damaged fragments.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DamagedFragment {
+    /// The fragment.
+    pub key: ShardKey,
+    /// False if it was released after it was listed.
+    pub exists: bool,
+}
+
 /// A run of bytes of one shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShardRange {
@@ -215,6 +293,19 @@ pub enum WriteClass {
     /// May use even what the log leaves to compaction: the first segment of the log after a start,
     /// without which nothing can be deleted.
     Last,
+}
+
+/// How a drive has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// It is not in its folder.
+    Gone,
+    /// Its file system takes no writes.
+    ReadOnly,
+    /// It did not answer, while the other drives did.
+    Hung,
+    /// Any other error.
+    Io,
 }
 
 /// The state of a drive, for status reports.

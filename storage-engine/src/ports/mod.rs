@@ -13,8 +13,8 @@ pub mod suite;
 mod target;
 
 pub use drive::{
-    Drive, DriveError, DriveStatus, Fragment, HeldShard, LaneNumber, ReadError, Receipt,
-    ShardRange, SmallShard, Unflushed, WriteClass,
+    DamagedFragment, Drive, DriveError, DriveStatus, Fault, Flaw, Fragment, HeldShard, LaneNumber,
+    ReadError, Receipt, ShardRange, SmallShard, Unflushed, WriteClass,
 };
 pub use file_system::{Device, File, FileLock, FileSystem, FolderId, OpenMode, Overwrite, Space};
 pub(crate) use file_system::{is_full, write_zeros};

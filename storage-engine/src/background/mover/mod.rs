@@ -28,7 +28,7 @@ use crate::format::roster::Slot;
 use crate::metadata::command::MovedExtent;
 use crate::metadata::{Command, MetadataError, query};
 use crate::planted::PlantedBug;
-use crate::ports::{Drive, DriveError, ReadError, ShardKey};
+use crate::ports::{DamagedFragment, ReadError, ShardKey};
 use crate::store::Store;
 
 /// One command swaps the extents of so many fragments.
@@ -42,10 +42,10 @@ const RETRY: u32 = 10;
 pub(super) async fn run(store: Store) {
     let mut mover = Mover::new(store.clone());
     loop {
-        let stamp = store.drives().members().stamp();
+        let stamp = store.drive_ports().members().stamp();
         if let Err(error) = mover.turn().await
             && !store.is_closing()
-            && stamp == store.drives().members().stamp()
+            && stamp == store.drive_ports().members().stamp()
         {
             tracing::warn!(
                 error = chain(&*error),
@@ -85,14 +85,14 @@ impl Mover {
 
     pub(super) async fn turn(&mut self) -> Result<(), JobError> {
         let store = &self.store.clone();
-        let stamp = store.drives().members().stamp();
+        let stamp = store.drive_ports().members().stamp();
         if std::mem::replace(&mut self.stamp, stamp) != stamp {
             store.extents().doubt_unfinished();
         }
-        self.look_at_damage()?;
+        self.look_at_damage().await?;
         // An error only keeps the drained drive from leaving; healing and moving go on.
         let verified = verify::metadata_for_drain(store).await;
-        let is_paused = store.drives().members().pace() == 0;
+        let is_paused = store.drive_ports().members().pace() == 0;
         let is_resumed = std::mem::replace(&mut self.was_paused, is_paused) && !is_paused;
         let is_due = self.retry_at.is_some_and(|at| is_resumed || at <= self.now());
         if is_due || !store.extents().is_counted() {
@@ -100,13 +100,9 @@ impl Mover {
             self.end_pass();
             passed?;
         }
-        if store.drives().members().may_write().is_ok() {
+        if store.drive_ports().members().may_write().is_ok() {
             headless::discard(store).await?;
-            let update = store.drives().set().change(|members, new| {
-                roster::update(store, members, new);
-                Ok::<_, DriveError>(())
-            });
-            update.await?;
+            roster::commit_update(store).await?;
         }
         verified
     }
@@ -123,13 +119,13 @@ impl Mover {
 
     /// Whether extents that are this urgent have to wait.
     fn is_paused(&self, urgency: Urgency) -> bool {
-        urgency != Urgency::LastCopy && self.store.drives().members().pace() == 0
+        urgency != Urgency::LastCopy && self.store.drive_ports().members().pace() == 0
     }
 
     /// Gives way to clients, after it has worked for so long. A change of the drives ends the rest.
     async fn rest(&self, worked: Duration) {
         let (store, began) = (&self.store, self.now());
-        while let members = store.drives().members().clone()
+        while let members = store.drive_ports().members().clone()
             && members.stamp() == self.stamp
             && let pace @ 1.. = u32::from(members.pace())
             && let left = (began + worked * (100 - pace) / pace).saturating_sub(self.now())
@@ -145,20 +141,18 @@ impl Mover {
     }
 
     /// Reads again what reads, compaction and the scrub have listed. New damage asks for a count.
-    fn look_at_damage(&mut self) -> Result<(), JobError> {
+    async fn look_at_damage(&mut self) -> Result<(), JobError> {
         let mut listed = BTreeSet::new();
-        for drive in self.store.drives().serving() {
-            let (shards, failed) = (drive.shards(), |error| drive.index_failed(&error));
-            for (key, _) in shards.damaged(damaged::SHARDS_MAX).map_err(failed)? {
+        for drive in self.store.drive_ports().serving() {
+            for DamagedFragment { key, exists } in drive.damaged(damaged::SHARDS_MAX).await? {
                 let is_known = self.listed.contains(&(drive.slot(), key));
-                let exists = shards.get(key).map_err(failed)?.is_some();
                 if exists && !is_known {
                     self.store.extents().count_again();
                 }
-                if exists && (is_known || drive.is_damaged(key).unwrap_or(true)) {
+                if exists && (is_known || drive.recheck(key).await.unwrap_or(true)) {
                     listed.insert((drive.slot(), key));
                 } else {
-                    shards.forget_damaged(key).map_err(failed)?;
+                    drive.forget_damaged(key).await?;
                 }
             }
         }
@@ -185,7 +179,7 @@ impl Mover {
             count = self.count().await?;
         }
         let Count { census, work, .. } = count;
-        let is_whole = store.drives().members().away().next().is_none();
+        let is_whole = store.drive_ports().members().away().next().is_none();
         let is_done =
             is_whole && work.is_empty() && census.redundancy.is_full() && !census.lacks_room;
         self.retry_at =
@@ -197,7 +191,7 @@ impl Mover {
     async fn page(&self, walk: &mut Walk) -> Result<Vec<Extent>, JobError> {
         let (store, limits) = (&self.store, self.store.limits());
         store.world().runtime.pause().await;
-        if store.is_closing() || store.drives().members().stamp() != self.stamp {
+        if store.is_closing() || store.drive_ports().members().stamp() != self.stamp {
             return Err("the drives have changed".into());
         }
         let most = (limits.sweep_rows, STEP_FRAGMENTS * limits.fragment_max as u64);
@@ -239,7 +233,7 @@ impl Mover {
         walk: &mut Walk,
         count: &mut Count,
     ) -> Result<(), JobError> {
-        let shards = situation.shards(extent);
+        let shards = situation.shards(extent).await;
         let mut urgency = situation.urgency(&shards);
         let is_readable = shards.spare.is_some() || self.is_readable(extent).await?;
         let holders = query::holders(&self.store.view(extent.group), extent.id)?;
@@ -296,7 +290,7 @@ impl Mover {
         {
             let (began, situation, mut moves) = (self.now(), Situation::of(store), Vec::new());
             for extent in page {
-                let shards = situation.shards(extent);
+                let shards = situation.shards(extent).await;
                 if situation.urgency(&shards) == urgency
                     && let Plan::Move(to) = walk.plan(&situation, extent, &shards)
                 {
@@ -331,7 +325,7 @@ impl Mover {
             let new = Extent { layout: to.clone(), ..(*old).clone() };
             let stripes = store.extents().rewrite(&new, &shards.whole).await;
             if store.limits().planted.is(PlantedBug::FreedBeforeSwap) {
-                self.release(&new, &situation.shards(&new).strays);
+                self.release(&new, &situation.shards(&new).await.strays).await;
                 store.extents().checkpoint().await?;
             }
             queued.push((stripes.ok(), new));
@@ -357,20 +351,19 @@ impl Mover {
         store.propose(moves[0].extent.group, Command::MoveExtents(swaps)).await?;
         for Move { extent: old, .. } in moves {
             let Some(now) = self.row(old)? else { continue };
-            let shards = situation.shards(&now);
+            let shards = situation.shards(&now).await;
             if shards.whole.len() == now.layout.drives.len() {
-                self.release(&now, &shards.strays);
+                self.release(&now, &shards.strays).await;
             }
         }
         Ok(written)
     }
 
-    fn release(&self, extent: &Extent, shards: &[(Slot, u16)]) {
+    async fn release(&self, extent: &Extent, shards: &[(Slot, u16)]) {
         for (slot, shard) in shards {
-            let Some(drive) = self.store.drives().get(*slot) else { continue };
-            if let Err(error) = drive.shards().remove_shard(extent.id, *shard) {
-                drive.index_failed(&error);
-            }
+            let Some(drive) = self.store.drive_ports().get(*slot) else { continue };
+            // The drive handles its own errors, and a shard that stays is a stray in the next count.
+            let _ = drive.release_shard(extent.id, *shard).await;
         }
     }
 }

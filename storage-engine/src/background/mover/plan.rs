@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::background::roster::is_awaited;
-use crate::drive::LocalDrive;
 use crate::drive::members::Members;
 use crate::extents::{Extent, Layout, Targets};
 use crate::format::roster::Slot;
+use crate::ports::Drive;
 use crate::store::Store;
 
 /// How soon an extent is moved.
@@ -61,7 +61,7 @@ pub(super) enum Plan {
 /// The drives at one moment.
 pub(super) struct Situation {
     members: Arc<Members>,
-    drives: Vec<Arc<LocalDrive>>,
+    drives: Vec<Arc<dyn Drive>>,
     /// `None` if nothing can be written.
     targets: Option<Targets>,
     /// Drives that are away and may return soon.
@@ -71,9 +71,9 @@ pub(super) struct Situation {
 
 impl Situation {
     pub(super) fn of(store: &Store) -> Self {
-        let members = Arc::clone(&store.drives().members());
+        let members = Arc::clone(&store.drive_ports().members());
         Self {
-            drives: store.drives().serving(),
+            drives: store.drive_ports().serving(),
             targets: store.extents().targets().ok(),
             awaited: members.away().filter(|slot| is_awaited(store, &members, *slot)).collect(),
             parity: members.parity_for(&members.roster),
@@ -82,15 +82,14 @@ impl Situation {
     }
 
     /// Asks each drive: one that was away is not believed to have what the row says.
-    pub(super) fn shards(&self, extent: &Extent) -> Shards {
+    pub(super) async fn shards(&self, extent: &Extent) -> Shards {
         let mut held = BTreeMap::new();
         for drive in &self.drives {
-            let own = drive.shards().held(extent.id).map_err(|error| drive.index_failed(&error));
+            let own = drive.held_or_fail(extent.id).await;
             held.extend(own.into_iter().flatten().map(|it| ((drive.slot(), it.shard), it)));
         }
-        let len = Some(extent.shard_len());
         let is_whole =
-            |shard: &_| held.remove(shard).is_some_and(|it| it.is_whole && it.len == len);
+            |shard: &_| held.remove(shard).is_some_and(|held| extent.is_whole_shard(&held));
         let whole: Vec<_> = extent.layout.shards().filter(is_whole).collect();
         let spare = whole.len().checked_sub(extent.layout.geometry.data.into());
         Shards { whole, strays: held.into_keys().collect(), spare }
@@ -134,7 +133,7 @@ impl Situation {
             return Balance::default();
         }
         let sizes =
-            self.drives.iter().map(|it| (it.slot(), it.shards().live_bytes(), it.pool().room()));
+            self.drives.iter().map(|drive| (drive.slot(), drive.live_bytes(), drive.free_bytes()));
         Balance::of(&sizes.collect::<Vec<_>>(), least)
     }
 }

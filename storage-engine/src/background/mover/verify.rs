@@ -16,7 +16,7 @@ pub(super) async fn kept_shards(store: &Store, moves: &mut [Move<'_>]) -> Result
     if store.limits().planted.is(PlantedBug::DrainWithoutVerifying) {
         return Ok(());
     }
-    for drive in store.drives().serving() {
+    for drive in store.drive_ports().serving() {
         let slot = drive.slot();
         let kept = |planned: &Move<'_>| {
             let mut kept = planned.to.shards().filter(|it| planned.shards.whole.contains(it));
@@ -28,9 +28,7 @@ pub(super) async fn kept_shards(store: &Store, moves: &mut [Move<'_>]) -> Result
         if ranges.is_empty() {
             continue;
         }
-        let reader = drive.clone();
-        let flaws = drive.pool().run("verify", move |_| reader.verify(ranges)).await;
-        let damaged: BTreeSet<_> = flaws.ok_or("a drive has failed")??.into_keys().collect();
+        let damaged: BTreeSet<_> = drive.verify_shards(ranges).await?.into_keys().collect();
         for planned in moves.iter_mut().filter(|planned| damaged.contains(&planned.extent.id)) {
             planned.shards.whole.retain(|(on, _)| *on != slot);
         }
@@ -41,7 +39,7 @@ pub(super) async fn kept_shards(store: &Store, moves: &mut [Move<'_>]) -> Result
 /// Reads the indexes, the dumps and the log once for each drain. The drained drive keeps its copies
 /// until this is done, and until whatever it finds is repaired.
 pub(super) async fn metadata_for_drain(store: &Store) -> Result<(), JobError> {
-    let members = store.drives().members().clone();
+    let members = store.drive_ports().members().clone();
     if !members.is_draining() || store.extents().is_metadata_verified() {
         return Ok(());
     }
