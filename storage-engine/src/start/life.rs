@@ -98,7 +98,7 @@ async fn take(store: &Store, root: &Path, may_join: bool) -> Result<(), DriveCha
                 );
             }
             let drive = open(store, folder, slot, false).await?;
-            store.extents().catch_up(&drive).await;
+            store.extents().catch_up(&*drive).await;
             // It may be at another path now. If too few are back yet, the next start writes that down.
             let _ = store
                 .drives()
@@ -468,8 +468,7 @@ fn mark_draining(
     let drives = store.drives().serving();
     let left: Vec<_> = drives.iter().filter(|it| stays(&it.slot())).cloned().collect();
     let rooms = capacity::sizes(&left);
-    let data = u64::from(placement::data_shards(drives.len(), members.parity()));
-    let stored = store.extents().live_bytes() / (data + u64::from(members.parity())) * data;
+    let stored = capacity::max_object_bytes(&drives, members.parity());
     let shares = placement::shares(stored, &rooms, parity_after);
     let fits = placement::usable(rooms, parity_after);
     if fits < stored {

@@ -50,6 +50,7 @@ use crate::drive::drives::{Absence, Drives};
 use crate::drive::layout::{self, OpenDrive, open_drive};
 use crate::drive::log::{self, LogEnd, LogSegments, OpenLog, StartedLog};
 use crate::drive::members::Members;
+use crate::drive::port_set::DrivePorts;
 use crate::drive::set::DriveSet;
 use crate::drive::{DriveRefused, LocalDrive};
 use crate::encryption::Sealer;
@@ -411,7 +412,7 @@ async fn serve(
     let start = |it: Member| LocalDrive::start(&limits, &it.pool, &it.shards, &segments, term);
     let drives = Drives::new(Arc::clone(&set), members.into_iter().map(start), loaded.absences);
     let (indexes, first) = (states.indexes(), ExtentId { epoch, counter: first_counter(&world) });
-    let extents = Extents::new(&drives, &indexes, &limits, first);
+    let extents = Extents::new(DrivePorts::new(&drives), &indexes, &limits, &world.runtime, first);
     let groups: Vec<_> = all_groups().collect();
     let checkpoints = Checkpoints::new(Arc::clone(&world.runtime), limits.clone(), set, &groups);
     let machines = Arc::new(Mutex::new(Machines { states, checkpoints }));
