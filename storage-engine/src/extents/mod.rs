@@ -11,6 +11,8 @@ mod pieces;
 mod read;
 mod reinforce;
 mod stripes;
+#[cfg(test)]
+mod tests;
 mod write;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

@@ -1,22 +1,24 @@
 //! What every [`Drive`] must do.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId, WriterEpoch};
 use futures::future::{BoxFuture, join_all};
-use futures::{StreamExt, TryStreamExt};
+use futures::{FutureExt, StreamExt, TryStreamExt};
 
 use super::Bench;
 use crate::format::block_checksums;
 use crate::limits::BLOCK_LEN;
 use crate::ports::{
-    Drive, DriveError, Fragment, ReadError, Receipt, ShardKey, ShardRange, WriteClass,
+    DamagedFragment, Drive, DriveError, Flaw, Fragment, HeldShard, ReadError, Receipt, ShardKey,
+    ShardRange, WriteClass,
 };
 
 /// Makes drives for the suite.
 pub trait DriveBench: Bench {
-    /// A new and empty drive. The previous one has been closed.
+    /// A new and empty drive, the only one of its store. The previous one has been closed.
     fn make(&mut self) -> BoxFuture<'_, Arc<dyn Drive>>;
 
     /// Changes a byte of an extent on the disk.
@@ -35,6 +37,9 @@ pub async fn drive(bench: &mut dyn DriveBench) {
     what_the_device_does_not_give_is_neither_absent_nor_corrupt(bench).await;
     what_is_released_is_absent(bench).await;
     a_shard_can_be_written_again(bench).await;
+    shards_are_listed_and_released_individually(bench).await;
+    verification_finds_missing_and_damaged_shards(bench).await;
+    damage_stays_listed_until_it_is_forgotten(bench).await;
     a_broken_upload_leaves_nothing(bench).await;
     a_failed_flush_ends_all_writes_and_no_reads(bench).await;
     a_full_drive_says_so_and_can_be_read(bench).await;
@@ -65,6 +70,15 @@ async fn append(
     extent: ExtentId,
     len: usize,
 ) -> Result<Vec<Receipt>, DriveError> {
+    append_shard(drive, extent, 0, len).await
+}
+
+async fn append_shard(
+    drive: &dyn Drive,
+    extent: ExtentId,
+    shard: u16,
+    len: usize,
+) -> Result<Vec<Receipt>, DriveError> {
     let lane = drive.choose_lane();
     let whole = content(extent, len);
     let mut receipts = Vec::new();
@@ -72,7 +86,7 @@ async fn append(
         let payload = whole.slice(at..len.min(at + FRAGMENT));
         let middle = payload.len() / 3;
         let fragment = Fragment {
-            key: ShardKey { extent, shard: 0, fragment },
+            key: ShardKey { extent, shard, fragment },
             group: GroupId(1),
             shard_offset: u32::try_from(at).expect("small"),
             last: at + payload.len() == len,
@@ -119,8 +133,16 @@ async fn expect_absent(drive: &dyn Drive, extent: ExtentId) {
     assert!(matches!(found, Err(ReadError::Absent { .. })), "{found:?}");
 }
 
+/// Lists the shards of an extent with both methods, and checks that they agree.
+async fn held(drive: &dyn Drive, extent: ExtentId) -> Vec<HeldShard> {
+    let held = drive.held(extent).await.expect("the index reads");
+    assert_eq!(drive.held_or_fail(extent).await.expect("the index reads"), held);
+    held
+}
+
 async fn what_is_flushed_can_be_read_and_nothing_else(bench: &mut dyn DriveBench) {
     let drive = bench.make().await;
+    assert_eq!((drive.slot(), drive.is_one_of_many()), (0, false));
     drive.flush(Vec::new()).await.expect("nothing to flush");
     let len = 2 * FRAGMENT + 7;
     let receipts = append(&*drive, extent(1), len).await.expect("queued");
@@ -146,7 +168,8 @@ async fn what_is_flushed_can_be_read_and_nothing_else(bench: &mut dyn DriveBench
         expect(&*drive, extent(n), 5_000).await;
     }
     let status = drive.status();
-    assert_eq!(status.failure, None);
+    assert_eq!((&status.failure, drive.fault()), (&None, None));
+    assert_eq!(drive.live_bytes(), status.live_bytes);
     assert!(status.live_bytes >= (len + 4 * 5_000) as u64, "{status:?}");
     assert!(status.space.is_some_and(|space| space.total > 0), "{status:?}");
 }
@@ -259,15 +282,86 @@ async fn what_is_released_is_absent(bench: &mut dyn DriveBench) {
 
 async fn a_shard_can_be_written_again(bench: &mut dyn DriveBench) {
     let (drive, len) = (bench.make().await, 3 * FRAGMENT);
-    let is_whole = || drive.held(extent(1)).expect("reads").first().map(|held| held.is_whole);
-    assert_eq!(is_whole(), None);
+    let is_whole = |held: Vec<HeldShard>| held.first().map(|held| held.is_whole);
+    assert_eq!(is_whole(held(&*drive, extent(1)).await), None);
     put(&*drive, extent(1), len + FRAGMENT).await.expect("puts");
     bench.damage(extent(1), 5);
     drive.read(range(extent(1), 0, 10)).await.expect_err("it is damaged");
-    assert_eq!(is_whole(), Some(false));
+    assert_eq!(is_whole(held(&*drive, extent(1)).await), Some(false));
     put(&*drive, extent(1), len).await.expect("puts again");
-    assert_eq!((is_whole(), drive.status().live_bytes), (Some(true), len as u64));
+    assert_eq!(is_whole(held(&*drive, extent(1)).await), Some(true));
+    assert_eq!(drive.status().live_bytes, len as u64);
     expect(&*drive, extent(1), len).await;
+}
+
+async fn shards_are_listed_and_released_individually(bench: &mut dyn DriveBench) {
+    let (drive, len) = (bench.make().await, FRAGMENT + 1);
+    let whole = |shard| HeldShard { shard, len: Some(len as u64), is_whole: true };
+    for shard in [0, 3] {
+        let receipts = append_shard(&*drive, extent(1), shard, len).await.expect("queued");
+        drive.flush(receipts).await.expect("flushes");
+    }
+    assert_eq!(held(&*drive, extent(1)).await, [whole(0), whole(3)]);
+    assert_eq!(drive.live_bytes(), 2 * len as u64);
+
+    drive.release_shard(extent(1), 3).await.expect("releases");
+    for (extent, shard) in [(extent(1), 3), (extent(1), 1), (extent(9), 0)] {
+        drive.release_shard(extent, shard).await.expect("an unknown shard is no error");
+    }
+    drive.checkpoint().await.expect("a checkpoint");
+    assert_eq!(held(&*drive, extent(1)).await, [whole(0)]);
+    assert_eq!(drive.live_bytes(), len as u64);
+    let released = read(&*drive, ShardRange { shard: 3, ..range(extent(1), 0, 1) }).await;
+    assert!(matches!(released, Err(ReadError::Absent { .. })), "{released:?}");
+    expect(&*drive, extent(1), len).await;
+}
+
+async fn verification_finds_missing_and_damaged_shards(bench: &mut dyn DriveBench) {
+    let (drive, len) = (bench.make().await, 2 * FRAGMENT);
+    assert_eq!(drive.verify_shards(Vec::new()).await.expect("nothing to read"), BTreeMap::new());
+    for n in 1..=3 {
+        put(&*drive, extent(n), len).await.expect("puts");
+    }
+    bench.damage(extent(2), len as u64 - 1);
+    let ranges = vec![
+        range(extent(1), 0, len as u64),
+        // The damage is outside the range, but in its shard.
+        range(extent(2), 0, 1),
+        range(extent(3), 0, len as u64 + 1),
+        range(extent(4), 0, 1),
+    ];
+    let flaws =
+        [(extent(2), Flaw::Damaged), (extent(3), Flaw::Missing), (extent(4), Flaw::Missing)];
+    assert_eq!(drive.verify_shards(ranges).await.expect("verifies"), flaws.into());
+    assert!(held(&*drive, extent(1)).await[0].is_whole);
+    assert!(!held(&*drive, extent(2)).await[0].is_whole);
+    assert_eq!(drive.fault(), None, "damage is not a failure");
+}
+
+async fn damage_stays_listed_until_it_is_forgotten(bench: &mut dyn DriveBench) {
+    let drive = bench.make().await;
+    let key = |n| ShardKey { extent: extent(n), shard: 0, fragment: 0 };
+    let listed = |n| DamagedFragment { key: key(n), exists: true };
+    for n in 1..=3 {
+        put(&*drive, extent(n), 5_000).await.expect("puts");
+    }
+    bench.damage(extent(1), 7);
+    bench.damage(extent(2), 7);
+    assert_eq!(drive.damaged(9).await.expect("lists"), [], "nothing has read them yet");
+    drive.read(range(extent(2), 0, 10)).await.expect_err("it is damaged");
+    for (n, is_damaged) in [(1, true), (3, false), (4, false)] {
+        assert_eq!(drive.recheck(key(n)).await.expect("reads"), is_damaged, "{n}");
+    }
+    assert_eq!(drive.damaged(9).await.expect("lists"), [listed(1), listed(2)]);
+    assert_eq!(drive.damaged(1).await.expect("lists"), [listed(1)]);
+
+    for n in [1, 4] {
+        drive.forget_damaged(key(n)).await.expect("forgets");
+    }
+    assert_eq!(drive.damaged(9).await.expect("lists"), [listed(2)]);
+    drive.release_shard(extent(2), 0).await.expect("releases");
+    let left = drive.damaged(9).await.expect("lists");
+    assert!(!left.contains(&listed(2)), "a released fragment does not exist: {left:?}");
 }
 
 async fn a_broken_upload_leaves_nothing(bench: &mut dyn DriveBench) {
@@ -296,6 +390,8 @@ async fn a_failed_flush_ends_all_writes_and_no_reads(bench: &mut dyn DriveBench)
     let two = append(&*drive, extent(3), 100).await.expect("queued");
     let three = append(&*drive, extent(4), 100).await.expect("queued");
     bench.later().await;
+    let mut until_failed = drive.until_failed();
+    assert_eq!((&mut until_failed).now_or_never(), None);
     bench.fail_next_flush();
     let failed = |result: Result<(), DriveError>| {
         assert!(matches!(result, Err(DriveError::Failed(_))), "{result:?}");
@@ -311,7 +407,10 @@ async fn a_failed_flush_ends_all_writes_and_no_reads(bench: &mut dyn DriveBench)
     failed(put(&*drive, extent(5), 100).await);
     failed(drive.admit(WriteClass::Normal));
     failed(drive.admit(WriteClass::Reserve));
-    assert!(drive.status().failure.is_some());
+    assert!(drive.status().failure.is_some() && drive.fault().is_some());
+    assert!(!drive.accepts_shards());
+    until_failed.await;
+    drive.until_failed().await;
     bench.later().await;
     expect(&*drive, extent(1), FRAGMENT + 1).await;
     for n in 2..=5 {
@@ -323,6 +422,8 @@ async fn a_full_drive_says_so_and_can_be_read(bench: &mut dyn DriveBench) {
     const PUTS_MAX: u64 = 10_000;
     let drive = bench.make().await;
     drive.admit(WriteClass::Normal).expect("there is room");
+    let free = drive.free_bytes();
+    assert!(drive.accepts_shards() && free > 0, "{free} bytes are free");
     bench.fill();
     let mut there = 0;
     let refused = loop {
@@ -333,6 +434,8 @@ async fn a_full_drive_says_so_and_can_be_read(bench: &mut dyn DriveBench) {
         assert!(there < PUTS_MAX, "it never fills");
     };
     assert_eq!(refused, DriveError::Full);
+    assert!(!drive.accepts_shards());
+    assert!(drive.free_bytes() < free);
     drive.admit(WriteClass::Reserve).expect("the reserve stays");
     assert_eq!(drive.status().failure, None, "full is not failed");
     for n in 0..there {
