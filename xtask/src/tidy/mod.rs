@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `arrow` | a dependency between our crates that the drawing in ARCHITECTURE.md does not have |
 //! | `door` | a front that names the engine itself, and not `access::Store` |
+//! | `drive-port` | a local drive or its parts in `extents/` or the mover, which use `ports::Drive` |
 //! | `room` | an import inside the engine that goes upward, or closes a cycle |
 //! | `module-doc` | a `.rs` file that does not open with `//!` |
 //! | `file-length`, `function-length` | more than 800 and 70 lines |
@@ -22,6 +23,7 @@ mod arrows;
 mod callers;
 mod calls;
 mod door;
+mod drive_port;
 pub(crate) mod interface;
 mod order;
 mod rooms;
@@ -74,6 +76,7 @@ pub(crate) fn check(root: &Path) -> Result<Report> {
     let mut findings = repository.unreadable.clone();
     findings.extend(arrows::check(&repository));
     findings.extend(door::check(&repository));
+    findings.extend(drive_port::check(&repository));
     findings.extend(rooms::check(&repository));
     findings.extend(shape::check(&repository));
     findings.extend(words::check(&repository));
