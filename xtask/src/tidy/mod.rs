@@ -9,6 +9,7 @@
 //! | `arrow` | a dependency between our crates that the drawing in ARCHITECTURE.md does not have |
 //! | `door` | a front that names the engine itself, and not `access::Store` |
 //! | `layer` | an import inside the engine or the server that goes upward, or closes a cycle |
+//! | `drive-port` | a local drive or its parts in `extents/` or the mover, which use `ports::Drive` |
 //! | `module-doc` | a `.rs` file that does not open with `//!` |
 //! | `file-length`, `function-length` | more than 800 and 70 lines |
 //! | `word`, `protocol-crate` | the front's protocols in the engine, as a word or as a dependency |
@@ -22,6 +23,7 @@ mod arrows;
 mod callers;
 mod calls;
 mod door;
+mod drive_port;
 pub(crate) mod interface;
 mod layers;
 mod order;
@@ -75,6 +77,7 @@ pub(crate) fn check(root: &Path) -> Result<Report> {
     findings.extend(arrows::check(&repository));
     findings.extend(door::check(&repository));
     findings.extend(layers::check(&repository));
+    findings.extend(drive_port::check(&repository));
     findings.extend(shape::check(&repository));
     findings.extend(words::check(&repository));
     findings.extend(calls::check(&repository));
