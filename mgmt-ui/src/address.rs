@@ -1,59 +1,30 @@
-//! What the address bar says. Links and the browser's own buttons change it, and pages follow. A
-//! router library would do the same, but its size does not fit into the budget of the console.
+//! The current URL and navigation, on top of `leptos_router`. Everything here needs a `<Router>`
+//! in context; the route table is in `app`.
 
-use leptos::ev;
 use leptos::prelude::*;
-use wasm_bindgen::JsValue;
-use web_sys::{Element, UrlSearchParams};
+use leptos_router::NavigateOptions;
+use leptos_router::hooks::{use_location, use_navigate};
+use wasm_bindgen::closure::Closure;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{Element, MouseEvent, Url, UrlSearchParams};
 
 use crate::browser::{self, encode};
 
-/// The address of this tab.
+/// The current URL, as signals.
 #[derive(Clone, Copy)]
 pub(crate) struct Address {
-    whole: RwSignal<String>,
-    /// What stands before the `?`.
+    /// The path, still percent-encoded.
     pub(crate) path: Memo<String>,
+    /// The raw query string. The router's parsed query is decoded twice, which would turn the
+    /// object key `100%25` into `100%`.
     search: Memo<String>,
 }
 
 impl Address {
-    /// Follows the address bar, and takes over the links to other pages of the console.
-    pub(crate) fn begin() -> Self {
-        let whole = RwSignal::new(browser::here());
-        let part =
-            |at| Memo::new(move |_| whole.get().splitn(2, '?').nth(at).unwrap_or("").to_owned());
-        let address = Self { whole, path: part(0), search: part(1) };
-        window_event_listener_untyped("popstate", move |_| whole.set(browser::here()));
-        window_event_listener(ev::click, move |event| {
-            // With one of these keys, a link opens in another tab or window.
-            let elsewhere =
-                event.ctrl_key() || event.meta_key() || event.shift_key() || event.alt_key();
-            let link = event_target::<Element>(&event).closest("a[href^='/']:not([download])");
-            if !elsewhere
-                && let Some(to) = link.ok().flatten().and_then(|it| it.get_attribute("href"))
-            {
-                event.prevent_default();
-                address.go(&to, false);
-            }
-        });
-        address
-    }
-
-    /// That of this page.
+    /// The router's current location.
     pub(crate) fn get() -> Self {
-        expect_context()
-    }
-
-    fn go(self, to: &str, stays: bool) {
-        let Ok(history) = window().history() else { return };
-        if stays || to == browser::here() {
-            let _ = history.replace_state_with_url(&JsValue::NULL, "", Some(to));
-        } else {
-            let _ = history.push_state_with_url(&JsValue::NULL, "", Some(to));
-            window().scroll_to_with_x_and_y(0.0, 0.0);
-        }
-        self.whole.set(browser::here());
+        let location = use_location();
+        Self { path: location.pathname, search: location.search }
     }
 
     /// The value of a parameter; `None` if it is missing or empty.
@@ -65,7 +36,7 @@ impl Address {
 
     /// This address with another value of one parameter, and at the first page.
     pub(crate) fn with(self, name: &str, value: &str) -> String {
-        let path = location().pathname().unwrap_or_default();
+        let path = self.path.get_untracked();
         let Ok(all) = UrlSearchParams::new_with_str(&self.search.get()) else { return path };
         all.delete("after");
         if value.is_empty() {
@@ -85,11 +56,57 @@ pub(crate) fn to(path: &str, parameters: &[(&str, &str)]) -> String {
     if pairs.is_empty() { path.to_owned() } else { format!("{path}?{}", pairs.join("&")) }
 }
 
-/// What goes to another address. `stays` says that it takes the place of the one before in the
-/// history: what somebody types is not a page for each letter.
+/// Returns a function that navigates to a path with an optional query. If its second argument is
+/// true, the current history entry is replaced and the scroll position is kept, so that typing in
+/// a search field does not add an entry per keystroke.
 pub(crate) fn navigator() -> impl Fn(&str, bool) + Clone + Send + Sync + 'static {
-    let address = Address::get();
-    move |to, stays| address.go(to, stays)
+    let navigate = use_navigate();
+    move |to, replace| {
+        let Some(url) = resolve(to) else { return };
+        let target = format!("{}{}", url.pathname(), url.search());
+        let replace = replace || target == browser::here();
+        // The URL is absolute because the router trims trailing slashes from a relative one, even
+        // in its query.
+        navigate(&url.href(), NavigateOptions { replace, scroll: !replace, ..Default::default() });
+        // The router pushes no entry if the target equals the last URL in its own copy of the
+        // history, and that copy is stale after the forward button or a replaced entry.
+        if browser::here() != target
+            && let Ok(history) = window().history()
+        {
+            let _ = history.push_state_with_url(&JsValue::NULL, "", Some(&url.href()));
+        }
+    }
+}
+
+/// Resolves `to` against the console's origin. A path that normalizes to `//host`, such as
+/// `/.//host`, becomes `/`: the router would take it for another origin and panic.
+fn resolve(to: &str) -> Option<Url> {
+    let origin = location().origin().ok()?;
+    let url = Url::new_with_base(to, &origin).ok()?;
+    if url.pathname().starts_with("//") { Url::new(&origin).ok() } else { Some(url) }
+}
+
+/// Sends clicks on the console's own links through [`navigator`], and leaves all other links to
+/// the browser.
+///
+/// This runs on the document, ahead of the router's click handler on the window, and bypasses it.
+/// That handler decodes `%25` in paths, updates the address bar only after the new page has
+/// rendered, and also captures README links to `/s3/` or `/metrics` on this origin.
+pub(crate) fn handle_link_clicks() {
+    let navigate = navigator();
+    let on_click = Closure::<dyn Fn(MouseEvent)>::new(move |event: MouseEvent| {
+        let Ok(Some(link)) = event_target::<Element>(&event).closest("a[href]") else { return };
+        event.stop_propagation();
+        // With a modifier key, the browser opens the link in another tab or window.
+        let modified = event.ctrl_key() || event.meta_key() || event.shift_key() || event.alt_key();
+        let href = link.get_attribute("href").unwrap_or_default();
+        if href.starts_with('/') && !modified && !link.has_attribute("download") {
+            event.prevent_default();
+            navigate(&href, false);
+        }
+    });
+    let on_click = on_click.into_js_value();
+    let _ = document().add_event_listener_with_callback("click", on_click.unchecked_ref());
 }
 
 /// The address of a list with the form for something new above it.

@@ -8,7 +8,6 @@ use coffer_mgmt_api::{
 use futures::future::LocalBoxFuture;
 use gloo_net::http::RequestBuilder;
 
-use crate::json::parse;
 use crate::text;
 
 /// After how many milliseconds a question is given up that is asked again anyway.
@@ -80,7 +79,7 @@ pub(crate) async fn poll(
 /// The answer of an endpoint from its text.
 pub(crate) fn read<E: Endpoint>(text: &str) -> Result<E::Answer, Failed> {
     let text = if has_fields::<E::Answer>() { text } else { "null" };
-    parse(text).ok_or(Failed::Away)
+    serde_json::from_str(text).map_err(|_| Failed::Away)
 }
 
 /// A request without its type, so that all endpoints share the code that sends it.
@@ -134,5 +133,5 @@ async fn ask(
     if is_good {
         return Ok(Some((text, tag)));
     }
-    Err(parse(&text).map_or(Failed::Away, Failed::Problem))
+    Err(serde_json::from_str(&text).map_or(Failed::Away, Failed::Problem))
 }

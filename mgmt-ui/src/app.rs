@@ -1,8 +1,14 @@
-//! The console as a whole: its frame, its routes, and the way between them.
+//! The root of the console: the router, the route table, and the layout around the pages.
+
+use std::sync::Arc;
 
 use coffer_mgmt_api::GetOverview;
+use leptos::children::ToChildren;
 use leptos::mount::mount_to_body;
 use leptos::prelude::*;
+use leptos::tachys::view::iterators::StaticVec;
+use leptos_router::components::{FlatRoutes, FlatRoutesProps, RouteChildren, Router};
+use leptos_router::{NestedRoute, PossibleRouteMatch, path};
 
 use crate::address::{self, Address};
 use crate::live::Pulse;
@@ -14,36 +20,56 @@ use crate::parts::{anew, coming, gone};
 use crate::session::Session;
 use crate::uploads::{Uploads, tray};
 
-type Route = (&'static str, fn() -> AnyView);
+/// A page and the paths that lead to it. Both are type-erased, so the router's generic code is
+/// compiled once rather than once per route.
+#[derive(Clone)]
+struct Route {
+    pattern: Arc<dyn PossibleRouteMatch + Send + Sync>,
+    page: fn() -> AnyView,
+    is_public: bool,
+}
 
-/// All pages. A path that ends with `:name` stands for any one segment there, and one that ends
-/// with `:name…` for all the rest.
-const ROUTES: [Route; 19] = [
-    ("/", home),
-    ("/buckets", buckets::page),
-    ("/buckets/:bucket", bucket::page),
-    ("/packages", packages::page),
-    ("/packages/:package…", packages::one::page),
-    ("/signin", sign_in::page),
-    ("/welcome", welcome::page),
-    ("/connect", connect::page),
-    ("/people", people::page),
-    ("/keys", keys::page),
-    ("/policies", policies::page),
-    ("/policies/:policy", policies::one::page),
-    ("/sessions", sessions::page),
-    ("/traffic", metrics::page),
-    ("/audit", audit::page),
-    ("/drives", drives::page),
-    ("/backups", backups::page),
-    ("/settings", settings::page),
-    ("/gallery", gallery::page),
-];
-/// Those that need no session.
-const OPEN: [&str; 2] = ["/signin", "/gallery"];
+/// Builds a list of [`Route`]s from pairs of a [`path!`] pattern and a page.
+macro_rules! routes {
+    ($(($path:tt, $page:expr)),+ $(,)?) => {
+        vec![$(Route {
+            pattern: Arc::new(path!($path)),
+            page: $page,
+            is_public: PUBLIC.contains(&$path),
+        }),+]
+    };
+}
 
-/// Begins the console on the page that the server sent.
-pub(crate) fn begin() {
+/// All pages. `tests/console/pages.mjs` reads this table to check that each has a screenshot.
+fn routes() -> Vec<Route> {
+    routes![
+        ("/", home),
+        ("/buckets", buckets::page),
+        ("/buckets/:bucket", bucket::page),
+        ("/packages", packages::page),
+        ("/packages/:repository/*name", packages::one::page),
+        ("/signin", sign_in::page),
+        ("/welcome", welcome::page),
+        ("/connect", connect::page),
+        ("/people", people::page),
+        ("/keys", keys::page),
+        ("/policies", policies::page),
+        ("/policies/:policy", policies::one::page),
+        ("/sessions", sessions::page),
+        ("/traffic", metrics::page),
+        ("/audit", audit::page),
+        ("/drives", drives::page),
+        ("/backups", backups::page),
+        ("/settings", settings::page),
+        ("/gallery", gallery::page),
+    ]
+}
+
+/// Routes that need no session.
+const PUBLIC: [&str; 2] = ["/signin", "/gallery"];
+
+/// Mounts the console in the page that the server sent.
+pub(crate) fn start() {
     // Without this the browser's log would only say "unreachable".
     std::panic::set_hook(Box::new(|panic| {
         web_sys::console::error_1(&panic.to_string().into());
@@ -51,50 +77,77 @@ pub(crate) fn begin() {
     if let Some(boot) = document().get_element_by_id("boot") {
         boot.remove();
     }
-    mount_to_body(console);
+    mount_to_body(|| view! { <Router>{layout()}</Router> });
 }
 
-fn console() -> AnyView {
+/// Everything that outlives a page: the session, polling, uploads and the navigation bars.
+fn layout() -> AnyView {
     let session = Session::new();
     provide_context(session);
-    provide_context(Address::begin());
     let pulse = Pulse::begin(session);
     provide_context(pulse);
     let uploads = Uploads::new(session, pulse);
     provide_context(uploads);
-    go(session);
+    address::handle_link_clicks();
+    follow_redirects(session);
     let path = Address::get().path;
     let bare = Memo::new(move |_| matches!(path.get().as_str(), "/signin" | "/welcome"));
     Effect::new(move |_| {
         document().set_title(&format!("{} · Coffer", shell::name_of(&path.get())));
     });
-    // Whoever is not signed in goes to another page at once, and need not see this one.
-    let known = Memo::new(move |_| session.me.with(Option::is_some));
-    let frame = move || match (bare.get(), known.get()) {
+    // A visitor without a session is about to be redirected, and need not see the shell.
+    let signed_in = Memo::new(move |_| session.me.with(Option::is_some));
+    let frame = move || match (bare.get(), signed_in.get()) {
         (true, _) => "bare",
         (false, true) => "shell",
         (false, false) => "shell early",
-    };
-    let route = Memo::new(move |_| path.with(|path| route_of(path)));
-    let page = move || match route.get().map(|at| ROUTES[at]) {
-        None => not_found::page(),
-        Some((path, page)) if OPEN.contains(&path) || known.get() => untrack(page),
-        // Until it is known who is signed in, a page shows its shape.
-        Some(_) => coming(),
     };
     view! {
         {gone(session)}
         <div class=frame>
             {move || if bare.get() { ().into_any() } else { shell::page(session) }}
-            <main>{anew(page)}</main>
+            <main>{outlet(signed_in)}</main>
             {tray(uploads)}
         </div>
     }
     .into_any()
 }
 
-/// Goes wherever [`Session::next`] says.
-fn go(session: Session) {
+/// The page that matches the current path.
+fn outlet(signed_in: Memo<bool>) -> AnyView {
+    let definitions = routes().into_iter().map(|route| {
+        NestedRoute::new(Arc::clone(&route.pattern), move || route.clone().view(signed_in))
+    });
+    let definitions = StaticVec::from(definitions.collect::<Vec<_>>());
+    let children = RouteChildren::to_children(move || definitions);
+    FlatRoutes(FlatRoutesProps::builder().fallback(not_found::page).children(children).build())
+        .into_any()
+}
+
+impl Route {
+    /// The page, or a placeholder until the user is known.
+    fn view(self, signed_in: Memo<bool>) -> AnyView {
+        let Self { pattern, page, is_public } = self;
+        let path = Address::get().path;
+        let is_active = Memo::new(move |_| {
+            path.with(|path| pattern.test(path).is_some_and(|matched| matched.is_complete()))
+        });
+        anew(move || {
+            if !is_active.get() {
+                // The router disposes of a page only after pending effects have run. Those would
+                // act on the next page's query, or poll a bucket that was just deleted.
+                ().into_any()
+            } else if is_public || signed_in.get() {
+                untrack(page)
+            } else {
+                coming()
+            }
+        })
+    }
+}
+
+/// Navigates whenever [`Session::next`] is set.
+fn follow_redirects(session: Session) {
     let navigate = address::navigator();
     Effect::new(move |_| {
         if let Some(to) = session.next.get() {
@@ -103,17 +156,7 @@ fn go(session: Session) {
     });
 }
 
-/// The position of the page that has this path.
-fn route_of(path: &str) -> Option<usize> {
-    ROUTES.iter().position(|(route, _)| match route.split_once(':') {
-        Some((above, name)) => {
-            path.strip_prefix(above).is_some_and(|rest| name.ends_with('…') || !rest.contains('/'))
-        }
-        None => route.trim_end_matches('/') == path.trim_end_matches('/'),
-    })
-}
-
-/// The first page: for some the state of the server, for others what they may use.
+/// The start page: the server's overview for users who may see it, otherwise what they can use.
 fn home() -> AnyView {
     if Session::get().may::<GetOverview>() { overview::page() } else { first::page() }
 }

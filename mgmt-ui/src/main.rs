@@ -16,8 +16,6 @@ mod format;
 mod fuzzy;
 #[cfg(target_arch = "wasm32")]
 mod icon;
-#[cfg(target_arch = "wasm32")]
-mod json;
 mod kind;
 #[cfg(target_arch = "wasm32")]
 mod live;
@@ -40,5 +38,5 @@ mod way;
 
 fn main() {
     #[cfg(target_arch = "wasm32")]
-    app::begin();
+    app::start();
 }

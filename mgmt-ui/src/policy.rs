@@ -1,7 +1,5 @@
 //! Policies that the console writes, in the language of AWS IAM, and decisions in words.
 
-use std::fmt::Write as _;
-
 use coffer_mgmt_api::{PolicyPlace, TriedAccess};
 
 use crate::text;
@@ -74,20 +72,9 @@ pub(crate) fn plain(text: &str) -> String {
     pattern
 }
 
-/// A text as JSON has it.
+/// `text` as a JSON string literal.
 fn quoted(text: &str) -> String {
-    let mut quoted = String::from('"');
-    for letter in text.chars() {
-        match letter {
-            '"' | '\\' => quoted.extend(['\\', letter]),
-            _ if letter.is_control() => {
-                write!(quoted, "\\u{:04x}", u32::from(letter)).expect("writing to a String");
-            }
-            _ => quoted.push(letter),
-        }
-    }
-    quoted.push('"');
-    quoted
+    serde_json::to_string(text).expect("a string always serializes")
 }
 
 /// A decision as a sentence, with the statement that it is due to.
@@ -139,7 +126,7 @@ mod tests {
         let reads = limited("photos", "", Rights { write: false, ..all });
         assert!(reads.contains(r#""arn:aws:s3:::photos/*""#), "{reads}");
         assert!(!reads.contains("PutObject") && !reads.contains("Condition"), "{reads}");
-        assert_eq!(quoted("a\n\\"), r#""a\u000a\\""#);
+        assert_eq!(quoted("a\n\\"), r#""a\n\\""#);
     }
 
     #[test]

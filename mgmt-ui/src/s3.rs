@@ -80,7 +80,7 @@ pub(crate) async fn put(
 
 /// An error of the gateway, of the management port, or of a proxy before them.
 fn failure(status: u16, body: &str) -> Failed {
-    if let Some(problem) = crate::json::parse(body) {
+    if let Ok(problem) = serde_json::from_str(body) {
         return Failed::Problem(problem);
     }
     let element = |name| s3_error::element(body, name);

@@ -6,8 +6,6 @@ use coffer_mgmt_api::{
 };
 use coffer_types::Timestamp;
 
-use crate::json::parse;
-
 const ME: &str = r#"{
     "name": "ada", "kind": "user", "account": "root", "accountNumber": "012345678901",
     "first": false, "session": null,
@@ -136,52 +134,52 @@ const PROBLEM: &str = r#"{
 
 /// Somebody who may see everything.
 pub(super) fn me() -> Me {
-    parse(ME).expect("a sample")
+    serde_json::from_str(ME).expect("a sample")
 }
 
 /// A server with every need there is.
 pub(super) fn overview() -> Overview {
-    parse(OVERVIEW).expect("a sample")
+    serde_json::from_str(OVERVIEW).expect("a sample")
 }
 
 /// Buckets of every kind.
 pub(super) fn buckets() -> Buckets {
-    parse(BUCKETS).expect("a sample")
+    serde_json::from_str(BUCKETS).expect("a sample")
 }
 
 /// Two sessions, one of them the own.
 pub(super) fn sessions() -> Sessions {
-    parse(SESSIONS).expect("a sample")
+    serde_json::from_str(SESSIONS).expect("a sample")
 }
 
 /// A problem with a hint.
 pub(super) fn problem() -> Problem {
-    parse(PROBLEM).expect("a sample")
+    serde_json::from_str(PROBLEM).expect("a sample")
 }
 
 /// Users of every kind.
 pub(super) fn users() -> Users {
-    parse(USERS).expect("a sample")
+    serde_json::from_str(USERS).expect("a sample")
 }
 
 /// Groups with and without members.
 pub(super) fn groups() -> Groups {
-    parse(GROUPS).expect("a sample")
+    serde_json::from_str(GROUPS).expect("a sample")
 }
 
 /// Access keys of every kind.
 pub(super) fn keys() -> AccessKeys {
-    parse(KEYS).expect("a sample")
+    serde_json::from_str(KEYS).expect("a sample")
 }
 
 /// A ready policy, and one of the account.
 pub(super) fn policies() -> Policies {
-    parse(POLICIES).expect("a sample")
+    serde_json::from_str(POLICIES).expect("a sample")
 }
 
 /// A mistake with what was meant.
 pub(super) fn mistake() -> Mistake {
-    parse(MISTAKE).expect("a sample")
+    serde_json::from_str(MISTAKE).expect("a sample")
 }
 
 /// An hour with a restart in it.
