@@ -63,9 +63,9 @@ walk("the list of pages is whole", async () => {
   assert.ok(paths.length >= 4, `only ${paths.length} routes were found in mgmt-ui`);
   // `/buckets/:bucket` is shown with a bucket of the store.
   const isKnown = (path) => {
-    const pattern = new RegExp(`^${path.replace(/:\w+…/, ".+").replace(/:\w+/, "[^/]+")}$`);
+    const pattern = new RegExp(`^${path.replace(/\*\w+/, ".+").replace(/:\w+/, "[^/]+")}$`);
     return [...known].some((one) => pattern.test(one));
   };
-  const missing = paths.filter((path) => !path.includes("*") && !isKnown(path));
+  const missing = paths.filter((path) => !isKnown(path));
   assert.deepEqual(missing, [], "add them to tests/console/routes.mjs");
 });

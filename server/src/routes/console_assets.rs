@@ -14,7 +14,7 @@ use crate::http::response;
 // `const PACKED: Option<Packed>`, written by `build.rs`.
 include!(concat!(env!("OUT_DIR"), "/console.rs"));
 
-/// What `cargo xtask dist` packed.
+/// What the build script packed.
 #[derive(Clone, Copy)]
 struct Packed {
     /// The page.

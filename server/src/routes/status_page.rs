@@ -37,8 +37,8 @@ pre { padding: .8rem 1rem; border: 1px solid; border-radius: 6px; overflow-x: au
 const FOOT: &str = "<p><a href=\"/healthz\">healthz</a> · <a href=\"/readyz\">readyz</a> · \
 <a href=\"/livez\">livez</a> · <a href=\"/metrics\">metrics</a></p>\n</main>\n</body>\n</html>\n";
 
-const NO_CONSOLE: &str = "<p>This build has no console: run <code>make run</code>, or \
-<code>cargo xtask dist</code> before <code>cargo build</code>.</p>\n";
+const NO_CONSOLE: &str = "<p>This build has no console: it was built with \
+<code>--no-default-features</code>.</p>\n";
 
 /// The page as a response. Its content security policy blocks everything from other sources.
 pub(crate) fn respond(health: &Health, addresses: &Addresses) -> Response<ResponseBody> {
