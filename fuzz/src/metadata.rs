@@ -12,7 +12,7 @@ use crate::{put, split_mode};
 
 /// A command of a group's log.
 pub fn command(data: &[u8]) {
-    let Some((mode, rest)) = split_mode(data, 2) else {
+    let Some((mode, rest)) = split_mode(data, 4) else {
         return;
     };
     stable(&versioned(mode, rest), fuzzing::command);
@@ -102,23 +102,27 @@ mod tests {
 
     #[test]
     fn a_smallest_command_reaches_its_end() {
-        // Version 1, variant 0 (`OpenBucket`), epoch 1, counter 2.
-        assert_eq!(fuzzing::command(&[1, 0, 1, 2]), Some(vec![1, 0, 1, 2]));
-        assert_eq!(fuzzing::command(&[1, 0, 1, 2, 0]), None);
-        assert_eq!(fuzzing::command(&[2, 0, 1, 2]), None);
+        // The version, variant 0 (`OpenBucket`), epoch 1, counter 2. Version 2 is the one written.
+        assert_eq!(fuzzing::command(&[1, 0, 1, 2]), Some(vec![2, 0, 1, 2]));
+        assert_eq!(fuzzing::command(&[2, 0, 1, 2]), Some(vec![2, 0, 1, 2]));
+        assert_eq!(fuzzing::command(&[2, 0, 1, 2, 0]), None);
+        assert_eq!(fuzzing::command(&[9, 0, 1, 2]), None);
     }
 
     #[test]
     fn each_kind_of_row_has_a_smallest_one() {
-        // Zeros decode as every kind; how many are needed differs.
+        // Zeros decode as every field but a key or a name, which must not be empty. How many are
+        // needed differs, and exactly one length must fit.
+        let zeros = |len| [vec![1], vec![0; len]].concat();
+        let with_name = |at, len| [zeros(at), b"\x03abc".to_vec(), vec![0; len]].concat();
         for kind in 0..fuzzing::ROW_KINDS {
-            let smallest = (1..128).map(|len| {
-                let mut bytes = vec![0; len];
-                bytes[0] = 1;
-                bytes
-            });
-            let found = smallest.filter(|bytes| fuzzing::row(kind, bytes).is_some()).count();
-            assert_eq!(found, 1, "row kind {kind}");
+            let fits = |row: &dyn Fn(usize) -> Vec<u8>| {
+                (0..128).filter(|len| fuzzing::row(kind, &row(*len)).is_some()).count() == 1
+            };
+            assert!(
+                fits(&zeros) || (0..16).any(|at| fits(&|len| with_name(at, len))),
+                "row kind {kind}"
+            );
         }
     }
 }
