@@ -10,12 +10,15 @@
 //! Everything is a function of one seed: a failing seed replays, event by event.
 
 mod disk;
+mod failure;
 mod fleet;
 mod limits;
 mod model;
+mod options;
 mod place;
 #[cfg(feature = "planted-bugs")]
 pub mod planted;
+mod report;
 mod rng;
 pub mod rot;
 mod run;
@@ -26,10 +29,12 @@ mod workload;
 mod world;
 
 pub use disk::{Aim, Counts, Disk, DiskFaults, DiskImage, Fault, FaultKind, Fired, VolumeOptions};
+pub use failure::{Failure, FailureKind, keep_panics};
+pub use options::{RunOptions, Scenario};
 pub use place::Place;
+pub use report::RunReport;
 pub use rng::Rng;
-pub use run::{Failure, FailureKind, RunOptions, RunReport, keep_panics, run};
-pub use scenario::Scenario;
+pub use run::run;
 pub use scene::Phase;
 pub use summary::Summary;
 pub use world::{Restart, SimWorld, Stopped};

@@ -5,8 +5,9 @@ use std::fmt;
 
 use coffer_storage_engine::{Planted, PlantedBug};
 
-use crate::run::{Failure, FailureKind, RunOptions, run};
-use crate::scenario::Scenario;
+use crate::failure::{Failure, FailureKind};
+use crate::options::{RunOptions, Scenario};
+use crate::run::run;
 
 /// Seeds within which every bug must be found.
 pub const SEEDS_MAX: u64 = 200;

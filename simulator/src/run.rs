@@ -11,11 +11,7 @@
 mod drives;
 mod restores;
 
-use std::backtrace::{Backtrace, BacktraceStatus};
-use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::future::Future;
-use std::ops::RangeInclusive;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -24,14 +20,17 @@ use coffer_storage_engine::ports::World;
 use coffer_storage_engine::{Engine, EngineConfig, Limits, Sizes, StoreKeySource, check};
 use tokio::sync::mpsc;
 
-use crate::disk::{Aim, Counts, DiskFaults, Fault, Fired};
+use crate::disk::{Aim, DiskFaults, Fault, Fired};
+use crate::failure::{Failure, FailureKind, forget_panic, words};
 use crate::fleet::{self, Fleet};
 use crate::limits;
 use crate::model::Violation;
+use crate::options::RunOptions;
 use crate::place::Place;
+use crate::report::RunReport;
 use crate::rng::Rng;
-use crate::rot::{self, RotTable};
-use crate::scenario::{self, Scenario};
+use crate::rot;
+use crate::scenario;
 use crate::scene::Phase;
 use crate::workload::{Backups, Client, Kind, SessionHandle, observe, settle_space};
 use crate::world::{Restart, SimWorld};
@@ -41,145 +40,9 @@ const DRIVE: &str = "/drive";
 /// A run that needs more starts than this makes no progress.
 const STARTS_MAX: u64 = 200;
 
-/// What a run does.
-#[derive(Clone, Debug)]
-pub struct RunOptions {
-    /// Operations of clients.
-    pub operations: u64,
-    /// The most faults that end a process.
-    pub cuts: u64,
-    /// Where faults are aimed; empty for everywhere.
-    pub places: Vec<Place>,
-    /// When the run is over, lets one piece of each kind of data rot, one at a time.
-    pub rot: bool,
-    /// With how many drives a store begins whose drives come and go; `None` for one that stays.
-    pub drives: Option<RangeInclusive<u64>>,
-    /// Runs one of these scenarios, chosen by the seed, instead of random operations.
-    pub scenarios: Vec<Scenario>,
-    /// Scenarios use the product's own limits, on drives of 100 MiB and more.
-    pub real_sizes: bool,
-    /// Prints every event.
-    pub trace: bool,
-    /// The bug to plant in the engine.
-    #[cfg(feature = "planted-bugs")]
-    pub planted: coffer_storage_engine::Planted,
-}
-
-impl Default for RunOptions {
-    fn default() -> Self {
-        Self {
-            operations: 200,
-            cuts: 4,
-            places: Vec::new(),
-            rot: false,
-            drives: None,
-            scenarios: Vec::new(),
-            real_sizes: false,
-            trace: false,
-            #[cfg(feature = "planted-bugs")]
-            planted: coffer_storage_engine::Planted::default(),
-        }
-    }
-}
-
-/// What a run has shown.
-#[derive(Clone, Debug)]
-pub struct RunReport {
-    /// The seed that replays it.
-    pub seed: u64,
-    /// Operations that were answered.
-    pub operations: u64,
-    /// Starts that succeeded.
-    pub starts: u64,
-    /// Power cuts by the place they were aimed at.
-    pub cuts: BTreeMap<Place, u64>,
-    /// Kills, failed flushes and failed writes.
-    pub other_faults: BTreeMap<Fault, u64>,
-    /// What happened to drives.
-    pub drive_events: BTreeMap<&'static str, u64>,
-    /// What the disk did to data that was not flushed.
-    pub disk_faults: Counts,
-    /// Checkpoints, of processes that no fault ended.
-    pub checkpoints: u64,
-    /// Dumps, of the same processes.
-    pub dumps: u64,
-    /// Indexes rebuilt from a dump and the log.
-    pub rebuilt: u64,
-    /// What rot did.
-    pub rot: RotTable,
-    /// A hash of all events, and how many there were.
-    pub trace: (u64, u64),
-    /// The promise that was broken, if any.
-    pub failure: Option<Failure>,
-}
-
-impl RunReport {
-    pub(crate) fn new(seed: u64) -> Self {
-        Self {
-            seed,
-            operations: 0,
-            starts: 0,
-            cuts: BTreeMap::new(),
-            other_faults: BTreeMap::new(),
-            drive_events: BTreeMap::new(),
-            disk_faults: Counts::default(),
-            checkpoints: 0,
-            dumps: 0,
-            rebuilt: 0,
-            rot: RotTable::default(),
-            trace: (0, 0),
-            failure: None,
-        }
-    }
-}
-
-/// How a run failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Failure {
-    /// Which promise was broken.
-    pub kind: FailureKind,
-    /// What was seen.
-    pub text: String,
-}
-
-/// A broken promise.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum FailureKind {
-    /// Something acknowledged is not there.
-    Lost,
-    /// Bytes or rows are there in part.
-    Torn,
-    /// A start was refused, or reported damage.
-    Refused,
-    /// An answer that no order of operations explains.
-    Wrong,
-    /// The code panicked or hung.
-    Panic,
-    /// No broken promise is known: the answers allow more possibilities than the judge can follow.
-    Undecided,
-}
-
-impl Failure {
-    pub(crate) fn new(kind: FailureKind, text: impl Into<String>) -> Self {
-        Self { kind, text: text.into() }
-    }
-
-    /// Derives the kind from the word in capitals that the model puts into its text.
-    fn of(text: String) -> Self {
-        let kind = if text.contains("TORN") {
-            FailureKind::Torn
-        } else if text.contains("LOST") {
-            FailureKind::Lost
-        } else {
-            FailureKind::Wrong
-        };
-        Self { kind, text }
-    }
-}
-
 /// Runs one seed to its end.
 pub fn run(seed: u64, options: &RunOptions) -> RunReport {
-    LAST_PANIC.take();
+    forget_panic();
     if !options.scenarios.is_empty() {
         return scenario::run(seed, options);
     }
@@ -203,34 +66,6 @@ pub fn run(seed: u64, options: &RunOptions) -> RunReport {
         return RunReport { failure, ..report };
     }
     report
-}
-
-thread_local! {
-    /// Message and place of the last panic of this thread, from [`keep_panics`].
-    static LAST_PANIC: RefCell<Option<String>> = const { RefCell::new(None) };
-}
-
-/// Makes each run report the panic that ended it, with its source location, instead of printing it.
-pub fn keep_panics() {
-    std::panic::set_hook(Box::new(|panic| {
-        let backtrace = Backtrace::capture();
-        let text = match backtrace.status() {
-            BacktraceStatus::Captured => format!("{panic}\n{backtrace}"),
-            _ => panic.to_string(),
-        };
-        // The first of several panics is the cause; the others come from dropping what it left.
-        LAST_PANIC.with_borrow_mut(|last| {
-            last.get_or_insert(text);
-        });
-    }));
-}
-
-pub(crate) fn words(panic: &(dyn std::any::Any + Send)) -> String {
-    if let Some(kept) = LAST_PANIC.take() {
-        return kept;
-    }
-    let text = panic.downcast_ref::<String>().map(String::as_str);
-    text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic").to_owned()
 }
 
 struct Run {

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::disk::{Counts, Fault};
+use crate::failure::{Failure, FailureKind};
 use crate::place::Place;
+use crate::report::RunReport;
 use crate::rot::RotTable;
-use crate::run::{Failure, FailureKind, RunReport};
 
 /// The sum of many runs.
 #[derive(Clone, Debug, Default)]

@@ -51,10 +51,10 @@ pub(crate) fn trials(
         table.row(kind).pieces += 1;
         let trial = Trial { drive, expected: &expected, piece, victims };
         let judged = catch_unwind(AssertUnwindSafe(|| trial.run(table)));
-        let judged = judged.unwrap_or_else(|panic| Err(crate::run::words(&*panic)));
+        let judged = judged.unwrap_or_else(|panic| Err(crate::failure::words(&*panic)));
         // Dropping what is left of a process that panicked may panic again.
         let restarted = catch_unwind(AssertUnwindSafe(|| drive.world.restart(Restart::Process)));
-        let restarted = restarted.map_err(|panic| crate::run::words(&*panic));
+        let restarted = restarted.map_err(|panic| crate::failure::words(&*panic));
         if let Err(why) = judged.and(restarted) {
             table.row(kind).wrong += 1;
             let (path, victims) = (piece.path.display(), &trial.victims.versions);

@@ -25,7 +25,7 @@ use futures::StreamExt;
 use super::ledger::{Blob, Entry, Value};
 use super::site::Site;
 use super::{Checked, wrong};
-use crate::run::{Failure, FailureKind};
+use crate::failure::{Failure, FailureKind};
 use crate::workload::{OWNER, body};
 
 /// Virtual time within which the store must recover by itself.

@@ -13,8 +13,10 @@ use super::process::{Claim, Process};
 use super::site::Site;
 use super::{Checked, wrong};
 use crate::disk::{Aim, Fault};
+use crate::failure::{Failure, FailureKind};
+use crate::options::RunOptions;
 use crate::place::Place;
-use crate::run::{Failure, FailureKind, RunOptions, RunReport};
+use crate::report::RunReport;
 use crate::scene::Phase;
 use crate::world::Restart;
 

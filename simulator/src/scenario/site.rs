@@ -13,8 +13,8 @@ use super::ledger::{Blob, Ledger};
 use crate::disk::{Disk, DiskFaults, VolumeOptions};
 use crate::fleet::fates::{Fate, FatedFileSystem, Fates};
 use crate::limits;
+use crate::options::RunOptions;
 use crate::rng::Rng;
-use crate::run::RunOptions;
 use crate::world::SimWorld;
 
 pub(super) struct Site {

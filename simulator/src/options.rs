@@ -1,0 +1,107 @@
+//! The options of a run, and the scenarios that they can select.
+
+use std::ops::RangeInclusive;
+use std::str::FromStr;
+
+use crate::place::Place;
+
+/// What a run does.
+#[derive(Clone, Debug)]
+pub struct RunOptions {
+    /// Operations of clients.
+    pub operations: u64,
+    /// The most faults that end a process.
+    pub cuts: u64,
+    /// Where faults are aimed; empty for everywhere.
+    pub places: Vec<Place>,
+    /// When the run is over, lets one piece of each kind of data rot, one at a time.
+    pub rot: bool,
+    /// With how many drives a store begins whose drives come and go; `None` for one that stays.
+    pub drives: Option<RangeInclusive<u64>>,
+    /// Runs one of these scenarios, chosen by the seed, instead of random operations.
+    pub scenarios: Vec<Scenario>,
+    /// Scenarios use the product's own limits, on drives of 100 MiB and more.
+    pub real_sizes: bool,
+    /// Prints every event.
+    pub trace: bool,
+    /// The bug to plant in the engine.
+    #[cfg(feature = "planted-bugs")]
+    pub planted: coffer_storage_engine::Planted,
+}
+
+impl Default for RunOptions {
+    fn default() -> Self {
+        Self {
+            operations: 200,
+            cuts: 4,
+            places: Vec::new(),
+            rot: false,
+            drives: None,
+            scenarios: Vec::new(),
+            real_sizes: false,
+            trace: false,
+            #[cfg(feature = "planted-bugs")]
+            planted: coffer_storage_engine::Planted::default(),
+        }
+    }
+}
+
+/// The outline of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scenario {
+    /// Drives fill up and are emptied again, with little or much metadata.
+    Full,
+    /// The same on drives where overwriting needs space, with and without snapshots.
+    CopyOnWrite,
+    /// Large drives are added to a full store.
+    Grow,
+    /// Data rots unnoticed, then drives are drained.
+    RotDrain,
+    /// Other drives fail while one that has returned is catching up.
+    CatchUp,
+    /// Uploads are in progress while drives return, join, leave or fail.
+    Spanning,
+    /// A failure within the parity stops writes, and drives are added.
+    Outage,
+}
+
+impl Scenario {
+    /// Every scenario.
+    pub const ALL: [Self; 7] = [
+        Self::Full,
+        Self::CopyOnWrite,
+        Self::Grow,
+        Self::RotDrain,
+        Self::CatchUp,
+        Self::Spanning,
+        Self::Outage,
+    ];
+
+    /// Its name on the command line.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Full => "full",
+            Self::CopyOnWrite => "copy-on-write",
+            Self::Grow => "grow",
+            Self::RotDrain => "rot-drain",
+            Self::CatchUp => "catch-up",
+            Self::Spanning => "spanning",
+            Self::Outage => "outage",
+        }
+    }
+
+    /// The scenario that a seed runs; `None` if there is none to choose from.
+    pub fn pick(seed: u64, from: &[Self]) -> Option<Self> {
+        from.get(usize::try_from(seed.checked_rem(from.len() as u64)?).ok()?).copied()
+    }
+}
+
+impl FromStr for Scenario {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let names = || Self::ALL.map(Self::name).join(", ");
+        let found = Self::ALL.into_iter().find(|scenario| scenario.name() == text);
+        found.ok_or_else(|| format!("unknown scenario {text:?}; choose from {}", names()))
+    }
+}
