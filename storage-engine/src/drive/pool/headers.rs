@@ -24,7 +24,8 @@ impl SegmentPool {
         let file = self.world.file_system.open(&path, OpenMode::Read);
         let (Ok(known), Ok(file)) = (info.header, file) else { return false };
         if file.len().is_ok_and(|len| len < info.len) {
-            return true;
+            // The pool itself may have truncated it since.
+            return !self.state().unusable.contains(&info.id);
         }
         let is_current =
             |header: SegmentHeader| header.generation.counter >= known.generation.counter;

@@ -288,7 +288,8 @@ impl SegmentPool {
     /// The length of the shortest segment: a batch must fit into any segment.
     pub fn shortest(&self) -> u64 {
         let state = self.state();
-        let lens = state.segments.values().map(|segment| segment.len);
+        let reused = state.segments.iter().filter(|(id, _)| !state.unusable.contains(id));
+        let lens = reused.map(|(_, segment)| segment.len);
         lens.min().unwrap_or(self.segment_len).min(self.segment_len)
     }
 
@@ -649,6 +650,9 @@ impl State {
             self.counter = self.counter.max(header.generation.counter);
             if header.state == SegmentState::Free {
                 self.free.insert(id);
+                if segment.missing > 0 {
+                    self.unusable.insert(id);
+                }
             }
         }
         self.insert_used(id, segment);

@@ -5,6 +5,8 @@
 //! deleting it returns none. There, uploads stop while the file system itself still has the whole
 //! reserve.
 
+use std::time::Duration;
+
 use crate::format::segment::Stream;
 use crate::ports::{Overwrite, WriteClass};
 
@@ -21,6 +23,13 @@ pub(super) const NEEDED_SEGMENTS: u64 = 2;
 
 /// This many times the reserve count as plenty of space.
 const ROOMY: u64 = 4;
+
+/// About the least time that the log waits for the background jobs before it takes the last space.
+/// Each of them has a turn in this time.
+const LOG_WAIT_SECS: u64 = 4;
+/// The wait ends at a multiple of this, so that it ends on all drives at once: the log needs a
+/// segment from each of them in the same attempt.
+const LOG_WAIT_GRID_SECS: u64 = 5;
 
 /// The bytes in free segments that can be used.
 #[derive(Clone, Copy, Debug, Default)]
@@ -51,6 +60,8 @@ pub(super) struct SpaceAccount {
     is_dumping: bool,
     /// Whether uploads get no segment, because the log has none yet.
     uploads_wait: bool,
+    /// The second from which the log may take the last space, if it is waiting for a segment.
+    log_waits_until: Option<u64>,
 }
 
 impl SpaceAccount {
@@ -67,6 +78,7 @@ impl SpaceAccount {
             dumped: 0,
             is_dumping: false,
             uploads_wait: false,
+            log_waits_until: None,
         }
     }
 
@@ -84,6 +96,10 @@ impl SpaceAccount {
     }
 
     pub(super) fn set_free(&mut self, free: FreeBytes) {
+        if free.all > self.free.all {
+            // The background jobs are making progress.
+            self.log_waits_until = None;
+        }
         self.free = free;
     }
 
@@ -206,9 +222,12 @@ impl SpaceAccount {
         !self.is_in_place() && !self.is_reuse_costly()
     }
 
-    /// Whether uploads lack space while free segments, which they cannot count on, hold some.
-    pub(super) fn is_starved_by_pool(&self) -> bool {
-        self.yields_to_uploads() && self.capacity() < self.reserve() + self.segment_len
+    /// The bytes that the pool shrinks to while uploads lack space and cannot count on its free
+    /// segments; `None` otherwise.
+    pub(super) fn pool_limit(&self) -> Option<u64> {
+        let is_starved = !self.is_in_place() && self.capacity() < self.reserve() + self.segment_len;
+        let segments = if self.yields_to_uploads() { NEEDED_SEGMENTS } else { RESERVED_SEGMENTS };
+        is_starved.then_some(segments * self.segment_len)
     }
 
     /// Whether the file system has room for a new segment and for the headers that follow.
@@ -267,6 +286,26 @@ impl SpaceAccount {
         self.capacity() >= ROOMY * self.reserve()
     }
 
+    /// Decides on a request for a segment.
+    ///
+    /// The log leaves the last space to compaction, checkpoints and dumps, which free segments. But
+    /// they may have nothing to free until more is deleted, and deletes need the log. So the log gets
+    /// that space after it has waited for them in vain.
+    pub(super) fn request(&mut self, stream: Stream, class: WriteClass, now: Duration) -> bool {
+        let is_allowed = self.allows_acquisition(stream, class);
+        if (class, stream) != (WriteClass::Reserve, Stream::Log) {
+            return is_allowed;
+        }
+        let deadline = (now.as_secs() + LOG_WAIT_SECS).next_multiple_of(LOG_WAIT_GRID_SECS);
+        let has_waited = now.as_secs() >= *self.log_waits_until.get_or_insert(deadline);
+        let can_create = self.is_reuse_costly() && self.fits_segment() && !self.is_dumping;
+        let is_granted = is_allowed || (has_waited && (self.free.all > 0 || can_create));
+        if is_granted {
+            self.log_waits_until = None;
+        }
+        is_granted
+    }
+
     /// Whether a segment may be taken for a stream.
     pub(super) fn allows_acquisition(&self, stream: Stream, class: WriteClass) -> bool {
         let len = self.segment_len;
@@ -275,8 +314,9 @@ impl SpaceAccount {
             (WriteClass::Normal, _) => self.capacity() >= self.reserve() + len,
             // The bytes that are kept free in the file system are for this, too.
             (WriteClass::Last, _) => self.free.all.max(self.available()) >= len,
+            // Log segments are recycled only after checkpoints and dumps, so it leaves their space.
             (WriteClass::Reserve, Stream::Log) if self.is_reuse_costly() => {
-                self.free.all >= len || self.fits_segment()
+                self.free.fresh >= len || self.creatable(self.outside()) >= len
             }
             // Emptying a segment that a snapshot holds frees nothing, so compaction could use up
             // everything. It leaves the room of checkpoints and a segment for the log.

@@ -95,7 +95,7 @@ impl SegmentPool {
         class: WriteClass,
     ) -> Result<Option<u32>, AcquireError> {
         let mut state = self.state();
-        if !state.space.allows_acquisition(stream, class) {
+        if !state.space.request(stream, class, self.world.clock.monotonic()) {
             return Err(AcquireError::Full);
         }
         Ok(state.take_free(stream))

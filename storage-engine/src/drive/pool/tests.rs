@@ -419,3 +419,64 @@ fn no_new_segment_gets_the_number_of_one_whose_file_is_missing() {
     let numbers: Vec<_> = (0..=there).map(|number| acquire(number).header.segment).collect();
     assert_eq!(numbers.iter().max(), Some(&100), "{numbers:?}");
 }
+
+/// A pool on a full file system, and the segments that were all it had.
+fn exhausted_pool(world: &TestWorld) -> (Arc<SegmentPool>, Vec<OpenSegment>) {
+    let pool = pool(world);
+    world.disk.set_capacity(world.disk.used());
+    let take = |_| pool.acquire(Stream::Bulk, WriteClass::Last, 1).expect("a segment");
+    let taken = (0..free(&pool)).map(take).collect();
+    (pool, taken)
+}
+
+#[test]
+fn the_last_free_segment_is_given_up_although_it_has_the_newest_generation() {
+    let world = TestWorld::new();
+    let (before, taken) = exhausted_pool(&world);
+    before.give_back(&taken[0]).expect("given back");
+    let (id, newest) = (taken[0].header.segment, before.generation());
+    assert!(!before.give_up_one());
+    assert!(before.give_up_even_the_last());
+    assert_eq!(before.available(), taken[0].header.len - 3 * PAGE_LEN as u64);
+    assert!(!before.give_up_even_the_last(), "nothing is left");
+
+    let world = world.after_power_cut(|_| Fate::Old);
+    world.disk.set_capacity(1 << 30);
+    let after = pool(&world);
+    assert_eq!((after.generation(), after.shortest()), (newest, taken[0].header.len));
+    let next = after.acquire(Stream::Log, WriteClass::Normal, 1).expect("a segment");
+    assert_ne!(next.header.segment, id);
+    after.trim();
+    assert_eq!(after.segment(id), None, "another segment is the newest now");
+}
+
+#[test]
+fn the_log_gets_the_last_free_segment_if_nothing_else_uses_it() {
+    let world = TestWorld::new();
+    let (pool, taken) = exhausted_pool(&world);
+    pool.give_back(&taken[0]).expect("given back");
+    let is_granted = |class| pool.acquire(Stream::Log, class, 1).is_ok();
+    for seconds in [2, 7] {
+        assert!(!is_granted(WriteClass::Reserve), "compaction may need it");
+        world.runtime.advance(Duration::from_secs(seconds));
+    }
+    assert!(!is_granted(WriteClass::Normal));
+    assert!(is_granted(WriteClass::Reserve));
+}
+
+#[test]
+fn a_copy_on_write_pool_keeps_no_segment_for_uploads_that_it_rejects() {
+    let world = TestWorld::new();
+    world.disk.snapshot(crate::ports::Overwrite::CopyOnWrite);
+    let pool = pool(&world);
+    pool.acquire(Stream::Log, WriteClass::Normal, 1).expect("a segment");
+    let len = small_limits().segment_len;
+    world.disk.set_capacity(world.disk.used() + 6 * len);
+    pool.trim();
+    assert_eq!(free(&pool), 4);
+    world.disk.set_capacity(world.disk.used() + 5 * len);
+    assert!(pool.acquire(Stream::Bulk, WriteClass::Normal, 1).is_err());
+    pool.trim();
+    assert_eq!(free(&pool), 3);
+    pool.acquire(Stream::Bulk, WriteClass::Normal, 1).expect("the deleted segment has made room");
+}

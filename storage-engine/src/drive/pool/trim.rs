@@ -5,7 +5,8 @@
 //! - They are deleted at once if the file system lacks the room for checkpoints and dumps, or if
 //!   reusing them would need space.
 //! - The segment with the newest generation is never deleted: the next start continues counting from
-//!   the newest one that it finds, and takes a later one in the drive index for a loss.
+//!   the newest one that it finds, and takes a later one in the drive index for a loss. If its space
+//!   is needed for a checkpoint, it is truncated to its header instead.
 //!
 //! A crash may undo a deletion, or keep it while the drive index still has the row of the segment.
 //! Neither does harm: a segment is free only after a checkpoint in which nothing points into it, and
@@ -18,7 +19,8 @@ use std::time::Duration;
 use super::space::{NEEDED_SEGMENTS, RESERVED_SEGMENTS};
 use super::{Segment, SegmentPool, State};
 use crate::drive::layout::segment_name;
-use crate::limits::Limits;
+use crate::format::segment::{DATA_START, SegmentState};
+use crate::limits::{Limits, PAGE_LEN};
 use crate::ports::{OpenMode, is_full};
 
 /// The most files deleted in one step, so that compaction and a stop do not wait long.
@@ -26,6 +28,8 @@ const STEP_MAX: usize = 32;
 /// One part in this many of the used space may stay in the pool as well, up to the size of the log:
 /// the log returns its segments in bursts, and new ones would have to be zero-filled.
 const CUSHION_PART: u64 = 32;
+/// The shortest file whose header a start reads.
+const STUB_LEN: u64 = DATA_START + PAGE_LEN as u64;
 
 /// Tracks which part of the pool is not needed.
 #[derive(Debug)]
@@ -34,8 +38,6 @@ pub(super) struct Trim {
     cushion_max: u64,
     /// The bytes that the pool keeps for good: the reserve, and one segment for uploads.
     small_pool: u64,
-    /// The bytes that it keeps even if uploads need them: what the log and compaction need.
-    least_pool: u64,
     period_start: Duration,
     /// The fewest free bytes since `period_start`.
     least_free: u64,
@@ -53,7 +55,6 @@ impl Trim {
             period: limits.trim_after,
             cushion_max: limits.held_log_max,
             small_pool: (limits.pool_target as u64).max(RESERVED_SEGMENTS + 1) * segment_len,
-            least_pool: NEEDED_SEGMENTS * segment_len,
             period_start: now,
             least_free: 0,
             due: 0,
@@ -116,7 +117,27 @@ impl SegmentPool {
     /// The same, even if no free segment is left then. Only for a checkpoint after which segments
     /// return to the pool at once. Blocks.
     pub(crate) fn give_up_even_the_last(&self) -> bool {
-        self.give_up(0)
+        self.give_up(0) || self.truncate_newest()
+    }
+
+    /// Frees the space of the free segment with the newest generation, but keeps its header. The
+    /// file is deleted once another segment is newer. Returns whether it was truncated. Blocks.
+    fn truncate_newest(&self) -> bool {
+        let Some(id) = self.state().withdraw_newest() else { return false };
+        // A call that fails may have taken effect, so the file decides.
+        let _ = self.files.get(id).and_then(|file| file.set_len(STUB_LEN));
+        let Ok(info) = self.reload(id) else { return false };
+        let mut state = self.state();
+        if info.missing == 0 {
+            state.unusable.remove(&id);
+            state.account_free();
+            return false;
+        }
+        state.trim.returned += info.missing;
+        drop(state);
+        let _ = self.refresh_space();
+        warn_given_up();
+        true
     }
 
     /// Gives up a free segment as soon as the file system has no room for a checkpoint. Without one
@@ -132,10 +153,7 @@ impl SegmentPool {
         let doomed = self.state().take_bytes(1, left * self.segment_len);
         let has_deleted = self.delete(doomed) > 0;
         if has_deleted {
-            tracing::warn!(
-                "the file system is full: a free segment was deleted, so that deletes have the \
-                 room they need"
-            );
+            warn_given_up();
         }
         has_deleted
     }
@@ -249,7 +267,25 @@ impl SegmentPool {
     }
 }
 
+fn warn_given_up() {
+    tracing::warn!(
+        "the file system is full: a free segment was deleted, so that deletes have the room they \
+         need"
+    );
+}
+
 impl State {
+    /// Stops the reuse of the newest segment, if its header says that it is free. A start would
+    /// report the truncation of any other segment as a loss.
+    fn withdraw_newest(&mut self) -> Option<u32> {
+        let newest = self.newest_counter();
+        let id = self.usable().find(|id| self.counter_of(*id) == newest)?;
+        self.segments.get(&id)?.header.ok().filter(|header| header.state == SegmentState::Free)?;
+        self.unusable.insert(id);
+        self.account_free();
+        Some(id)
+    }
+
     /// Takes out the free segments that are to be deleted now.
     fn take_surplus(&mut self, now: Duration) -> Vec<Doomed> {
         if self.space.replaces_used() {
@@ -270,11 +306,7 @@ impl State {
             self.trim.due = self.trim.least_free.saturating_sub(self.trim.small_pool + cushion);
             self.trim.start_period(now, self.space.free());
         }
-        let kept = if self.space.is_starved_by_pool() {
-            self.trim.least_pool
-        } else {
-            self.trim.small_pool
-        };
+        let kept = self.space.pool_limit().unwrap_or(self.trim.small_pool);
         let surplus = self.space.free().saturating_sub(kept);
         let idle = if self.space.is_worth_returning(surplus) { self.trim.due } else { 0 };
         let mut wanted = idle.max(self.space.shortage(surplus));
