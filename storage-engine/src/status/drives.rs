@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
+use coffer_types::ExtentId;
+
 use crate::background::keepers;
 use crate::drive::health::Fault;
-use crate::drive::{capacity, placement};
+use crate::drive::{LocalDrive, capacity, placement};
 use crate::extents::{Moved, Moving, Redundancy};
 use crate::format::roster::Slot;
+use crate::metadata::tables::EXTENTS;
 use crate::ports::{Device, Drive};
 use crate::store::Store;
 
@@ -126,8 +129,7 @@ pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
             path: store.world().file_system.absolute(drive.paths().root()).display().to_string(),
             reusable: free.map(|info| info.header.map_or(0, |header| header.len)).sum(),
             live: drive.shards().live_bytes(),
-            damaged: drive.shards().damaged(DAMAGED_MAX).map_or(1, |list| list.len() as u64)
-                + headless,
+            damaged: damaged_fragments(store, &drive) + headless,
             latency: drive.pool().latency().max(drive.pool().health().silence(now)),
             device: drive.pool().device(),
             ..report
@@ -136,6 +138,17 @@ pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
     let mut all: Vec<_> = roster.slots().map(report).collect();
     mark_slow(&mut all);
     all
+}
+
+/// Counts the damaged fragments that something refers to. A crash can tear those of an upload that
+/// was never committed. After an accepted loss such orphans are kept, and nothing can heal them.
+fn damaged_fragments(store: &Store, drive: &LocalDrive) -> u64 {
+    let Ok(listed) = drive.shards().damaged(DAMAGED_MAX) else { return 1 };
+    let is_orphan = |extent: ExtentId, group| {
+        extent.epoch < store.epoch()
+            && store.view(group).get(EXTENTS, &extent.to_bytes()).is_ok_and(|row| row.is_none())
+    };
+    listed.iter().filter(|(key, location)| !is_orphan(key.extent, location.group)).count() as u64
 }
 
 fn mark_slow(drives: &mut [DriveReport]) {
