@@ -21,7 +21,7 @@ use crate::drive::pool::SegmentInfo;
 use crate::drive::shards::Scanned;
 use crate::error::OpenError;
 use crate::format::segment::{SegmentState, Stream};
-use crate::index::dump;
+use crate::index::{Position, dump};
 use crate::metadata::rows::{Row, StatsRow};
 use crate::metadata::{MetadataError, query};
 use crate::model::BucketStats;
@@ -168,6 +168,14 @@ pub(super) fn settle(mut loaded: Loaded) -> Result<Loaded, OpenError> {
     // gap.
     loaded.states.await_from(loaded.end.sequence + 1);
     for group in loaded.states.groups_mut() {
+        // The log continues after its own last command. An index that ended before that would meet
+        // the gap again at the next start.
+        let position = group.writer.position();
+        if let Some(&(term, index)) = loaded.end.tails.get(&group.id)
+            && index > position.index
+        {
+            group.writer.begin().commit(Position { term, index, ..position });
+        }
         if let Some(checkpoint) = group.writer.freeze().map_err(|error| refused(&error))? {
             checkpoint.run().map_err(|error| refused(&error))?;
         }
