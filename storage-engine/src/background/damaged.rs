@@ -180,14 +180,25 @@ fn name(store: &Store, extents: &BTreeMap<ExtentId, GroupId>) -> Result<(), Meta
             let (_, version) = query::named_version(&names, &key, &row)?;
             let position = row.parts.map_or(version.seq.0, |parts| parts.holder);
             if positions.contains(&position) {
-                let why = store.drives().members().out_of_reach();
-                let why = why.unwrap_or("some of the bytes that it refers to are damaged");
-                if store.failed_reads().note(&version, &why) {
-                    // As a text, so that it is quoted: a key may contain anything.
-                    tracing::error!(version = version.to_string(), "an object is damaged");
-                }
+                report(store, &version);
             }
         }
     }
     Ok(())
+}
+
+/// Records an unreadable version, and logs it the first time.
+fn report(store: &Store, version: &DamagedVersion) {
+    let out_of_reach = store.drives().members().out_of_reach();
+    let why = out_of_reach.unwrap_or("some of the bytes that it refers to are damaged");
+    if !store.failed_reads().note(version, &why) {
+        return;
+    }
+    // As a text, so that it is quoted: a key may contain anything.
+    let version = version.to_string();
+    if out_of_reach.is_some() {
+        tracing::warn!(version, "an object is unavailable until its drives are back");
+    } else {
+        tracing::error!(version, "an object is damaged");
+    }
 }

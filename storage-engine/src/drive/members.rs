@@ -108,9 +108,11 @@ impl Members {
         self.roster.pace.unwrap_or(PACE).min(100)
     }
 
-    /// Why bytes cannot be read although none is damaged, if more drives are away than may be.
+    /// Why bytes cannot be read although none is damaged: more drives are away than may be, or those
+    /// in service have not caught up with the ones that are away.
     pub(crate) fn out_of_reach(&self) -> Option<&'static str> {
-        (self.roster.is_many() && self.away().count() > self.parity_for(&self.roster).into())
+        let are_too_many_away = self.away().count() > self.parity_for(&self.roster).into();
+        (self.roster.is_many() && (are_too_many_away || !self.have_all_changes()))
             .then_some("it cannot be read without the drives that are away")
     }
 
@@ -122,7 +124,7 @@ impl Members {
     /// Whether the store may write if these drives go, too.
     pub(crate) fn can_spare(&self, slots: &[Slot]) -> bool {
         let left = self.roster.counted().filter(|slot| self.serves(*slot) && !slots.contains(slot));
-        left.count() >= self.needed()
+        left.count() >= needed_to_write(&self.roster)
     }
 
     /// Gives up the drives that do not answer, if enough others do. If most are slow, the machine is.
@@ -134,10 +136,29 @@ impl Members {
         }
     }
 
-    /// How many more drives may fail before writes stop.
+    /// How many more drives may fail before writes stop. Once new drives have caught up, the parity
+    /// may rise and writes may need more drives, so this is the lower of both figures.
     pub(crate) fn write_tolerance(&self) -> usize {
-        let serving = self.roster.counted().filter(|slot| self.serves(*slot)).count();
-        if self.read_only.is_some() { 0 } else { serving.saturating_sub(self.needed()) }
+        if self.read_only.is_some() {
+            return 0;
+        }
+        let tolerance = |roster: &Roster| {
+            let serving = roster.counted().filter(|slot| self.serves(*slot)).count();
+            serving.saturating_sub(needed_to_write(roster))
+        };
+        tolerance(&self.roster).min(tolerance(&self.caught_up()))
+    }
+
+    /// The roster as it will be when the drives in service have caught up.
+    fn caught_up(&self) -> Roster {
+        let mut roster = self.roster.clone();
+        for pool in self.targets() {
+            if let Some(seat) = roster.seats.get_mut(usize::from(pool.slot())) {
+                seat.is_behind = false;
+            }
+        }
+        roster.parity = roster.parity.max(self.parity());
+        roster
     }
 
     /// Whether every acknowledged change is on a drive that is in service.
@@ -152,12 +173,6 @@ impl Members {
             return Ok(());
         }
         self.may_write()
-    }
-
-    fn needed(&self) -> usize {
-        let parity = usize::from(self.roster.parity);
-        let all_but = self.roster.counted().count().saturating_sub(parity);
-        if self.roster.is_pair() { 1 } else { all_but.max(parity + 1) }
     }
 
     /// Fails if too few drives are in service for a write.
@@ -228,4 +243,11 @@ impl Members {
         let quorum: Vec<_> = counted.take(usize::from(self.roster.parity) + 1).collect();
         quorum.into_iter().chain(order).take(self.copies()).cloned().collect()
     }
+}
+
+/// How many of the drives that count must be in service for a write.
+fn needed_to_write(roster: &Roster) -> usize {
+    let parity = usize::from(roster.parity);
+    let all_but = roster.counted().count().saturating_sub(parity);
+    if roster.is_pair() { 1 } else { all_but.max(parity + 1) }
 }
