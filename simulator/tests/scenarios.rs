@@ -6,6 +6,12 @@ fn play(scenario: Scenario, seed: u64) -> RunReport {
     run(seed, &RunOptions { scenarios: vec![scenario], ..RunOptions::default() })
 }
 
+fn assert_passes(scenario: Scenario, seed: u64, event: &str) {
+    let report = play(scenario, seed);
+    assert_eq!(report.failure, None, "seed {seed}");
+    assert!(report.drive_events.contains_key(event), "seed {seed} has no {event:?}");
+}
+
 #[test]
 fn a_scenario_replays_event_by_event() {
     for scenario in [Scenario::CatchUp, Scenario::Spanning] {
@@ -24,8 +30,29 @@ fn seeds_that_once_failed() {
         (Scenario::Spanning, 26, "upload over return"),
         (Scenario::Outage, 1, "outage"),
     ] {
-        let report = play(scenario, seed);
-        assert_eq!(report.failure, None, "seed {seed}");
-        assert!(report.drive_events.contains_key(event), "seed {seed} has no {event:?}");
+        assert_passes(scenario, seed, event);
+    }
+}
+
+#[test]
+fn a_store_becomes_healthy_after_a_loss_is_accepted_once() {
+    for seed in [557, 1187, 1313] {
+        assert_passes(Scenario::CatchUp, seed, "failed in catch-up");
+    }
+}
+
+#[test]
+fn a_full_store_accepts_deletes() {
+    for (scenario, seed) in
+        [(Scenario::Full, 686), (Scenario::Full, 784), (Scenario::CopyOnWrite, 995)]
+    {
+        assert_passes(scenario, seed, "store filled");
+    }
+}
+
+#[test]
+fn a_copy_on_write_store_returns_space_and_accepts_writes_again() {
+    for seed in [197, 526, 603, 624, 757, 883] {
+        assert_passes(Scenario::CopyOnWrite, seed, "store filled");
     }
 }

@@ -111,7 +111,7 @@ pub(super) fn failure_during_catch_up(rig: &mut Rig) -> Checked {
     if site.chance(2, 3) {
         rig.attempt(async |store| {
             store.sleep(site.delay(23)).await;
-            Ok(())
+            store.check_unavailable_is_not_damaged()
         })?;
     }
     rig.stop();
@@ -150,6 +150,7 @@ pub(super) fn outage(rig: &mut Rig) -> Checked {
     let (drives, parity, failing) = site.pick(&[(3, 2, 1), (3, 2, 1), (4, 3, 1), (5, 3, 2)]);
     rig.parity = parity;
     create(rig, drives)?;
+    let healthy = rig.uninterrupted(async |store| store.status())?.safety.write_tolerance;
     let (lost, starts) = (site.sample(site.drives(), failing), rig.starts());
     for root in &lost {
         site.lose(root);
@@ -185,11 +186,28 @@ pub(super) fn outage(rig: &mut Rig) -> Checked {
         site.named.borrow_mut().extend(new.iter().cloned());
         rig.stop();
     }
+    let tolerance = rig.uninterrupted(async |store| store.status())?.safety.write_tolerance;
+    if tolerance > healthy {
+        return wrong(format!("the write tolerance is {tolerance}, and {healthy} when healthy"));
+    }
     rig.step(async |store| store.must_put("new/1", site.any_blob()).await)?;
     rig.finish()
 }
 
 impl Process {
+    /// Objects whose only copies are on drives that are away must not be reported as damaged.
+    fn check_unavailable_is_not_damaged(&self) -> Checked {
+        let status = self.status()?;
+        if !status.safety.lacks_changes || status.damage.is_empty() {
+            return Ok(());
+        }
+        self.site.count("objects unavailable");
+        match status.damage.iter().find(|line| line.ends_with("damaged")) {
+            Some(line) => wrong(format!("its drive is only away, but the status says: {line}")),
+            None => Ok(()),
+        }
+    }
+
     /// Drains a drive, and waits until it has left.
     async fn drain(&self, root: &Path) -> Checked {
         self.site.note(format!("drain {}", root.display()));

@@ -35,6 +35,7 @@ const PLACES: [Place; 8] = [
 /// How many sets of lost drives are tried for one claim of the status.
 const LOSSES_TRIED: usize = 3;
 
+#[allow(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct Rig {
     // Declared first, so that it is dropped before the world that it runs in.
     process: Option<Process>,
@@ -43,11 +44,14 @@ pub(super) struct Rig {
     pub(super) parity: u8,
     /// Whether a start may follow the advice to accept a loss.
     pub(super) may_accept_loss: bool,
+    /// A loss has to be accepted only once.
+    has_accepted_loss: bool,
     /// Whether the status has advised `--accept-degraded` for the next start.
     accept_degraded: bool,
     heal_after: Duration,
     cuts_left: u64,
-    last_restart: Restart,
+    /// Whether the power was cut since the last start that succeeded.
+    was_power_cut: bool,
     report: RunReport,
 }
 
@@ -58,10 +62,11 @@ impl Rig {
             process: None,
             parity: 0,
             may_accept_loss: false,
+            has_accepted_loss: false,
             accept_degraded: false,
             heal_after: site.pick(&[Duration::from_secs(1), Duration::from_hours(9)]),
             cuts_left: site.between(0, options.cuts),
-            last_restart: Restart::Process,
+            was_power_cut: false,
             report: RunReport::new(seed),
             site,
         }
@@ -150,7 +155,7 @@ impl Rig {
 
     fn end_process(&mut self, restart: Restart) {
         self.process = None;
-        self.last_restart = restart;
+        self.was_power_cut |= restart == Restart::PowerCut;
         self.site.world.restart(restart);
         self.site.world.enter(Phase::Recovery);
     }
@@ -233,11 +238,13 @@ impl Rig {
 
     fn follow_advice(&self, error: &OpenError, config: &mut EngineConfig) -> Checked {
         let text = error.to_string();
+        self.site.world.watch().tell("refused", 0, || text.clone());
         let advises_loss = text.contains("--accept-loss") || matches!(error, OpenError::Lost(_));
+        let may_accept_loss = self.may_accept_loss && !self.has_accepted_loss;
         if text.contains("--accept-degraded") && !config.protection.accept_degraded {
             self.site.note("start with --accept-degraded");
             config.protection.accept_degraded = true;
-        } else if advises_loss && self.may_accept_loss && !config.accept_loss {
+        } else if advises_loss && may_accept_loss && !config.accept_loss {
             self.site.note("start with --accept-loss");
             config.accept_loss = true;
         } else {
@@ -252,10 +259,11 @@ impl Rig {
             return Err(Failure::new(FailureKind::Lost, "the store was formatted again"));
         }
         self.report.starts += 1;
+        self.has_accepted_loss |= report.accepted_loss;
         self.report.rebuilt += report.rebuilt_indexes.len() as u64;
         let mut problems = [&report.damage[..], &report.gone, &report.left_out].concat();
         // Only a power cut may leave garbage in an index.
-        if self.last_restart == Restart::Process {
+        if !std::mem::take(&mut self.was_power_cut) {
             let is_damage = |why: &&String| why.contains("damaged");
             problems.extend(report.rebuilt_indexes.iter().filter(is_damage).cloned());
         }

@@ -24,10 +24,16 @@ const DELETE_TIME: Duration = Duration::from_secs(10);
 const REJECTIONS: u32 = 3;
 /// About how many segments a drive needs for the log, for open writers and as its reserve.
 const FIXED_SEGMENTS: u64 = 14;
+/// How many more it needs where overwriting takes space: the reserve is two segments larger, and the
+/// three free segments do not count towards it.
+const COPY_ON_WRITE_SEGMENTS: u64 = 5;
+/// How many more segments a drive may have after a fill than before it, even if all that was written
+/// is deleted: those of two upload lanes and of compaction, which stay open, and one more free one.
+const OPENED_SEGMENTS: u64 = 4;
 
 pub(super) fn full(rig: &mut Rig) -> Checked {
     create(rig, rig.site.pick(&[1, 1, 1, 2, 3, 4]), Site::plain(rig.site.capacity))?;
-    fill_and_empty(rig)
+    fill_and_empty(rig, 0)
 }
 
 pub(super) fn copy_on_write(rig: &mut Rig) -> Checked {
@@ -40,7 +46,7 @@ pub(super) fn copy_on_write(rig: &mut Rig) -> Checked {
     if overwrite == Overwrite::UnlessShared || site.chance(1, 2) {
         fill_beside_snapshot(rig)?;
     }
-    fill_and_empty(rig)
+    fill_and_empty(rig, COPY_ON_WRITE_SEGMENTS)
 }
 
 pub(super) fn grow(rig: &mut Rig) -> Checked {
@@ -71,15 +77,17 @@ fn create(rig: &mut Rig, drives: u64, options: VolumeOptions) -> Checked {
     rig.create((0..drives).map(|_| rig.site.new_drive(options)).collect())
 }
 
-/// Fills the store and empties it again, once or twice.
-fn fill_and_empty(rig: &mut Rig) -> Checked {
+/// Fills the store and empties it again, once or twice. Each drive reserves `extra_segments` beyond
+/// [`FIXED_SEGMENTS`].
+fn fill_and_empty(rig: &mut Rig, extra_segments: u64) -> Checked {
     let site = Rc::clone(&rig.site);
     let unused = site.used();
     // What is left beside the segments that even an empty store has open, free or reserved.
     let usable = site.capacity - FIXED_SEGMENTS * site.limits.segment_len;
     // Metadata takes about seven times its size, in the index, two dumps, the reserve for a third
     // and the log. The larger shares give dumps beyond the fixed reserve, a sixteenth of the drive.
-    let metadata = usable * site.pick(&[0, 2, 8, 11, 12]) / 100;
+    let for_metadata = usable - extra_segments * site.limits.segment_len;
+    let metadata = for_metadata * site.pick(&[0, 2, 8, 11, 12]) / 100;
     site.note(format!("{} KiB of metadata", metadata >> 10));
     rig.step(async |store| store.write_metadata(metadata).await)?;
     let mut peak = 0;
@@ -96,7 +104,8 @@ fn fill_and_empty(rig: &mut Rig) -> Checked {
         for prefix in site.sample(vec!["large/", "small/"], 2) {
             rig.step(async |store| store.delete_most(prefix, kept).await)?;
         }
-        let most_back = before + peak.saturating_sub(before) / 2;
+        let opened = site.drives().len() as u64 * OPENED_SEGMENTS * site.limits.segment_len;
+        let most_back = before + (peak.saturating_sub(before) / 2).max(opened);
         if site.chance(1, 2) {
             rig.step(async |store| store.until_used_at_most(most_back).await)?;
         }
