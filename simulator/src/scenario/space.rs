@@ -25,8 +25,8 @@ const REJECTIONS: u32 = 3;
 /// About how many segments a drive needs for the log, for open writers and as its reserve.
 const FIXED_SEGMENTS: u64 = 14;
 /// How many more it needs where overwriting takes space: the reserve is two segments larger, and the
-/// three free segments do not count towards it.
-const COPY_ON_WRITE_SEGMENTS: u64 = 5;
+/// four free segments do not count towards it.
+const COPY_ON_WRITE_SEGMENTS: u64 = 6;
 /// How many more segments a drive may have after a fill than before it, even if all that was written
 /// is deleted: those of two upload lanes and of compaction, which stay open, and one more free one.
 const OPENED_SEGMENTS: u64 = 4;

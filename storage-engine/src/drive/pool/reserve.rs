@@ -82,7 +82,9 @@ impl SegmentPool {
             let files = self.unfinished_dumps().map(|path| fs.open(&path, OpenMode::Read)?.len());
             files.filter_map(Result::ok).sum()
         });
+        let is_one_of_many = self.is_one_of_many();
         let mut state = self.state();
+        state.space.set_one_of_many(is_one_of_many);
         state.space.note_dumped(dumped.unwrap_or(0));
         state.space.set_reported(space.available);
         drop(state);

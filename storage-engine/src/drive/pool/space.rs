@@ -41,6 +41,7 @@ pub(super) struct FreeBytes {
 
 /// What is free, in bytes.
 #[derive(Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct SpaceAccount {
     segment_len: u64,
     overwrite: Overwrite,
@@ -58,6 +59,7 @@ pub(super) struct SpaceAccount {
     /// How much of that the latest dump has taken.
     dumped: u64,
     is_dumping: bool,
+    is_one_of_many: bool,
     /// Whether uploads get no segment, because the log has none yet.
     uploads_wait: bool,
     /// The second from which the log may take the last space, if it is waiting for a segment.
@@ -77,6 +79,7 @@ impl SpaceAccount {
             for_dumps: 0,
             dumped: 0,
             is_dumping: false,
+            is_one_of_many: false,
             uploads_wait: false,
             log_waits_until: None,
         }
@@ -84,6 +87,10 @@ impl SpaceAccount {
 
     pub(super) fn set_overwrite(&mut self, overwrite: Overwrite) {
         self.overwrite = overwrite;
+    }
+
+    pub(super) fn set_one_of_many(&mut self, is_one_of_many: bool) {
+        self.is_one_of_many = is_one_of_many;
     }
 
     pub(super) fn overwrite(&self) -> Overwrite {
@@ -222,12 +229,9 @@ impl SpaceAccount {
         !self.is_in_place() && !self.is_reuse_costly()
     }
 
-    /// The bytes that the pool shrinks to while uploads lack space and cannot count on its free
-    /// segments; `None` otherwise.
-    pub(super) fn pool_limit(&self) -> Option<u64> {
-        let is_starved = !self.is_in_place() && self.capacity() < self.reserve() + self.segment_len;
-        let segments = if self.yields_to_uploads() { NEEDED_SEGMENTS } else { RESERVED_SEGMENTS };
-        is_starved.then_some(segments * self.segment_len)
+    /// Whether uploads lack space while free segments, which they cannot count on, hold some.
+    pub(super) fn is_starved_by_pool(&self) -> bool {
+        self.yields_to_uploads() && self.capacity() < self.reserve() + self.segment_len
     }
 
     /// Whether the file system has room for a new segment and for the headers that follow.
@@ -314,9 +318,13 @@ impl SpaceAccount {
             (WriteClass::Normal, _) => self.capacity() >= self.reserve() + len,
             // The bytes that are kept free in the file system are for this, too.
             (WriteClass::Last, _) => self.free.all.max(self.available()) >= len,
-            // Log segments are recycled only after checkpoints and dumps, so it leaves their space.
-            (WriteClass::Reserve, Stream::Log) if self.is_reuse_costly() => {
+            // If one of several drives has no space for checkpoints, its indexes and dumps are
+            // copied to another one, which takes yet more space.
+            (WriteClass::Reserve, Stream::Log) if self.is_reuse_costly() && self.is_one_of_many => {
                 self.free.fresh >= len || self.creatable(self.outside()) >= len
+            }
+            (WriteClass::Reserve, Stream::Log) if self.is_reuse_costly() => {
+                self.free.all >= len || self.fits_segment()
             }
             // Emptying a segment that a snapshot holds frees nothing, so compaction could use up
             // everything. It leaves the room of checkpoints and a segment for the log.

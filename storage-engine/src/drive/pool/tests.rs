@@ -465,18 +465,18 @@ fn the_log_gets_the_last_free_segment_if_nothing_else_uses_it() {
 }
 
 #[test]
-fn a_copy_on_write_pool_keeps_no_segment_for_uploads_that_it_rejects() {
-    let world = TestWorld::new();
-    world.disk.snapshot(crate::ports::Overwrite::CopyOnWrite);
-    let pool = pool(&world);
-    pool.acquire(Stream::Log, WriteClass::Normal, 1).expect("a segment");
-    let len = small_limits().segment_len;
-    world.disk.set_capacity(world.disk.used() + 6 * len);
-    pool.trim();
-    assert_eq!(free(&pool), 4);
-    world.disk.set_capacity(world.disk.used() + 5 * len);
-    assert!(pool.acquire(Stream::Bulk, WriteClass::Normal, 1).is_err());
-    pool.trim();
-    assert_eq!(free(&pool), 3);
-    pool.acquire(Stream::Bulk, WriteClass::Normal, 1).expect("the deleted segment has made room");
+fn on_one_of_several_copy_on_write_drives_the_log_waits_for_the_space_of_checkpoints() {
+    let mut space = SpaceAccount::new(100);
+    space.set_overwrite(crate::ports::Overwrite::CopyOnWrite);
+    space.set_one_of_many(true);
+    space.keep(300);
+    let mut is_granted = |available, second| {
+        space.set_reported(available);
+        space.request(Stream::Log, WriteClass::Reserve, Duration::from_secs(second))
+    };
+    assert!(is_granted(400, 0));
+    assert!(!is_granted(300, 0) && !is_granted(300, 4));
+    assert!(is_granted(300, 5));
+    assert!(!is_granted(200, 5), "each segment has its own wait");
+    assert!(is_granted(200, 10));
 }

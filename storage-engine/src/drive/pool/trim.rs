@@ -38,6 +38,8 @@ pub(super) struct Trim {
     cushion_max: u64,
     /// The bytes that the pool keeps for good: the reserve, and one segment for uploads.
     small_pool: u64,
+    /// The bytes that it keeps even if uploads need them: what the log and compaction need.
+    least_pool: u64,
     period_start: Duration,
     /// The fewest free bytes since `period_start`.
     least_free: u64,
@@ -55,6 +57,7 @@ impl Trim {
             period: limits.trim_after,
             cushion_max: limits.held_log_max,
             small_pool: (limits.pool_target as u64).max(RESERVED_SEGMENTS + 1) * segment_len,
+            least_pool: NEEDED_SEGMENTS * segment_len,
             period_start: now,
             least_free: 0,
             due: 0,
@@ -306,7 +309,11 @@ impl State {
             self.trim.due = self.trim.least_free.saturating_sub(self.trim.small_pool + cushion);
             self.trim.start_period(now, self.space.free());
         }
-        let kept = self.space.pool_limit().unwrap_or(self.trim.small_pool);
+        let kept = if self.space.is_starved_by_pool() {
+            self.trim.least_pool
+        } else {
+            self.trim.small_pool
+        };
         let surplus = self.space.free().saturating_sub(kept);
         let idle = if self.space.is_worth_returning(surplus) { self.trim.due } else { 0 };
         let mut wanted = idle.max(self.space.shortage(surplus));
