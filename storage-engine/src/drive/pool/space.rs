@@ -5,6 +5,8 @@
 //! deleting it returns none. There, uploads stop while the file system itself still has the whole
 //! reserve.
 
+use std::time::Duration;
+
 use crate::format::segment::Stream;
 use crate::ports::{Overwrite, WriteClass};
 
@@ -22,6 +24,13 @@ pub(super) const NEEDED_SEGMENTS: u64 = 2;
 /// This many times the reserve count as plenty of space.
 const ROOMY: u64 = 4;
 
+/// About the least time that the log waits for the background jobs before it takes the last space.
+/// Each of them has a turn in this time.
+const LOG_WAIT_SECS: u64 = 4;
+/// The wait ends at a multiple of this, so that it ends on all drives at once: the log needs a
+/// segment from each of them in the same attempt.
+const LOG_WAIT_GRID_SECS: u64 = 5;
+
 /// The bytes in free segments that can be used.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct FreeBytes {
@@ -32,6 +41,7 @@ pub(super) struct FreeBytes {
 
 /// What is free, in bytes.
 #[derive(Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct SpaceAccount {
     segment_len: u64,
     overwrite: Overwrite,
@@ -49,8 +59,11 @@ pub(super) struct SpaceAccount {
     /// How much of that the latest dump has taken.
     dumped: u64,
     is_dumping: bool,
+    is_one_of_many: bool,
     /// Whether uploads get no segment, because the log has none yet.
     uploads_wait: bool,
+    /// The second from which the log may take the last space, if it is waiting for a segment.
+    log_waits_until: Option<u64>,
 }
 
 impl SpaceAccount {
@@ -66,12 +79,18 @@ impl SpaceAccount {
             for_dumps: 0,
             dumped: 0,
             is_dumping: false,
+            is_one_of_many: false,
             uploads_wait: false,
+            log_waits_until: None,
         }
     }
 
     pub(super) fn set_overwrite(&mut self, overwrite: Overwrite) {
         self.overwrite = overwrite;
+    }
+
+    pub(super) fn set_one_of_many(&mut self, is_one_of_many: bool) {
+        self.is_one_of_many = is_one_of_many;
     }
 
     pub(super) fn overwrite(&self) -> Overwrite {
@@ -84,6 +103,10 @@ impl SpaceAccount {
     }
 
     pub(super) fn set_free(&mut self, free: FreeBytes) {
+        if free.all > self.free.all {
+            // The background jobs are making progress.
+            self.log_waits_until = None;
+        }
         self.free = free;
     }
 
@@ -267,6 +290,26 @@ impl SpaceAccount {
         self.capacity() >= ROOMY * self.reserve()
     }
 
+    /// Decides on a request for a segment.
+    ///
+    /// The log leaves the last space to compaction, checkpoints and dumps, which free segments. But
+    /// they may have nothing to free until more is deleted, and deletes need the log. So the log gets
+    /// that space after it has waited for them in vain.
+    pub(super) fn request(&mut self, stream: Stream, class: WriteClass, now: Duration) -> bool {
+        let is_allowed = self.allows_acquisition(stream, class);
+        if (class, stream) != (WriteClass::Reserve, Stream::Log) {
+            return is_allowed;
+        }
+        let deadline = (now.as_secs() + LOG_WAIT_SECS).next_multiple_of(LOG_WAIT_GRID_SECS);
+        let has_waited = now.as_secs() >= *self.log_waits_until.get_or_insert(deadline);
+        let can_create = self.is_reuse_costly() && self.fits_segment() && !self.is_dumping;
+        let is_granted = is_allowed || (has_waited && (self.free.all > 0 || can_create));
+        if is_granted {
+            self.log_waits_until = None;
+        }
+        is_granted
+    }
+
     /// Whether a segment may be taken for a stream.
     pub(super) fn allows_acquisition(&self, stream: Stream, class: WriteClass) -> bool {
         let len = self.segment_len;
@@ -275,6 +318,11 @@ impl SpaceAccount {
             (WriteClass::Normal, _) => self.capacity() >= self.reserve() + len,
             // The bytes that are kept free in the file system are for this, too.
             (WriteClass::Last, _) => self.free.all.max(self.available()) >= len,
+            // If one of several drives has no space for checkpoints, its indexes and dumps are
+            // copied to another one, which takes yet more space.
+            (WriteClass::Reserve, Stream::Log) if self.is_reuse_costly() && self.is_one_of_many => {
+                self.free.fresh >= len || self.creatable(self.outside()) >= len
+            }
             (WriteClass::Reserve, Stream::Log) if self.is_reuse_costly() => {
                 self.free.all >= len || self.fits_segment()
             }

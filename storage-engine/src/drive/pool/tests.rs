@@ -419,3 +419,64 @@ fn no_new_segment_gets_the_number_of_one_whose_file_is_missing() {
     let numbers: Vec<_> = (0..=there).map(|number| acquire(number).header.segment).collect();
     assert_eq!(numbers.iter().max(), Some(&100), "{numbers:?}");
 }
+
+/// A pool on a full file system, and the segments that were all it had.
+fn exhausted_pool(world: &TestWorld) -> (Arc<SegmentPool>, Vec<OpenSegment>) {
+    let pool = pool(world);
+    world.disk.set_capacity(world.disk.used());
+    let take = |_| pool.acquire(Stream::Bulk, WriteClass::Last, 1).expect("a segment");
+    let taken = (0..free(&pool)).map(take).collect();
+    (pool, taken)
+}
+
+#[test]
+fn the_last_free_segment_is_given_up_although_it_has_the_newest_generation() {
+    let world = TestWorld::new();
+    let (before, taken) = exhausted_pool(&world);
+    before.give_back(&taken[0]).expect("given back");
+    let (id, newest) = (taken[0].header.segment, before.generation());
+    assert!(!before.give_up_one());
+    assert!(before.give_up_even_the_last());
+    assert_eq!(before.available(), taken[0].header.len - 3 * PAGE_LEN as u64);
+    assert!(!before.give_up_even_the_last(), "nothing is left");
+
+    let world = world.after_power_cut(|_| Fate::Old);
+    world.disk.set_capacity(1 << 30);
+    let after = pool(&world);
+    assert_eq!((after.generation(), after.shortest()), (newest, taken[0].header.len));
+    let next = after.acquire(Stream::Log, WriteClass::Normal, 1).expect("a segment");
+    assert_ne!(next.header.segment, id);
+    after.trim();
+    assert_eq!(after.segment(id), None, "another segment is the newest now");
+}
+
+#[test]
+fn the_log_gets_the_last_free_segment_if_nothing_else_uses_it() {
+    let world = TestWorld::new();
+    let (pool, taken) = exhausted_pool(&world);
+    pool.give_back(&taken[0]).expect("given back");
+    let is_granted = |class| pool.acquire(Stream::Log, class, 1).is_ok();
+    for seconds in [2, 7] {
+        assert!(!is_granted(WriteClass::Reserve), "compaction may need it");
+        world.runtime.advance(Duration::from_secs(seconds));
+    }
+    assert!(!is_granted(WriteClass::Normal));
+    assert!(is_granted(WriteClass::Reserve));
+}
+
+#[test]
+fn on_one_of_several_copy_on_write_drives_the_log_waits_for_the_space_of_checkpoints() {
+    let mut space = SpaceAccount::new(100);
+    space.set_overwrite(crate::ports::Overwrite::CopyOnWrite);
+    space.set_one_of_many(true);
+    space.keep(300);
+    let mut is_granted = |available, second| {
+        space.set_reported(available);
+        space.request(Stream::Log, WriteClass::Reserve, Duration::from_secs(second))
+    };
+    assert!(is_granted(400, 0));
+    assert!(!is_granted(300, 0) && !is_granted(300, 4));
+    assert!(is_granted(300, 5));
+    assert!(!is_granted(200, 5), "each segment has its own wait");
+    assert!(is_granted(200, 10));
+}
