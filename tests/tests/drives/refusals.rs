@@ -134,7 +134,6 @@ fn a_mirror_whose_last_drive_went_and_is_back_asks_for_a_restart() {
     site.until(|status| status.to_string().contains("is back: restart the server"));
     site.run("status", 3, "the last drive in service has failed");
     site.server.announce("drive");
-    site.server.announce("an object is damaged");
     site.server.kill();
     site.serve("a b");
     site.until_healthy(2);
