@@ -8,13 +8,16 @@
 //! Requests are sent to a whole gateway over a store in memory: `chunks`, `headers`, `query`,
 //! `range` and `xml` each say what must hold for the answers.
 
+#[allow(clippy::manual_is_multiple_of, reason = "the file is older than the check")]
 pub mod chunks;
 pub mod dump;
 mod gateway;
+#[allow(clippy::collapsible_if, reason = "the file is older than the check")]
 pub mod headers;
 pub mod log;
 pub mod metadata;
 pub mod query;
+#[allow(clippy::manual_is_multiple_of, reason = "the file is older than the check")]
 pub mod range;
 pub mod small_files;
 pub mod xml;
