@@ -112,9 +112,11 @@ fmt: toolchain
 	cargo fmt --all --check
 	cargo fmt --manifest-path tests/clients/rust/Cargo.toml --check
 
+# The console is checked where the server's build script compiles it, to share its macros.
 clippy: toolchain
 	cargo clippy --locked --workspace --all-targets -- -D warnings
-	cargo clippy --locked --package coffer-mgmt-ui --target wasm32-unknown-unknown -- -D warnings
+	cargo clippy --locked --package coffer-mgmt-ui --target wasm32-unknown-unknown \
+	  --profile console-fast --target-dir $(TARGET)/wasm -- -D warnings
 
 tidy: toolchain
 	cargo xtask tidy

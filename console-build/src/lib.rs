@@ -9,7 +9,7 @@ mod names;
 mod pack;
 
 use std::fmt::Write;
-use std::fs;
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
@@ -21,6 +21,10 @@ use pack::{Packed, Site};
 const MODULE_MAX: usize = 900_000;
 /// The most that a first visit to a release downloads, in bytes.
 const VISIT_MAX: usize = 1_100_000;
+
+/// The code that packs. If it changes, the console is packed again.
+const PACKER_SOURCES: [&str; 3] =
+    [include_str!("lib.rs"), include_str!("names.rs"), include_str!("pack.rs")];
 
 /// What the build is optimised for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,11 +64,17 @@ impl Build<'_> {
         let sources = Sources::read(&crate_dir)?;
         let module = fs::read(&compiled.module).with_context(|| name_of(&compiled.module))?;
 
-        let mut parts = vec![module.as_slice(), include_bytes!("pack.rs")];
+        // The table holds absolute paths, so the location is an input, too.
+        let mut parts = vec![module.as_slice(), self.target_dir.as_os_str().as_encoded_bytes()];
+        parts.extend(PACKER_SOURCES.map(str::as_bytes));
         parts.extend(sources.all().map(str::as_bytes));
         // One directory per content, so that the builds of several profiles can share it, and none
         // replaces files that another is about to include.
         let packed_dir = compiled.module.with_file_name("packed").join(&digest(&parts)[..16]);
+        fs::create_dir_all(&packed_dir).with_context(|| name_of(&packed_dir))?;
+        // Builds of two profiles may run at once. The lock is released when the file is closed.
+        let lock = File::create(packed_dir.join("lock"))?;
+        lock.lock()?;
         // Written last and atomically: if it is missing, packing was interrupted.
         let table = packed_dir.join("table.rs");
         if !table.exists() {

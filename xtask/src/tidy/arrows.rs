@@ -37,7 +37,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("s3-gateway", &["access", "http-common", "runtime", "storage-engine", "types"]),
     ("package-registries", &["access", "http-common", "storage-engine", "types"]),
     ("cluster", &["storage-engine", "types"]),
-    ("connectors", &["types", "storage-engine", "access", "mgmt-server"]),
+    ("connectors", &["types", "storage-engine"]),
     ("console-build", &[]),
     ("mgmt-api", &["types"]),
     ("mgmt-ui", &["mgmt-api", "types"]),
