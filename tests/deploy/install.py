@@ -94,7 +94,7 @@ class CargoInstall(Installed):
     def install(self, **more):
         return run(
             *("cargo", "install", "--locked", "--git", ROOT.as_uri(), "coffer"),
-            *("--root", self.folder, "--target-dir", PACKAGES.parent / "install"),
+            *("--root", self.folder, "--target-dir", PACKAGES.parent),
             cwd=self.folder,
             timeout=BUILD_SECONDS,
             **more,
