@@ -166,16 +166,18 @@ BLACKBOX   := $(CARGO_TEST) --test blackbox -- --test-threads $(TEST_THREADS)
 SUMMARY    := 2>&1 | $(TARGET)/debug/xtask summary
 
 # $(call simulate,NAME,ARGUMENTS) counts as one test in the summary.
-simulate = if $(TARGET)/debug/simulator --jobs $(JOBS) $(2); then echo 'PASSED: simulator, $(1)'; \
+simulate = if $(TARGET)/debug/simulator --jobs 1 $(2); then echo 'PASSED: simulator, $(1)'; \
 	  else echo 'FAILED: simulator, $(1)'; fi
 
-# Unit and property tests, the conformance suites, and real clients against the real binary; then
-# the simulator with a fixed number of seeds. A failure does not stop the later steps.
+# Unit and property tests, the conformance suites, and real clients against the real binary. The
+# simulator's fixed seeds run meanwhile, on the core that the test binaries often leave idle.
 test: tools build-tests
-	@{ $(CARGO_TEST) -- --test-threads $(TEST_THREADS) || echo 'FAILED: cargo test'; \
-	  $(call simulate,power cuts,--seeds 0..$(TEST_SEEDS)); \
-	  $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
-	  $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
+	@{ { $(call simulate,power cuts,--seeds 0..$(TEST_SEEDS)); \
+	     $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
+	     $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
+	   } > $(TARGET)/simulator.log 2>&1 & \
+	  $(CARGO_TEST) -- --test-threads $(TEST_THREADS) || echo 'FAILED: cargo test'; \
+	  wait $$! || echo 'FAILED: simulator'; cat $(TARGET)/simulator.log; \
 	  echo 'NOT RUN: make $(SLOW_TESTS) (in make test-all), and make test-image'; \
 	} $(SUMMARY)
 

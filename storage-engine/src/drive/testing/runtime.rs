@@ -108,7 +108,8 @@ impl Runtime for TestRuntime {
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
-        let until = (self.now() + duration).as_millis();
+        // Rounded up: a sleep that ends at once makes a loop that waits for a deadline spin forever.
+        let until = (self.now() + duration).as_nanos().div_ceil(1_000_000);
         let millis = self.millis.clone();
         Box::pin(std::future::poll_fn(move |_| {
             if u128::from(millis.load(Ordering::Relaxed)) >= until {
