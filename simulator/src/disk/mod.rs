@@ -47,11 +47,19 @@ use std::time::Duration;
 use crate::place::{HeaderWrite, Op, Place};
 use crate::rng::Rng;
 use crate::scene::Scene;
-use crate::world::Restart;
 use content::{Content, PAGE, Survival};
 use file_system::SimFileSystem;
 use folder::{Folder, Node};
 use volume::{Blocks, Volume};
+
+/// What the next process finds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Restart {
+    /// The machine lost power: what was not flushed may be lost, by sectors.
+    PowerCut,
+    /// Only the process ended: the page cache is as it was.
+    Process,
+}
 
 /// The number of the folder `/`.
 const ROOT: u64 = 0;

@@ -17,6 +17,7 @@ mod suites;
 #[cfg(test)]
 mod tests;
 
+pub use crate::disk::Restart;
 pub use executor::Stopped;
 
 use std::future::Future;
@@ -29,15 +30,6 @@ use crate::disk::{Disk, DiskFaults};
 use crate::scene::{Activity, Phase, Scene};
 use executor::Executor;
 use runtime::{SimClock, SimRand, SimRuntime};
-
-/// What the next process finds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Restart {
-    /// The machine lost power: what was not flushed may be lost, by sectors.
-    PowerCut,
-    /// Only the process ended: the page cache is as it was.
-    Process,
-}
 
 /// A deterministic world. The same seed and the same calls give the same trace.
 #[derive(Debug)]
