@@ -29,6 +29,9 @@ tar --create --gzip --file "$output/$name.tar.gz" --directory "$stage" --sort=na
     --owner=0 --group=0 --transform "s,^,$name/," bin lib share
 
 sed -i 's,/usr/local/bin/coffer,/usr/bin/coffer,' "$stage/lib/systemd/system/coffer.service"
-"$cargo_deb" --package coffer --locked --no-build --no-strip --compress-type gzip --output "$output/"
+# cargo-deb is built without optimisation, so its own compressors take many minutes. --quiet hides
+# a warning for each staged file, that cargo will not build it.
+"$cargo_deb" --package coffer --locked --no-build --no-strip --quiet \
+    --compress-type gzip --compress-system --output "$output/"
 rm -r "$stage"
 ls -l "$output"/coffer*.{tar.gz,deb}
