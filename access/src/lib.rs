@@ -30,6 +30,7 @@ mod entry;
 pub mod fuzzing;
 mod grant;
 mod identity;
+pub mod job;
 mod lost_key;
 mod pace;
 mod people;
@@ -41,6 +42,7 @@ mod repository;
 mod resource;
 mod rules;
 mod secret;
+pub mod share;
 mod store;
 mod tally;
 

@@ -89,7 +89,7 @@ impl Build<'_> {
         }
 
         let mut inputs = compiled.inputs;
-        inputs.extend(names::SOURCE_FILES.map(|file| crate_dir.join(file)));
+        inputs.extend(names::source_files().map(|file| crate_dir.join(file)));
         Ok(Console { expression: fs::read_to_string(&table)?, inputs })
     }
 }

@@ -10,9 +10,21 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use sha2::{Digest, Sha256};
 
+/// The parts of the stylesheet. The first declares the order of the cascade layers.
+const STYLE_FILES: [&str; 5] = [
+    "style/console.css",
+    "style/access.css",
+    "style/browser.css",
+    "style/bucket.css",
+    "style/shares.css",
+];
+const INDEX_FILE: &str = "static/index.html";
+const BOOT_FILE: &str = "static/boot.js";
+
 /// The paths of the [`Sources`] in `mgmt-ui`.
-pub(crate) const SOURCE_FILES: [&str; 3] =
-    ["style/console.css", "static/index.html", "static/boot.js"];
+pub(crate) fn source_files() -> impl Iterator<Item = &'static str> {
+    STYLE_FILES.into_iter().chain([INDEX_FILE, BOOT_FILE])
+}
 
 /// The files that are not compiled.
 #[derive(Debug)]
@@ -31,8 +43,8 @@ impl Sources {
         let read = |name: &str| {
             fs::read_to_string(folder.join(name)).with_context(|| format!("mgmt-ui/{name}"))
         };
-        let [css, index, boot] = SOURCE_FILES.map(read);
-        Ok(Self { css: css?, index: index?, boot: boot? })
+        let css = STYLE_FILES.into_iter().map(read).collect::<Result<String>>()?;
+        Ok(Self { css, index: read(INDEX_FILE)?, boot: read(BOOT_FILE)? })
     }
 
     /// All of them, always in the same order.

@@ -7,6 +7,7 @@ use crate::hidden::Hidden;
 
 /// Lists access keys of the account, by id.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListAccessKeys {
     /// Whose keys; `None` for all that whoever asks may see.
@@ -19,6 +20,7 @@ pub struct ListAccessKeys {
 
 /// A page of access keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AccessKeys {
     /// At most 200.
@@ -29,6 +31,7 @@ pub struct AccessKeys {
 
 /// An access key without its secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AccessKey {
     /// Its id.
@@ -59,6 +62,7 @@ pub struct AccessKey {
 
 /// Where an access key comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum KeySource {
     /// The first start, or the environment. It cannot be changed here.
@@ -71,6 +75,7 @@ pub enum KeySource {
 
 /// Creates an access key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreateAccessKey {
     /// Whose it shall be; `None` for whoever asks.
@@ -92,6 +97,7 @@ pub struct CreateAccessKey {
 
 /// A new access key. Its secret is never shown again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NewAccessKey {
     /// Its id.
@@ -105,6 +111,7 @@ pub struct NewAccessKey {
 
 /// Changes the access key in the path. A limit is lifted by `null`, never by leaving its field out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ChangeAccessKey {
     /// Whether it gets in.
@@ -124,5 +131,6 @@ pub struct ChangeAccessKey {
 
 /// Deletes the access key in the path.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DeleteAccessKey {}

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 /// Lists the entries of the account, the newest first. A text matches any part of its field,
 /// without case.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListAuditEntries {
     /// Only this topic.
@@ -28,6 +29,7 @@ pub struct ListAuditEntries {
 
 /// A page of entries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEntries {
     /// At most 200.
@@ -39,6 +41,7 @@ pub struct AuditEntries {
 
 /// One entry. Without `requestId` it is something that a start of the server did.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEntry {
     /// Names it for good; `None` for what is still being counted in this minute.
@@ -73,6 +76,7 @@ pub struct AuditEntry {
 
 /// One property of the target of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Property {
     /// Its name.

@@ -10,11 +10,13 @@ use crate::Hidden;
 
 /// Asks how backups stand. It does not touch the target.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GetBackupState {}
 
 /// How backups stand.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BackupState {
     /// The target of the settings, or else that of the last backup.
@@ -29,6 +31,7 @@ pub struct BackupState {
 
 /// A backup, a verification or a restore.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BackupJob {
     /// When it began. No two have the same.
@@ -47,6 +50,7 @@ pub struct BackupJob {
 
 /// Whether a job has ended, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum JobState {
     /// It has not.
@@ -61,6 +65,7 @@ pub enum JobState {
 
 /// Reads which backups a target has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct ListBackups {
     /// Naming one needs `coffer:CreateBackup`, too.
@@ -69,6 +74,7 @@ pub struct ListBackups {
 
 /// The backups of a target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Backups {
     /// The newest first.
     pub backups: Vec<Backup>,
@@ -76,6 +82,7 @@ pub struct Backups {
 
 /// One backup. If it cannot be read, it has only a number and a problem.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Backup {
     /// Its number in its target.
     pub number: u64,
@@ -93,6 +100,7 @@ pub struct Backup {
 
 /// Begins a backup. It has every write that was acknowledged before.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreateBackup {
     /// Where to.
@@ -105,6 +113,7 @@ pub struct CreateBackup {
 
 /// Begins to read every byte of a target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct VerifyBackups {
     /// Which one.
@@ -113,6 +122,7 @@ pub struct VerifyBackups {
 
 /// Begins to bring a bucket, or a part of it, back. Nothing that is there is replaced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RestoreBucket {
     /// Where from.
@@ -132,11 +142,13 @@ pub struct RestoreBucket {
 
 /// Stops the running job, if there is one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CancelBackupJob {}
 
 /// Says where `s3://` targets are. It is stored sealed; only the URL is ever shown again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SetBackupRemote {
     /// Scheme, host and port of the endpoint.

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// Creates a bucket for the account that asks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreateBucket {
     /// Its name.
@@ -13,6 +14,7 @@ pub struct CreateBucket {
 
 /// Whether a bucket keeps the versions that are replaced or deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Versioning {
     /// It never did.
@@ -25,6 +27,7 @@ pub enum Versioning {
 
 /// A bucket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Bucket {
     /// Its name.
@@ -44,6 +47,7 @@ pub struct Bucket {
 
 /// Who may use a bucket besides its account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BucketAccess {
     /// How far its policy lets others in.
@@ -62,6 +66,7 @@ pub struct BucketAccess {
 
 /// How far a bucket is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Reach {
     /// It has no policy that allows anything: its account alone.
@@ -74,6 +79,7 @@ pub enum Reach {
 
 /// What is in a bucket, counted exactly.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Content {
     /// Current objects.
@@ -88,6 +94,7 @@ pub struct Content {
 
 /// Lists the buckets of the account in which whoever asks may do anything, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListBuckets {
     /// What their names begin with.
@@ -100,6 +107,7 @@ pub struct ListBuckets {
 
 /// A page of buckets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Buckets {
     /// At most 200.
@@ -110,16 +118,19 @@ pub struct Buckets {
 
 /// Describes the bucket in the path.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GetBucket {}
 
 /// Deletes the bucket in the path, which has to be empty.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DeleteBucket {}
 
 /// Says whether the bucket in the path keeps versions from now on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SetVersioning {
     /// Whether it does.
@@ -130,6 +141,7 @@ pub struct SetVersioning {
 /// The server has to refuse arrays before it parses the body: serde would read the fields of a
 /// struct from an array as well.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct EmptyBucket {
     /// The prefix of the keys to delete; empty for the whole bucket. `null` is refused, so that a
@@ -145,6 +157,7 @@ pub struct EmptyBucket {
 
 /// The response to [`EmptyBucket`]: everything that it names is permanently deleted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Emptied {
     /// The bucket.
@@ -157,11 +170,13 @@ pub struct Emptied {
 
 /// Lists the unfinished sweeps of the bucket in the path.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ListSweeps {}
 
 /// What was deleted from a bucket and still takes up space.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 #[allow(clippy::struct_field_names)] // clients read this field by its name
 pub struct Sweeps {
@@ -177,6 +192,7 @@ pub struct Sweeps {
 
 /// One sweep and its progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Sweep {
     /// The prefix of the deleted keys; empty for the whole bucket.

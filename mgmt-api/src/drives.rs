@@ -5,11 +5,13 @@ use serde::{Deserialize, Serialize};
 
 /// Asks for them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ListDrives {}
 
 /// Takes an empty folder into service, or a drive that has returned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AddDrive {
     /// Its folder.
@@ -18,6 +20,7 @@ pub struct AddDrive {
 
 /// Begins to move everything off a drive, which then leaves the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DrainDrive {
     /// Its folder.
@@ -29,6 +32,7 @@ pub struct DrainDrive {
 
 /// Keeps a drive that is being drained.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CancelDrain {
     /// Its folder.
@@ -37,6 +41,7 @@ pub struct CancelDrain {
 
 /// Sets how fast shards are healed, drained and balanced. Last copies are always healed at full speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SetPace {
     /// The share of the time that this takes while clients are served; 0 pauses it altogether.
@@ -45,6 +50,7 @@ pub struct SetPace {
 
 /// What draining a drive means.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Drain {
     /// The bytes that it has.
@@ -59,6 +65,7 @@ pub struct Drain {
 
 /// What a drain means for another drive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Gain {
     /// Its folder.
     pub path: String,
@@ -68,6 +75,7 @@ pub struct Gain {
 
 /// All drives.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 #[allow(clippy::struct_field_names)] // the name of the list in JSON
 #[allow(clippy::struct_excessive_bools)] // independent facts
@@ -113,6 +121,7 @@ pub struct Drives {
 
 /// Shards that were healed, drained or balanced in one go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Moved {
     /// When that ended.
     pub ended: Timestamp,
@@ -124,6 +133,7 @@ pub struct Moved {
 
 /// One drive. Its figures are zero while it is out of service beside others.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DriveInfo {
     /// Its number, which no other drive of the store ever has.
@@ -153,6 +163,7 @@ pub struct DriveInfo {
 
 /// What a drive does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum DriveState {
     /// It is read and written.
@@ -178,6 +189,7 @@ impl DriveState {
 
 /// The last count of all that is stored, by how many more drives it could lose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Redundancy {
     /// Whether the count is complete, for the drives as they are now.
@@ -194,6 +206,7 @@ pub struct Redundancy {
 
 /// What has one level of redundancy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Tally {
     /// Versions and open uploads whose weakest extent has it. Empty ones have no extent.
     pub objects: u64,
@@ -205,6 +218,7 @@ pub struct Tally {
 
 /// Progress in bytes of the shards that are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Moving {
     /// So far.

@@ -15,10 +15,12 @@
 mod access_key;
 mod audit;
 mod backup;
+mod browse;
 mod bucket;
 mod drives;
 mod endpoint;
 mod hidden;
+mod job;
 mod metrics;
 mod object;
 mod overview;
@@ -28,58 +30,33 @@ mod problem;
 mod scrub;
 mod session;
 mod setting;
+mod share;
 #[cfg(feature = "signature")]
 pub mod signature;
+mod table;
 mod user;
 
-pub use access_key::{
-    AccessKey, AccessKeys, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, KeySource,
-    ListAccessKeys, NewAccessKey,
-};
-pub use audit::{AuditEntries, AuditEntry, ListAuditEntries, Property};
-pub use backup::{
-    Backup, BackupJob, BackupState, Backups, CancelBackupJob, CreateBackup, GetBackupState,
-    JobState, ListBackups, RestoreBucket, SetBackupRemote, VerifyBackups,
-};
-pub use bucket::{
-    Bucket, BucketAccess, Buckets, Content, CreateBucket, DeleteBucket, Emptied, EmptyBucket,
-    GetBucket, ListBuckets, ListSweeps, Reach, SetVersioning, Sweep, Sweeps, Versioning,
-};
-pub use drives::{
-    AddDrive, CancelDrain, Drain, DrainDrive, DriveInfo, DriveState, Drives, Gain, ListDrives,
-    Moved, Moving, Redundancy, SetPace, Tally,
-};
-pub use endpoint::{At, ENDPOINTS, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
+pub use access_key::*;
+pub use audit::*;
+pub use backup::*;
+pub use browse::*;
+pub use bucket::*;
+pub use drives::*;
+pub use endpoint::{At, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
 pub use hidden::Hidden;
-pub use metrics::{ListMetrics, Metrics, Period, TimeRange};
-pub use object::{
-    DeleteObjects, Deleted, Doomed, Entry, ListObjects, ListParts, ListUploads, ListVersions,
-    NotDeleted, Object, Objects, Part, Parts, RestoreVersion, Upload, Uploads, Version, Versions,
-};
-pub use overview::{
-    BucketSize, Drive, Forecast, GetOverview, Need, Overview, Start, State, Stored, Traffic,
-};
-pub use package::{
-    ChangeRepository, CreateRepository, DeletePackage, DeleteRepository, GetPackage, LeftObjects,
-    ListPackages, ListRepositories, Packages, PurgeRepository, ReindexRepository, Repositories,
-    Repository, RestorePackage, VerifyRepository, YankPackage,
-};
-pub use policy::{
-    Actions, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DecidingStatement,
-    DeletePolicy, GetPolicy, ListActions, ListPolicies, ListReaders, Mistake, Policies, Policy,
-    PolicyLine, PolicyPlace, Reader, Readers, TriedAccess, TryAccess,
-};
-pub use problem::{ALREADY_YOURS, PROBLEM_KIND, PROBLEM_TYPE, Problem};
-pub use scrub::{BeginScrub, CancelScrub, GetScrub, Scrub, ScrubPass};
-pub use session::{
-    CreateSignInLink, GetMe, ListSessions, Me, PersonKind, Place, RevokeSession, Session, Sessions,
-    SignIn, SignInByLink, SignInLink, SignOut,
-};
-pub use setting::{ListSettings, Setting, Settings};
-pub use user::{
-    AttachedPolicy, ChangeGroup, ChangePassword, ChangeUser, CreateGroup, CreateUser, DeleteGroup,
-    DeleteUser, GetUser, Group, Groups, ListGroups, ListUsers, SetPassword, User, Users,
-};
+pub use job::*;
+pub use metrics::*;
+pub use object::*;
+pub use overview::*;
+pub use package::*;
+pub use policy::*;
+pub use problem::*;
+pub use scrub::*;
+pub use session::*;
+pub use setting::*;
+pub use share::*;
+pub use table::ENDPOINTS;
+pub use user::*;
 
 /// Below this path, the S3 API answers whoever is signed in to the console.
 pub const S3_PATH: &str = "/s3/";

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// How far back to look.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum TimeRange {
     /// An hour, in periods of 10 seconds.
@@ -33,6 +34,7 @@ impl TimeRange {
 
 /// Asks for the figures of a range.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListMetrics {
     /// The range.
@@ -44,6 +46,7 @@ pub struct ListMetrics {
 
 /// The figures of a range.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Metrics {
     /// Where the range ends: at the newest sample.
@@ -56,6 +59,7 @@ pub struct Metrics {
 
 /// The requests that ended within some seconds. Figures that are 0 are left out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", default)]
 pub struct Period {
     /// When it began.

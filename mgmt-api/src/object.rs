@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// Lists what is directly below a prefix, by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListObjects {
     /// What the keys begin with. Keys that have another `/` after it are one folder.
@@ -21,6 +22,7 @@ pub struct ListObjects {
 
 /// A page of a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Objects {
     /// At most 200 folders and objects, by key.
@@ -31,6 +33,7 @@ pub struct Objects {
 
 /// One line of a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Entry {
     /// What all keys in it begin with; it ends in `/`.
@@ -41,6 +44,7 @@ pub enum Entry {
 
 /// An object, as its current version is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Object {
     /// Its key.
@@ -55,6 +59,7 @@ pub struct Object {
 
 /// Lists the versions of one key, the newest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListVersions {
     /// The key.
@@ -66,6 +71,7 @@ pub struct ListVersions {
 
 /// A page of versions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Versions {
     /// At most 200.
@@ -76,6 +82,7 @@ pub struct Versions {
 
 /// A version of an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Version {
     /// Its id, as S3 clients name it.
@@ -92,6 +99,7 @@ pub struct Version {
 
 /// Makes an old version the newest again. The old one stays.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RestoreVersion {
     /// The key.
@@ -103,6 +111,7 @@ pub struct RestoreVersion {
 /// Deletes objects, or versions of them. Where versions are kept, a deleted object can be restored,
 /// and a deleted version cannot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeleteObjects {
     /// At most 1,000.
@@ -111,6 +120,7 @@ pub struct DeleteObjects {
 
 /// What to delete.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Doomed {
     /// The key.
@@ -122,6 +132,7 @@ pub struct Doomed {
 
 /// The answer to [`DeleteObjects`]: all others are deleted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Deleted {
     /// What could not be deleted.
@@ -130,6 +141,7 @@ pub struct Deleted {
 
 /// An object that could not be deleted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NotDeleted {
     /// The key.
@@ -140,6 +152,7 @@ pub struct NotDeleted {
 
 /// Lists the open uploads of one key, the oldest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListUploads {
     /// The key.
@@ -151,6 +164,7 @@ pub struct ListUploads {
 
 /// A page of open uploads.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Uploads {
     /// At most 200.
@@ -161,6 +175,7 @@ pub struct Uploads {
 
 /// An upload that was neither completed nor aborted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Upload {
     /// Its id, as S3 clients name it.
@@ -171,6 +186,7 @@ pub struct Upload {
 
 /// Lists the parts that an open upload has, by number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListParts {
     /// The key.
@@ -184,6 +200,7 @@ pub struct ListParts {
 
 /// A page of parts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Parts {
     /// At most 1,000.
@@ -194,6 +211,7 @@ pub struct Parts {
 
 /// A part of an open upload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Part {
     /// Its number, from 1.

@@ -6,11 +6,13 @@ use serde::{Deserialize, Serialize};
 
 /// Asks for the repositories of the own account in which the sender may do anything.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ListRepositories {}
 
 /// Repositories, by name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Repositories {
     /// All of them.
     pub repositories: Vec<Repository>,
@@ -18,6 +20,7 @@ pub struct Repositories {
 
 /// A repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Repository {
     /// Its name.
@@ -49,6 +52,7 @@ pub struct Repository {
 
 /// Creates a repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreateRepository {
     /// Its name.
@@ -71,6 +75,7 @@ pub struct CreateRepository {
 
 /// Changes a repository. What is left out stays.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct ChangeRepository {
     /// Whether everybody may read it. At first nobody may.
@@ -86,6 +91,7 @@ pub struct ChangeRepository {
 
 /// Deletes a repository.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct DeleteRepository {
     /// What becomes of its objects. Without this, it must not have packages.
@@ -94,6 +100,7 @@ pub struct DeleteRepository {
 
 /// What becomes of the objects of a repository.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum LeftObjects {
     /// They stay in the bucket.
@@ -104,6 +111,7 @@ pub enum LeftObjects {
 
 /// Hashes the next artifacts again, and compares the records with the objects.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct VerifyRepository {
     /// `next` of the step before.
@@ -112,6 +120,7 @@ pub struct VerifyRepository {
 
 /// Renders what clients read of the next packages again, from their records.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct ReindexRepository {
     /// `next` of the step before.
@@ -120,6 +129,7 @@ pub struct ReindexRepository {
 
 /// Removes the next of the deleted versions, tags and manifests for good, before their time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct PurgeRepository {
     /// `next` of the step before.
@@ -128,6 +138,7 @@ pub struct PurgeRepository {
 
 /// Searches the packages that the sender may read.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct ListPackages {
     /// A part of the name; empty for all.
@@ -138,6 +149,7 @@ pub struct ListPackages {
 
 /// The first packages that were found.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Packages {
     /// By repository; in each, the best match first.
     pub packages: Vec<PackageLine>,
@@ -147,6 +159,7 @@ pub struct Packages {
 
 /// Asks for a package.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GetPackage {
     /// Its name.
@@ -159,6 +172,7 @@ pub struct GetPackage {
 /// Yanks a version: it stays for those who have chosen it, but is not chosen any more. npm calls
 /// this deprecating. Tags of images cannot be yanked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct YankPackage {
     /// The package.
@@ -172,6 +186,7 @@ pub struct YankPackage {
 
 /// Deletes a version or a tag. It can be brought back for a while.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DeletePackage {
     /// The package.
@@ -182,6 +197,7 @@ pub struct DeletePackage {
 
 /// Brings a deleted version back, or lets a tag name again what it has named before.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RestorePackage {
     /// The package.

@@ -5,11 +5,13 @@ use serde::{Deserialize, Serialize};
 
 /// Lists the policies that can be attached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ListPolicies {}
 
 /// Policies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Policies {
     /// The ready ones, then those of the account by name.
@@ -18,6 +20,7 @@ pub struct Policies {
 
 /// A policy in a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PolicyLine {
     /// Its name.
@@ -35,11 +38,13 @@ pub struct PolicyLine {
 
 /// Reads the policy in the path.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GetPolicy {}
 
 /// A policy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Policy {
     /// Its name.
@@ -61,6 +66,7 @@ pub struct Policy {
 
 /// Creates a policy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreatePolicy {
     /// Its name.
@@ -71,6 +77,7 @@ pub struct CreatePolicy {
 
 /// Replaces the text of the policy in the path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ChangePolicy {
     /// Its text, in the language of AWS IAM.
@@ -82,11 +89,13 @@ pub struct ChangePolicy {
 
 /// Deletes the policy in the path, unless it is attached to somebody.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DeletePolicy {}
 
 /// Says what is wrong with a text, while somebody types it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CheckPolicy {
     /// The text.
@@ -98,6 +107,7 @@ pub struct CheckPolicy {
 
 /// What is wrong with a text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct CheckedPolicy {
     /// The first mistake; `None` if the text is a policy.
@@ -109,6 +119,7 @@ pub struct CheckedPolicy {
 
 /// A mistake in a policy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Mistake {
     /// The line, from 1.
@@ -121,11 +132,13 @@ pub struct Mistake {
 
 /// Lists the names of all actions that policies know.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ListActions {}
 
 /// Names of actions, such as `s3:GetObject`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Actions {
     /// By service, then as the table has them.
@@ -134,6 +147,7 @@ pub struct Actions {
 
 /// Asks whether somebody may do something. Nothing is done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct TryAccess {
     /// A user or the id of an access key; empty for somebody who does not sign in.
@@ -150,6 +164,7 @@ pub struct TryAccess {
 
 /// Whether it is allowed, and why.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct TriedAccess {
     /// Whether it is allowed.
@@ -161,6 +176,7 @@ pub struct TriedAccess {
 
 /// A statement that decided.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DecidingStatement {
     /// Where its policy is.
@@ -179,6 +195,7 @@ pub struct DecidingStatement {
 
 /// What a policy belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum PolicyPlace {
     /// The user, or a group of the user.
@@ -191,6 +208,7 @@ pub enum PolicyPlace {
 
 /// Asks who may read an object of the bucket in the path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListReaders {
     /// The key of the object.
@@ -200,6 +218,7 @@ pub struct ListReaders {
 /// Who may read an object, besides the keys of the account itself. Conditions are decided as for a
 /// request from whoever asks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 #[allow(clippy::struct_field_names)] // as in every other list
 pub struct Readers {
@@ -214,6 +233,7 @@ pub struct Readers {
 
 /// Somebody who may read an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Reader {
     /// A user, or the number of another account; `None` for everybody, without signing in.

@@ -12,6 +12,7 @@ pub const ALREADY_YOURS: &str = "already-yours";
 
 /// Why a request was not carried out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Problem {
     /// What kind of problem, for programs: `urn:coffer:problem:` and a name that never changes.

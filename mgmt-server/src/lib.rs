@@ -22,6 +22,7 @@ mod body;
 mod failure;
 mod handlers;
 mod moment;
+mod mounts;
 mod route;
 
 pub use api::{Api, BackupRequestError, BackupService, Process};
@@ -32,30 +33,16 @@ use std::future::ready;
 use std::sync::Arc;
 
 use axum::response::Response;
-use axum::routing::{MethodFilter, on};
 use axum::{BoxError, Extension, Router};
 use bytes::Bytes;
 use coffer_access::{Client, Link, Principal, Sent};
-use coffer_mgmt_api::{
-    AddDrive, BeginScrub, CancelBackupJob, CancelDrain, CancelScrub, ChangeAccessKey, ChangeGroup,
-    ChangePassword, ChangePolicy, ChangeRepository, ChangeUser, CheckPolicy, CreateAccessKey,
-    CreateBackup, CreateBucket, CreateGroup, CreatePolicy, CreateRepository, CreateSignInLink,
-    CreateUser, DeleteAccessKey, DeleteBucket, DeleteGroup, DeleteObjects, DeletePackage,
-    DeletePolicy, DeleteRepository, DeleteUser, DrainDrive, ENDPOINTS, EmptyBucket, GetBackupState,
-    GetBucket, GetMe, GetOverview, GetPackage, GetPolicy, GetScrub, GetUser, Hidden, Line,
-    ListAccessKeys, ListActions, ListAuditEntries, ListBackups, ListBuckets, ListDrives,
-    ListGroups, ListMetrics, ListObjects, ListPackages, ListParts, ListPolicies, ListReaders,
-    ListRepositories, ListSessions, ListSettings, ListSweeps, ListUploads, ListUsers, ListVersions,
-    Method, PurgeRepository, ReindexRepository, RestoreBucket, RestorePackage, RestoreVersion,
-    RevokeSession, SetBackupRemote, SetPace, SetPassword, SetVersioning, SignIn, SignInByLink,
-    SignOut, TryAccess, VerifyBackups, VerifyRepository, YankPackage,
-};
+use coffer_mgmt_api::{ENDPOINTS, Hidden, Line};
 use coffer_types::{RequestId, SessionId};
 use hyper::{Request, StatusCode, Uri, header};
 use tower_service::Service;
 
 use crate::failure::Failure;
-use crate::route::{Handled, run};
+use crate::mounts::Routes;
 
 /// Answers the requests below `/api/`.
 pub struct ManagementApi {
@@ -110,50 +97,7 @@ impl ManagementApi {
 
 /// The routes of all endpoints, and their lines in the order in which they were mounted.
 fn router() -> (Vec<Line>, Router<Arc<Api>>) {
-    let mut lines = Vec::new();
-    let router = Router::new();
-    let router = mount::<SignIn>(&mut lines, router);
-    let router = mount::<SignInByLink>(&mut lines, router);
-    let router = mount::<SignOut>(&mut lines, router);
-    let router = mount::<GetMe>(&mut lines, router);
-    let router = mount::<GetOverview>(&mut lines, router);
-    let router = mount::<ListMetrics>(&mut lines, router);
-    let router = mount::<ListSettings>(&mut lines, router);
-    let router = mount::<ListDrives>(&mut lines, router);
-    let router = mount::<AddDrive>(&mut lines, router);
-    let router = mount::<DrainDrive>(&mut lines, router);
-    let router = mount::<CancelDrain>(&mut lines, router);
-    let router = mount::<SetPace>(&mut lines, router);
-    let router = mount::<GetScrub>(&mut lines, router);
-    let router = mount::<BeginScrub>(&mut lines, router);
-    let router = mount::<CancelScrub>(&mut lines, router);
-    let router = mount::<GetBackupState>(&mut lines, router);
-    let router = mount::<ListBackups>(&mut lines, router);
-    let router = mount::<CreateBackup>(&mut lines, router);
-    let router = mount::<VerifyBackups>(&mut lines, router);
-    let router = mount::<RestoreBucket>(&mut lines, router);
-    let router = mount::<CancelBackupJob>(&mut lines, router);
-    let router = mount::<SetBackupRemote>(&mut lines, router);
-    let router = mount::<ListAuditEntries>(&mut lines, router);
-    let router = mount::<ListSessions>(&mut lines, router);
-    let router = mount::<RevokeSession>(&mut lines, router);
-    let router = mount::<CreateSignInLink>(&mut lines, router);
-    let router = mount_people(&mut lines, router);
-    let router = mount::<ListBuckets>(&mut lines, router);
-    let router = mount::<CreateBucket>(&mut lines, router);
-    let router = mount::<GetBucket>(&mut lines, router);
-    let router = mount::<DeleteBucket>(&mut lines, router);
-    let router = mount::<SetVersioning>(&mut lines, router);
-    let router = mount::<EmptyBucket>(&mut lines, router);
-    let router = mount::<ListSweeps>(&mut lines, router);
-    let router = mount::<ListObjects>(&mut lines, router);
-    let router = mount::<ListVersions>(&mut lines, router);
-    let router = mount::<ListReaders>(&mut lines, router);
-    let router = mount::<RestoreVersion>(&mut lines, router);
-    let router = mount::<DeleteObjects>(&mut lines, router);
-    let router = mount::<ListUploads>(&mut lines, router);
-    let router = mount::<ListParts>(&mut lines, router);
-    let router = mount_packages(&mut lines, router);
+    let Routes { lines, router } = Routes::all();
     let router = router
         .fallback(|Extension(sent): Extension<Sent>| ready(Failure::no_endpoint().answer(sent.id)));
     // Applies to the routes that exist by now. axum adds the header `allow`.
@@ -162,60 +106,6 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
             ready(Failure::wrong_method(&methods_at(uri.path())).answer(sent.id))
         });
     (lines, router)
-}
-
-/// The same for users, groups, policies and access keys.
-fn mount_people(lines: &mut Vec<Line>, router: Router<Arc<Api>>) -> Router<Arc<Api>> {
-    let router = mount::<ChangePassword>(lines, router);
-    let router = mount::<ListUsers>(lines, router);
-    let router = mount::<CreateUser>(lines, router);
-    let router = mount::<GetUser>(lines, router);
-    let router = mount::<ChangeUser>(lines, router);
-    let router = mount::<DeleteUser>(lines, router);
-    let router = mount::<SetPassword>(lines, router);
-    let router = mount::<ListGroups>(lines, router);
-    let router = mount::<CreateGroup>(lines, router);
-    let router = mount::<ChangeGroup>(lines, router);
-    let router = mount::<DeleteGroup>(lines, router);
-    let router = mount::<ListPolicies>(lines, router);
-    let router = mount::<CreatePolicy>(lines, router);
-    let router = mount::<GetPolicy>(lines, router);
-    let router = mount::<ChangePolicy>(lines, router);
-    let router = mount::<DeletePolicy>(lines, router);
-    let router = mount::<CheckPolicy>(lines, router);
-    let router = mount::<ListActions>(lines, router);
-    let router = mount::<TryAccess>(lines, router);
-    let router = mount::<ListAccessKeys>(lines, router);
-    let router = mount::<CreateAccessKey>(lines, router);
-    let router = mount::<ChangeAccessKey>(lines, router);
-    mount::<DeleteAccessKey>(lines, router)
-}
-
-/// The same for repositories and packages.
-fn mount_packages(lines: &mut Vec<Line>, router: Router<Arc<Api>>) -> Router<Arc<Api>> {
-    let router = mount::<ListRepositories>(lines, router);
-    let router = mount::<CreateRepository>(lines, router);
-    let router = mount::<ChangeRepository>(lines, router);
-    let router = mount::<DeleteRepository>(lines, router);
-    let router = mount::<VerifyRepository>(lines, router);
-    let router = mount::<ReindexRepository>(lines, router);
-    let router = mount::<PurgeRepository>(lines, router);
-    let router = mount::<ListPackages>(lines, router);
-    let router = mount::<GetPackage>(lines, router);
-    let router = mount::<YankPackage>(lines, router);
-    let router = mount::<DeletePackage>(lines, router);
-    mount::<RestorePackage>(lines, router)
-}
-
-fn mount<E: Handled>(lines: &mut Vec<Line>, router: Router<Arc<Api>>) -> Router<Arc<Api>> {
-    lines.push(E::LINE);
-    let method = match E::LINE.method {
-        Method::Get => MethodFilter::GET,
-        Method::Post => MethodFilter::POST,
-        Method::Put => MethodFilter::PUT,
-        Method::Delete => MethodFilter::DELETE,
-    };
-    router.route(E::LINE.path, on(method, run::<E>))
 }
 
 /// The methods of the endpoints that have this path.

@@ -1,10 +1,13 @@
 //! The black-box suites of `make test`, one module each. `make test-clients ONLY=drives::` runs one.
 
 mod access_keys;
+mod access_log;
 mod audit;
 mod backup;
 mod bad_input;
+mod browse;
 mod buckets;
+mod cli;
 mod clients;
 mod console;
 mod drives;
@@ -12,13 +15,16 @@ mod empty;
 mod exchanges;
 mod first_start;
 mod folder;
+mod grants;
 mod interface;
+mod jobs;
 mod kill_nine;
 mod matrix;
 mod model;
 mod names_and_proxies;
 mod offline;
 mod open_files;
+mod openapi;
 mod packages;
 mod people;
 mod policies;
@@ -26,6 +32,7 @@ mod readme;
 mod rebuild;
 mod released;
 mod saved_files;
+mod shares;
 mod shutdown;
 mod signing_in;
 mod slow_clients;

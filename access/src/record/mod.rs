@@ -25,11 +25,13 @@ mod backup;
 mod bucket_rules;
 mod entry;
 mod group;
+pub(crate) mod job;
 mod link;
 mod policy;
 mod repository;
 mod session;
 mod settings;
+pub(crate) mod share;
 mod user;
 
 use std::fmt::Display;

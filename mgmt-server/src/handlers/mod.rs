@@ -26,6 +26,7 @@ mod revoke_session;
 mod scrub;
 mod sessions;
 mod settings;
+mod shares;
 mod sign_in;
 mod sign_in_by_link;
 mod sign_in_link;

@@ -4,8 +4,12 @@
 //! The scripts need Node.js, Chromium and the packages of `make tools`; without them they are
 //! skipped with a line, except in CI.
 
+mod access;
+mod browser;
+mod bucket;
 mod pictures;
 mod proxy;
+mod shares;
 mod stage;
 
 use std::time::Duration;

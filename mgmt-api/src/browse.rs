@@ -1,0 +1,1 @@
+//! Searching, sorting and rewinding a bucket, and the details of one object.

@@ -1,0 +1,1 @@
+//! Jobs: work on many objects that continues after its request.

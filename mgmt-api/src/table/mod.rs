@@ -1,0 +1,66 @@
+//! The table of all endpoints, one file per area. The server's routes, the console's client, the
+//! OpenAPI document, the command line and the test matrix are derived from it.
+
+use crate::endpoint::Line;
+
+/// Declares the endpoints of one area.
+macro_rules! endpoints {
+    ($($name:ident: $method:ident $path:literal, $at:ty => $status:literal $answer:ty,
+        $needs:expr, $about:literal;)*) => {
+        $(impl $crate::Endpoint for $name {
+            const LINE: $crate::Line = $crate::Line {
+                name: stringify!($name),
+                method: $crate::Method::$method,
+                path: $path,
+                status: $status,
+                needs: $needs,
+                about: $about,
+            };
+            type At = $at;
+            type Answer = $answer;
+        })*
+
+        pub(super) const LINES: &[$crate::Line] = &[$(<$name as $crate::Endpoint>::LINE),*];
+    };
+}
+
+mod buckets;
+mod identity;
+mod objects;
+mod packages;
+mod server;
+mod shares;
+
+const AREAS: [&[Line]; 6] = [
+    server::LINES,
+    identity::LINES,
+    buckets::LINES,
+    objects::LINES,
+    shares::LINES,
+    packages::LINES,
+];
+
+/// All endpoints.
+pub const ENDPOINTS: &[Line] = &concatenated::<{ count() }>();
+
+const fn count() -> usize {
+    let (mut area, mut count) = (0, 0);
+    while area < AREAS.len() {
+        count += AREAS[area].len();
+        area += 1;
+    }
+    count
+}
+
+/// `concat` for constants, where iterators are not available.
+const fn concatenated<const COUNT: usize>() -> [Line; COUNT] {
+    let mut lines = [AREAS[0][0]; COUNT];
+    let (mut area, mut filled) = (0, 0);
+    while area < AREAS.len() {
+        let (_, rest) = lines.split_at_mut(filled);
+        rest.split_at_mut(AREAS[area].len()).0.copy_from_slice(AREAS[area]);
+        filled += AREAS[area].len();
+        area += 1;
+    }
+    lines
+}

@@ -1,0 +1,3 @@
+//! The endpoints for share links.
+
+endpoints! {}

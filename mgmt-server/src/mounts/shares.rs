@@ -1,0 +1,7 @@
+//! Mounts the endpoints for share links.
+
+use coffer_mgmt_api as api;
+
+use super::Routes;
+
+pub(super) fn mount(routes: &mut Routes) {}

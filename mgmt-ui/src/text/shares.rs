@@ -1,0 +1,3 @@
+//! Texts for share links.
+
+texts! {}

@@ -1,0 +1,1 @@
+//! Searching, sorting, rewinding and zip downloads through the management API.

@@ -1,0 +1,1 @@
+//! The commands for users, groups, policies, keys, buckets, shares and jobs.

@@ -1,0 +1,1 @@
+//! Granting access, in a real browser.

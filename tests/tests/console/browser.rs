@@ -1,0 +1,1 @@
+//! The object browser and the jobs page, in a real browser.

@@ -1,0 +1,1 @@
+//! The object panel and a bucket's settings, in a real browser.

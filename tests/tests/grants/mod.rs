@@ -1,0 +1,1 @@
+//! Granting access without writing a policy, and rotating keys.
