@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// A text that is not shown when the value around it is.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(value_type = String))]
 #[serde(transparent)]
 pub struct Hidden(String);
 

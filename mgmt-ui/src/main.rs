@@ -12,6 +12,7 @@ mod api;
 mod app;
 #[cfg(target_arch = "wasm32")]
 mod browser;
+mod diff;
 mod format;
 mod fuzzy;
 #[cfg(target_arch = "wasm32")]
@@ -31,6 +32,7 @@ mod s3;
 mod s3_error;
 #[cfg(target_arch = "wasm32")]
 mod session;
+mod tabular;
 mod text;
 #[cfg(target_arch = "wasm32")]
 mod uploads;

@@ -19,6 +19,17 @@ pub struct AccessKeyId {
     text: [u8; Self::LEN_MAX],
 }
 
+// Written by hand, because the derive would describe the fields and not the serialized string.
+#[cfg(feature = "openapi")]
+impl utoipa::PartialSchema for AccessKeyId {
+    fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
+        <String as utoipa::PartialSchema>::schema()
+    }
+}
+
+#[cfg(feature = "openapi")]
+impl utoipa::ToSchema for AccessKeyId {}
+
 impl AccessKeyId {
     /// The maximum number of characters.
     pub const LEN_MAX: usize = 128;

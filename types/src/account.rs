@@ -62,6 +62,7 @@ impl fmt::Debug for AccountId {
 /// The name an administrator gave an account.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(value_type = String))]
 pub struct AccountName(Box<str>);
 
 impl AccountName {

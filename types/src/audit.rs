@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 /// Each topic is kept by itself: whoever signs in a million times pushes out no change of a policy.
 /// The order is on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum AuditTopic {
     /// Users, groups, policies and access keys.

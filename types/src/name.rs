@@ -28,6 +28,7 @@ pub enum InvalidBucketName {
 /// ("Bucket naming rules").
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(value_type = String))]
 pub struct BucketName(Box<str>);
 
 impl BucketName {
@@ -108,6 +109,7 @@ pub enum InvalidObjectKey {
 /// and `a//b` are four unrelated keys. Sorts by its bytes, which is the order of S3 listings.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(value_type = String))]
 pub struct ObjectKey(Box<str>);
 
 impl ObjectKey {

@@ -10,6 +10,7 @@ use crate::{RepositoryName, Timestamp};
 
 /// Which clients a repository serves. The order is on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum PackageFormat {
     /// Plain files, by package and version.
@@ -51,6 +52,7 @@ impl FromStr for PackageFormat {
 
 /// What to paste into a shell so that a client uses a repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Setup {
     /// The client, such as `cargo`.
     pub client: String,
@@ -60,6 +62,7 @@ pub struct Setup {
 
 /// A package in a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PackageLine {
     /// Where it is.
     pub repository: RepositoryName,
@@ -73,6 +76,7 @@ pub struct PackageLine {
 
 /// A package.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Package {
     /// Its name.
     pub name: String,
@@ -94,6 +98,7 @@ pub struct Package {
 
 /// A version of a package, or a tag of an image.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct PackageVersion {
     /// The version, or the tag.
@@ -112,6 +117,7 @@ pub struct PackageVersion {
 
 /// A file of a version, or a manifest that a tag has named.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PackageFile {
     /// Its key below the prefix of the repository.
     pub path: String,
@@ -125,6 +131,7 @@ pub struct PackageFile {
 
 /// One step of verifying a repository, or of rendering it again.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Checked {
     /// Packages that were looked at.
     pub packages: u64,

@@ -7,6 +7,7 @@ mod chart;
 mod choose;
 mod copy;
 mod dialog;
+pub(crate) mod diff;
 mod draft;
 mod filter;
 mod form;

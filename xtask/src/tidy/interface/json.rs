@@ -63,7 +63,7 @@ pub(super) fn fields(repository: &Repository) -> BTreeSet<String> {
 }
 
 fn endpoint_rows(repository: &Repository) -> Vec<Vec<TokenTree>> {
-    let files = repository.sources.iter().filter(|source| source.path == ENDPOINTS);
+    let files = repository.sources.iter().filter(|source| source.path.starts_with("mgmt-api/src/"));
     let rows = files.flat_map(|source| &source.syntax.items).flat_map(|item| match item {
         Item::Macro(item) if item.mac.path.is_ident("endpoints") => {
             split(item.mac.tokens.clone(), ';')

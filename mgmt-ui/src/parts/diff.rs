@@ -1,0 +1,1 @@
+//! Shows the differences between two texts.

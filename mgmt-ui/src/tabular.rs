@@ -1,0 +1,1 @@
+//! Reads CSV and JSON as tables, for previews.
