@@ -1,7 +1,7 @@
-# Coffer's commands. Everything here works from a fresh clone with git, make, C and C++ compilers, rustup,
-# curl and Python 3; clients in Go, JavaScript and Java are tested if Go, npm and Maven are
+# Coffer's commands. Everything here works from a fresh clone with git, make, C and C++ compilers,
+# rustup, curl and Python 3; clients in Go, JavaScript and Java are tested if Go, npm and Maven are
 # installed, and the console if npm, Chromium and nginx are. Nothing needs root, and only the
-# toolchain is installed outside this folder. CARGO_TARGET_DIR is respected.
+# toolchain is installed outside this directory. CARGO_TARGET_DIR is respected.
 
 SHELL := /usr/bin/env bash
 .SHELLFLAGS := -euo pipefail -c
@@ -156,8 +156,8 @@ $(TOOLS)/bin/cargo-deb-$(CARGO_DEB_VERSION): | toolchain
 
 # --- Testing ---------------------------------------------------------------------------------
 
-# Every target names the whole workspace: for a part of it, cargo would choose other features of
-# shared crates, and compile those crates again.
+# The targets that share this build name the whole workspace: for a part of it, cargo would choose
+# other features of shared crates, and compile those crates again.
 build-tests: toolchain
 	cargo build --locked --workspace --bins --tests
 
