@@ -4,6 +4,7 @@
 //! the operations of S3.
 
 mod callers;
+mod objects;
 mod repositories;
 mod s3;
 
@@ -53,6 +54,9 @@ fn make(server: &Server, path: &str, name: &str, body: &Value) -> String {
 /// A request that succeeds if its sender may make it: the value of the placeholder, with the query
 /// if there is one, and the body.
 fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
+    if let Some(request) = objects::valid(server, line) {
+        return request;
+    }
     let Keys { access, secret } = &server.keys;
     let body = |body: Value| (String::new(), body.to_string());
     match line.name.as_str() {
@@ -66,7 +70,7 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         "SignOut" | "GetMe" | "GetOverview" | "ListSessions" | "CreateSignInLink"
         | "ListBuckets" | "ListUsers" | "ListGroups" | "ListPolicies" | "ListActions"
         | "ListAccessKeys" | "ListMetrics" | "ListSettings" | "ListAuditEntries"
-        | "ListPackages" => (String::new(), String::new()),
+        | "ListPackages" | "ExportIam" => (String::new(), String::new()),
         _ if line.path.starts_with(REPOSITORIES) => repositories::valid(server, line, number),
         _ if line.path == SCRUB || line.name == "ListDrives" => (String::new(), String::new()),
         "SetPace" => body(json!({ "percent": 50 })),
@@ -79,7 +83,7 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
             (me["session"].as_str().expect("an id").to_owned(), String::new())
         }
         "CreateBucket" => body(json!({ "name": format!("bucket-{number}") })),
-        "GetBucket" | "ListSweeps" | "ListObjects" => (BUCKET.to_owned(), String::new()),
+        "GetBucket" | "ListSweeps" | "ListObjects" | "ListBucketUsers" => (BUCKET.to_owned(), String::new()),
         "ListVersions" | "ListUploads" | "ListReaders" => {
             (format!("{KEPT}?key={KEY}"), String::new())
         }
@@ -122,14 +126,17 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
             };
             (make(server, "/api/v1/users", "name", &user), body)
         }
-        "ChangeGroup" | "DeleteGroup" => {
+        "ChangeGroup" | "DeleteGroup" | "AddGroupMembers" | "RemoveGroupMembers" => {
             let group = json!({ "name": format!("group-{number}") });
-            let changes = line.name == "ChangeGroup";
-            let body = if changes { r#"{"policies": []}"#.to_owned() } else { String::new() };
+            let body = match line.name.as_str() {
+                "ChangeGroup" => json!({ "policies": [] }).to_string(),
+                "DeleteGroup" => String::new(),
+                _ => json!({ "users": ["without-policy"] }).to_string(),
+            };
             (make(server, "/api/v1/groups", "name", &group), body)
         }
         "CreatePolicy" => body(json!({ "name": format!("one-{number}"), "text": POLICY })),
-        "GetPolicy" | "DeletePolicy" | "ChangePolicy" => {
+        "GetPolicy" | "DeletePolicy" | "ChangePolicy" | "ListPolicyVersions" => {
             let policy = json!({ "name": format!("policy-{number}"), "text": POLICY });
             let changes = line.name == "ChangePolicy";
             let text = json!({ "text": POLICY }).to_string();
@@ -144,6 +151,12 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
             let changes = line.name == "ChangeAccessKey";
             let body = if changes { terms.to_string() } else { String::new() };
             (make(server, "/api/v1/access-keys", "accessKey", &json!({ "user": ANNA })), body)
+        }
+        "RotateAccessKey" => {
+            let owner = json!({ "name": format!("owner-{number}") });
+            let owner = json!({ "user": make(server, "/api/v1/users", "name", &owner) });
+            let key = make(server, "/api/v1/access-keys", "accessKey", &owner);
+            (key, json!({ "overlapSeconds": 60 }).to_string())
         }
         other => panic!("{other} has no line in the matrix: add a valid request of it here"),
     }
@@ -178,7 +191,9 @@ fn about_backups(server: &Server, name: &str) -> String {
 /// The status that a caller has to get for a valid request about the root account.
 fn expected(line: &Line, caller: Caller) -> u16 {
     let needs_nothing = line.needs == "nothing";
-    let needs_action = line.needs.is_object();
+    // A job needs the permissions of what it does.
+    let needs_action = line.needs.is_object() || line.name == "CreateJob";
+    let is_personal = line.path.contains("{job}") || line.path.contains("{share}");
     match caller {
         Caller::ForeignPage => 403,
         Caller::Nobody | Caller::SignedOut if !needs_nothing => 401,
@@ -201,6 +216,15 @@ fn expected(line: &Line, caller: Caller) -> u16 {
             if needs_action =>
         {
             403
+        }
+        // Without a permission, other users' jobs and share links appear not to exist.
+        Caller::WithoutPolicy
+        | Caller::SessionWithoutPolicy
+        | Caller::Denied
+        | Caller::LimitedKey
+            if is_personal =>
+        {
+            404
         }
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
             // The server's state, and a bucket or repository of the root account.
