@@ -51,6 +51,30 @@ pub(crate) const DELETE: &str =
 pub(crate) const CLOSE: &str = r#"<path d="m4 4 8 8M12 4l-8 8"/>"#;
 pub(crate) const PAUSE: &str = r#"<path d="M5.5 3.5v9M10.5 3.5v9"/>"#;
 pub(crate) const GO_ON: &str = r#"<path d="M5 3.2 12.5 8 5 12.8z"/>"#;
+pub(crate) const SHARE: &str = r#"<circle cx="4" cy="8" r="1.8"/><circle cx="12" cy="3.8" r="1.8"/>
+    <circle cx="12" cy="12.2" r="1.8"/><path d="m5.6 7.2 4.8-2.6M5.6 8.8l4.8 2.6"/>"#;
+pub(crate) const LINK: &str = r#"<path d="m7 4.6 1.3-1.3a3.1 3.1 0 0 1 4.4 4.4L11.4 9"/>
+    <path d="m9 11.4-1.3 1.3a3.1 3.1 0 0 1-4.4-4.4L4.6 7M6 10l4-4"/>"#;
+pub(crate) const EDIT: &str = r#"<path d="m2.5 13.5.7-3.2 7.8-7.8 2.5 2.5-7.8 7.8zM9.3 4.2l2.5 2.5"/>"#;
+pub(crate) const RENAME: &str =
+    r#"<path d="M8.5 5H1.8v6h6.7M13 5h1.2v6H13M10.8 3v10M9.3 2.8h3M9.3 13.2h3"/>"#;
+pub(crate) const MOVE: &str =
+    r#"<path d="M1.8 3.5V13h12.4V5.5H7.5L6 3.5zM5.3 9.3h5.2M8.8 7.5l1.8 1.8L8.8 11"/>"#;
+pub(crate) const NEW_FOLDER: &str =
+    r#"<path d="M1.8 3.5V13h12.4V5.5H7.5L6 3.5zM8 7.5v3.6M6.2 9.3h3.6"/>"#;
+pub(crate) const REWIND: &str =
+    r#"<path d="M2.5 8a5.5 5.5 0 1 0 1.7-4L2.5 5.7M2.5 2.7v3h3M8 5.2V8l2 1.3"/>"#;
+pub(crate) const RESTORE: &str = r#"<path d="m5.5 3-3 3 3 3M2.5 6h7.3a3.5 3.5 0 0 1 0 7H6"/>"#;
+pub(crate) const ROTATE: &str = r#"<path d="M2.7 7a5.4 5.4 0 0 1 9.6-2.3l1 1.3M13.3 2.8V6h-3.2"/>
+    <path d="M13.3 9a5.4 5.4 0 0 1-9.6 2.3l-1-1.3M2.7 13.2V10h3.2"/>"#;
+pub(crate) const SORT: &str = r#"<path d="m5 6 3-3 3 3M5 10l3 3 3-3"/>"#;
+pub(crate) const SORT_UP: &str = r#"<path d="M8 13V3M4.5 6.5 8 3l3.5 3.5"/>"#;
+pub(crate) const SORT_DOWN: &str = r#"<path d="M8 3v10M4.5 9.5 8 13l3.5-3.5"/>"#;
+pub(crate) const JOBS: &str =
+    r#"<path d="m2.2 4.5 1.3 1.3 2.2-2.5M2.2 11l1.3 1.3 2.2-2.5M8.3 4.7h5.5M8.3 11.2h5.5"/>"#;
+pub(crate) const BOOK: &str = r#"<path d="M8 4.2C6.7 3 4.6 2.8 1.8 3v9.5c2.8-.2 4.9 0 6.2 1.2z"/>
+    <path d="M8 4.2C9.3 3 11.4 2.8 14.2 3v9.5c-2.8-.2-4.9 0-6.2 1.2"/>"#;
+pub(crate) const MENU: &str = r#"<path d="M2.5 4h11M2.5 8h11M2.5 12h11"/>"#;
 
 /// An icon from its outline.
 pub(crate) fn icon(outline: &'static str) -> AnyView {

@@ -20,6 +20,7 @@ mod icon;
 mod kind;
 #[cfg(target_arch = "wasm32")]
 mod live;
+mod markdown;
 #[cfg(target_arch = "wasm32")]
 mod pages;
 #[cfg(target_arch = "wasm32")]
@@ -34,6 +35,8 @@ mod s3_error;
 mod session;
 mod tabular;
 mod text;
+#[cfg(target_arch = "wasm32")]
+mod unsaved;
 #[cfg(target_arch = "wasm32")]
 mod uploads;
 mod way;

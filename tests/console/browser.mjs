@@ -33,7 +33,7 @@ export const TENANT = {
 /** Long enough for one step on a loaded machine. */
 export const PATIENCE = 30_000;
 const DESK = { width: 1280, height: 800 };
-const PHONE = { width: 390, height: 844 };
+export const PHONE = { width: 360, height: 780 };
 
 // `--disable-quic` and the rest keep Chromium from asking anybody but the server.
 const FLAGS = [
@@ -109,9 +109,31 @@ export function expect(page, pattern) {
 
 /** Fills the sign-in page in, and sends it. */
 export async function signIn(page, { name, password }) {
-  await page.getByRole("textbox", { name: "User or access key" }).fill(name);
+  await page.getByRole("textbox", { name: "Username or access key" }).fill(name);
   await secretField(page, "Password or secret key").fill(password);
   await page.getByRole("button", { name: "Sign in", exact: true }).click();
+}
+
+/**
+ * Opens a window that is already signed in. This is cheaper than the sign-in page, and the page
+ * is rendered from a fresh load.
+ */
+export async function openAs(open, { name, password }, path, options) {
+  const page = await open(undefined, options);
+  await call(page, "POST", "/api/v1/session", { name, password });
+  await page.goto(new URL(path, CONSOLE).href);
+  return page;
+}
+
+/** Navigates inside the running console, as a link does. Much cheaper than `page.goto`. */
+export async function go(page, path) {
+  await page.locator("main").waitFor();
+  await page.evaluate((href) => {
+    const link = Object.assign(document.createElement("a"), { href });
+    document.body.append(link);
+    link.click();
+    link.remove();
+  }, path);
 }
 
 /** A field for a password: it has a label, but no role. */
@@ -147,7 +169,7 @@ export async function becomes(read, expected) {
 /** Calls the management API with the cookies of a page. */
 export async function call(page, method, path, data) {
   const headers = { "x-coffer-console": "1" };
-  const url = new URL(path, page.url()).href;
+  const url = new URL(path, page.url().startsWith("http") ? page.url() : CONSOLE).href;
   const answer = await page.request.fetch(url, { method, headers, data });
   const text = await answer.text();
   assert.ok(answer.ok(), `${method} ${path}: ${answer.status()} ${text}`);

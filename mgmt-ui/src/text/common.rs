@@ -1,4 +1,4 @@
-//! Texts for the shell, signing in, and whatever several areas use.
+//! Texts for the shell, signing in, and those shared by several areas.
 
 texts! {
     // Pages and the shell.
@@ -8,119 +8,126 @@ texts! {
     gallery = "Gallery";
     sections = "Sections";
     main = "Main";
-    path = "Path";
+    path = "Breadcrumb";
     theme = "Theme";
     account = "Account";
     in_account(name) = "Account {name}";
     sign_out = "Sign out";
-    not_found = "There is no such page";
-    not_found_why = "The link may be old, or a letter is missing.";
-    to_the_first_page = "To the first page";
+    sign_out_question = "Sign out?";
+    sign_out_why = "Uploads in progress and unsaved changes will be lost.";
+    nav_menu = "Menu";
+    nav_jobs = "Jobs";
+    nav_shares = "Shares";
+    nav_help = "Help";
+    discard_unsaved = "You have unsaved changes. Leave this page and discard them?";
+    not_found = "Page not found";
+    not_found_why = "Check the URL for typos. The link may be out of date.";
+    to_the_first_page = "Go to the home page";
 
     // Signing in.
     sign_in = "Sign in";
-    user_or_key = "User or access key";
+    user_or_key = "Username or access key";
     password_or_secret = "Password or secret key";
     stay = "Stay signed in for 30 days";
     caps_lock = "Caps Lock is on";
     by_link = "Sign in with this link?";
-    by_link_why = "It signs you in as whoever made it. Go on if that was you, or somebody you \
-        trust.";
-    lost_password = "No password yet, or lost it? On the server, run";
+    by_link_why = "You will be signed in as the user who created the link. Continue only if you \
+        trust its source.";
+    lost_password = "Forgot your password, or need one? On the server, run";
 
     // The first start.
     welcome = "Welcome";
-    welcome_why = "Three answers, and the store is ready for its first object.";
-    one_more_bucket = "Name a bucket, and get an access key that fills it.";
-    your_name = "Your name";
-    name_rules = "To sign in with: letters, digits and + = , . @ _ -";
+    welcome_why = "Create an administrator and your first bucket.";
+    one_more_bucket = "Create a bucket and an access key for it.";
+    your_name = "Username";
+    name_rules = "Letters, digits and + = , . @ _ -";
     password = "Password";
     password_rules = "At least 12 characters.";
-    first_bucket = "First bucket";
-    bucket_rules = "3 to 63 small letters, digits, dots and hyphens, such as photos.";
+    first_bucket = "Bucket name";
+    bucket_rules = "3 to 63 lowercase letters, digits, dots and hyphens, for example photos.";
     create = "Create";
     your_key = "Your access key";
-    your_key_why = "Programs sign in with it. Its secret is shown only now: keep these lines, or \
-        paste them into a shell at once.";
-    saved = "I saved it: open the console";
+    your_key_why = "This is the only time the secret key is shown. Copy it and store it securely.";
+    saved = "Continue to the console";
 
-    // Lines for a shell.
-    lines_for_your_shell = "Lines for your shell";
+    // Shell commands.
+    lines_for_your_shell = "Shell commands";
     copy = "Copy";
     copied = "Copied";
-    not_copied = "Press Ctrl C";
+    not_copied = "Press Ctrl+C";
     signed_in_as(name) = "Signed in as {name}";
-    connect_why = "Every S3 client works with this store.";
-    new_key = "New access key";
-    new_user_and_key = "New user and access key";
-    try_it = "Try it with the aws-cli";
-    any_client = "For any client";
-    address = "Address";
+    connect_why = "Use these settings with any S3 client.";
+    new_key = "Create access key";
+    new_user_and_key = "Create user and access key";
+    try_it = "Try it with the AWS CLI";
+    any_client = "Connection details";
+    address = "Endpoint";
     region = "Region";
 
     // The state of the server.
-    serving = "Serving";
+    serving = "Healthy";
     degraded = "Degraded";
     failed = "Failed";
     stopping = "Stopping";
 
     // Figures.
-    percent_used(percent) = "{percent} % used";
+    percent_used(percent) = "{percent}% used";
     full_in(time) = "full in about {time}";
     name = "Name";
     objects = "Objects";
     size = "Size";
-    no_buckets = "There is no bucket yet.";
-    create_bucket = "Create a bucket";
+    no_buckets = "No buckets yet.";
+    create_bucket = "Create bucket";
     buckets = "Buckets";
 
     // Buckets.
-    new_bucket = "New bucket";
-    find_bucket = "Find a bucket";
-    hidden = "Not shown to you";
-    no_such_name = "No name begins like this.";
+    new_bucket = "Create bucket";
+    find_bucket = "Search buckets";
+    hidden = "Access denied";
+    no_such_name = "No names match this prefix.";
     next_page = "Next page";
-    keep_versions_why = "What is replaced or deleted can then be restored, and takes up space.";
+    keep_versions_why = "Overwritten and deleted objects can be restored. Previous versions use \
+        storage.";
     versions = "Versions";
     delete_this(name) = "Delete {name}?";
     access = "Access";
-    change = "Change";
+    change = "Edit";
     policy = "Policy";
 
     // Objects.
     deleted = "Deleted";
     delete = "Delete";
     and_more(count) = "and {count} more";
-    changed = "Changed";
+    changed = "Last modified";
     save = "Save";
     restore = "Restore";
 
     // Uploads.
     upload = "Upload";
     stop = "Stop";
-    status(status) = "the answer has the status {status}";
+    status(status) = "the server returned status {status}";
 
     // Packages.
     packages = "Packages";
-    new_repository = "New repository";
-    package_key = "Key for this package";
+    new_repository = "Create repository";
+    package_key = "Access key for this package";
 
-    // What needs a person.
-    what_to_do = "What to do";
+    // Alerts.
+    what_to_do = "How to fix";
 
-    // People.
-    people = "People";
+    // Users.
+    people = "Users";
     users = "Users";
     groups = "Groups";
-    new_user = "New user";
-    state = "State";
+    new_user = "Create user";
+    state = "Status";
     active = "Active";
-    locked = "Locked";
-    keys = "Keys";
-    now_it_is = "What it is now";
-    save_again = "Save again to replace that with yours.";
+    locked = "Disabled";
+    keys = "Access keys";
+    now_it_is = "Current version";
+    save_again = "Save again to overwrite it with your changes.";
 
-    // The own password.
+    // The user's own password.
     change_password = "Change password";
 
     // Access keys.
@@ -128,21 +135,21 @@ texts! {
     access_key = "Access key";
     never = "Never";
     bucket = "Bucket";
-    prefix_why = "What names begin with, such as 2026/. Leave it empty for the whole bucket.";
+    prefix_why = "For example 2026/. Leave empty for the entire bucket.";
 
     // Policies.
     policies = "Policies";
-    account_number(number) = "The ID of this account is {number}.";
+    account_number(number) = "Account ID: {number}";
 
     // Sessions.
-    who = "Who";
+    who = "User";
     browser_on(browser, system) = "{browser} on {system}";
-    unknown_browser = "unknown browser";
-    ends = "Ends";
-    end = "End";
-    end_session = "End session";
-    end_this_session = "End this session?";
-    end_session_why = "Whoever uses it has to sign in again at once.";
+    unknown_browser = "Unknown browser";
+    ends = "Expires";
+    end = "Revoke";
+    end_session = "Revoke session";
+    end_this_session = "Revoke this session?";
+    end_session_why = "The user is signed out immediately.";
 
     // Metrics.
     server = "Server";
@@ -151,9 +158,9 @@ texts! {
     started = "started";
 
     // The audit.
-    audit = "Audit";
+    audit = "Audit log";
     action = "Action";
-    nothing_found = "Nothing matches.";
+    nothing_found = "No results.";
 
     // Drives.
     drives = "Drives";
@@ -165,19 +172,19 @@ texts! {
     settings = "Settings";
 
     // The keyboard.
-    go_to = "Go to (Ctrl K)";
-    go_to_what = "A page, a bucket, a user or an action";
-    keyboard = "Keyboard";
-    key_find = "Find in this list";
-    key_rows = "Move between rows, select one";
-    key_delete = "Delete what is selected";
-    density = "Compact or roomy rows";
+    go_to = "Search (Ctrl+K)";
+    go_to_what = "Search pages, buckets, users and actions";
+    keyboard = "Keyboard shortcuts";
+    key_find = "Search the current list";
+    key_rows = "Move between rows, select a row";
+    key_delete = "Delete the selection";
+    density = "Toggle compact rows";
 
     // Times.
     just_now = "just now";
     today = "today";
     ago(time) = "{time} ago";
-    under_a_minute = "under a minute";
+    under_a_minute = "less than a minute";
     minutes(count) = "{count} min";
     hours(count) = "{count} h";
     one_day = "1 day";
@@ -185,18 +192,18 @@ texts! {
     months(count) = "{count} months";
     years(count) = "{count} years";
 
-    // When something does not work.
-    gone = "The server does not answer. Trying again.";
-    no_answer = "the server does not answer";
-    not_loaded = "This could not be loaded";
-    try_again = "Try again";
+    // Errors.
+    gone = "Cannot reach the server. Retrying.";
+    no_answer = "cannot reach the server";
+    not_loaded = "Failed to load";
+    try_again = "Retry";
     as_of(time) = "As of {time}";
     cancel = "Cancel";
     close = "Close";
 
     // The gallery.
-    buttons = "Buttons, badges and lines";
+    buttons = "Buttons, badges and code";
     forms = "Forms";
-    states = "On the way, failed, old";
+    states = "Loading, failed and stale";
     dialogs = "Dialogs";
 }

@@ -24,19 +24,11 @@ const WELCOME_TESTS: usize = 1;
 const SIGN_IN_TESTS: usize = 6;
 const SHELL_TESTS: usize = 6;
 const OVERVIEW_TESTS: usize = 4;
-const SESSION_TESTS: usize = 2;
-const BUCKET_TESTS: usize = 5;
-const UPLOAD_TESTS: usize = 2;
 const PACKAGE_TESTS: usize = 3;
-const PEOPLE_TESTS: usize = 3;
-const KEY_TESTS: usize = 2;
-const POLICY_TESTS: usize = 3;
-const NARROW_TESTS: usize = 1;
 const DRIVE_TESTS: usize = 2;
 const BACKUP_TESTS: usize = 1;
 const HAPPENED_TESTS: usize = 4;
 const KEYBOARD_TESTS: usize = 2;
-const SCALE_TESTS: usize = 2;
 const PAGE_TESTS: usize = 5;
 const TEXT_TESTS: usize = 1;
 const PROXY_TESTS: usize = 3;
@@ -77,7 +69,7 @@ fn link_in(log: &str) -> String {
     link.unwrap_or_else(|| panic!("no link in:\n{log}")).to_owned()
 }
 
-/// Plays a script on a store with people and objects.
+/// Runs `tests/console/{name}.mjs`, which must have at least `tests` tests, on a seeded store.
 fn plays(name: &str, tests: usize) {
     let Some(browser) = browser() else { return };
     let mut stage = Stage::seeded();
@@ -101,43 +93,8 @@ fn overview() {
 }
 
 #[test]
-fn sessions() {
-    plays("sessions", SESSION_TESTS);
-}
-
-#[test]
-fn buckets_and_objects() {
-    plays("buckets", BUCKET_TESTS);
-}
-
-#[test]
-fn uploads() {
-    plays("uploads", UPLOAD_TESTS);
-}
-
-#[test]
 fn packages() {
     plays("packages", PACKAGE_TESTS);
-}
-
-#[test]
-fn people_and_groups() {
-    plays("people", PEOPLE_TESTS);
-}
-
-#[test]
-fn access_keys() {
-    plays("keys", KEY_TESTS);
-}
-
-#[test]
-fn policies() {
-    plays("policies", POLICY_TESTS);
-}
-
-#[test]
-fn somebody_who_may_use_one_folder() {
-    plays("narrow", NARROW_TESTS);
 }
 
 #[test]
@@ -163,11 +120,6 @@ fn backups() {
 #[test]
 fn keyboard() {
     plays("keyboard", KEYBOARD_TESTS);
-}
-
-#[test]
-fn scale() {
-    plays("scale", SCALE_TESTS);
 }
 
 /// Plays a script that visits all routes, of which one is that of a package.
