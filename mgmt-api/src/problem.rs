@@ -10,19 +10,23 @@ pub const PROBLEM_KIND: &str = "urn:coffer:problem:";
 /// The kind of problem of creating a bucket that the account has already.
 pub const ALREADY_YOURS: &str = "already-yours";
 
-/// Why a request was not carried out.
+/// An error response (RFC 9457).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Problem {
-    /// What kind of problem, for programs: `urn:coffer:problem:` and a name that never changes.
+    /// The class of the error: `urn:coffer:problem:` and a name that never changes.
     #[serde(rename = "type")]
     pub kind: String,
-    /// The kind in a few words, the same every time.
+    /// The specific error, for programs, such as `BucketNotEmpty`. Several codes can share one
+    /// `type`. Empty in responses from servers that predate the field.
+    #[serde(default)]
+    pub code: String,
+    /// A short summary, the same for every error with this code.
     pub title: String,
-    /// The status of the answer.
+    /// The HTTP status code.
     pub status: u16,
-    /// What is wrong this time, and what to do: one sentence.
+    /// What went wrong with this request, and what to do about it.
     pub detail: String,
     /// The id of the request, as in the server's log.
     pub request_id: String,
@@ -49,7 +53,8 @@ mod tests {
     fn a_problem_has_the_names_of_the_standard() {
         let problem = Problem {
             kind: "urn:coffer:problem:no-such-bucket".to_owned(),
-            title: "There is no such bucket".to_owned(),
+            code: "NoSuchBucket".to_owned(),
+            title: "Bucket not found".to_owned(),
             status: 404,
             detail: "there is no bucket photos".to_owned(),
             request_id: "0123456789ABCDEF".to_owned(),
@@ -58,7 +63,7 @@ mod tests {
         };
         let json = serde_json::to_value(&problem).expect("plain fields");
         let names: Vec<&String> = json.as_object().expect("an object").keys().collect();
-        assert_eq!(names, ["detail", "requestId", "status", "title", "type"]);
+        assert_eq!(names, ["code", "detail", "requestId", "status", "title", "type"]);
         assert_eq!(serde_json::from_value::<Problem>(json).expect("read"), problem);
         assert!(problem.is("no-such-bucket") && !problem.is("bucket"));
         let problem = Problem { field: Some("name".to_owned()), ..problem };

@@ -34,6 +34,8 @@ const RETRY_SECONDS: HeaderValue = HeaderValue::from_static("1");
 pub(crate) struct Failure {
     status: StatusCode,
     kind: &'static str,
+    /// Overrides the code that is derived from `kind`.
+    code: Option<&'static str>,
     title: &'static str,
     detail: Cow<'static, str>,
     /// What to do, if the detail does not say it.
@@ -47,23 +49,37 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    fn new(
+    /// `kind` is the kebab-case end of the problem's `type`. The problem's `code` is the same name
+    /// in Pascal case (`no-such-share` gives `NoSuchShare`) unless [`Self::code`] sets another.
+    pub(crate) fn new(
         status: StatusCode,
         kind: &'static str,
         title: &'static str,
         detail: impl Into<Cow<'static, str>>,
     ) -> Self {
         let detail = detail.into();
-        let (hint, field, header, cause) = (None, None, None, None);
-        Self { status, kind, title, detail, hint, field, header, cause }
+        let (code, hint, field, header, cause) = (None, None, None, None, None);
+        Self { status, kind, code, title, detail, hint, field, header, cause }
     }
 
-    fn with(mut self, name: HeaderName, value: HeaderValue) -> Self {
+    /// Sets a code that is more specific than the kind.
+    pub(crate) fn code(self, code: &'static str) -> Self {
+        Self { code: Some(code), ..self }
+    }
+
+    /// Names the request field that is invalid.
+    pub(crate) fn in_field(self, field: &str) -> Self {
+        Self { field: Some(field.into()), ..self }
+    }
+
+    /// Adds a response header.
+    pub(crate) fn with(mut self, name: HeaderName, value: HeaderValue) -> Self {
         self.header = Some(Box::new((name, value)));
         self
     }
 
-    fn hinting(self, hint: &'static str) -> Self {
+    /// Adds advice that the detail does not give.
+    pub(crate) fn hinting(self, hint: &'static str) -> Self {
         Self { hint: Some(hint), ..self }
     }
 
@@ -77,7 +93,12 @@ impl Failure {
         Self { field: field.map(String::into_boxed_str), ..self }
     }
 
-    fn bad_request(kind: &'static str, title: &'static str, detail: String) -> Self {
+    /// A failure with status 400.
+    pub(crate) fn bad_request(
+        kind: &'static str,
+        title: &'static str,
+        detail: impl Into<Cow<'static, str>>,
+    ) -> Self {
         Self::new(StatusCode::BAD_REQUEST, kind, title, detail)
     }
 
@@ -85,7 +106,8 @@ impl Failure {
         Self::bad_request("malformed-body", "The body cannot be understood", detail)
     }
 
-    fn unavailable(detail: &'static str) -> Self {
+    /// A failure with status 503 and `Retry-After`.
+    pub(crate) fn unavailable(detail: &'static str) -> Self {
         let status = StatusCode::SERVICE_UNAVAILABLE;
         let title = "Temporarily unavailable";
         Self::new(status, "unavailable", title, detail).with(header::RETRY_AFTER, RETRY_SECONDS)
@@ -171,8 +193,7 @@ impl Failure {
     /// Policies know no such action.
     pub(crate) fn no_action(name: &str) -> Self {
         let detail = format!("policies know no action {name:?}; one is s3:GetObject");
-        Self::bad_request("no-such-action", "There is no such action", detail)
-            .at(Some("action".to_owned()))
+        Self::bad_request("no-such-action", "There is no such action", detail).in_field("action")
     }
 
     /// The text names neither a bucket nor an object.
@@ -241,12 +262,14 @@ impl Failure {
 
     /// Builds the response for the client, and logs the failure if it needs an operator.
     pub(crate) fn answer(self, id: RequestId) -> Response {
-        let Self { status, kind, title, detail, hint, field, header, cause } = self;
+        let Self { status, kind, code, title, detail, hint, field, header, cause } = self;
+        let code = code.map_or_else(|| pascal_case(kind), str::to_owned);
         if status == StatusCode::INTERNAL_SERVER_ERROR || cause.is_some() {
             tracing::error!(request_id = %id, kind, cause = cause.as_deref(), "{detail}");
         }
         let problem = Problem {
             kind: format!("{PROBLEM_KIND}{kind}"),
+            code,
             title: title.to_owned(),
             status: status.as_u16(),
             detail: detail.into_owned(),
@@ -272,6 +295,17 @@ impl Failure {
     pub(crate) fn field(&self) -> Option<String> {
         self.field.as_deref().map(str::to_owned)
     }
+}
+
+/// `no-such-bucket` becomes `NoSuchBucket`.
+fn pascal_case(kind: &str) -> String {
+    let mut code = String::with_capacity(kind.len());
+    for word in kind.split('-') {
+        let mut letters = word.chars();
+        code.extend(letters.next().map(|first| first.to_ascii_uppercase()));
+        code.extend(letters);
+    }
+    code
 }
 
 impl From<Refused> for Failure {

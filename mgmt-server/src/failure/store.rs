@@ -53,7 +53,7 @@ impl Failure {
     }
 
     /// Somebody else came first.
-    pub(super) fn conflict(detail: String) -> Self {
+    pub(crate) fn conflict(detail: String) -> Self {
         Self::new(StatusCode::CONFLICT, "conflict", "Another change came first", detail)
     }
 
@@ -72,7 +72,7 @@ impl Failure {
     }
 
     /// A defect, or damage.
-    pub(super) fn internal(detail: &'static str) -> Self {
+    pub(crate) fn internal(detail: &'static str) -> Self {
         let title = "The store is damaged or has a defect";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", title, detail)
     }
@@ -98,7 +98,12 @@ impl From<BucketError> for Failure {
                 Self::new(StatusCode::CONFLICT, "other-moment", title, detail)
             }
             BucketError::Exists { .. } => Self::name_taken(&error.to_string()),
-            BucketError::NotEmpty(_) => Self::conflict(error.to_string()),
+            BucketError::NotEmpty(name) => {
+                let detail =
+                    format!("the bucket {name} still contains objects or versions: empty it first");
+                Self::new(StatusCode::CONFLICT, "conflict", "Bucket is not empty", detail)
+                    .code("BucketNotEmpty")
+            }
             BucketError::Metadata(error) => error.into(),
         }
     }
