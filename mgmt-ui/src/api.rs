@@ -36,9 +36,9 @@ impl Failed {
 
     /// One that the server tells in an answer about several things.
     pub(crate) fn told(detail: String) -> Self {
-        let (kind, title, request_id) = Default::default();
+        let (kind, code, title, request_id) = Default::default();
         let (status, hint, field) = (200, None, None);
-        Self::Problem(Problem { kind, title, status, detail, request_id, hint, field })
+        Self::Problem(Problem { kind, code, title, status, detail, request_id, hint, field })
     }
 
     /// Whether it is an error of S3 with this code, or a problem of this kind.
