@@ -1,26 +1,29 @@
 //! Builds the console for the server's build script: compiles `mgmt-ui` to WebAssembly, generates
-//! its JavaScript bindings, and compresses the files that the server embeds.
+//! its JavaScript bindings, bundles the manual, and compresses the files that the server embeds.
 //!
 //! Running inside the server's build is what gives `cargo build` and `cargo install` a binary whose
 //! console matches its sources.
 
+mod cache;
 mod compile;
+mod manual;
 mod names;
 mod pack;
 
-use std::fmt::Write;
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 
-use names::{Sources, digest};
+use names::Sources;
 use pack::{Packed, Site};
 
 /// The largest compressed module of a release, in bytes. Larger ones load too slowly.
 const MODULE_MAX: usize = 900_000;
 /// The most that a first visit to a release downloads, in bytes.
 const VISIT_MAX: usize = 1_100_000;
+
+const INDEX_FILE: &str = "index.html";
 
 /// The code that packs. If it changes, the console is packed again.
 const PACKER_SOURCES: [&str; 3] =
@@ -52,7 +55,7 @@ pub struct Build<'a> {
 pub struct Console {
     /// A Rust expression of the server's type `Packed`, which includes the packed files.
     pub expression: String,
-    /// The files that the console was built from.
+    /// The files and directories that the console was built from.
     pub inputs: Vec<PathBuf>,
 }
 
@@ -68,29 +71,41 @@ impl Build<'_> {
         let mut parts = vec![module.as_slice(), self.target_dir.as_os_str().as_encoded_bytes()];
         parts.extend(PACKER_SOURCES.map(str::as_bytes));
         parts.extend(sources.all().map(str::as_bytes));
-        // One directory per content, so that the builds of several profiles can share it, and none
-        // replaces files that another is about to include.
-        let packed_dir = compiled.module.with_file_name("packed").join(&digest(&parts)[..16]);
-        fs::create_dir_all(&packed_dir).with_context(|| name_of(&packed_dir))?;
-        // Builds of two profiles may run at once. The lock is released when the file is closed.
-        let lock = File::create(packed_dir.join("lock"))?;
-        lock.lock()?;
-        // Written last and atomically: if it is missing, packing was interrupted.
-        let table = packed_dir.join("table.rs");
-        if !table.exists() {
-            let bindings = bind(&compiled.module, &packed_dir.join("bindings"))?;
+        let app = cache::entry(&compiled.module.with_file_name("packed"), &parts, |directory| {
+            let bindings = bind(&compiled.module, &directory.join("bindings"))?;
             let site = Site::new(&sources, &bindings.script, &bindings.module, self.mode)?;
             if self.mode == Mode::Release {
                 check_sizes(&site)?;
             }
-            let unfinished = table.with_extension("tmp");
-            fs::write(&unfinished, write_files(&packed_dir, &site)?)?;
-            fs::rename(&unfinished, &table)?;
-        }
+            fs::write(directory.join(INDEX_FILE), &site.index)?;
+            site.assets.iter().map(|asset| write_asset(directory, asset)).collect()
+        })?;
+
+        // The manual is packed on its own, so that editing a page does not pack the module again.
+        let docs = self.workspace.join("docs");
+        let bundle = manual::bundle(&docs)?;
+        let parts = [app.directory.as_os_str().as_encoded_bytes(), bundle.as_bytes()];
+        let site = cache::entry(&compiled.module.with_file_name("manual"), &parts, |directory| {
+            self.add_manual(&app, &bundle, directory)
+        })?;
 
         let mut inputs = compiled.inputs;
         inputs.extend(names::source_files().map(|file| crate_dir.join(file)));
-        Ok(Console { expression: fs::read_to_string(&table)?, inputs })
+        // Cargo watches everything below a directory, so it also notices new pages.
+        inputs.push(docs);
+        Ok(Console { expression: site.table, inputs })
+    }
+
+    /// Writes the manual, and the page that names it, into `directory`. Returns the expression
+    /// that includes them together with the files of `app`.
+    fn add_manual(&self, app: &cache::Entry, bundle: &str, directory: &Path) -> Result<String> {
+        let name = names::name("manual", "txt", bundle.as_bytes());
+        let index = fs::read_to_string(app.directory.join(INDEX_FILE))?;
+        ensure!(index.contains("</head>"), "mgmt-ui/static/index.html has no </head>");
+        let head_end = format!("<meta name=\"manual\" content=\"/assets/{name}\">\n</head>");
+        let index = include(directory, INDEX_FILE, index.replace("</head>", &head_end).as_bytes())?;
+        let manual = write_asset(directory, &Packed::new(name, bundle.as_bytes(), self.mode)?)?;
+        Ok(format!("Packed {{\n    index: {index},\n    assets: &[\n{}{manual}    ],\n}}", app.table))
     }
 }
 
@@ -135,23 +150,19 @@ fn check_sizes(site: &Site) -> Result<()> {
     Ok(())
 }
 
-/// Writes the files into `directory`, and returns the expression that includes them.
-fn write_files(directory: &Path, site: &Site) -> Result<String> {
-    let include = |name: &str, bytes: &[u8]| -> Result<String> {
-        let path = directory.join(name);
-        fs::write(&path, bytes).with_context(|| name_of(&path))?;
-        let path = path.to_str().context("the path of the target directory is not UTF-8")?;
-        Ok(format!("include_bytes!({path:?})"))
-    };
-    let index = include("index.html", site.index.as_bytes())?;
-    let mut table = format!("Packed {{\n    index: {index},\n    assets: &[\n");
-    for Packed { name, br, gz } in &site.assets {
-        let br = include(&format!("{name}.br"), br)?;
-        let gz = include(&format!("{name}.gz"), gz)?;
-        writeln!(table, "        Asset {{ path: \"/assets/{name}\", br: {br}, gz: {gz} }},")?;
-    }
-    table.push_str("    ],\n}");
-    Ok(table)
+/// Writes an asset into `directory`, and returns its line in the server's table.
+fn write_asset(directory: &Path, Packed { name, br, gz }: &Packed) -> Result<String> {
+    let br = include(directory, &format!("{name}.br"), br)?;
+    let gz = include(directory, &format!("{name}.gz"), gz)?;
+    Ok(format!("        Asset {{ path: \"/assets/{name}\", br: {br}, gz: {gz} }},\n"))
+}
+
+/// Writes a file into `directory`, and returns the expression that includes it.
+fn include(directory: &Path, name: &str, bytes: &[u8]) -> Result<String> {
+    let path = directory.join(name);
+    fs::write(&path, bytes).with_context(|| name_of(&path))?;
+    let path = path.to_str().context("the path of the target directory is not UTF-8")?;
+    Ok(format!("include_bytes!({path:?})"))
 }
 
 fn name_of(path: &Path) -> String {

@@ -55,7 +55,8 @@ impl Site {
 }
 
 impl Packed {
-    fn new(name: String, content: &[u8], mode: Mode) -> Result<Self> {
+    /// Compresses a file.
+    pub(crate) fn new(name: String, content: &[u8], mode: Mode) -> Result<Self> {
         let br = brotli(content, mode).with_context(|| name.clone())?;
         let gz = gzip(content, mode).with_context(|| name.clone())?;
         Ok(Self { name, br, gz })
