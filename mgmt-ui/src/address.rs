@@ -1,6 +1,9 @@
 //! The current URL and navigation, on top of `leptos_router`. Everything here needs a `<Router>`
 //! in context; the route table is in `app`.
 
+use std::cell::RefCell;
+
+use leptos::ev;
 use leptos::prelude::*;
 use leptos_router::NavigateOptions;
 use leptos_router::hooks::{use_location, use_navigate};
@@ -9,6 +12,12 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, MouseEvent, Url, UrlSearchParams};
 
 use crate::browser::{self, encode};
+use crate::{scroll, unsaved, way};
+
+thread_local! {
+    /// The URL of the page on screen. During `popstate` the address bar already has the next one.
+    static SHOWN: RefCell<String> = RefCell::default();
+}
 
 /// The current URL, as signals.
 #[derive(Clone, Copy)]
@@ -58,32 +67,71 @@ pub(crate) fn to(path: &str, parameters: &[(&str, &str)]) -> String {
 
 /// Returns a function that navigates to a path with an optional query. If its second argument is
 /// true, the current history entry is replaced and the scroll position is kept, so that typing in
-/// a search field does not add an entry per keystroke.
+/// a search field does not add an entry per keystroke. Otherwise it asks before it discards unsaved
+/// edits.
 pub(crate) fn navigator() -> impl Fn(&str, bool) + Clone + Send + Sync + 'static {
     let navigate = use_navigate();
     move |to, replace| {
         let Some(url) = resolve(to) else { return };
-        let target = format!("{}{}", url.pathname(), url.search());
-        let replace = replace || target == browser::here();
+        let target = format!("{}{}{}", url.pathname(), url.search(), url.hash());
+        let replace = replace || target == current_url();
+        if !replace && !unsaved::confirm_leaving() {
+            return;
+        }
+        let previous = SHOWN.replace(target.clone());
+        if !replace {
+            scroll::remember(previous);
+        }
         // The URL is absolute because the router trims trailing slashes from a relative one, even
         // in its query.
         navigate(&url.href(), NavigateOptions { replace, scroll: !replace, ..Default::default() });
         // The router pushes no entry if the target equals the last URL in its own copy of the
         // history, and that copy is stale after the forward button or a replaced entry.
-        if browser::here() != target
-            && let Ok(history) = window().history()
-        {
-            let _ = history.push_state_with_url(&JsValue::NULL, "", Some(&url.href()));
+        if current_url() != target {
+            push_entry(&target);
         }
+        scroll::to_anchor();
     }
 }
 
-/// Resolves `to` against the console's origin. A path that normalizes to `//host`, such as
-/// `/.//host`, becomes `/`: the router would take it for another origin and panic.
+/// Resolves `to` against the console's origin, and makes its path canonical.
 fn resolve(to: &str) -> Option<Url> {
-    let origin = location().origin().ok()?;
-    let url = Url::new_with_base(to, &origin).ok()?;
-    if url.pathname().starts_with("//") { Url::new(&origin).ok() } else { Some(url) }
+    let url = Url::new_with_base(to, &location().origin().ok()?).ok()?;
+    url.set_pathname(way::canonical(&url.pathname()));
+    Some(url)
+}
+
+/// The path, query and fragment in the address bar.
+fn current_url() -> String {
+    browser::here() + &location().hash().unwrap_or_default()
+}
+
+fn push_entry(url: &str) {
+    if let Ok(history) = window().history() {
+        let _ = history.push_state_with_url(&JsValue::NULL, "", Some(url));
+    }
+}
+
+/// Makes the initial URL canonical, and handles Back and Forward. Call it before the router is
+/// mounted, so that the router sees the corrected URL and never sees a cancelled navigation.
+pub(crate) fn manage_history() {
+    if let Some(url) = location().href().ok().and_then(|href| resolve(&href))
+        && let Ok(history) = window().history()
+    {
+        let _ = history.replace_state_with_url(&JsValue::NULL, "", Some(&url.href()));
+    }
+    SHOWN.set(current_url());
+    scroll::take_over();
+    let _ = window_event_listener(ev::popstate, |event| {
+        if !unsaved::confirm_leaving() {
+            event.stop_immediate_propagation();
+            SHOWN.with_borrow(|url| push_entry(url));
+            return;
+        }
+        let url = current_url();
+        scroll::remember(SHOWN.replace(url.clone()));
+        scroll::restore(&url);
+    });
 }
 
 /// Sends clicks on the console's own links through [`navigator`], and leaves all other links to

@@ -13,12 +13,13 @@ use leptos_router::{NestedRoute, PossibleRouteMatch, path};
 use crate::address::{self, Address};
 use crate::live::Pulse;
 use crate::pages::{
-    audit, backups, bucket, buckets, connect, drives, first, gallery, keys, metrics, not_found,
-    overview, packages, people, policies, sessions, settings, shell, sign_in, welcome,
+    audit, backups, bucket, buckets, connect, drives, first, gallery, jobs, keys, manual, metrics, not_found,
+    overview, packages, people, policies, sessions, settings, shares, shell, sign_in, welcome,
 };
 use crate::parts::{anew, coming, gone};
 use crate::session::Session;
 use crate::uploads::{Uploads, tray};
+use crate::{scroll, unsaved};
 
 /// A page and the paths that lead to it. Both are type-erased, so the router's generic code is
 /// compiled once rather than once per route.
@@ -46,12 +47,14 @@ fn routes() -> Vec<Route> {
         ("/", home),
         ("/buckets", buckets::page),
         ("/buckets/:bucket", bucket::page),
+        ("/shares", shares::page),
+        ("/jobs", jobs::page),
         ("/packages", packages::page),
         ("/packages/:repository/*name", packages::one::page),
         ("/signin", sign_in::page),
         ("/welcome", welcome::page),
         ("/connect", connect::page),
-        ("/people", people::page),
+        ("/users", people::page),
         ("/keys", keys::page),
         ("/policies", policies::page),
         ("/policies/:policy", policies::one::page),
@@ -61,6 +64,8 @@ fn routes() -> Vec<Route> {
         ("/drives", drives::page),
         ("/backups", backups::page),
         ("/settings", settings::page),
+        ("/manual", manual::contents),
+        ("/manual/*page", manual::page),
         ("/gallery", gallery::page),
     ]
 }
@@ -77,7 +82,10 @@ pub(crate) fn start() {
     if let Some(boot) = document().get_element_by_id("boot") {
         boot.remove();
     }
+    address::manage_history();
+    unsaved::guard_unload();
     mount_to_body(|| view! { <Router>{layout()}</Router> });
+    scroll::to_anchor();
 }
 
 /// Everything that outlives a page: the session, polling, uploads and the navigation bars.
@@ -88,6 +96,7 @@ fn layout() -> AnyView {
     provide_context(pulse);
     let uploads = Uploads::new(session, pulse);
     provide_context(uploads);
+    provide_context(jobs::Tracker::new(pulse));
     address::handle_link_clicks();
     follow_redirects(session);
     let path = Address::get().path;
@@ -107,7 +116,7 @@ fn layout() -> AnyView {
         <div class=frame>
             {move || if bare.get() { ().into_any() } else { shell::page(session) }}
             <main>{outlet(signed_in)}</main>
-            {tray(uploads)}
+            <div class="trays">{jobs::tray()}{tray(uploads)}</div>
         </div>
     }
     .into_any()

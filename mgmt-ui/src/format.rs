@@ -108,15 +108,16 @@ pub(crate) fn forecast(days: u32) -> String {
     }
 }
 
+/// A text with an uppercase first letter.
+pub(crate) fn capitalized(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
+}
+
 /// A sentence of the server as it stands on a page: with a capital letter and a full stop.
 pub(crate) fn sentence(text: &str) -> String {
-    let mut letters = text.trim().chars();
-    let Some(first) = letters.next() else {
-        return String::new();
-    };
-    let mut sentence: String = first.to_uppercase().collect();
-    sentence.push_str(letters.as_str());
-    if !sentence.ends_with(['.', '!', '?', ':', '`']) {
+    let mut sentence = capitalized(text.trim());
+    if !sentence.is_empty() && !sentence.ends_with(['.', '!', '?', ':', '`']) {
         sentence.push('.');
     }
     sentence

@@ -51,6 +51,11 @@ impl Pulse {
         pulse
     }
 
+    /// Makes the calling effect run again with each poll.
+    pub(crate) fn track(self) {
+        self.beat.track();
+    }
+
     /// Asks now, for somebody who wants to know.
     pub(crate) fn now(self) {
         self.ask(true);

@@ -20,6 +20,7 @@ mod icon;
 mod kind;
 #[cfg(target_arch = "wasm32")]
 mod live;
+mod manual;
 mod markdown;
 #[cfg(target_arch = "wasm32")]
 mod pages;
@@ -31,6 +32,8 @@ mod policy;
 #[cfg(target_arch = "wasm32")]
 mod s3;
 mod s3_error;
+#[cfg(target_arch = "wasm32")]
+mod scroll;
 #[cfg(target_arch = "wasm32")]
 mod session;
 mod tabular;

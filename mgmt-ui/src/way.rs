@@ -1,4 +1,14 @@
-//! Where to go after signing in. The address bar says it, so anybody can have written it.
+//! Paths that come from the address bar, and so cannot be trusted to be well-formed.
+
+/// The one path under which a page is shown: without trailing slashes, and under its current name.
+pub(crate) fn canonical(path: &str) -> &str {
+    match path.trim_end_matches('/') {
+        "/people" => "/users",
+        // The router would take `//host` for another origin, and panic.
+        path if path.is_empty() || path.starts_with("//") => "/",
+        path => path,
+    }
+}
 
 /// The path if it leads to a page of this console, else the first page. A browser would take
 /// `//host`, `/\host` and `/<tab>/host` for the address of another server.
@@ -12,6 +22,13 @@ pub(crate) fn inside(to: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_page_has_one_path() {
+        assert_eq!(canonical("/buckets/photos/"), "/buckets/photos");
+        assert_eq!(canonical("/people//"), "/users");
+        assert_eq!(["/", "//", "//example.com"].map(canonical), ["/"; 3]);
+    }
 
     #[test]
     fn only_pages_of_the_console_are_gone_to() {

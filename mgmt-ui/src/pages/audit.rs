@@ -45,7 +45,7 @@ pub(crate) fn page() -> AnyView {
         parts::filter("who", "search", text::who()),
         parts::filter("action", "search", text::action()),
         parts::filter("target", "search", text::target()),
-        parts::filter("address", "search", text::address()),
+        parts::filter("address", "search", text::audit_source_ip()),
         parts::filter("since", "datetime-local", text::since()),
         parts::filter("until", "datetime-local", text::until()),
     ];
@@ -103,7 +103,7 @@ fn table(page: AuditEntries, address: Address, opened: Opened) -> AnyView {
         ("wide", text::who()),
         ("", text::action()),
         ("wide", text::target()),
-        ("wider", text::address()),
+        ("wider", text::audit_source_ip()),
     ];
     let inside = match (rows.is_empty(), &next) {
         (true, None) => parts::nothing(text::nothing_found()),
@@ -149,7 +149,7 @@ fn details(entry: AuditEntry, opened: Opened) -> AnyView {
         (text::account(), entry.account),
         (text::access_key(), entry.access_key),
         (text::session(), entry.session),
-        (text::address(), entry.address),
+        (text::audit_source_ip(), entry.address),
         (text::request(), entry.request_id),
         (text::refused(), entry.refused.map(|why| format::sentence(&why))),
         (text::requests(), (entry.count > 1).then(|| format::count(entry.count))),

@@ -72,7 +72,7 @@ fn on_the_page(key: &str, focus: &Element) -> Option<()> {
 
 fn help(session: Session, opened: RwSignal<bool>) -> AnyView {
     let everywhere = [
-        ("Ctrl K", text::go_to_what()),
+        ("Ctrl+K", text::go_to_what()),
         ("/", text::key_find()),
         ("↑ ↓ Space", text::key_rows()),
         ("u", text::upload()),

@@ -11,6 +11,7 @@ pub(crate) mod gallery;
 pub(crate) mod jobs;
 pub(crate) mod keyboard;
 pub(crate) mod keys;
+pub(crate) mod manual;
 pub(crate) mod metrics;
 pub(crate) mod not_found;
 pub(crate) mod overview;

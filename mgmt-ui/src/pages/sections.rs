@@ -6,10 +6,10 @@ use coffer_mgmt_api::{
 };
 
 use super::{
-    audit, backups, buckets, connect, drives, keys, metrics, packages, people, policies, settings,
+    audit, backups, buckets, connect, drives, jobs, keys, metrics, packages, people, policies, settings, shares,
 };
 use crate::session::Session;
-use crate::{icon, text};
+use crate::{icon, manual, text};
 
 /// One of those pages.
 pub(crate) struct Section {
@@ -34,12 +34,14 @@ const fn of<E: Endpoint>(
 pub(crate) const MAIN: &[Section] = &[
     of::<GetOverview>("/", icon::HOME, text::overview, "o"),
     of::<GetMe>(buckets::PATH, icon::BUCKET, text::buckets, "b"),
+    of::<GetMe>(shares::PATH, icon::LINK, text::shared_links, "l"),
+    of::<GetMe>(jobs::PATH, icon::JOBS, text::jobs, "j"),
     of::<GetPackage>(packages::PATH, icon::PACKAGE, text::packages, "g"),
     of::<GetMe>(connect::PATH, icon::CONNECT, text::connect, "c"),
 ];
 pub(crate) const ACCESS: &[Section] = &[
-    of::<ListUsers>(people::PATH, icon::PEOPLE, text::people, "u"),
-    of::<ListAccessKeys>(keys::PATH, icon::KEY, text::keys, "k"),
+    of::<ListUsers>(people::PATH, icon::PEOPLE, text::users, "u"),
+    of::<ListAccessKeys>(keys::PATH, icon::KEY, text::access_keys, "k"),
     of::<ListPolicies>(policies::PATH, icon::POLICY, text::policies, "p"),
     of::<ListSessions>("/sessions", icon::SESSIONS, text::sessions, "e"),
 ];
@@ -50,10 +52,11 @@ pub(crate) const SERVER: &[Section] = &[
     of::<GetBackupState>(backups::PATH, icon::COPY, text::backups, "r"),
     of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),
 ];
+pub(crate) const HELP: &[Section] = &[of::<GetMe>(manual::PATH, icon::BOOK, text::manual, "h")];
 
 /// All of them.
 pub(crate) fn all() -> impl Iterator<Item = &'static Section> {
-    [MAIN, ACCESS, SERVER].into_iter().flatten()
+    [MAIN, ACCESS, SERVER, HELP].into_iter().flatten()
 }
 
 impl Section {

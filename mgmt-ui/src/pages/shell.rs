@@ -1,31 +1,50 @@
 //! What is around the pages: the way to the others, the theme, and who is signed in.
 
 use coffer_mgmt_api::{PersonKind, SignOut};
+use leptos::html;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use crate::address::Address;
 use crate::icon::{self, icon, mark};
 use crate::pages::sections::{self, Section};
-use crate::pages::{bucket, buckets, keyboard, keys, packages, password, policies};
+use crate::pages::{bucket, buckets, keyboard, packages, password, policies};
+use crate::parts::Dialog;
 use crate::session::Session;
-use crate::{api, browser, format, parts, text};
+use crate::{api, browser, format, manual, parts, text};
 
-const ACCOUNT: &str = "account";
+const ACCOUNT: &str = "account-menu";
+const DRAWER: &str = "navigation-drawer";
 
 /// Side bar and top bar.
 pub(crate) fn page(session: Session) -> AnyView {
     (side(session), top(session)).into_any()
 }
 
+/// On a phone the side bar is a drawer: a popover that the "Menu" button opens. On wider screens
+/// the stylesheet always shows it.
 fn side(session: Session) -> AnyView {
     let version = move || session.me.with(|me| me.as_ref().map(|me| me.server.version.clone()));
+    let drawer = NodeRef::<html::Aside>::new();
+    let close_after_link = move |event| {
+        if let Ok(Some(_)) = event_target::<web_sys::Element>(&event).closest("a")
+            && let Some(drawer) = drawer.get_untracked()
+        {
+            let _ = drawer.hide_popover();
+        }
+    };
     view! {
-        <aside class="side" aria-label=text::sections()>
-            {mark()}
+        <aside class="side" id=DRAWER popover="auto" aria-label=text::sections() node_ref=drawer
+            on:click=close_after_link>
+            <header>
+                {mark()}
+                <button class="icon phone" type="button" popovertarget=DRAWER
+                    aria-label=text::close()>{icon(icon::CLOSE)}</button>
+            </header>
             {group(session, text::main, sections::MAIN)}
             {group(session, text::access, sections::ACCESS)}
             {group(session, text::server, sections::SERVER)}
+            {group(session, text::nav_help, sections::HELP)}
             <p class="end" data-server="">{version}</p>
         </aside>
     }
@@ -77,13 +96,17 @@ fn top(session: Session) -> AnyView {
             parts::item(icon::KEY, text::change_password(), begin)
         })
     };
+    let is_leaving = RwSignal::new(false);
     let items = view! {
         {parts::anew(own_password)}
         {parts::item(icon::SLIDERS, text::density(), browser::change_density)}
-        {parts::item(icon::LEAVE, text::sign_out(), move || sign_out(session))}
+        {parts::item(icon::LEAVE, text::sign_out(), move || is_leaving.set(true))}
     };
     view! {
         <header class="top">
+            <button class="btn phone" type="button" popovertarget=DRAWER>
+                {icon(icon::MENU)}{text::nav_menu()}
+            </button>
             <nav class="crumbs" aria-label=text::path()>{parts::anew(way)}</nav>
             <span class="spacer"></span>
             {keyboard::listen(session)}
@@ -96,6 +119,7 @@ fn top(session: Session) -> AnyView {
             {parts::menu(ACCOUNT, about.into_any(), items.into_any())}
         </header>
         {password::shown(step)}
+        {parts::anew(move || is_leaving.get().then(|| confirm_sign_out(session, is_leaving)))}
     }
     .into_any()
 }
@@ -103,7 +127,6 @@ fn top(session: Session) -> AnyView {
 /// What the page at this path is called.
 pub(crate) fn name_of(path: &str) -> String {
     match path {
-        keys::PATH => text::access_keys(),
         "/signin" => text::sign_in(),
         "/welcome" => text::welcome(),
         "/gallery" => text::gallery(),
@@ -111,7 +134,7 @@ pub(crate) fn name_of(path: &str) -> String {
             if let Some(section) = sections::all().find(|section| section.path == path) {
                 return (section.name)();
             }
-            let lists = [buckets::PATH, packages::PATH, policies::PATH];
+            let lists = [buckets::PATH, packages::PATH, policies::PATH, manual::PATH];
             let name = lists.into_iter().find_map(|list| below(list, path));
             name.map_or_else(text::not_found, str::to_owned)
         }
@@ -128,6 +151,20 @@ fn crumbs(path: &str) -> AnyView {
     let list = sections::all().find(|list| below(list.path, path).is_some());
     let above = list.map(|list| view! { <a href=list.path>{(list.name)()}</a>" / " });
     view! { {above}<b data-server=list.map(|_| "")>{name_of(path)}</b> }.into_any()
+}
+
+fn confirm_sign_out(session: Session, is_open: RwSignal<bool>) -> AnyView {
+    let dialog = Dialog {
+        title: text::sign_out_question(),
+        inside: text::sign_out_why().into_any(),
+        does: Some(text::sign_out()),
+    };
+    parts::dialog(dialog, move |is_confirmed| {
+        is_open.set(false);
+        if is_confirmed {
+            sign_out(session);
+        }
+    })
 }
 
 /// Ends the session here and on the server. If the server does not answer, the page stays: the

@@ -16,13 +16,23 @@ texts! {
     sign_out_question = "Sign out?";
     sign_out_why = "Uploads in progress and unsaved changes will be lost.";
     nav_menu = "Menu";
-    nav_jobs = "Jobs";
-    nav_shares = "Shares";
     nav_help = "Help";
     discard_unsaved = "You have unsaved changes. Leave this page and discard them?";
     not_found = "Page not found";
     not_found_why = "Check the URL for typos. The link may be out of date.";
     to_the_first_page = "Go to the home page";
+
+    // The manual.
+    manual = "Manual";
+    manual_why = "The documentation for this version of Coffer. It works offline.";
+    manual_search = "Search the manual";
+    manual_guides = "Guides";
+    manual_directory(name) = "{name}";
+    manual_contents = "Contents and search";
+    manual_on_this_page = "On this page";
+    manual_results = "Search results";
+    manual_result_count(shown, total) = "Showing {shown} of {total}";
+    manual_unavailable = "Could not download the manual. If the server was upgraded, reload the page.";
 
     // Signing in.
     sign_in = "Sign in";

@@ -2,60 +2,62 @@
 
 texts! {
     // The state of the server.
-    all_is_well = "Everything is served and safe to restart";
-    some_writes_fail = "Reads work, some writes do not";
-    something_is_damaged = "Something is damaged; the rest is served";
-    nothing_is_written = "Nothing is written until the next start";
-    it_is_stopping = "The server is stopping";
-    state_unknown = "The state of the server is not known";
-    no_news = "No answer";
-    up(time) = "Up {time}";
-    last_start(milliseconds, changes) =
-        "last start took {milliseconds} ms, {changes} changes replayed";
+    all_is_well = "Healthy";
+    some_writes_fail = "Degraded: some writes are failing";
+    something_is_damaged = "Degraded: corrupted data found";
+    nothing_is_written = "Failed: read-only until restart";
+    it_is_stopping = "Shutting down";
+    state_unknown = "Status unknown";
+    server_online = "Online";
+    no_news = "Unreachable";
+    up(time) = "Uptime: {time}";
+    last_start(milliseconds, changes) = "last startup took {milliseconds} ms, {changes} log \
+        entries replayed";
 
     // Figures.
-    capacity = "Capacity";
+    capacity = "Raw capacity";
     free_of(total) = "free of {total}";
-    objects_take(size) = "Objects {size}";
+    objects_take(size) = "Data and parity {size}";
     others_take(size) = "Other files {size}";
     free(size) = "Free {size}";
-    not_soon = "not full within five years";
-    no_forecast = "forecast after the first day";
+    not_soon = "Not full within 5 years";
+    no_forecast = "Forecast available after 24 hours";
     requests = "Requests";
     per_second = "/s";
     in_the_last(count, seconds) = "{count} in the last {seconds} s";
     failed_requests(count) = "{count} failed";
-    answer_time = "Answer time, p99";
-    p99_why = "99 of 100 answers took no longer";
+    answer_time = "Latency (p99)";
+    p99_why = "99% of requests were at least this fast";
     no_requests = "No requests in the last minute";
     largest_buckets = "Largest buckets";
-    this_store = "This store";
-    all_versions = "All versions";
+    this_store = "Summary";
+    all_versions = "Total size, all versions";
     version = "Version";
-    unknown = "Could not be read.";
+    unknown = "Not available.";
 
     // Packages.
-    packages_why = "What cargo, npm, pip, docker and curl publish to this store.";
-    find_package = "Find a package";
-    no_packages = "Nothing is published yet. Set up a client for a repository, then publish.";
-    more_packages = "There are more. Type more of the name.";
+    packages_why = "Packages published with cargo, npm, pip, docker and curl.";
+    find_package = "Search packages";
+    no_packages = "No packages yet. Set up a client for a repository, then publish.";
+    more_packages = "More packages match. Refine your search.";
     description = "Description";
     repositories = "Repositories";
     repository = "Repository";
-    no_repositories = "There is no repository yet. Create one for each format that you publish.";
-    none_for_you = "There is no repository that you may use. An administrator can create one.";
-    repository_rules = "Small letters, digits and hyphens, such as tools.";
+    no_repositories = "No repositories yet. Create one for each package format.";
+    none_for_you = "You do not have access to any repository. Ask an administrator.";
+    repository_url = "URL";
+    repository_rules = "Lowercase letters, digits and hyphens, for example tools.";
     format = "Format";
-    plain_files = "Plain files";
+    plain_files = "Generic files";
     cargo = "Rust crates (cargo)";
     npm = "JavaScript (npm)";
-    pypi = "Python (pypi)";
-    oci = "Container images (oci)";
-    everybody_reads = "Public: everybody may read it, without signing in";
+    pypi = "Python (PyPI)";
+    oci = "Container images (OCI)";
+    everybody_reads = "Public: allow anonymous read access";
     set_up = "Set up";
     set_up_this(name) = "Set up {name}";
-    set_up_why = "These lines expect an access key in your shell, as the page Connect shows.";
-    this_package = "This package";
+    set_up_why = "These commands need an access key in your environment. See the Connect page.";
+    this_package = "Details";
     install = "Install";
     owners = "Owners";
     readme = "README";
@@ -71,54 +73,58 @@ texts! {
     yanked = "Yanked";
     undo_yank = "Undo yank";
     reason = "Reason";
-    yank_why = "Whoever has chosen this version still gets it. Others are led to another one, or \
-        warned.";
-    package_goes = "Nobody can install it then. It can be brought back for a while.";
-    kept_until(time) = "Kept until {time}";
-    bring_back = "Bring back";
+    yank_why = "Projects that pin this version can still install it. Others resolve to another \
+        version or see a warning.";
+    package_goes = "This version can no longer be installed. You can restore it for a limited \
+        time.";
+    kept_until(time) = "Restorable until {time}";
+    bring_back = "Restore";
     read_key = "Read-only key";
-    read_key_why = "It may read every package of this repository that you may read, and nothing else.";
+    read_key_why = "The key can only read the packages in this repository that you can read.";
 
-    // What needs a person.
-    what_needs_you = "What needs you";
-    nothing_needs_you = "Nothing needs you";
-    one_thing_needs_you = "1 thing needs you";
-    things_need_you(count) = "{count} things need you";
-    writes_refused = "Some writes are refused.";
-    damaged(count) = "Damaged objects: {count}.";
-    damaged_why = "What is damaged cannot be read any more. Everything else can.";
-    check_drive = "Look at the whole drive";
-    check_why = "Stop the server, then run this with its folder for DRIVE. It only reads, lists \
-        everything that is damaged, and says what helps.";
-    drive_full(percent) = "The drive is {percent} % full.";
-    drive_full_why = "When it is full, nothing more can be stored.";
-    free_space = "Free space";
-    empty_bucket = "Delete everything below a prefix";
-    empty_why = "It asks first. The space is used again for new objects; df does not show that.";
+    // Alerts.
+    what_needs_you = "Alerts";
+    nothing_needs_you = "No alerts";
+    one_thing_needs_you = "1 alert";
+    things_need_you(count) = "{count} alerts";
+    writes_refused = "Some writes are rejected.";
+    damaged(count) = "Corrupted objects: {count}.";
+    damaged_why = "These objects cannot be read. All other objects are available.";
+    check_drive = "Check the entire drive";
+    check_why = "Stop the server, then run this command with the data directory as DRIVE. It \
+        changes nothing, lists all corrupted data and suggests a fix.";
+    drive_full(percent) = "Storage is {percent}% full.";
+    drive_full_why = "Uploads will fail when it is full.";
+    free_space = "Free up space";
+    empty_bucket = "Delete all objects under a prefix";
+    empty_why = "The command asks for confirmation. Freed space is reused for new objects, but df \
+        does not show it as free.";
     not_encrypted = "This connection is not encrypted.";
-    not_encrypted_why = "Anybody on the way can read your session. Give the server a certificate.";
+    not_encrypted_why = "Your session can be intercepted on the network. Configure a TLS \
+        certificate.";
     set_up_tls = "Set up TLS";
     tls_certificate = "In coffer.toml, with your certificate";
-    tls_or_proxy = "Then start the server again. Or let a proxy encrypt, and say that it can be \
-        trusted:";
-    tls_proxy = "In coffer.toml, with the address of the proxy";
-    not_protected = "Not everything is protected.";
-    one_copy = "One drive is one copy.";
-    one_copy_why = "There is no backup: if it dies, the store is gone.";
-    backup_needs_you = "The backup needs you.";
+    tls_or_proxy = "Then restart the server. Alternatively, terminate TLS at a reverse proxy and \
+        mark it as trusted:";
+    tls_proxy = "In coffer.toml, with the proxy's IP address";
+    not_protected = "Redundancy is reduced.";
+    one_copy = "No redundancy.";
+    one_copy_why = "No backup yet. If the drive fails, all data is lost.";
+    backup_needs_you = "Check your backups.";
     keys_unused(count) = "Unused access keys: {count}.";
-    keys_unused_why = "Nobody has used them for 90 days. Whoever finds one can use it.";
-    show_keys = "Show keys";
+    keys_unused_why = "They have not been used for 90 days. Disable or delete those you no longer \
+        need.";
+    show_keys = "View access keys";
 
     // Metrics.
-    metrics_why = "S3 requests, kept over restarts. Times are those of this browser.";
-    range = "Range";
+    metrics_why = "S3 request metrics. Times are in your local time zone.";
+    range = "Time range";
     last_hour = "Last hour";
-    last_day = "Last day";
+    last_day = "Last 24 hours";
     last_month = "Last 30 days";
     operation = "Operation";
     all = "All";
-    show_as = "Show as";
+    show_as = "View";
     charts = "Charts";
     table = "Table";
     errors = "Errors";
@@ -127,124 +133,136 @@ texts! {
     throughput = "Throughput";
     sent = "Sent";
     received = "Received";
-    latency = "Answer time";
+    latency = "Latency";
     p50 = "p50";
     p99 = "p99";
     seconds = "Seconds";
-    period(seconds, time) = "Figures of {seconds} s from {time}";
-    not_measured(time) = "Nothing was measured at {time}";
-    no_periods = "The first figures come ten seconds after the start.";
+    period(seconds, time) = "{seconds} s interval starting at {time}";
+    not_measured(time) = "No data at {time}";
+    no_periods = "No data yet. The first data point appears 10 seconds after startup.";
 
     // The audit.
-    audit_why = "Who changed what in this account, who signed in, and what was refused. Times are \
-        those of this browser.";
-    download_lines = "Download as JSON lines";
+    audit_why = "Changes, sign-ins and denied requests in this account. Times are in your local \
+        time zone.";
+    download_lines = "Export as JSON Lines";
     not_saved = "the browser could not save the file: use `coffer audit --json`";
-    topic = "Topic";
-    identity = "People, keys, policies";
-    refusals = "Refusals";
+    topic = "Category";
+    audit_source_ip = "Source IP";
+    identity = "Users, keys, policies";
+    refusals = "Denied requests";
     target = "Target";
     since = "From";
-    until = "Until";
+    until = "To";
     time = "Time";
     session = "Session";
-    request = "Request";
-    refused = "Refused";
-    refused_times(count) = "Refused {count} times";
+    request = "Request ID";
+    refused = "Denied";
+    refused_times(count) = "Denied {count} times";
     details_of(action, target) = "{action} on {target}: details";
-    anonymous = "Not signed in";
-    the_server = "The server, at its start";
+    anonymous = "Anonymous";
+    the_server = "Server startup";
     before = "Before";
     after = "After";
-    nothing_so_far = "Nothing matches so far. The next page searches older entries.";
+    nothing_so_far = "No results so far. Go to the next page to search older entries.";
 
     // Drives.
-    drives_why = "Each is a folder on the server's machine, best on a device of its own.";
-    show_drives = "Show drives";
-    protection = "Protection";
-    may_be_lost(count) = "Everything survives the loss of any {count} of these drives.";
-    writes_stopped = "Writes have stopped: too few drives are in service.";
+    drives_why = "Each drive is a directory on the server, ideally on its own disk.";
+    show_drives = "View drives";
+    drive_path = "Path";
+    redundancy_degraded = "Degraded: redundancy is reduced";
+    redundancy_full = "All objects have full redundancy.";
+    usable_space_why = "after parity and reserved space";
+    drain_needs_no_space = "The other drives need no additional space.";
+    protection = "Redundancy";
+    may_be_lost(count) = "Drives that can fail without data loss: {count}.";
+    writes_stopped = "Writes have stopped: too few drives are online.";
     writes_would_stop = "Writes stop if one more drive fails.";
-    writes_continue(count) = "Drives that may fail without stopping writes: {count}.";
-    parity_withheld(usual) = "The store is too full for parity {usual}. It rises once the store would be at most half full with it.";
-    shared_device = "Some drives are on the same disk, and would fail together.";
-    room_for(size) = "Room for more with full parity: {size}.";
-    drive_away_why = "Bring it back, or add an empty folder in its place.";
-    lacks_room = "No drive has room for what has to move: add one.";
-    counting = "Counting.";
+    writes_continue(count) = "Drives that can fail without stopping writes: {count}.";
+    parity_withheld(usual) = "Not enough free space for parity {usual}. Parity increases once the \
+        data would fill at most half of the capacity.";
+    shared_device = "Some drives are on the same disk. They share its capacity and would fail \
+        together.";
+    room_for(size) = "Usable free space: {size}";
+    drive_away_why = "Reconnect it, or add an empty directory as a replacement.";
+    lacks_room = "Not enough free space to rebuild or rebalance. Add a drive.";
+    counting = "Scanning objects.";
     counting_why = "The figures below may be out of date.";
-    at_last_count = "At the last count";
-    full_parity = "Full parity";
-    less_parity = "Less parity";
-    last_copy = "Last copy";
+    at_last_count = "Objects at risk, as of the last scan";
+    less_parity = "Reduced redundancy";
+    last_copy = "No redundancy";
     lost = "Unreadable";
-    mover = "Healing, draining and balancing";
-    mover_pace(percent) = "They take {percent} % of the time while clients are served.";
-    mover_paused = "They are paused.";
-    pace_why = "Last copies are always healed at full speed.";
-    set_pace = "Set the pace";
-    share_of_time = "Share of the time";
+    mover = "Rebuild and rebalance";
+    mover_pace(percent) = "Speed limit: {percent}%.";
+    mover_paused = "Rebuild and rebalance are paused.";
+    pace_why = "The limit applies while clients are active. Objects without redundancy are always \
+        rebuilt at full speed.";
+    set_pace = "Set speed limit";
+    share_of_time = "Speed limit";
     paused = "Paused";
-    moved_since_start = "Moved since the start";
-    took = "Took";
-    moving = "Moving shards.";
+    moved_since_start = "Completed since startup";
+    took = "Duration";
+    moving = "Moving data.";
     so_far(done, all) = "{done} of {all}.";
-    pace(rate, left) = "{rate} a second, {left} left.";
+    pace(rate, left) = "{rate}/s, {left} remaining.";
     drive(slot) = "Drive {slot}";
-    in_service = "In service";
+    in_service = "Online";
     slow = "Slow";
-    catching_up = "Catching up";
-    drive_missing = "Missing";
+    catching_up = "Rebuilding";
+    drive_missing = "Offline";
     read_only = "Read-only";
-    hung = "Hung";
-    leaving = "Leaving";
-    drive_holds = "Stored";
-    flush_takes = "A flush takes";
-    damaged_fragments = "Damaged";
-    add_drive = "Add a drive";
-    add_drive_why = "An empty folder, such as /mnt/e. It takes the place of a missing drive, or gets \
-        its share of what is stored. Nothing is less safe meanwhile.";
+    hung = "Unresponsive";
+    leaving = "Draining";
+    drive_holds = "Data and parity";
+    flush_takes = "Sync latency";
+    damaged_fragments = "Corrupted shards";
+    add_drive = "Add drive";
+    add_drive_why = "An empty directory, for example /mnt/e. It replaces an offline drive, or data \
+        is rebalanced onto it. Redundancy is not reduced in the meantime.";
     drain = "Drain";
     drain_drive(path) = "Drain {path}";
-    drain_why(size) = "Its {size} move to the other drives while requests go on. Then it leaves.";
-    parity_then(before, after) = "Drives that may be lost: {before} with it, {after} without.";
-    gets_about = "Gets about";
-    keep = "Keep";
-    keep_drive(path) = "Keep {path}";
+    drain_why(size) = "It holds {size} of data and parity. It is removed once the other drives \
+        have taken over, without downtime.";
+    parity_then(before, after) = "Drives that can fail without data loss: {before} now, {after} \
+        afterwards.";
+    gets_about = "Estimated increase";
+    keep = "Cancel drain";
+    keep_drive(path) = "Cancel drain of {path}";
     scrub = "Scrub";
-    scrub_now = "Scrub now";
-    scrubbing = "Reading everything.";
-    scrubbed(when) = "Everything was read {when}.";
-    not_scrubbed = "No scrub has read everything yet.";
-    scrub_found(count) = "Damaged extents: {count}.";
+    scrub_now = "Start scrub";
+    scrubbing = "Verifying all data.";
+    scrubbed(when) = "Last full scrub: {when}.";
+    not_scrubbed = "No scrub has completed yet.";
+    scrub_found(count) = "Corrupted extents: {count}.";
 
     // Backups.
-    backups_why = "Each has the whole store at one moment. Only what is new is copied.";
-    back_up = "Back up";
+    backups_why = "Incremental point-in-time backups of the entire server.";
+    back_up = "Create backup";
     last_scrub = "Last scrub";
-    last_backup = "Last good backup";
+    last_backup = "Last backup";
     next_backup = "Next backup";
-    no_schedule = "Not planned: set backup.schedule";
-    no_backups = "There is no backup yet.";
+    no_schedule = "Not scheduled (set backup.schedule)";
+    no_backups = "No backups yet.";
     verify = "Verify";
-    target_why = "A folder on the server's machine, such as /mnt/backup, or s3://bucket/prefix.";
+    target_why = "A directory on the server, for example /mnt/backup, or s3://bucket/prefix.";
     passphrase = "Passphrase";
-    passphrase_why = "With one, the store key goes along. Otherwise keep a copy of store.key.";
+    passphrase_why = "Set a passphrase to include the encrypted store key. Otherwise, keep a copy \
+        of store.key.";
     remote = "S3 endpoint";
-    remote_why = "Where s3:// targets are, such as https://s3.example.com.";
-    its_secret = "Secret";
+    remote_why = "The endpoint for s3:// targets, for example https://s3.example.com.";
+    its_secret = "Secret key";
     restore_from(number) = "Restore from backup {number}";
-    restore_why = "Nothing that is there is replaced. coffer restore brings a whole store back.";
+    restore_why = "Existing objects are not overwritten. To restore an entire server, use coffer \
+        restore.";
     key_prefix = "Prefix";
-    other_name = "Under another name";
+    other_name = "Restore as";
 
     // Settings.
-    settings_why = "What this server was started with. They cannot be changed here.";
-    find_setting = "Find a setting";
+    settings_why = "The configuration that the server was started with. It is read-only here.";
+    find_setting = "Search settings";
     value = "Value";
-    to_change = "To change it";
+    to_change = "How to change";
     not_set = "Not set";
-    the_default = "The default";
-    set_by(source) = "From {source}";
-    set_instead(source, default) = "From {source}, instead of {default}";
+    the_default = "Default";
+    set_by(source) = "Set by {source}";
+    set_instead(source, default) = "Set by {source} (default: {default})";
 }

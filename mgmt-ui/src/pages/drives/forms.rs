@@ -1,6 +1,6 @@
 //! Adding a drive, draining one, and the pace of that. Each says beforehand what will happen.
 
-use coffer_mgmt_api::{AddDrive, Drain, DrainDrive, SetPace};
+use coffer_mgmt_api::{AddDrive, Drain, DrainDrive, Gain, SetPace};
 use leptos::prelude::*;
 
 use super::Page;
@@ -35,7 +35,7 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
     let (title, does) = match &form {
         Form::Pace(now) => {
             chosen.set(PACES.iter().position(|it| it >= now).unwrap_or_default());
-            let name = |it: &u8| if *it == 0 { text::paused() } else { format!("{it} %") };
+            let name = |it: &u8| if *it == 0 { text::paused() } else { format!("{it}%") };
             let options = PACES.iter().map(name).collect();
             inside.push(parts::choose("pace", text::share_of_time(), options, chosen));
             inside.push(parts::words(&text::pace_why()));
@@ -45,7 +45,7 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
             let input = Input {
                 help: text::add_drive_why(),
                 first: true,
-                ..Input::new("path", text::path())
+                ..Input::new("path", text::drive_path())
             };
             inside.push(parts::field(field, input));
             (text::add_drive(), text::add_drive())
@@ -60,16 +60,7 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
                 why,
                 ().into_any(),
             ));
-            let rows = gains.iter().map(|gain| {
-                parts::row(vec![
-                    parts::datum("wrap", gain.path.clone()),
-                    parts::datum("r", format::bytes(gain.bytes)),
-                ])
-            });
-            inside.push(parts::table(
-                vec![("", text::path()), ("r", text::gets_about())],
-                rows.collect(),
-            ));
+            inside.push(increases(gains));
             (text::drain_drive(path), text::drain())
         }
     };
@@ -87,4 +78,18 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
     };
     let sheet = Sheet { title, inside: inside.into_any(), does };
     parts::sheet(sheet, page.sending.works, submit, move || page.form.set(None))
+}
+
+/// How much more each remaining drive will hold. That can be nothing, if the parity drops.
+fn increases(gains: &[Gain]) -> AnyView {
+    if gains.iter().all(|gain| gain.bytes == 0) {
+        return parts::within("sub", text::drain_needs_no_space().into_any());
+    }
+    let rows = gains.iter().map(|gain| {
+        parts::row(vec![
+            parts::datum("wrap", gain.path.clone()),
+            parts::datum("r", format::bytes(gain.bytes)),
+        ])
+    });
+    parts::table(vec![("", text::drive_path()), ("r", text::gets_about())], rows.collect())
 }

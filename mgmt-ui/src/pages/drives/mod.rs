@@ -46,11 +46,10 @@ fn protection(all: &Drives, page: Page) -> AnyView {
         Some(_) if all.parity == 0 => (Mood::Warning, text::one_copy()),
         Some(_) => (Mood::Good, text::may_be_lost(all.parity)),
     };
-    let room =
-        if all.lacks_room { text::lacks_room() } else { text::room_for(format::bytes(all.usable)) };
+    let room = if all.lacks_room { text::lacks_room().into_any() } else { usable_space(all.usable) };
     let add = page.session.may::<AddDrive>();
     let add = add.then(|| page.opener(text::add_drive(), text::add_drive(), Form::Add));
-    let mut inside = vec![parts::note(mood, what, room.into_any(), ().into_any())];
+    let mut inside = vec![parts::note(mood, what, room, ().into_any())];
     inside.extend(all.redundancy.is_some().then(|| limits(all)).into_iter().flatten());
     if all.redundancy.is_some_and(|count| !count.counted) {
         inside.push(parts::note(
@@ -60,8 +59,13 @@ fn protection(all: &Drives, page: Page) -> AnyView {
             ().into_any(),
         ));
     }
-    inside.extend(all.redundancy.map(levels));
+    inside.extend(all.redundancy.map(|count| levels(count, all.safe && all.parity > 0)));
     parts::card("c12", text::protection(), add.into_any(), inside.into_any())
+}
+
+/// How much more can be uploaded, as opposed to the raw free space of the drives.
+pub(crate) fn usable_space(bytes: u64) -> AnyView {
+    (text::room_for(format::bytes(bytes)), ", ", text::usable_space_why()).into_any()
 }
 
 /// What the parity alone does not say.
@@ -91,7 +95,7 @@ fn mover(all: &Drives, page: Page) -> AnyView {
             parts::datum("r", format::lasting(moved.millis)),
         ])
     });
-    let columns = vec![("", text::moved_since_start()), ("r", text::size()), ("r", text::took())];
+    let columns = vec![("fold", text::moved_since_start()), ("r", text::size()), ("r", text::took())];
     inside.extend((!all.history.is_empty()).then(|| parts::table(columns, rows.collect())));
     let change = page.session.may::<SetPace>();
     let change =
@@ -116,7 +120,13 @@ fn progress(what: String, (done, expected): (u64, u64), more: String, beside: An
     )
 }
 
-fn levels(count: Redundancy) -> AnyView {
+/// The objects that lack redundancy. Those with full redundancy are not counted here: the scan does
+/// not include later uploads, so its figure would contradict the overview.
+fn levels(count: Redundancy, is_safe: bool) -> AnyView {
+    let at_risk = [count.reduced, count.last_copy, count.unreadable];
+    if is_safe && count.counted && at_risk.iter().all(|tally| tally.extents == 0) {
+        return parts::note(Mood::Good, text::redundancy_full(), ().into_any(), ().into_any());
+    }
     let row = |(name, mood, Tally { objects, extents, bytes }): (String, Mood, Tally)| {
         parts::row(vec![
             parts::cell("", parts::badge(if extents > 0 { mood } else { Mood::Plain }, name)),
@@ -125,12 +135,11 @@ fn levels(count: Redundancy) -> AnyView {
         ])
     };
     let levels = vec![
-        (text::full_parity(), Mood::Good, count.full),
         (text::less_parity(), Mood::Warning, count.reduced),
         (text::last_copy(), Mood::Bad, count.last_copy),
         (text::lost(), Mood::Bad, count.unreadable),
     ];
-    let columns = vec![("", text::at_last_count()), ("r", text::objects()), ("r", text::size())];
+    let columns = vec![("fold", text::at_last_count()), ("r", text::objects()), ("r", text::size())];
     parts::table(columns, levels.into_iter().map(row).collect())
 }
 
@@ -160,7 +169,7 @@ fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
             forms::preview(path.clone(), page);
         }));
     }
-    let (title, mut facts) = (text::drive(drive.slot), vec![(text::path(), drive.path.clone())]);
+    let (title, mut facts) = (text::drive(drive.slot), vec![(text::drive_path(), drive.path.clone())]);
     let below = match &drive.why {
         Some(why) if !has_others || drive.leaving => parts::words(why),
         Some(why) => vec![parts::words(why), text::drive_away_why().into_any()].into_any(),

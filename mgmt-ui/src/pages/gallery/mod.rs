@@ -29,6 +29,7 @@ pub(crate) fn page() -> AnyView {
             {forms()}
             {states()}
             {dialogs()}
+            {parts::within("card", parts::within("in", parts::markdown(sample::MARKDOWN)))}
             {overview::view(sample::overview(), None, RwSignal::new(None))}
             {buckets::table(sample::buckets(), "")}
             {sessions::table(sample::sessions(), RwSignal::new(None))}

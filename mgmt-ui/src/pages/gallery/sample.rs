@@ -126,6 +126,9 @@ const MISTAKE: &str = r#"{
     "problem": "unknown action \"s3:ListBuckets\"; did you mean \"s3:ListBucket\"?"
 }"#;
 
+pub(super) const MARKDOWN: &str = "## Markdown\n\nWith **emphasis**, `code` and <b>HTML as text</b>.\n\n\
+    | Name | Size |\n|---|--:|\n| photos | 1.4 MiB |";
+
 const PROBLEM: &str = r#"{
     "type": "urn:coffer:problem:wrong-password", "title": "Not signed in", "status": 400,
     "detail": "the name or the password is wrong", "requestId": "0123456789ABCDEF",

@@ -5,13 +5,14 @@ use coffer_types::Timestamp;
 use leptos::prelude::*;
 
 use crate::icon;
+use crate::pages::drives;
 use crate::parts;
 use crate::session::Session;
 use crate::{browser, format, text};
 
 /// How full the drive is, and when it will be full.
 pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
-    let Some(Drive { total, available, stored, full }) = drive else {
+    let Some(Drive { total, available, stored, usable, full }) = drive else {
         return parts::card("c5", text::capacity(), ().into_any(), unknown());
     };
     let others = total.saturating_sub(available).saturating_sub(stored);
@@ -33,6 +34,7 @@ pub(super) fn capacity(drive: Option<Drive>) -> AnyView {
                 {parts::swatch("s3", text::others_take(format::bytes(others)))}
                 {parts::swatch("", text::free(format::bytes(available)))}
             </p>
+            <p class="sub usable">{drives::usable_space(usable)}</p>
         </div>
     };
     let beside = view! { <span class="sub">{forecast}</span> };

@@ -66,10 +66,10 @@ pub(crate) fn view(
 fn state(overview: &Overview) -> (String, Mood, String) {
     let refused = overview.needs.iter().any(|need| matches!(need, Need::WritesRefused { .. }));
     match overview.state {
-        State::Serving => (text::all_is_well(), Mood::Good, text::serving()),
+        State::Serving => (text::all_is_well(), Mood::Good, text::server_online()),
         State::Degraded if refused => (text::some_writes_fail(), Mood::Warning, text::degraded()),
         State::Degraded if matches!(overview.needs.first(), Some(Need::Drives { .. })) => {
-            (text::not_protected(), Mood::Warning, text::degraded())
+            (text::redundancy_degraded(), Mood::Warning, text::degraded())
         }
         State::Degraded => (text::something_is_damaged(), Mood::Warning, text::degraded()),
         State::Failed => (text::nothing_is_written(), Mood::Bad, text::failed()),

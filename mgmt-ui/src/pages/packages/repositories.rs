@@ -59,7 +59,7 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
         ("", text::name()),
         ("", text::format()),
         ("", text::access()),
-        ("wide", text::address()),
+        ("wide", text::repository_url()),
         ("unseen", text::set_up()),
     ];
     parts::table(columns, all.repositories.into_iter().map(row).collect())

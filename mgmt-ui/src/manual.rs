@@ -1,0 +1,228 @@
+//! The manual's pages, the links between them, and searching them. It needs no browser, so its
+//! tests run on the host.
+//!
+//! `console-build` bundles the Markdown files of `docs/` into one text: each file's path and then
+//! its content, both followed by a NUL.
+
+use std::sync::OnceLock;
+
+use crate::markdown::{self, Anchors, Step};
+
+/// The path of the table of contents. Pages are below it.
+pub(crate) const PATH: &str = "/manual";
+/// The page that comes first in the table of contents.
+const FIRST_FILE: &str = "getting-started.md";
+/// How many characters of context an excerpt has before the match, and in total.
+const EXCERPT_LEAD: usize = 40;
+const EXCERPT_LENGTH: usize = 180;
+
+/// All pages, grouped by directory.
+pub(crate) struct Manual {
+    pub(crate) pages: Vec<Page>,
+}
+
+/// One Markdown file.
+pub(crate) struct Page {
+    /// Its path below `docs/`.
+    file: String,
+    pub(crate) source: String,
+    /// Its sections; computed on first use, because that means parsing the page.
+    sections: OnceLock<Vec<Section>>,
+}
+
+/// A heading and the plain text up to the next one.
+#[derive(Default)]
+pub(crate) struct Section {
+    /// The heading's element, such as `h2`.
+    pub(crate) tag: &'static str,
+    pub(crate) heading: String,
+    pub(crate) anchor: String,
+    text: String,
+}
+
+/// A section that contains all words of a query.
+pub(crate) struct Hit<'a> {
+    pub(crate) page: &'a Page,
+    pub(crate) section: &'a Section,
+    pub(crate) excerpt: String,
+}
+
+impl Manual {
+    /// Splits a bundle into pages.
+    pub(crate) fn parse(bundle: &str) -> Self {
+        let mut fields = bundle.split('\0').map(str::to_owned);
+        let mut pages = Vec::new();
+        while let (Some(file), Some(source)) = (fields.next(), fields.next()) {
+            pages.push(Page { file, source, sections: OnceLock::new() });
+        }
+        pages.sort_by(|one, other| one.order().cmp(&other.order()));
+        Self { pages }
+    }
+
+    /// The page at a path of the console.
+    pub(crate) fn page(&self, path: &str) -> Option<&Page> {
+        self.pages.iter().find(|page| page.path() == path)
+    }
+
+    /// The console URL for a relative link in `from`; `None` if its target is not in the manual.
+    pub(crate) fn resolve(&self, from: &Page, link: &str) -> Option<String> {
+        let (target, fragment) = link.split_at(link.find('#').unwrap_or(link.len()));
+        if target.is_empty() {
+            return Some(format!("{}{fragment}", from.path()));
+        }
+        let mut segments = Vec::new();
+        for segment in from.directory().split('/').chain(target.split('/')) {
+            match segment {
+                "" | "." => {}
+                ".." => {
+ segments.pop()?;
+ }
+                name => segments.push(name),
+            }
+        }
+        let file = segments.join("/");
+        let page = self.pages.iter().find(|page| page.file == file)?;
+        Some(format!("{}{fragment}", page.path()))
+    }
+
+    /// The sections that contain every word of `query`. Matches in headings come first.
+    pub(crate) fn search(&self, query: &str) -> Vec<Hit<'_>> {
+        let query = query.to_ascii_lowercase();
+        let words: Vec<&str> = query.split_whitespace().collect();
+        let (mut in_headings, mut in_text) = (Vec::new(), Vec::new());
+        for page in &self.pages {
+            for section in page.sections() {
+                // ASCII case folding keeps byte offsets valid for the original text.
+                let heading = section.heading.to_ascii_lowercase();
+                let text = section.text.to_ascii_lowercase();
+                if !words.iter().all(|word| heading.contains(word) || text.contains(word)) {
+                    continue;
+                }
+                let offset = words.iter().find_map(|word| text.find(word)).unwrap_or_default();
+                let hit = Hit { page, section, excerpt: excerpt(&section.text, offset) };
+                if words.iter().all(|word| heading.contains(word)) {
+                    in_headings.push(hit);
+                } else {
+                    in_text.push(hit);
+                }
+            }
+        }
+        in_headings.extend(in_text);
+        in_headings
+    }
+}
+
+impl Page {
+    /// Its path in the console. A `README.md` has the path of its directory.
+    pub(crate) fn path(&self) -> String {
+        let name = self.file.trim_end_matches(".md").trim_end_matches("/README");
+        format!("{PATH}/{name}")
+    }
+
+    /// Its directory below `docs/`; empty at the top level.
+    pub(crate) fn directory(&self) -> &str {
+        self.file.rsplit_once('/').map_or("", |(directory, _)| directory)
+    }
+
+    /// Its first top-level heading, or else its file name.
+    pub(crate) fn title(&self) -> &str {
+        self.source.lines().find_map(|line| line.strip_prefix("# ")).unwrap_or(&self.file)
+    }
+
+    /// Its sections, in order.
+    pub(crate) fn sections(&self) -> &[Section] {
+        self.sections.get_or_init(|| sections_of(&self.source))
+    }
+
+    fn order(&self) -> impl Ord {
+        let is_first = self.file == FIRST_FILE || self.file.ends_with("/README.md");
+        (self.directory(), !is_first, self.file.as_str())
+    }
+}
+
+fn sections_of(source: &str) -> Vec<Section> {
+    let mut sections: Vec<Section> = Vec::new();
+    let mut open_tags = Vec::new();
+    for step in markdown::parse(source, &|_| None) {
+        match step {
+            Step::Open(element) => {
+                if markdown::is_heading(element.tag) {
+                    sections.push(Section { tag: element.tag, ..Section::default() });
+                }
+                open_tags.push(element.tag);
+            }
+            Step::Text(text) => match sections.last_mut() {
+                Some(section) if open_tags.contains(&section.tag) => section.heading += &text,
+                Some(section) => section.text += &text,
+                None => {}
+            },
+            Step::Close => {
+                let ends_block = matches!(open_tags.pop(), Some("p" | "li" | "td" | "th" | "pre"));
+                if let Some(section) = sections.last_mut().filter(|_| ends_block) {
+                    section.text.push(' ');
+                }
+            }
+        }
+    }
+    let mut anchors = Anchors::default();
+    for section in &mut sections {
+        section.anchor = anchors.next(&section.heading);
+    }
+    sections
+}
+
+/// The part of `text` around the byte at `offset`.
+fn excerpt(text: &str, offset: usize) -> String {
+    let skipped = text[..offset].chars().count().saturating_sub(EXCERPT_LEAD);
+    let mut rest = text.trim_end().chars().skip(skipped);
+    let shown: String = rest.by_ref().take(EXCERPT_LENGTH).collect();
+    let ellipsis = |is_cut| if is_cut { "…" } else { "" };
+    format!("{}{shown}{}", ellipsis(skipped > 0), ellipsis(rest.next().is_some()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BUNDLE: &str = "drives.md\0# Drives\nKeep a backup.\n## Drive `failure`\nReplace it.\0\
+        operations/backup.md\0# Backup\nCopies a drive.\0\
+        operations/README.md\0# Operations\0\
+        getting-started.md\0# Getting started\0";
+
+    #[test]
+    fn introductions_come_first_in_each_directory() {
+        let paths: Vec<_> = Manual::parse(BUNDLE).pages.iter().map(Page::path).collect();
+        let expected = ["getting-started", "drives", "operations", "operations/backup"];
+        assert_eq!(paths, expected.map(|name| format!("/manual/{name}")));
+    }
+
+    #[test]
+    fn links_lead_only_to_pages_of_the_manual() {
+        let manual = Manual::parse(BUNDLE);
+        let page = manual.page("/manual/operations/backup").expect("in the bundle");
+        let resolve = |link| manual.resolve(page, link);
+        assert_eq!(resolve("../drives.md#a").as_deref(), Some("/manual/drives#a"));
+        assert_eq!(resolve("README.md").as_deref(), Some("/manual/operations"));
+        assert_eq!(resolve("#b").as_deref(), Some("/manual/operations/backup#b"));
+        assert_eq!(resolve("../../drives.md"), None);
+        assert_eq!(resolve("../decisions/0001.md"), None);
+    }
+
+    #[test]
+    fn search_needs_all_words_and_prefers_headings() {
+        let manual = Manual::parse(BUNDLE);
+        let anchors = |query| -> Vec<&str> {
+            manual.search(query).into_iter().map(|hit| hit.section.anchor.as_str()).collect()
+        };
+        assert_eq!(anchors("BACKUP"), ["backup", "drives"]);
+        assert_eq!(anchors("replace failure"), ["drive-failure"]);
+        assert!(anchors("replace backup").is_empty());
+    }
+
+    #[test]
+    fn excerpts_are_cut_between_characters() {
+        let text = format!("{}needle{}", "é".repeat(100), "é".repeat(300));
+        let expected = format!("…{}needle{}…", "é".repeat(40), "é".repeat(134));
+        assert_eq!(excerpt(&text, 200), expected);
+    }
+}
