@@ -135,6 +135,36 @@ where
     E: Endpoint,
     E::Answer: Sync,
 {
+    subscribe(question, Refresh::Periodic)
+}
+
+/// Like [`follow`], for requests that are too expensive to poll: they are repeated only on
+/// [`Pulse::now`], and while the server is unreachable.
+pub(crate) fn follow_on_demand<E>(
+    question: impl Fn() -> (E::At, E) + Send + Sync + 'static,
+) -> Live<E::Answer>
+where
+    E: Endpoint,
+    E::Answer: Sync,
+{
+    subscribe(question, Refresh::OnDemand)
+}
+
+/// When an unchanged request is sent again.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Refresh {
+    Periodic,
+    OnDemand,
+}
+
+fn subscribe<E>(
+    question: impl Fn() -> (E::At, E) + Send + Sync + 'static,
+    refresh: Refresh,
+) -> Live<E::Answer>
+where
+    E: Endpoint,
+    E::Answer: Sync,
+{
     let live = Live::fixed(None, None);
     let question = Box::new(move || {
         let (at, request) = question();
@@ -144,7 +174,7 @@ where
         live.value.set(text.map(api::read::<E>).transpose()?);
         Ok(())
     };
-    keep_asking(question, live.failed, live.seen, Rc::new(take));
+    keep_asking(question, refresh, live.failed, live.seen, Rc::new(take));
     live
 }
 
@@ -155,14 +185,17 @@ type Take = Rc<dyn Fn(Option<&str>) -> Result<(), Failed>>;
 /// nothing if the question is another one.
 fn keep_asking(
     question: Box<dyn Fn() -> Question + Send + Sync>,
+    refresh: Refresh,
     failed: RwSignal<Option<Failed>>,
     seen: RwSignal<Timestamp>,
     take: Take,
 ) {
     let question = Memo::new(move |_| question());
     let (session, pulse) = (Session::get(), expect_context::<Pulse>());
-    pulse.asking.update(|asking| *asking += 1);
-    on_cleanup(move || pulse.asking.update(|asking| *asking -= 1));
+    if refresh == Refresh::Periodic {
+        pulse.asking.update(|asking| *asking += 1);
+        on_cleanup(move || pulse.asking.update(|asking| *asking -= 1));
+    }
     let tag = StoredValue::new(None::<String>);
     // What is being asked, so that nothing is asked twice, and late answers do not count.
     let asked = StoredValue::new(None::<Question>);
@@ -175,10 +208,14 @@ fn keep_asking(
             failed.set(None);
             tag.set_value(None);
         }
-        // What somebody may not see stays so for a while: it would be refused all day.
-        let is_refused = failed.with_untracked(|it| it.as_ref().map(Failed::status)) == Some(403);
+        let status = failed.with_untracked(|failed| failed.as_ref().map(Failed::status));
+        let is_due = match refresh {
+            // A denied request would be denied, and audited, all day.
+            Refresh::Periodic => status != Some(403),
+            Refresh::OnDemand => first || matches!(status, Some(0 | 503)),
+        };
         let busy = asked.with_value(|asked| asked.as_ref() == Some(&now));
-        let Some(turn) = session.asks().filter(|_| !busy && (wanted || !is_refused)) else {
+        let Some(turn) = session.asks().filter(|_| !busy && (wanted || is_due)) else {
             return now;
         };
         asked.set_value(Some(now.clone()));

@@ -170,7 +170,6 @@ texts! {
     show_drives = "View drives";
     drive_path = "Path";
     redundancy_degraded = "Degraded: redundancy is reduced";
-    redundancy_full = "All objects have full redundancy.";
     usable_space_why = "after parity and reserved space";
     drain_needs_no_space = "The other drives need no additional space.";
     protection = "Redundancy";
@@ -187,7 +186,8 @@ texts! {
     lacks_room = "Not enough free space to rebuild or rebalance. Add a drive.";
     counting = "Scanning objects.";
     counting_why = "The figures below may be out of date.";
-    at_last_count = "Objects at risk, as of the last scan";
+    at_last_count = "Redundancy level";
+    full_parity = "Full redundancy";
     less_parity = "Reduced redundancy";
     last_copy = "No redundancy";
     lost = "Unreadable";

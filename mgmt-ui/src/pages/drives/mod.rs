@@ -59,7 +59,7 @@ fn protection(all: &Drives, page: Page) -> AnyView {
             ().into_any(),
         ));
     }
-    inside.extend(all.redundancy.map(|count| levels(count, all.safe && all.parity > 0)));
+    inside.extend(all.redundancy.map(levels));
     parts::card("c12", text::protection(), add.into_any(), inside.into_any())
 }
 
@@ -120,21 +120,17 @@ fn progress(what: String, (done, expected): (u64, u64), more: String, beside: An
     )
 }
 
-/// The objects that lack redundancy. Those with full redundancy are not counted here: the scan does
-/// not include later uploads, so its figure would contradict the overview.
-fn levels(count: Redundancy, is_safe: bool) -> AnyView {
-    let at_risk = [count.reduced, count.last_copy, count.unreadable];
-    if is_safe && count.counted && at_risk.iter().all(|tally| tally.extents == 0) {
-        return parts::note(Mood::Good, text::redundancy_full(), ().into_any(), ().into_any());
-    }
+fn levels(count: Redundancy) -> AnyView {
     let row = |(name, mood, Tally { objects, extents, bytes }): (String, Mood, Tally)| {
+        let mood = if objects > 0 || extents > 0 { mood } else { Mood::Plain };
         parts::row(vec![
-            parts::cell("", parts::badge(if extents > 0 { mood } else { Mood::Plain }, name)),
+            parts::cell("", parts::badge(mood, name)),
             parts::datum("r", format::count(objects)),
             parts::datum("r", format::bytes(bytes)),
         ])
     };
     let levels = vec![
+        (text::full_parity(), Mood::Good, count.full),
         (text::less_parity(), Mood::Warning, count.reduced),
         (text::last_copy(), Mood::Bad, count.last_copy),
         (text::lost(), Mood::Bad, count.unreadable),

@@ -22,6 +22,7 @@ const OVERVIEW: &str = r#"{
     "start": {"milliseconds": 42, "replayed": 7},
     "drive": {
         "total": 2000398934016, "available": 1105954078720, "stored": 832581681152,
+        "usable": 1105685643264,
         "full": {"kind": "within", "days": 212}
     },
     "traffic": {"seconds": 60, "requests": 54840, "failed": 0, "p99Micros": 2400},
