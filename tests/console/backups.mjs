@@ -10,7 +10,7 @@ walk("from no backup to a bucket that is back", async (open) => {
   const folder = await mkdtemp(`${tmpdir()}/backups-`);
   const page = await open("/");
   await signIn(page, ANNA);
-  await page.getByRole("link", { name: "Back up" }).click();
+  await page.getByRole("link", { name: "Create backup" }).click();
   await heading(page, "Backups");
   const dialog = page.getByRole("dialog");
   const send = async (fields, name) => {
@@ -20,30 +20,30 @@ walk("from no backup to a bucket that is back", async (open) => {
     await dialog.getByRole("button", { name }).click();
   };
 
-  await page.getByRole("button", { name: "Back up" }).click();
+  await page.getByRole("button", { name: "Create backup" }).click();
   expect(page, /status of 400/);
-  await send({ Target: "somewhere" }, "Back up");
+  await send({ Target: "somewhere" }, "Create backup");
   await dialog.getByText("neither an absolute path").waitFor();
   await look(page, "form");
-  await send({ Target: folder, Passphrase: "twelve letters or more" }, "Back up");
+  await send({ Target: folder, Passphrase: "twelve letters or more" }, "Create backup");
   await page.getByText(/Backup 1 of .* is made/).waitFor();
   await page.getByRole("button", { name: "Verify" }).click();
   await page.getByText("All backups are whole").waitFor();
 
   await page.getByRole("button", { name: "Restore from backup 1" }).click();
-  await send({ Bucket: "photos", "Under another name": "again" }, "Restore");
+  await send({ Bucket: "photos", "Restore as": "again" }, "Restore");
   await page.getByText(/Keys restored: [1-9]/).waitFor();
   const listed = (bucket) => call(page, "GET", `/api/v1/buckets/${bucket}/objects`);
   assert.deepEqual(await listed("again"), await listed("photos"));
 
   await page.getByRole("button", { name: "S3 endpoint" }).click();
-  await send({ Address: "https://far.test", "Access key": "KEY", Secret: "secret" }, "Save");
+  await send({ Endpoint: "https://far.test", "Access key": "KEY", "Secret key": "secret" }, "Save");
   await page.getByText("https://far.test").waitFor();
   await look(page, "page");
 
   await page.getByRole("link", { name: "Overview" }).click();
-  await page.getByText("Last good backup").waitFor();
-  assert.equal(await page.getByText("There is no backup").count(), 0);
-  assert.notEqual(await page.locator("dt:text('Last good backup') + dd").innerText(), "Never");
+  await page.getByText("Last backup").waitFor();
+  assert.equal(await page.getByText("No backup yet").count(), 0);
+  assert.notEqual(await page.locator("dt:text('Last backup') + dd").innerText(), "Never");
   await rm(folder, { recursive: true });
 });

@@ -62,8 +62,8 @@ const heard = new WeakMap();
  * path it stays empty. The test fails if a page logs anything, or has an error, that was not
  * expected; a violation of the content security policy is logged, too.
  */
-export function walk(name, work) {
-  test(name, { timeout: 6 * PATIENCE }, async () => {
+export function walk(name, work, { timeout = 6 * PATIENCE } = {}) {
+  test(name, { timeout }, async () => {
     const pages = [];
     const open = async (path, options = {}) => {
       const page = await window(options);
@@ -116,12 +116,12 @@ export async function signIn(page, { name, password }) {
 
 /**
  * Opens a window that is already signed in. This is cheaper than the sign-in page, and the page
- * is rendered from a fresh load.
+ * is rendered from a fresh load. Without a path the window stays empty.
  */
 export async function openAs(open, { name, password }, path, options) {
   const page = await open(undefined, options);
   await call(page, "POST", "/api/v1/session", { name, password });
-  await page.goto(new URL(path, CONSOLE).href);
+  if (path) await page.goto(new URL(path, CONSOLE).href);
   return page;
 }
 
@@ -190,33 +190,102 @@ export async function session(open, { name, password }) {
   return [await ask("POST", "/api/v1/session", { name, password }), ask];
 }
 
-/** A picture in light, dark and on a phone; axe may find nothing serious in any of them. */
+/**
+ * Takes pictures in light, in dark and on a phone. Fails on serious findings of axe, and on controls
+ * that a phone cannot reach.
+ */
 export async function look(page, name) {
-  for (const [how, colorScheme, size] of [
-    ["light", "light", DESK], ["dark", "dark", DESK], ["phone", "light", PHONE],
-  ]) {
-    await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
-    await page.setViewportSize(size);
-    // The whole page is in the picture, with the bars that stay at the edge of a window at its edge.
-    const height = await page.evaluate(() => document.documentElement.scrollHeight);
-    await page.setViewportSize({ ...size, height: Math.max(height, size.height) });
-    await page.screenshot({ path: picture(name, how), animations: "disabled" });
-    await isAccessible(page, `${name}, ${how}`);
-    const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-    assert.ok(wide <= 0, `${name}, ${how}: the page is ${wide} px wider than the window`);
-  }
+  await page.emulateMedia({ colorScheme: "light", reducedMotion: "reduce" });
+  await fitWindow(page, DESK);
+  await photograph(page, name, "light");
+  await isAccessible(page, `${name}, light`, "all");
+  await fitsWidth(page, name);
+  // A theme changes only colours, and a width only the layout.
+  await page.emulateMedia({ colorScheme: "dark" });
+  await photograph(page, name, "dark");
+  await isAccessible(page, `${name}, dark`, "colours");
   await page.emulateMedia({ colorScheme: "light" });
+  await fitWindow(page, PHONE);
+  await photograph(page, name, "phone");
+  await isAccessible(page, `${name}, phone`, "layout");
+  await page.setViewportSize(PHONE);
+  await checkPhoneLayout(page, name);
   await page.setViewportSize(DESK);
+}
+
+/** Makes the window as tall as the page, so that fixed bars are at the edges of its picture. */
+async function fitWindow(page, size) {
+  await page.setViewportSize(size);
+  const height = await page.evaluate(() => document.documentElement.scrollHeight);
+  if (height > size.height) await page.setViewportSize({ ...size, height });
+}
+
+function photograph(page, name, how) {
+  return page.screenshot({ path: picture(name, how), animations: "disabled" });
+}
+
+/** Fails if the page scrolls sideways. */
+export async function fitsWidth(page, name) {
+  const excess = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+  assert.ok(excess <= 0, `${name}: the page is ${excess} px wider than the window`);
+}
+
+/**
+ * Fails if, at the window's current size, a control is cut off or covered. With `picture`, the
+ * window is also photographed and checked with axe.
+ */
+export async function checkPhoneLayout(page, name, { picture = false } = {}) {
+  if (picture) {
+    await photograph(page, name, "phone");
+    await isAccessible(page, `${name}, phone`, "all");
+  }
+  await fitsWidth(page, `${name}, phone`);
+  assert.deepEqual(await page.evaluate(unreachableControls), [], `${name}, phone`);
+}
+
+/** Runs in the page: the controls that vertical scrolling cannot bring fully into view. */
+function unreachableControls() {
+  const layer = [...document.querySelectorAll("dialog[open], :popover-open")].at(-1) ?? document;
+  const isCutOff = (control) => {
+    const { left, right } = control.getBoundingClientRect();
+    const frame = control.closest(".scroll, dialog")?.getBoundingClientRect();
+    return left < (frame?.left ?? 0) - 1 || right > Math.min(frame?.right ?? Infinity, innerWidth) + 1;
+  };
+  const isCovered = (control) => ["center", "start"].every((block) => {
+    control.scrollIntoView({ block });
+    const [{ x, y, width, height }] = control.getClientRects();
+    const onTop = document.elementFromPoint(x + width / 2, y + height / 2);
+    return !(control.closest("label") ?? control).contains(onTop);
+  });
+  const scrolled = [...document.querySelectorAll("html, dialog, .side, .crumbs")]
+    .map((element) => ({ element, left: element.scrollLeft, top: element.scrollTop }));
+  const faults = [];
+  for (const control of layer.querySelectorAll("a[href], button, input, select, textarea")) {
+    // Breadcrumbs and the tables of documents scroll sideways by design.
+    if (!control.checkVisibility() || control.closest(".sr, .crumbs, .readme")) continue;
+    const fault = (isCutOff(control) && "cut off") || (isCovered(control) && "covered");
+    if (fault) faults.push(`${fault}: ${control.outerHTML.slice(0, 120)}`);
+  }
+  for (const { element, left, top } of scrolled) element.scrollTo(left, top);
+  return faults.slice(0, 5);
 }
 
 function picture(name, how) {
   return join(process.env.PICTURES, `${process.env.SCRIPT}-${name}-${how}.png`);
 }
 
-async function isAccessible(page, where) {
+/** Runs axe's rules about `aspect`: "colours", "layout" (all others) or "all". */
+async function isAccessible(page, where, aspect) {
   if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
-  const options = { resultTypes: ["violations"] };
-  const { violations } = await page.evaluate((options) => globalThis.axe.run(options), options);
+  const violations = await page.evaluate(async (aspect) => {
+    const { axe } = globalThis;
+    // Minor findings are ignored below, so their rules need not run.
+    const isWanted = ({ impact, tags }) => !["minor", "moderate"].includes(impact)
+      && (aspect === "all" || tags.includes("cat.color") === (aspect === "colours"));
+    const unwanted = axe._audit.rules.filter((rule) => !isWanted(rule));
+    const rules = Object.fromEntries(unwanted.map(({ id }) => [id, { enabled: false }]));
+    return (await axe.run({ rules, resultTypes: ["violations"] })).violations;
+  }, aspect);
   const serious = violations
     .filter(({ impact }) => impact === "serious" || impact === "critical")
     .map(({ id, help, nodes }) => `${id}: ${help}: ${nodes.map((node) => node.html).join(" ")}`);

@@ -9,66 +9,75 @@ walk("drives are added, lost, replaced and drained", async (open) => {
   const folder = await mkdtemp(`${process.env.FOLDER}/drives-`);
   const page = await open("/drives");
   await signIn(page, ANNA);
-  await page.getByText("One drive is one copy.").waitFor();
+  await page.getByText("No redundancy.").waitFor();
   const dialog = page.getByRole("dialog");
   const drive = (slot) => page.getByRole("region", { name: `Drive ${slot}` });
   const objects = (level) => page.getByRole("row", { name: level }).getByRole("cell").nth(1).innerText();
   const add = async (name) => {
     await dialog.getByLabel("Path").fill(`${folder}/${name}`);
-    await dialog.getByRole("button", { name: "Add a drive" }).click();
+    await dialog.getByRole("button", { name: "Add drive" }).click();
   };
   const addNew = async (name) => {
     await mkdir(`${folder}/${name}`);
-    await page.getByRole("button", { name: "Add a drive" }).click();
+    await page.getByRole("button", { name: "Add drive" }).click();
     await add(name);
     await dialog.waitFor({ state: "detached" });
   };
-  const isSafe = () => page.getByText("survives the loss of any 1 of these drives").waitFor();
+  const isSafe = () => page.getByText("Drives that can fail without data loss: 1.").waitFor();
 
-  await page.getByRole("button", { name: "Add a drive" }).click();
+  await page.getByRole("button", { name: "Add drive" }).click();
   expect(page, /status of 4\d\d .*\/drives$/);
   await add("nowhere");
   await dialog.getByText("create or mount it").waitFor();
   await dialog.getByRole("button", { name: "Cancel" }).click();
   await addNew("b");
   await isSafe();
-  await becomes(() => objects("Full parity"), "5");
+  await becomes(() => objects("Full redundancy"), "5");
+
+  // A mirror stores everything twice: raw and usable figures differ, and say which they are.
+  const usable = async () =>
+    Number(/Usable free space: ([\d.]+)/.exec(await page.getByRole("main").innerText())[1]);
+  const onDrivesPage = await usable();
+  await page.getByRole("link", { name: "Overview" }).click();
+  const capacity = page.getByRole("region", { name: "Raw capacity" });
+  await capacity.getByText("Data and parity 10.5 MiB").waitFor();
+  // Other tests write to the same file system meanwhile.
+  assert.ok(Math.abs((await usable()) / onDrivesPage - 1) < 0.2, "both pages show the same figure");
 
   await rename(`${folder}/b`, `${folder}/away`);
-  await page.getByRole("link", { name: "Overview" }).click();
-  await heading(page, "Not everything is protected.");
+  await heading(page, "Degraded: redundancy is reduced");
   await page.getByText(`${folder}/b`).waitFor();
-  await page.getByRole("link", { name: "Show drives" }).click();
-  await drive(1).getByText("Missing", { exact: true }).waitFor();
-  await becomes(() => objects("Last copy"), "5");
+  await page.getByRole("link", { name: "View drives" }).click();
+  await drive(1).getByText("Offline", { exact: true }).waitFor();
+  await becomes(() => objects("No redundancy"), "5");
   await look(page, "one-missing");
   await addNew("c");
   await drive(1).waitFor({ state: "detached" });
   await addNew("d");
-  await drive(3).getByText("In service").waitFor();
+  await drive(3).getByText("Online").waitFor();
   await isSafe();
 
   const setPace = async (label) => {
-    await page.getByRole("button", { name: "Set the pace" }).click();
-    await dialog.getByLabel("Share of the time").selectOption({ label });
-    await dialog.getByRole("button", { name: "Set the pace" }).click();
+    await page.getByRole("button", { name: "Set speed limit" }).click();
+    await dialog.getByLabel("Speed limit", { exact: true }).selectOption({ label });
+    await dialog.getByRole("button", { name: "Set speed limit" }).click();
   };
-  await page.getByRole("columnheader", { name: "Moved since the start" }).waitFor();
+  await page.getByRole("columnheader", { name: "Completed since startup" }).waitFor();
   await setPace("Paused");
-  await page.getByText("They are paused.").waitFor();
-  await setPace("100 %");
-  await page.getByText("They take 100 % of the time").waitFor();
+  await page.getByText("Rebuild and rebalance are paused.").waitFor();
+  await setPace("100%");
+  await page.getByText("Speed limit: 100%").waitFor();
 
   await page.getByRole("button", { name: `Drain ${folder}/c` }).click();
-  await dialog.getByText("1 with it, 1 without").waitFor();
+  await dialog.getByText("1 now, 1 afterwards").waitFor();
   await dialog.getByRole("row", { name: `${folder}/d` }).getByText("MiB").waitFor();
   await look(page, "drain");
   await dialog.getByRole("button", { name: "Drain" }).click();
   await drive(2).waitFor({ state: "detached" });
   assert.equal((await call(page, "GET", "/api/v1/drives")).drives.length, 2);
 
-  await page.getByRole("button", { name: "Scrub now" }).click();
-  await page.getByText("Everything was read").waitFor();
+  await page.getByRole("button", { name: "Start scrub" }).click();
+  await page.getByText("Last full scrub").waitFor();
 });
 
 // Real drives do not stay in these states for long enough.
@@ -98,11 +107,11 @@ walk("slow, healing and leaving drives are told without colour, and a drain is c
   await page.goto(`${process.env.CONSOLE}/drives`);
   await signIn(page, ANNA);
   const card = (slot) => page.getByRole("region", { name: `Drive ${slot}` });
-  for (const [slot, state] of ["Slow", "Hung", "Catching up", "Leaving"].entries()) {
+  for (const [slot, state] of ["Slow", "Unresponsive", "Rebuilding", "Draining"].entries()) {
     await card(slot).getByText(state, { exact: true }).waitFor();
   }
-  await page.getByText(/a second, 51 .* left/).waitFor();
+  await page.getByText(/MiB\/s, 51 min remaining/).waitFor();
   await look(page, "troubled");
-  await page.getByRole("button", { name: "Keep /mnt/3" }).click();
-  await card(3).getByText("Leaving").waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Cancel drain of /mnt/3" }).click();
+  await card(3).getByText("Draining").waitFor({ state: "detached" });
 });

@@ -15,18 +15,18 @@ async function at(open, path, name) {
 }
 
 walk("a deleted policy is found by who and by what, and is in the download", async (open) => {
-  const page = await at(open, "/audit", "Audit");
+  const page = await at(open, "/audit", "Audit log");
   await call(page, "POST", "/api/v1/policies", { name: "doomed", text: allow("s3:GetObject") });
   await call(page, "PUT", "/api/v1/policies/doomed", { text: allow("s3:PutObject") });
   await call(page, "DELETE", "/api/v1/policies/doomed");
   await fetch(`${process.env.AWS_ENDPOINT_URL}/photos/harbour.jpg`);
   await page.reload();
-  await page.getByRole("row").filter({ hasText: "Not signed in" }).getByText("Refused").waitFor();
+  await page.getByRole("row").filter({ hasText: "Anonymous" }).getByText("Denied").waitFor();
   await look(page, "audit");
 
   const actions = () => page.getByRole("table").getByRole("button").allInnerTexts();
   const ofPolicy = ["iam:DeletePolicy", "iam:CreatePolicyVersion", "iam:CreatePolicy"];
-  await page.getByLabel("Who", { exact: true }).pressSequentially("anna");
+  await page.getByLabel("User", { exact: true }).pressSequentially("anna");
   await becomes(actions, [...ofPolicy, "coffer:SignIn"]);
   await page.getByLabel("Target", { exact: true }).fill("policy/doomed");
   await page.waitForURL(/who=anna&target=policy%2Fdoomed/);
@@ -39,19 +39,19 @@ walk("a deleted policy is found by who and by what, and is in the download", asy
   await page.keyboard.press("Escape");
 
   const saved = page.waitForEvent("download");
-  await page.getByRole("button", { name: "Download as JSON lines" }).click();
+  await page.getByRole("button", { name: "Export as JSON Lines" }).click();
   const lines = (await readFile(await (await saved).path(), "utf8")).trimEnd().split("\n");
   const { entries } = await call(page, "GET", "/api/v1/audit?target=doomed");
   assert.deepEqual(lines.map((line) => JSON.parse(line)), entries);
-  await page.getByLabel("Until").fill("2020-01-01T00:00");
-  await page.getByText("Nothing matches.").waitFor();
+  await page.getByLabel("To", { exact: true }).fill("2020-01-01T00:00");
+  await page.getByText("No results.").waitFor();
 });
 
 walk("100 requests raise the line and are in the table, also after a restart", async (open) => {
   const page = await at(open, "/traffic", "Metrics");
   await please("read 100");
   await page.getByLabel("Operation").selectOption("GetObject");
-  await page.getByLabel("Show as").selectOption("Table");
+  await page.getByLabel("View", { exact: true }).selectOption("Table");
   // Requests, less those that were refused.
   const served = () => page.locator("tbody tr").evaluateAll(
     (rows) => rows.reduce((sum, { cells }) => sum + (cells[2].innerText - cells[3].innerText), 0),
@@ -62,16 +62,16 @@ walk("100 requests raise the line and are in the table, also after a restart", a
   expect(page, /ERR_(CONNECTION_\w+|EMPTY_RESPONSE|SOCKET_NOT_CONNECTED)|status of 503/);
   await please("stop");
   await please("start");
-  await page.getByLabel("Range").selectOption("Last day");
+  await page.getByLabel("Time range").selectOption("Last 24 hours");
   await page.waitForURL(/operation=GetObject&view=table&range=day/);
   await page.reload();
   await becomes(served, 100);
 
-  await page.getByLabel("Show as").selectOption("Charts");
+  await page.getByLabel("View", { exact: true }).selectOption("Charts");
   const chart = page.getByRole("region", { name: "Requests" });
   assert.match(await chart.locator("path").getAttribute("d"), / \d{1,4}H/, "above the ground");
   await chart.locator(".chart").hover();
-  await page.getByText("Nothing was measured at").waitFor();
+  await page.getByText("No data at").waitFor();
   await page.getByRole("region", { name: "Throughput" }).getByText("Sent: –").waitFor();
 });
 
@@ -80,7 +80,7 @@ walk("a setting names its source, and what changing it takes", async (open) => {
   await page.getByRole("row", { name: /management\.names.*console\.test.*toml:2.*restart/ }).waitFor();
   await page.getByRole("searchbox").fill("COFFER_AUDIT_MAX_AGE");
   await becomes(() => page.getByRole("row").count(), 2);
-  await page.getByRole("row", { name: /audit\.max_age.*365 d.*The default/ }).waitFor();
+  await page.getByRole("row", { name: /audit\.max_age.*365 d.*Default/ }).waitFor();
 });
 
 walk("who can read an object, and two who edit the policy of its bucket", async (open) => {
@@ -98,7 +98,7 @@ walk("who can read an object, and two who edit the policy of its bucket", async 
   await call(page, "PUT", "/s3/photos?policy=", { Statement });
   expect(page, /status of 412 /);
   await dialog.getByRole("button", { name: "Save" }).click();
-  await dialog.getByRole("region", { name: "What it is now" }).getByText('"Bert"').waitFor();
+  await dialog.getByRole("region", { name: "Current version" }).getByText('"Bert"').waitFor();
   await dialog.getByRole("button", { name: "Save" }).click();
   await dialog.waitFor({ state: "hidden" });
   await page.getByText("with bert").waitFor();

@@ -5,13 +5,13 @@ import { ANNA, becomes, heading, look, signIn, walk } from "./browser.mjs";
 async function home(open) {
   const page = await open("/");
   await signIn(page, ANNA);
-  await heading(page, "Everything is served and safe to restart");
+  await heading(page, "Healthy");
   return page;
 }
 
 walk("three letters lead to a bucket, a person or an action", async (open) => {
   const page = await home(open);
-  const palette = page.getByRole("dialog", { name: "Go to" });
+  const palette = page.getByRole("dialog", { name: "Search" });
   const find = async (letters) => {
     await page.keyboard.press("Control+k");
     await palette.waitFor();
@@ -25,7 +25,7 @@ walk("three letters lead to a bucket, a person or an action", async (open) => {
   };
   await go("pho", "photos");
   await go("lgs", "logs");
-  await go("ann", "People");
+  await go("ann", "Users");
   await page.goBack();
   await heading(page, "logs");
 
@@ -33,9 +33,9 @@ walk("three letters lead to a bucket, a person or an action", async (open) => {
   const first = async () => (await palette.getByRole("option").allInnerTexts()).slice(0, 4);
   await becomes(first, ["anna", "logs", "photos", "Overview"]);
   await look(page, "palette");
-  await page.keyboard.type("new bu");
+  await page.keyboard.type("create bu");
   await page.keyboard.press("Enter");
-  await page.getByRole("dialog", { name: "New bucket" }).waitFor();
+  await page.getByRole("dialog", { name: "Create bucket" }).waitFor();
 });
 
 walk("keys lead to pages, through rows, and to the question before deleting", async (open) => {
@@ -60,7 +60,7 @@ walk("keys lead to pages, through rows, and to the question before deleting", as
   await asked;
 
   await page.getByRole("button", { name: "Account" }).click();
-  await page.getByRole("menuitem", { name: "Compact or roomy rows" }).click();
+  await page.getByRole("menuitem", { name: "Toggle compact rows" }).click();
   await page.reload();
   await becomes(async () => (await page.getByRole("row").nth(1).boundingBox()).height < 30, true);
 });

@@ -7,13 +7,13 @@ import {
   ANNA, TENANT, call, expect, heading, look, please, signIn, until, walk,
 } from "./browser.mjs";
 
-const HEALTHY = "Everything is served and safe to restart";
+const HEALTHY = "Healthy";
 
 walk("requests are counted within 20 seconds", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
   await heading(page, HEALTHY);
-  for (const name of ["Capacity", "Answer time, p99", "Largest buckets", "What needs you"]) {
+  for (const name of ["Raw capacity", "Latency (p99)", "Largest buckets", "Alerts"]) {
     await page.getByRole("region", { name }).waitFor();
   }
   const figure = page.getByRole("region", { name: "Requests" });
@@ -32,9 +32,9 @@ walk("requests are counted within 20 seconds", async (open) => {
 walk("each thing that needs somebody has its next step", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
-  const needs = page.getByRole("region", { name: "What needs you" });
-  await needs.getByText("There is no backup").waitFor();
-  assert.equal(await needs.getByRole("link", { name: "Back up" }).getAttribute("href"), "/backups");
+  const needs = page.getByRole("region", { name: "Alerts" });
+  await needs.getByText("No backup yet").waitFor();
+  assert.equal(await needs.getByRole("link", { name: "Create backup" }).getAttribute("href"), "/backups");
   // Nobody is on the way between two programs of one machine.
   assert.equal(await needs.getByRole("button", { name: "Set up TLS" }).count(), 0);
 });
@@ -45,7 +45,7 @@ walk("another account sees its own lines and no state of the server", async (ope
   page.on("request", (request) => asked.push(new URL(request.url()).pathname));
   await signIn(page, TENANT);
   await heading(page, `Signed in as ${TENANT.name}`);
-  const lines = page.getByRole("region", { name: "Lines for your shell" });
+  const lines = page.getByRole("region", { name: "Shell commands" });
   await lines.getByText("YOUR-SECRET").waitFor();
   const access = page.getByRole("navigation", { name: "Access" });
   await access.getByRole("link", { name: "Sessions" }).waitFor();
@@ -63,9 +63,9 @@ walk("a damaged object is named, with what to do", async (open) => {
   expect(page, /ERR_(CONNECTION_\w+|EMPTY_RESPONSE|SOCKET_NOT_CONNECTED)/);
   expect(page, /status of 503/);
   await please("damage photos/harbour.jpg");
-  await heading(page, "Something is damaged; the rest is served");
-  const needs = page.getByRole("region", { name: "What needs you" });
-  await needs.getByRole("button", { name: "What to do" }).click();
+  await heading(page, "Degraded: corrupted data found");
+  const needs = page.getByRole("region", { name: "Alerts" });
+  await needs.getByRole("button", { name: "How to fix" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText("photos/harbour.jpg").first().waitFor();
   await dialog.getByText("coffer check").first().waitFor();

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 
-import { ANNA, ROOT, becomes, call, heading, look, please, signIn, walk } from "./browser.mjs";
+import { ANNA, ROOT, becomes, call, go, heading, look, please, signIn, walk } from "./browser.mjs";
 
 const NAME = "@acme/greeter";
 const MANIFEST = "application/vnd.oci.image.manifest.v1+json";
@@ -101,9 +101,9 @@ const press = (within, name) => within.getByRole("button", { name, exact: true }
 
 walk("a package is found, read, yanked, deleted and brought back", async (open) => {
   const page = await signedIn(open);
-  await page.getByText("There is no repository yet").waitFor();
-  await press(page, "New repository");
-  const form = page.getByRole("dialog", { name: "New repository" });
+  await page.getByText("No repositories yet").waitFor();
+  await press(page, "Create repository");
+  const form = page.getByRole("dialog", { name: "Create repository" });
   await form.getByRole("textbox", { name: "Name" }).fill("Web");
   await press(form, "Create");
   await form.getByText("begins with a letter").waitFor();
@@ -121,9 +121,9 @@ walk("a package is found, read, yanked, deleted and brought back", async (open) 
   await call(page, "POST", "/api/v1/repositories", { name: "tools", format: "files" });
   await must("PUT", "/r/tools/grep/3.11/grep.tar", { body: "bytes" });
   const found = page.getByRole("region", { name: "Packages" }).getByRole("link");
-  await page.getByRole("searchbox", { name: "Find a package" }).fill("gre");
+  await page.getByRole("searchbox", { name: "Search packages" }).fill("gre");
   await becomes(() => found.allInnerTexts(), ["grep", NAME]);
-  await page.getByRole("searchbox", { name: "Find a package" }).fill("greet");
+  await page.getByRole("searchbox", { name: "Search packages" }).fill("greet");
   await becomes(() => found.allInnerTexts(), [NAME]);
   await found.click();
   await heading(page, NAME);
@@ -149,18 +149,18 @@ walk("a package is found, read, yanked, deleted and brought back", async (open) 
   const first = page.getByRole("row", { name: /^1\.0\.0/ });
   await press(first, "Delete: 1.0.0");
   await press(page.getByRole("dialog", { name: "Delete 1.0.0?" }), "Delete");
-  await first.getByText("Kept until").waitFor();
+  await first.getByText("Restorable until").waitFor();
   assert.deepEqual(Object.keys(await npmSees()), ["1.1.0"]);
   await look(page, "package");
 
   await press(row, "Undo yank: 1.1.0");
   await row.getByText("Available").waitFor();
-  await press(first, "Bring back: 1.0.0");
+  await press(first, "Restore: 1.0.0");
   await first.getByText("Available").waitFor();
   const reasons = Object.values(await npmSees()).map((version) => version.deprecated);
   assert.deepEqual(reasons, [undefined, undefined]);
 
-  await page.goto(new URL("/audit?topic=packages", page.url()).href);
+  await go(page, "/audit?topic=packages");
   await page.getByRole("row", { name: /anna.*greeter/ }).first().waitFor();
 });
 
@@ -168,7 +168,7 @@ walk("a tag that was moved names the earlier image again", async (open) => {
   const page = await signedIn(open);
   await call(page, "POST", "/api/v1/repositories", { name: "images", format: "oci" });
   const [good, bad] = [await push("good"), await push("bad")];
-  await page.goto(new URL("/packages/images/team/app", page.url()).href);
+  await go(page, "/packages/images/team/app");
   const row = page.getByRole("region", { name: "Tags" }).getByRole("row", { name: /^stable/ });
   await row.getByText(bad.slice(0, 19)).waitFor();
   assert.deepEqual(await row.getByRole("button").allInnerTexts(), ["History", "Delete"]);
@@ -186,13 +186,13 @@ walk("a key for one package publishes that, and no other", async (open) => {
   const page = await signedIn(open);
   await call(page, "POST", "/api/v1/repositories", { name: "builds", format: "files" });
   await must("PUT", "/r/builds/app/1.0/app.zip", { body: "first" });
-  await page.goto(new URL("/packages/builds/app", page.url()).href);
+  await go(page, "/packages/builds/app");
   await press(page, "Files: 1.0");
   await page.getByRole("row", { name: /app\.zip/ }).getByText(digest("first")).waitFor();
   await press(page.getByRole("dialog"), "Close");
 
-  await press(page, "Key for this package");
-  await press(page.getByRole("dialog", { name: "Key for this package" }), "Create");
+  await press(page, "Access key for this package");
+  await press(page.getByRole("dialog", { name: "Access key for this package" }), "Create");
   const shown = page.getByRole("region", { name: "Token for package tools" });
   const token = await shown.locator("pre").innerText();
   const [id, secret] = token.split(":");
@@ -202,14 +202,14 @@ walk("a key for one package publishes that, and no other", async (open) => {
   const refused = await ask("PUT", "/r/builds/other/1.0/other.zip", { body: "third", token });
   assert.equal(refused.status, 403, refused.text);
 
-  await page.getByRole("link", { name: "Keys", exact: true }).click();
+  await page.getByRole("link", { name: "Access keys", exact: true }).click();
   const key = page.getByRole("row", { name: new RegExp(id) });
   for (const text of ["builds/app", "Active, limited", "in 29 days"]) {
     await key.getByText(text).waitFor();
   }
   await please(`never log ${secret}`);
 
-  await page.goto(new URL("/packages", page.url()).href);
+  await go(page, "/packages");
   await press(page, "Read-only key: builds");
   await press(page.getByRole("dialog", { name: "Read-only key" }), "Create");
   const reader = await shown.locator("pre").innerText();

@@ -4,45 +4,37 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { ANNA, ROOT, expect, heading, look, signIn, walk } from "./browser.mjs";
+import {
+  ANNA, ROOT, becomes, expect, fitsWidth, go, heading, look, openAs, signIn, walk,
+} from "./browser.mjs";
 import { ROUTES } from "./routes.mjs";
 
 const SOURCES = join(import.meta.dirname, "../../mgmt-ui/src");
 
-walk("every page can be looked at", async (open) => {
+walk("every page can be looked at, also at 200 % zoom", async (open) => {
   const page = await open("/signin");
+  await heading(page, "Sign in");
   await look(page, "signin");
   await signIn(page, ANNA);
   await page.getByRole("navigation", { name: "Main" }).waitFor();
-  for (const [name, path, heading] of ROUTES) {
-    await page.goto(new URL(path, page.url()).href);
-    await page.getByRole("heading", { name: heading }).first().waitFor();
+  for (const [name, path, title] of ROUTES) {
+    await go(page, path);
+    await heading(page, title);
+    // The gallery shows a placeholder on purpose.
+    if (name !== "gallery") await becomes(() => page.locator("[aria-busy=true]").count(), 0);
+    // Zooming a window of 1280 by 800 px to 200 % halves its size in CSS pixels.
+    await page.setViewportSize({ width: 640, height: 400 });
+    await fitsWidth(page, `${name} at 200 %`);
     await look(page, name);
     // Another theme or width must not cost what somebody has written.
     if (name === "gallery") assert.match(await page.locator("#policy").inputValue(), /Statement/);
   }
-});
+}, { timeout: 400_000 });
 
 walk("whoever has no password yet can look at Welcome", async (open) => {
-  const page = await open("/signin");
-  await signIn(page, ROOT);
-  await page.getByRole("navigation", { name: "Main" }).waitFor();
-  await page.goto(new URL("/welcome", page.url()).href);
+  const page = await openAs(open, ROOT, "/welcome");
   await page.getByRole("heading", { name: "Welcome" }).waitFor();
   await look(page, "welcome-by-key");
-});
-
-walk("a page in which everything is large has all its words", async (open) => {
-  const half = { viewport: { width: 640, height: 400 }, deviceScaleFactor: 2 };
-  const page = await open("/signin", half);
-  await signIn(page, ANNA);
-  await page.getByRole("navigation", { name: "Main" }).waitFor();
-  for (const [name, path, heading] of ROUTES) {
-    await page.goto(new URL(path, page.url()).href);
-    await page.getByRole("heading", { name: heading }).first().waitFor();
-    const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-    assert.ok(wide <= 0, `${name} is ${wide} px too wide at 200 %`);
-  }
 });
 
 walk("whoever has a bucket gets another access key for it", async (open) => {
@@ -50,7 +42,7 @@ walk("whoever has a bucket gets another access key for it", async (open) => {
   await signIn(page, ANNA);
   await heading(page, "Welcome");
   expect(page, /status of 409 .*\/api\/v1\/buckets$/);
-  await page.getByRole("textbox", { name: "First bucket" }).fill("photos");
+  await page.getByRole("textbox", { name: "Bucket name" }).fill("photos");
   await page.getByRole("button", { name: "Create", exact: true }).click();
   await heading(page, "Your access key");
 });

@@ -22,7 +22,7 @@ for (const [what, url] of [["behind nginx", PROXY], ["without a proxy", NAMED]])
     await heading(page, `Signed in as ${TENANT.name}`);
     assert.deepEqual([...encodings], ["gzip"]);
 
-    const region = page.getByRole("region", { name: "Lines for your shell" });
+    const region = page.getByRole("region", { name: "Shell commands" });
     const shown = await region.locator("pre, code").first().innerText();
     await region.getByRole("button", { name: "Copy", exact: true }).click();
     await page.evaluate(() => {

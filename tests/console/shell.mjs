@@ -9,17 +9,17 @@ import {
 walk("a server that is gone is told within 6 seconds, and may come back", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
-  await heading(page, "Everything is served and safe to restart");
+  await heading(page, "Healthy");
   await page.evaluate(() => { globalThis.sameDocument = true; });
   const before = await call(page, "GET", "/api/v1/overview");
 
   expect(page, /ERR_(CONNECTION_\w+|EMPTY_RESPONSE|SOCKET_NOT_CONNECTED)/);
   expect(page, /status of 503/);
-  const gone = page.getByRole("status").filter({ hasText: "The server does not answer" });
+  const gone = page.getByRole("status").filter({ hasText: "Cannot reach the server" });
   await please("stop");
   const took = await until("the bar", () => gone.isVisible());
   console.log(`# told after ${(took / 1000).toFixed(1)} s`);
-  await heading(page, "The state of the server is not known");
+  await heading(page, "Status unknown");
   await look(page, "gone");
 
   const figures = page.waitForResponse(
@@ -29,14 +29,14 @@ walk("a server that is gone is told within 6 seconds, and may come back", async 
   await gone.waitFor({ state: "hidden" });
   const after = await (await figures).json();
   assert.ok(after.began > before.began, "figures of the new process");
-  await heading(page, "Everything is served and safe to restart");
+  await heading(page, "Healthy");
   assert.equal(await page.evaluate(() => globalThis.sameDocument), true, "it was not loaded again");
 });
 
 walk("the theme that somebody chose stays", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
-  await heading(page, "Everything is served and safe to restart");
+  await heading(page, "Healthy");
   const ground = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
   const first = await ground();
   const theme = page.getByRole("button", { name: "Theme" });
@@ -45,7 +45,7 @@ walk("the theme that somebody chose stays", async (open) => {
   const chosen = await ground();
   assert.notEqual(chosen, first);
   await page.reload();
-  await heading(page, "Everything is served and safe to restart");
+  await heading(page, "Healthy");
   assert.equal(await ground(), chosen);
 });
 
@@ -59,6 +59,10 @@ walk("who signs out is out, also in another tab", async (open) => {
   expect(page, /status of 401/);
   await page.getByRole("button", { name: "Account" }).click();
   await page.getByRole("menuitem", { name: "Sign out" }).click();
+  const question = page.getByRole("dialog", { name: "Sign out?" });
+  await question.waitFor();
+  assert.equal((await call(page, "GET", "/api/v1/me")).name, ANNA.name, "not yet signed out");
+  await question.getByRole("button", { name: "Sign out" }).click();
   await heading(page, "Sign in");
   assert.deepEqual(await page.context().cookies(), []);
   await other.bringToFront();
@@ -70,7 +74,7 @@ walk("who signs out is out, also in another tab", async (open) => {
 walk("a hidden tab asks nothing", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
-  await heading(page, "Everything is served and safe to restart");
+  await heading(page, "Healthy");
   let asked = 0;
   page.on("request", () => { asked += 1; });
   const hide = (state) => page.evaluate((state) => {
@@ -90,7 +94,7 @@ walk("a hidden tab asks nothing", async (open) => {
 walk("a figure above 2^53 is shown", async (open) => {
   const page = await open("/");
   await signIn(page, ANNA);
-  await heading(page, "Everything is served and safe to restart");
+  await heading(page, "Healthy");
   const json = await call(page, "GET", "/api/v1/overview");
   json.drive.total = 2 ** 63;
   await page.route("**/api/v1/overview", (route) => route.fulfill({ json }));

@@ -36,7 +36,7 @@ walk("a link cannot lead to another site after signing in", async (open) => {
 
 walk("an access key signs in, by the keyboard alone", async (open) => {
   const page = await open("/signin");
-  await page.getByRole("textbox", { name: "User or access key" }).focus();
+  await page.getByRole("textbox", { name: "Username or access key" }).focus();
   await page.keyboard.type(ROOT.name);
   await page.keyboard.press("Tab");
   await page.keyboard.type(ROOT.password);

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, signIn, walk } from "./browser.mjs";
+import { ANNA, becomes, call, fitsWidth, go, until, walk } from "./browser.mjs";
 import { ROUTES } from "./routes.mjs";
 
 walk("no text is missing in the table", async (open) => {
@@ -11,15 +11,18 @@ walk("no text is missing in the table", async (open) => {
   await page.getByRole("heading").first().waitFor();
   assert.deepEqual(await page.evaluate(bare), [], "/signin");
 
-  await page.goto(new URL("/signin", page.url()).href);
-  await signIn(page, ANNA);
-  await page.getByRole("navigation").first().waitFor();
-  for (const [, path] of ROUTES) {
-    await page.goto(new URL(`${path}?lang=test`, page.url()).href);
+  await call(page, "POST", "/api/v1/session", ANNA);
+  await page.goto(new URL("/gallery?lang=test", page.url()).href);
+  await page.getByRole("heading").first().waitFor();
+  for (const [name, path] of ROUTES) {
+    const previous = await page.title();
+    await go(page, path);
+    await until(`the title of ${path}`, async () => (await page.title()) !== previous);
     await page.getByRole("heading", { name: /^\[/ }).first().waitFor();
+    // The gallery shows a placeholder on purpose.
+    if (name !== "gallery") await becomes(() => page.locator("[aria-busy=true]").count(), 0);
     assert.deepEqual(await page.evaluate(bare), [], path);
-    const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-    assert.ok(wide <= 0, `${path}: longer texts make it ${wide} px too wide`);
+    await fitsWidth(page, `${path} with longer texts`);
   }
 });
 

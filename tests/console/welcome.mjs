@@ -29,9 +29,9 @@ walk("the link leads to the first object, and works once", async (open) => {
   assert.equal(page.url(), `${CONSOLE}/welcome`, "the secret is not in the address any more");
   await look(page, "form");
 
-  await page.getByRole("textbox", { name: "Your name" }).fill(ANNA.name);
+  await page.getByRole("textbox", { name: "Username" }).fill(ANNA.name);
   const password = secretField(page, "Password");
-  const bucket = page.getByRole("textbox", { name: "First bucket" });
+  const bucket = page.getByRole("textbox", { name: "Bucket name" });
   const create = page.getByRole("button", { name: "Create", exact: true });
   // A problem stands at its field, and what was done before it is not done again.
   expect(page, /status of 400 .*\/api\/v1\/users$/);
@@ -44,7 +44,7 @@ walk("the link leads to the first object, and works once", async (open) => {
   await create.click();
 
   await heading(page, "Your access key");
-  const region = page.getByRole("region", { name: "Lines for your shell" });
+  const region = page.getByRole("region", { name: "Shell commands" });
   await region.waitFor();
   await look(page, "key");
   await region.getByRole("button", { name: "Copy", exact: true }).click();
@@ -55,8 +55,8 @@ walk("the link leads to the first object, and works once", async (open) => {
   console.log(`# from the link to the first object: ${(took / 1000).toFixed(1)} s`);
   assert.ok(took < LIMIT);
 
-  await page.getByRole("link", { name: "I saved it: open the console" }).click();
-  await heading(page, "Everything is served and safe to restart");
+  await page.getByRole("link", { name: "Continue to the console" }).click();
+  await heading(page, "Healthy");
   const [, secret] = /AWS_SECRET_ACCESS_KEY=(\S+)/.exec(lines);
   await page.goBack();
   assert.ok(!(await page.content()).includes(secret), "the secret is shown once");

@@ -41,7 +41,7 @@ pub(crate) fn page() -> AnyView {
         let article = parts::markdown_with_links(&page.source, &|link| manual.resolve(page, link));
         view! {
             <div class="manual">
-                <article class="card">{article}</article>
+                <article class="card" data-path=page.path()>{article}</article>
                 <nav class="toc" aria-label=text::manual_on_this_page()>
                     <a class="btn" href=PATH>{text::manual_contents()}</a>
                     <h2>{text::manual_on_this_page()}</h2>

@@ -29,7 +29,9 @@ const DRIVE_TESTS: usize = 2;
 const BACKUP_TESTS: usize = 1;
 const HAPPENED_TESTS: usize = 4;
 const KEYBOARD_TESTS: usize = 2;
-const PAGE_TESTS: usize = 5;
+const PAGE_TESTS: usize = 4;
+const BUTTON_TESTS: usize = 1;
+const NAVIGATION_TESTS: usize = 4;
 const TEXT_TESTS: usize = 1;
 const PROXY_TESTS: usize = 3;
 
@@ -88,6 +90,11 @@ fn shell() {
 }
 
 #[test]
+fn navigation() {
+    plays("navigation", NAVIGATION_TESTS);
+}
+
+#[test]
 fn overview() {
     plays("overview", OVERVIEW_TESTS);
 }
@@ -134,6 +141,11 @@ fn visits(name: &str, tests: usize) {
 #[test]
 fn every_page() {
     visits("pages", PAGE_TESTS);
+}
+
+#[test]
+fn every_button() {
+    visits("buttons", BUTTON_TESTS);
 }
 
 #[test]
