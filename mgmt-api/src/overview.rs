@@ -71,6 +71,9 @@ pub struct Drive {
     pub available: u64,
     /// What stored objects take.
     pub stored: u64,
+    /// Free space for object data, after parity and reserves.
+    #[serde(default)]
+    pub usable: u64,
     /// When it will be full.
     pub full: Forecast,
 }

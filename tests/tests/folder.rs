@@ -121,7 +121,7 @@ fn a_lost_identity_is_mended_and_both_lost_have_a_way_out() {
     let (id, copy) = (drive.join("drive.id"), drive.join("drive.id.copy"));
     fs::remove_file(&id).expect("removed");
     let mut server = Launch::on(&drive).start();
-    server.until_said("  Mended       ");
+    server.until_said("  Repaired     ");
     assert_eq!(get(&server, "first"), b"first");
     server.stop();
 
