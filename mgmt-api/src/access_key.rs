@@ -3,6 +3,7 @@
 use coffer_types::{AccessKeyId, Timestamp, UserName};
 use serde::{Deserialize, Serialize};
 
+use crate::BucketGrant;
 use crate::hidden::Hidden;
 
 /// Lists access keys of the account, by id.
@@ -46,7 +47,7 @@ pub struct AccessKey {
     pub created: Timestamp,
     /// When it was last changed, to be sent as [`ChangeAccessKey::seen`].
     pub changed: Timestamp,
-    /// The day on which it was last used; `None` if that is not known.
+    /// The day on which it was last used; `None` if it was never used.
     pub used: Option<Timestamp>,
     /// Whether it gets in.
     pub active: bool,
@@ -90,6 +91,9 @@ pub struct CreateAccessKey {
     /// What it is limited to, in the language of AWS IAM.
     #[serde(default)]
     pub policy: Option<String>,
+    /// Limits the key to these grants, at most 50. An alternative to `policy`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub grants: Vec<BucketGrant>,
     /// Keys that are deleted in the same commit: either the old ones work, or the new one.
     #[serde(default)]
     pub replaces: Vec<AccessKeyId>,
@@ -127,6 +131,28 @@ pub struct ChangeAccessKey {
     /// [`AccessKey::changed`] as it was read. If it was changed since, the request is refused.
     #[serde(default)]
     pub seen: Option<Timestamp>,
+}
+
+/// Creates a key with the owner, description, policy and expiry of the key in the path, and lets the
+/// old key expire after an overlap. Both happen in one commit.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct RotateAccessKey {
+    /// How long the old key keeps working, at most 90 days. With 0 it expires at once.
+    pub overlap_seconds: u32,
+}
+
+/// The result of a rotation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct RotatedAccessKey {
+    /// The new key.
+    #[serde(flatten)]
+    pub key: NewAccessKey,
+    /// When the old key expires. A rotation never postpones that.
+    pub old_key_expires_at: Timestamp,
 }
 
 /// Deletes the access key in the path.

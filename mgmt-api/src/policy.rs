@@ -1,7 +1,11 @@
 //! Policies of an account, and what they decide.
 
+mod grant;
+
 use coffer_types::{BucketName, GroupName, ObjectKey, PolicyName, Timestamp, UserName};
 use serde::{Deserialize, Serialize};
+
+pub use self::grant::*;
 
 /// Lists the policies that can be attached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,6 +66,32 @@ pub struct Policy {
     /// What may not work as the author of the policy expects, each with its line and column.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+}
+
+/// Lists the earlier versions of the policy in the path.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ListPolicyVersions {}
+
+/// The earlier versions of a policy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct PolicyVersions {
+    /// Newest first, without the current one. The last 5 are kept.
+    pub versions: Vec<PolicyVersion>,
+}
+
+/// An earlier version of a policy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct PolicyVersion {
+    /// When it was saved.
+    pub created_at: Timestamp,
+    /// The policy document.
+    pub text: String,
 }
 
 /// Creates a policy.

@@ -1,9 +1,13 @@
 //! Users of an account, and their groups.
 
+mod export;
+
 use coffer_types::{GroupName, PolicyName, Timestamp, UserName};
 use serde::{Deserialize, Serialize};
 
+pub use self::export::*;
 use crate::hidden::Hidden;
+use crate::{BucketGrant, NewAccessKey};
 
 /// Lists the users of the account, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +57,29 @@ pub struct User {
     pub policies: Vec<AttachedPolicy>,
     /// How many access keys the user has.
     pub keys: u64,
+    /// The day (UTC) on which the user last used the console or an access key; `None` for never.
+    #[serde(default)]
+    pub last_used_at: Option<Timestamp>,
+    /// The attached policy that was generated from the user's grants, if there is one.
+    #[serde(default)]
+    pub grants_policy: Option<PolicyName>,
+    /// The user's grants. `None` if their policy was edited so that it no longer fits them, or if
+    /// the caller may not read it.
+    #[serde(default)]
+    pub grants: Option<Vec<BucketGrant>>,
+}
+
+/// A new user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct CreatedUser {
+    /// The user.
+    #[serde(flatten)]
+    pub user: User,
+    /// The user's access key, if one was requested. Its secret is never shown again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<NewAccessKey>,
 }
 
 /// A policy of a user.
@@ -88,6 +115,20 @@ pub struct CreateUser {
     /// The policies to attach.
     #[serde(default)]
     pub policies: Vec<PolicyName>,
+    /// Bucket access, at most 50 grants. They become the attached policy `bucket-access-NAME`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub grants: Vec<BucketGrant>,
+    /// Whether to create an access key for the user as well.
+    #[serde(default)]
+    pub create_key: bool,
+}
+
+impl CreateUser {
+    /// A user without credentials or permissions.
+    pub fn named(name: UserName) -> Self {
+        let (groups, policies, grants) = Default::default();
+        Self { name, password: None, groups, policies, grants, create_key: false }
+    }
 }
 
 /// Changes the user in the path.
@@ -101,6 +142,10 @@ pub struct ChangeUser {
     pub groups: Vec<GroupName>,
     /// All policies that are attached to the user from now on.
     pub policies: Vec<PolicyName>,
+    /// Replaces the user's grants, and with them the policy `bucket-access-NAME`. An empty list
+    /// deletes that policy; `None` leaves it as it is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grants: Option<Vec<BucketGrant>>,
     /// [`User::changed`] as it was read. If the user was changed since, the request is refused.
     #[serde(default)]
     pub seen: Option<Timestamp>,
@@ -184,6 +229,24 @@ pub struct ChangeGroup {
     /// [`Group::changed`] as it was read. If it was changed since, the request is refused.
     #[serde(default)]
     pub seen: Option<Timestamp>,
+}
+
+/// Adds users to the group in the path: all of them, or none.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct AddGroupMembers {
+    /// At most 200 users. Those who are members already are skipped.
+    pub users: Vec<UserName>,
+}
+
+/// Removes users from the group in the path: all of them, or none.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct RemoveGroupMembers {
+    /// At most 200 users. Those who are not members are skipped.
+    pub users: Vec<UserName>,
 }
 
 /// Deletes the group in the path. Its members stay.

@@ -3,73 +3,85 @@
 use coffer_types::{AccessKeyId, GroupName, PolicyName, SessionId, UserName};
 
 use crate::{
-    AccessKey, AccessKeys, Actions, ChangeAccessKey, ChangeGroup, ChangePassword, ChangePolicy,
-    ChangeUser, CheckPolicy, CheckedPolicy, CreateAccessKey, CreateGroup, CreatePolicy,
-    CreateSignInLink, CreateUser, DeleteAccessKey, DeleteGroup, DeletePolicy, DeleteUser, GetMe,
-    GetPolicy, GetUser, Group, Groups, ListAccessKeys, ListActions, ListGroups, ListPolicies,
-    ListSessions, ListUsers, Me, Needs, NewAccessKey, Policies, Policy, RevokeSession, Sessions,
-    SetPassword, SignIn, SignInByLink, SignInLink, SignOut, TriedAccess, TryAccess, User, Users,
+    AccessKey, AccessKeys, Actions, AddGroupMembers, ChangeAccessKey, ChangeGroup, ChangePassword,
+    ChangePolicy, ChangeUser, CheckPolicy, CheckedPolicy, CreateAccessKey, CreateGroup,
+    CreatePolicy, CreateSignInLink, CreateUser, CreatedUser, DeleteAccessKey, DeleteGroup,
+    DeletePolicy, DeleteUser, ExportIam, GetMe, GetPolicy, GetUser, Group, Groups, IamExport,
+    ListAccessKeys, ListActions, ListGroups, ListPolicies, ListPolicyVersions, ListSessions,
+    ListUsers, Me, Needs, NewAccessKey, Policies, Policy, PolicyVersions, RemoveGroupMembers,
+    RevokeSession, RotateAccessKey, RotatedAccessKey, Sessions, SetPassword, SignIn, SignInByLink,
+    SignInLink, SignOut, TriedAccess, TryAccess, User, Users,
 };
 
 endpoints! {
     SignIn: Post "/api/v1/session", () => 200 Me,
-        Needs::Nothing, "Signs in with a name and a password, or an access key and its secret";
+        Needs::Nothing, "Signs in with a user name and password, or an access key";
     SignInByLink: Post "/api/v1/session/link", () => 200 Me,
-        Needs::Nothing, "Signs in with the secret of a link, once";
+        Needs::Nothing, "Signs in with a one-time link";
     SignOut: Delete "/api/v1/session", () => 204 (),
-        Needs::Sender, "Ends the session that the request belongs to";
+        Needs::Sender, "Ends the current session";
     GetMe: Get "/api/v1/me", () => 200 Me,
-        Needs::Sender, "Who is asking, and what they may do";
+        Needs::Sender, "Returns the caller's identity and permissions";
     ListSessions: Get "/api/v1/sessions", () => 200 Sessions,
-        Needs::Action("coffer:ListSessions"), "The sessions of the account, the last used first";
+        Needs::Action("coffer:ListSessions"), "Lists console sessions, most recent first";
     RevokeSession: Delete "/api/v1/sessions/{session}", SessionId => 204 (),
-        Needs::Action("coffer:RevokeSession"), "Ends a session at once";
+        Needs::Action("coffer:RevokeSession"), "Revokes a session";
     CreateSignInLink: Post "/api/v1/signin-links", () => 201 SignInLink,
-        Needs::Action("coffer:CreateSignInLink"), "Makes a link that signs in once";
+        Needs::Action("coffer:CreateSignInLink"), "Creates a one-time sign-in link";
     ChangePassword: Post "/api/v1/me/password", () => 204 (),
-        Needs::Sender, "Gives whoever asks another password";
+        Needs::Sender, "Changes the caller's password";
     ListUsers: Get "/api/v1/users", () => 200 Users,
-        Needs::Action("iam:ListUsers"), "The users of the account, with their policies";
-    CreateUser: Post "/api/v1/users", () => 201 User,
-        Needs::Action("iam:CreateUser"), "Creates a user";
+        Needs::Action("iam:ListUsers"), "Lists users with their policies";
+    CreateUser: Post "/api/v1/users", () => 201 CreatedUser,
+        Needs::Action("iam:CreateUser"), "Creates a user, optionally with grants and an access key";
     GetUser: Get "/api/v1/users/{user}", UserName => 200 User,
-        Needs::Action("iam:GetUser"), "A user, with the policies that count";
+        Needs::Action("iam:GetUser"), "Returns a user with the effective policies";
     ChangeUser: Put "/api/v1/users/{user}", UserName => 200 User,
-        Needs::Action("iam:UpdateUser"), "Sets the groups and policies of a user, or locks a user out";
+        Needs::Action("iam:UpdateUser"), "Sets a user's status, groups, policies and grants";
     DeleteUser: Delete "/api/v1/users/{user}", UserName => 204 (),
-        Needs::Action("iam:DeleteUser"), "Deletes a user with all keys and sessions";
+        Needs::Action("iam:DeleteUser"), "Deletes a user with all access keys and sessions";
     SetPassword: Put "/api/v1/users/{user}/password", UserName => 204 (),
-        Needs::Action("iam:UpdateLoginProfile"), "Gives a user another password";
+        Needs::Action("iam:UpdateLoginProfile"), "Sets a user's password";
     ListGroups: Get "/api/v1/groups", () => 200 Groups,
-        Needs::Action("iam:ListGroups"), "The groups of the account, with their policies";
+        Needs::Action("iam:ListGroups"), "Lists groups with their policies";
     CreateGroup: Post "/api/v1/groups", () => 201 Group,
-        Needs::Action("iam:CreateGroup"), "Creates a group of users";
+        Needs::Action("iam:CreateGroup"), "Creates a group";
     ChangeGroup: Put "/api/v1/groups/{group}", GroupName => 200 Group,
         Needs::Action("iam:UpdateGroup"), "Sets the policies of a group";
     DeleteGroup: Delete "/api/v1/groups/{group}", GroupName => 204 (),
-        Needs::Action("iam:DeleteGroup"), "Deletes a group; its members stay";
+        Needs::Action("iam:DeleteGroup"), "Deletes a group, but not its members";
+    AddGroupMembers: Post "/api/v1/groups/{group}/members", GroupName => 200 Group,
+        Needs::Action("iam:AddUserToGroup"), "Adds users to a group";
+    RemoveGroupMembers: Post "/api/v1/groups/{group}/members/remove", GroupName => 200 Group,
+        Needs::Action("iam:RemoveUserFromGroup"), "Removes users from a group";
+    ExportIam: Get "/api/v1/iam-export", () => 200 IamExport,
+        Needs::Action("iam:ListUsers"), "Exports users, groups and policies, without secrets";
     ListPolicies: Get "/api/v1/policies", () => 200 Policies,
-        Needs::Action("iam:ListPolicies"), "The policies that can be attached to users and groups";
+        Needs::Action("iam:ListPolicies"), "Lists built-in and custom policies";
     CreatePolicy: Post "/api/v1/policies", () => 201 Policy,
         Needs::Action("iam:CreatePolicy"), "Creates a policy";
     GetPolicy: Get "/api/v1/policies/{policy}", PolicyName => 200 Policy,
-        Needs::Action("iam:GetPolicy"), "The text of a policy, and whom it is attached to";
+        Needs::Action("iam:GetPolicy"), "Returns a policy and where it is attached";
+    ListPolicyVersions: Get "/api/v1/policies/{policy}/versions", PolicyName => 200 PolicyVersions,
+        Needs::Action("iam:GetPolicy"), "Lists the earlier versions of a policy";
     ChangePolicy: Put "/api/v1/policies/{policy}", PolicyName => 200 Policy,
-        Needs::Action("iam:CreatePolicyVersion"), "Replaces the text of a policy";
+        Needs::Action("iam:CreatePolicyVersion"), "Saves a new version of a policy";
     DeletePolicy: Delete "/api/v1/policies/{policy}", PolicyName => 204 (),
-        Needs::Action("iam:DeletePolicy"), "Deletes a policy that nobody has";
+        Needs::Action("iam:DeletePolicy"), "Deletes a policy that is not attached";
     CheckPolicy: Post "/api/v1/policy-checks", () => 200 CheckedPolicy,
-        Needs::Sender, "Finds the first mistake in the text of a policy";
+        Needs::Sender, "Validates a policy document";
     ListActions: Get "/api/v1/actions", () => 200 Actions,
-        Needs::Sender, "The names of all actions that policies know";
+        Needs::Sender, "Lists the actions that policies can name";
     TryAccess: Post "/api/v1/access-checks", () => 200 TriedAccess,
-        Needs::Action("iam:SimulatePrincipalPolicy"), "Whether somebody may do something, and why";
+        Needs::Action("iam:SimulatePrincipalPolicy"), "Simulates a request against the policies";
     ListAccessKeys: Get "/api/v1/access-keys", () => 200 AccessKeys,
-        Needs::Action("iam:ListAccessKeys"), "The access keys of the account, or of a user";
+        Needs::Action("iam:ListAccessKeys"), "Lists the access keys of the account or a user";
     CreateAccessKey: Post "/api/v1/access-keys", () => 201 NewAccessKey,
         Needs::Action("iam:CreateAccessKey"), "Creates an access key, and returns its secret once";
     ChangeAccessKey: Put "/api/v1/access-keys/{key}", AccessKeyId => 200 AccessKey,
-        Needs::Action("iam:UpdateAccessKey"), "Limits an access key, or locks it out";
+        Needs::Action("iam:UpdateAccessKey"), "Sets an access key's status, expiry and policy";
+    RotateAccessKey: Post "/api/v1/access-keys/{key}/rotate", AccessKeyId => 201 RotatedAccessKey,
+        Needs::Action("iam:CreateAccessKey"), "Replaces an access key, with an overlap";
     DeleteAccessKey: Delete "/api/v1/access-keys/{key}", AccessKeyId => 204 (),
         Needs::Action("iam:DeleteAccessKey"), "Deletes an access key";
 }

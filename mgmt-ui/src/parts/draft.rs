@@ -8,17 +8,24 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use wasm_bindgen::JsCast;
 
-use super::{Field, Input, Mood, anew, badge, field, words};
+use super::{Field, Input, Mood, anew, badge, button, diff, field, words};
+use crate::session::Session;
 use crate::{api, browser, text};
 
 /// How long nobody has to type before the text is checked, in milliseconds.
 const PAUSE: i32 = 300;
+/// Lines that get a number. A text with more is far above the size limit of policies.
+const NUMBERED_MAX: u64 = 5_000;
 
 /// What is being written.
 #[derive(Clone, Copy)]
 pub(crate) struct Draft {
     /// The text as typed.
     pub(crate) text: RwSignal<String>,
+    /// The stored text that the edits started from. Set it after saving.
+    pub(crate) saved: RwSignal<String>,
+    /// Whether the text is an unsaved one from an earlier visit.
+    restored: RwSignal<bool>,
     /// What is wrong with it.
     pub(crate) mistake: RwSignal<Option<Mistake>>,
     /// What may not work as its author expects.
@@ -31,7 +38,59 @@ impl Draft {
     /// One that begins with this text.
     pub(crate) fn new(text: String, actions: RwSignal<Vec<String>>) -> Self {
         let (mistake, warnings) = (RwSignal::new(None), RwSignal::new(Vec::new()));
-        Self { text: RwSignal::new(text), mistake, warnings, actions }
+        let (saved, restored) = (RwSignal::new(text.clone()), RwSignal::new(false));
+        Self { text: RwSignal::new(text), saved, restored, mistake, warnings, actions }
+    }
+
+    /// Whether the text differs from the saved one. Reactive.
+    pub(crate) fn is_changed(self) -> bool {
+        self.text.with(|text| self.saved.with(|saved| text != saved))
+    }
+
+    /// Whether no error is known. Reactive.
+    pub(crate) fn is_valid(self) -> bool {
+        self.mistake.with(Option::is_none)
+    }
+
+    /// Goes back to the saved text.
+    pub(crate) fn discard(self) {
+        self.text.set(self.saved.get_untracked());
+        self.restored.set(false);
+    }
+
+    /// Protects unsaved edits: the browser asks before it closes the tab, and after any other
+    /// navigation the editor with the same `key`, such as `bucket/photos`, restores them.
+    pub(crate) fn guarded(self, key: &str) -> Self {
+        let user = Session::get().me.with_untracked(|me| me.as_ref().map(|me| me.name.clone()));
+        let key = format!("policy-draft/{}/{key}", user.unwrap_or_default());
+        let storage = || window().session_storage().ok().flatten();
+        if let Some(unsaved) = storage().and_then(|storage| storage.get_item(&key).ok()?) {
+            self.text.set(unsaved);
+            self.restored.set(true);
+        }
+        Effect::new(move |_| {
+            let unsaved = self.is_changed().then(|| self.text.get());
+            if unsaved.is_none() {
+                self.restored.set(false);
+            }
+            // Without storage, only the question before closing the tab remains.
+            let _ = storage().map(|storage| match unsaved {
+                Some(text) => storage.set_item(&key, &text),
+                None => storage.remove_item(&key),
+            });
+        });
+        let listener = window_event_listener(ev::beforeunload, move |event| {
+            if untrack(|| self.is_changed()) {
+                event.prevent_default();
+            }
+        });
+        on_cleanup(move || listener.remove());
+        self
+    }
+
+    /// The differences to the saved text, while there are any.
+    pub(crate) fn changes(self) -> AnyView {
+        anew(move || self.is_changed().then(|| diff::view(&self.saved.get(), &self.text.get())))
     }
 
     /// Asks the server for the first mistake whenever somebody stops typing. An empty text has none.
@@ -77,19 +136,50 @@ impl Draft {
                 view! { {text::at_line(line, column)}" "{words(&problem)} }
             })
         };
+        let restored = move || {
+            self.restored.get().then(|| {
+                let discard = button("link", text::draft_discard(), move || self.discard());
+                view! { <p role="status">{text::draft_restored()}" "{discard}</p> }
+            })
+        };
+        let gutter = NodeRef::<html::Div>::new();
+        let scrolled = move |_| {
+            if let (Some(gutter), Some(element)) = (gutter.get_untracked(), element.get_untracked())
+            {
+                gutter.set_scroll_top(element.scroll_top());
+            }
+        };
         view! {
             <div class="field">
                 <label for="policy">{text::policy()}</label>
-                <textarea id="policy" class="preview" spellcheck="false" node_ref=element
+                {anew(restored)}
+                <div class="editor">
+                    <div class="gutter" aria-hidden="true" node_ref=gutter>{self.line_numbers()}</div>
+                    <textarea id="policy" spellcheck="false" autocapitalize="off" wrap="off"
+                    node_ref=element on:scroll=scrolled
                     aria-describedby="policy-about" aria-invalid=move || is_wrong().to_string()
                     prop:value=move || self.text.get()
                     on:input=move |event| self.text.set(event_target_value(&event))></textarea>
+                </div>
                 <p id="policy-about" class="wrong" aria-live="polite">{anew(mistake)}</p>
                 <div aria-live="polite">{anew(move || warnings(&self.warnings.get()))}</div>
             </div>
             {self.completion(element)}
         }
         .into_any()
+    }
+
+    /// The numbers beside the text, with the line of the error marked.
+    fn line_numbers(self) -> AnyView {
+        let count = Memo::new(move |_| self.text.with(|text| text.split('\n').count() as u64));
+        anew(move || {
+            let wrong = self.mistake.with(|mistake| mistake.as_ref().map(|it| it.line));
+            let number = |line: u64| {
+                let class = if Some(line) == wrong { "wrong" } else { "" };
+                view! { <i class=class data-line=line.to_string()></i> }.into_any()
+            };
+            (1..=count.get().min(NUMBERED_MAX)).map(number).collect::<Vec<_>>()
+        })
     }
 
     /// The field with all actions. The one that is chosen goes where the cursor is in the text.

@@ -94,6 +94,15 @@ texts! {
     of_the_key = "the access key's policy";
     of_the_bucket = "the bucket's policy";
 
+    // The policy editor and diffs.
+    diff_title = "Changes";
+    diff_none = "No changes.";
+    diff_summary(added, removed) = "Lines added: {added}, removed: {removed}.";
+    diff_approximate = "The changed range is too large to compare line by line.";
+    diff_truncated(count) = "Only the first {count} lines are shown.";
+    draft_restored = "Your unsaved changes were restored.";
+    draft_discard = "Discard changes";
+
     // Sessions.
     sessions_why = "Everybody who is signed in to this account.";
     no_sessions = "Nobody is signed in.";

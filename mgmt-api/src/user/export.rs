@@ -1,0 +1,144 @@
+//! An account's users, groups and policies without secrets, to recreate them on another server.
+//!
+//! Importing has no endpoint of its own. A client computes [`IamExport::missing_from`] and creates
+//! the policies, groups and users in that order, so that each is authorized and audited as usual,
+//! and an interrupted import can be repeated.
+
+use std::fmt;
+
+use coffer_types::{GroupName, PolicyName, UserName};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// Exports the account's users, groups and policies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ExportIam {}
+
+/// Users, groups and policies. Passwords and access keys are not included.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct IamExport {
+    /// The account's own policies, without the built-in ones.
+    pub policies: Vec<ExportedPolicy>,
+    /// The groups.
+    pub groups: Vec<ExportedGroup>,
+    /// The users.
+    pub users: Vec<ExportedUser>,
+}
+
+/// A policy in an export.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ExportedPolicy {
+    /// The policy name.
+    pub name: PolicyName,
+    /// The policy document.
+    pub text: String,
+}
+
+/// A group in an export.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ExportedGroup {
+    /// The group name.
+    pub name: GroupName,
+    /// The attached policies.
+    pub policies: Vec<PolicyName>,
+}
+
+/// A user in an export.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct ExportedUser {
+    /// The user name.
+    pub name: UserName,
+    /// Whether the user is enabled.
+    pub active: bool,
+    /// The user's groups.
+    pub groups: Vec<GroupName>,
+    /// The directly attached policies.
+    pub policies: Vec<PolicyName>,
+}
+
+/// A name that already means something else on the target, so that imported users would get other
+/// permissions than they had.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ImportConflict {
+    /// A policy of this name has another document.
+    Policy(PolicyName),
+    /// A group of this name has other policies.
+    Group(GroupName),
+}
+
+impl fmt::Display for ImportConflict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Policy(name) => write!(f, "policy {name} already exists with another document"),
+            Self::Group(name) => write!(f, "group {name} already exists with other policies"),
+        }
+    }
+}
+
+impl std::error::Error for ImportConflict {}
+
+impl IamExport {
+    /// What an import has to create in an account that has `existing`. Existing users are skipped.
+    pub fn missing_from(mut self, existing: &Self) -> Result<Self, ImportConflict> {
+        let json = |text: &str| serde_json::from_str::<Value>(text).ok();
+        for known in &existing.policies {
+            if let Some(index) = self.policies.iter().position(|new| new.name == known.name) {
+                let new = self.policies.remove(index);
+                if json(&new.text) != json(&known.text) {
+                    return Err(ImportConflict::Policy(new.name));
+                }
+            }
+        }
+        let covers = |a: &[PolicyName], b: &[PolicyName]| b.iter().all(|name| a.contains(name));
+        for known in &existing.groups {
+            if let Some(index) = self.groups.iter().position(|new| new.name == known.name) {
+                let ExportedGroup { name, policies } = self.groups.remove(index);
+                if !covers(&policies, &known.policies) || !covers(&known.policies, &policies) {
+                    return Err(ImportConflict::Group(name));
+                }
+            }
+        }
+        let mut known: Vec<_> = existing.users.iter().map(|user| &user.name).collect();
+        known.sort_unstable();
+        self.users.retain(|user| known.binary_search(&&user.name).is_err());
+        Ok(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn export(text: &str, group_policy: &str, user: &str) -> IamExport {
+        let export = json!({
+            "policies": [{"name": "p", "text": text}],
+            "groups": [{"name": "g", "policies": [group_policy]}],
+            "users": [{"name": user, "active": true, "groups": ["g"], "policies": []}],
+        });
+        serde_json::from_value(export).expect("valid")
+    }
+
+    #[test]
+    fn equal_entries_are_skipped_and_different_ones_conflict() {
+        let existing = export("[1]", "p", "old");
+        let missing = export("[ 1 ]", "p", "new").missing_from(&existing).expect("no conflict");
+        assert_eq!((missing.policies.len(), missing.groups.len(), missing.users.len()), (0, 0, 1));
+        assert_eq!(existing.clone().missing_from(&existing), Ok(IamExport::default()));
+        let conflict = export("[2]", "p", "new").missing_from(&existing);
+        assert!(matches!(conflict, Err(ImportConflict::Policy(_))));
+        let conflict = export("[1]", "readonly", "new").missing_from(&existing);
+        assert!(matches!(conflict, Err(ImportConflict::Group(_))));
+    }
+}
