@@ -99,8 +99,8 @@ impl AccessKey {
     }
 }
 
-/// The day on which a key was last used, counted from 1970; 0 if that is not known. It changes
-/// while others hold the key, and two keys do not differ by it alone.
+/// The day on which a key or user was last used, counted from 1970; 0 for never. It changes behind
+/// shared references, and is ignored in comparisons.
 #[derive(Debug, Default)]
 pub(crate) struct LastUse {
     day: AtomicU32,
@@ -117,6 +117,17 @@ impl LastUse {
     /// The day.
     pub(crate) fn day(&self) -> u32 {
         self.day.load(Ordering::Relaxed)
+    }
+
+    /// The start of the day; `None` for never.
+    pub(crate) fn time(&self) -> Option<Timestamp> {
+        let day = u64::from(self.day());
+        (day > 0).then(|| Timestamp::from_millis(day * 86_400_000))
+    }
+
+    /// Has the document written again although the day is the same.
+    pub(crate) fn mark_unsaved(&self) {
+        self.saved(u32::MAX);
     }
 
     /// Notes a use. Most requests only read here, so that cores do not wait for each other.

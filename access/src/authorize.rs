@@ -9,6 +9,7 @@ mod explain;
 mod facts;
 mod headers;
 mod missing;
+mod own_keys;
 mod repositories;
 
 use std::sync::Arc;
@@ -252,6 +253,11 @@ impl Access {
             None | Some(Verdict::Allowed(_)) => Ok(()),
             Some(_) if own.is_err() => own,
             Some(Verdict::Missing { .. }) if is_own_password(principal, action, resource) => Ok(()),
+            Some(Verdict::Missing { key: false, .. })
+                if own_keys::is_own(directory, principal, action, resource) =>
+            {
+                Ok(())
+            }
             Some(Verdict::Denied(_)) => Err(Denied::ByPolicy),
             Some(Verdict::Missing { .. }) => Err(Denied::NotAllowed),
         }

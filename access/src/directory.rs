@@ -140,14 +140,14 @@ impl Access {
     }
 
     /// Keys that a start made, and those that an older release wrote, have no times yet: they count
-    /// as made and used today.
-    pub(crate) fn date_keys(&self, now: Timestamp, today: u32) {
+    /// as created now.
+    pub(crate) fn date_keys(&self, now: Timestamp) {
         self.change(|directory| {
             for key in Arc::make_mut(&mut directory.keys).values_mut() {
                 if key.created == Timestamp::default() {
                     let key = Arc::make_mut(key);
                     (key.created, key.changed) = (now, now);
-                    key.used.note(today);
+                    key.used.mark_unsaved();
                 }
             }
         });

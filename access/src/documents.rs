@@ -36,6 +36,11 @@ pub trait DocumentStore: Clone + Send + Sync + 'static {
     /// All documents of a kind, by name.
     fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError>;
 
+    /// One document.
+    fn document(&self, kind: &str, name: &str) -> Result<Option<Document>, DocumentError> {
+        Ok(self.documents(kind)?.into_iter().find(|document| document.name == name))
+    }
+
     /// Writes and removes documents: all of them, or none.
     fn put_documents(
         &self,
@@ -87,6 +92,10 @@ impl DocumentStore for Engine {
 
     fn documents(&self, kind: &str) -> Result<Vec<Document>, DocumentError> {
         Self::documents(self, kind)
+    }
+
+    fn document(&self, kind: &str, name: &str) -> Result<Option<Document>, DocumentError> {
+        Self::document(self, kind, name)
     }
 
     async fn put_documents(&self, puts: Vec<PutDocument>) -> Result<(), DocumentError> {

@@ -17,6 +17,13 @@ pub struct Grant {
     pub(crate) written: Arc<WrittenPolicy>,
 }
 
+impl Grant {
+    /// The policy document.
+    pub fn text(&self) -> &str {
+        self.written.text()
+    }
+}
+
 impl Borrow<Policy> for Grant {
     fn borrow(&self) -> &Policy {
         (*self.written).borrow()

@@ -63,13 +63,14 @@ pub use entry::{Actor, Entry, Properties};
 pub use grant::Grant;
 pub use identity::{
     Attached, Group, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf, PolicyOf,
-    Server, SessionOf, User, UserOf,
+    PolicyVersion, Server, SessionOf, User, UserOf,
 };
 pub use lost_key::{Forgotten, forget_secrets};
 pub use pace::one_by_one;
 pub use people::{
-    KeyInfo, Link, Missing, People, PeopleError, PolicyInfo, RefusedPassword, RepositoryError,
-    RulesError, SeenPolicy, SessionInfo, SignInError, SignedIn, UserInfo, Visit,
+    BucketAccess, CreatedUser, Export, KeyInfo, Link, Missing, People, PeopleError, PolicyInfo,
+    RefusedPassword, RepositoryError, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError,
+    SignedIn, UserChange, UserInfo, Visit,
 };
 pub use principal::Principal;
 pub use record::RecordError;

@@ -55,7 +55,8 @@ pub(crate) const SHARE: &str = r#"<circle cx="4" cy="8" r="1.8"/><circle cx="12"
     <circle cx="12" cy="12.2" r="1.8"/><path d="m5.6 7.2 4.8-2.6M5.6 8.8l4.8 2.6"/>"#;
 pub(crate) const LINK: &str = r#"<path d="m7 4.6 1.3-1.3a3.1 3.1 0 0 1 4.4 4.4L11.4 9"/>
     <path d="m9 11.4-1.3 1.3a3.1 3.1 0 0 1-4.4-4.4L4.6 7M6 10l4-4"/>"#;
-pub(crate) const EDIT: &str = r#"<path d="m2.5 13.5.7-3.2 7.8-7.8 2.5 2.5-7.8 7.8zM9.3 4.2l2.5 2.5"/>"#;
+pub(crate) const EDIT: &str =
+    r#"<path d="m2.5 13.5.7-3.2 7.8-7.8 2.5 2.5-7.8 7.8zM9.3 4.2l2.5 2.5"/>"#;
 pub(crate) const RENAME: &str =
     r#"<path d="M8.5 5H1.8v6h6.7M13 5h1.2v6H13M10.8 3v10M9.3 2.8h3M9.3 13.2h3"/>"#;
 pub(crate) const MOVE: &str =

@@ -142,6 +142,8 @@ impl Access {
         let decision = Decision::new(&directory, principal, Resource::Service, None);
         let mut buckets = directory.rules.values().filter_map(|rules| rules.policy.as_ref());
         decision.lets(action)
-            && (decision.offers(action) || buckets.any(|policy| policy.compiled.may_allow(action)))
+            && (decision.offers(action)
+                || super::own_keys::is_offered(principal, action.as_str())
+                || buckets.any(|policy| policy.compiled.may_allow(action)))
     }
 }

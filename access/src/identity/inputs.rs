@@ -1,8 +1,11 @@
 //! The inputs of IAM calls. Authorization derives the resource from them.
 
+use std::sync::Arc;
+
 use coffer_types::{AccessKeyId, AccountId, GroupName, PolicyName, SessionId, UserName};
 
 use crate::account::KeyTerms;
+use crate::policy::WrittenPolicy;
 use crate::secret::Secret;
 
 /// The server as a whole, for actions on it. Only the root account may do them.
@@ -24,6 +27,10 @@ pub struct NewUser {
     pub password: Option<Secret>,
     /// What the user gets.
     pub attached: Attached,
+    /// The policy generated from the user's bucket grants, if there are any.
+    pub bucket_access: Option<Arc<WrittenPolicy>>,
+    /// Whether the user gets an access key.
+    pub with_key: bool,
 }
 
 /// What is attached to a user.

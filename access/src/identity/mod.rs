@@ -17,5 +17,6 @@ pub use self::inputs::{
 };
 pub(crate) use self::link::UnusedLink;
 pub(crate) use self::policy::NamedPolicy;
+pub use self::policy::PolicyVersion;
 pub(crate) use self::session::{STAY, Session, Who};
 pub use self::user::User;

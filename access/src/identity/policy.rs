@@ -18,3 +18,12 @@ pub(crate) struct NamedPolicy {
     /// What it says.
     pub(crate) written: Arc<WrittenPolicy>,
 }
+
+/// An earlier version of a policy.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PolicyVersion {
+    /// When it was saved.
+    pub created: Timestamp,
+    /// The policy document.
+    pub text: String,
+}

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_types::{GroupName, PolicyName, Timestamp, UserId, UserName};
 
-use crate::account::Account;
+use crate::account::{Account, LastUse};
 use crate::secret::Secret;
 
 /// A user, who may do what the policies of the user and of the user's groups allow.
@@ -28,6 +28,8 @@ pub struct User {
     pub groups: Vec<GroupName>,
     /// The hash of the password; `None` if only keys get in.
     pub(crate) password: Option<Secret>,
+    /// When the user last signed in or used a session.
+    pub(crate) used: LastUse,
 }
 
 impl User {

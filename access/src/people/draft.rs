@@ -13,9 +13,9 @@ use super::{Inner, PeopleError};
 use crate::action::{Action, ChangePassword};
 use crate::directory::Directory;
 use crate::grant::Grant;
-use crate::identity::{Group, NamedPolicy, User, Who};
+use crate::identity::{Group, NamedPolicy, PolicyVersion, User, Who};
 use crate::policy::{ActionName, Policy, ready};
-use crate::record::{self, ACCESS_KEY, GROUP, LINK, POLICY, SESSION, USER};
+use crate::record::{self, ACCESS_KEY, GROUP, LINK, POLICY, POLICY_HISTORY, SESSION, USER};
 use crate::{AccessKey, Authorized, DocumentStore, Subject, documents};
 
 /// What memory shall be, and the documents that say the same.
@@ -112,8 +112,15 @@ impl Draft {
         policy
     }
 
+    pub(super) fn put_history(&mut self, policy: &NamedPolicy, versions: Vec<PolicyVersion>) {
+        let name = record::name_in(policy.account, &policy.name);
+        self.puts.push(documents::write(POLICY_HISTORY, name, record::encode_history(versions)));
+    }
+
+    /// Removes a policy with its history.
     pub(super) fn remove_policy(&mut self, policy: &NamedPolicy) {
-        self.puts.push(documents::remove(POLICY, record::name_in(policy.account, &policy.name)));
+        let name = record::name_in(policy.account, &policy.name);
+        self.puts.extend([POLICY, POLICY_HISTORY].map(|kind| documents::remove(kind, &name)));
         let at = (policy.account, policy.name.clone());
         Arc::make_mut(&mut self.directory.policies).remove(&at);
     }
@@ -147,7 +154,7 @@ impl<S: DocumentStore> Inner<S> {
         entry.before = target.state(&self.access.snapshot(), entry.owner).unwrap_or_default();
         entry.after = target.state(&directory, entry.owner).unwrap_or_default();
         // Policies know a key by its user.
-        if let Target::Key(id, _) = target {
+        if let Target::Key(id, _) | Target::Rotation { new: id, .. } = target {
             entry.target = format!("key/{id}");
         }
         self.store.asked_by(proof.asker()).commit(puts, &entry).await?;

@@ -4,29 +4,29 @@ use std::fmt;
 use std::time::Duration;
 
 use coffer_storage_engine::documents::DocumentError;
-use coffer_types::BucketName;
+use coffer_types::{BucketName, PolicyName};
 
 use super::hashing::Busy;
-use crate::Denied;
 use crate::policy::PolicyError;
+use crate::{Denied, RecordError};
 
 /// Why nobody was signed in.
 #[derive(Debug, thiserror::Error)]
 pub enum SignInError {
     /// No such name, or another password. The caller does not learn which.
-    #[error("the name or the password is wrong")]
+    #[error("incorrect username or password")]
     Wrong,
     /// Too many wrong ones for this name from this address.
-    #[error("too many wrong passwords")]
+    #[error("too many failed sign-in attempts")]
     TooMany {
         /// When to try again.
         retry_after: Duration,
     },
     /// Too many people are signing in.
-    #[error("too many people are signing in")]
+    #[error("too many sign-ins are in progress")]
     Busy,
     /// The link was used, or is older than 15 minutes.
-    #[error("the link was used already, or is older than 15 minutes")]
+    #[error("the link has already been used or is older than 15 minutes")]
     LinkOver,
     /// The link could not be used up, so it signs nobody in.
     #[error(transparent)]
@@ -43,10 +43,10 @@ pub enum RefusedPassword {
     #[error("the password has more than 256 bytes")]
     Long,
     /// One of those that are tried first.
-    #[error("the password is one of those that are tried first")]
+    #[error("the password is too common")]
     WellKnown,
     /// It is the user's name, perhaps with digits and signs around it.
-    #[error("the password is too close to the name")]
+    #[error("the password is too similar to the username")]
     LikeName,
 }
 
@@ -54,7 +54,7 @@ pub enum RefusedPassword {
 #[derive(Debug, thiserror::Error)]
 pub enum PeopleError {
     /// Another one has this name.
-    #[error("a {0} is already named {1}")]
+    #[error("a {0} named {1} already exists")]
     NameTaken(&'static str, String),
     /// The policy of a bucket would let a new user of this name in.
     #[error(
@@ -69,16 +69,16 @@ pub enum PeopleError {
     #[error("there is no such {0}")]
     Missing(Missing),
     /// Somebody has changed it since the caller has read it.
-    #[error("somebody else has changed it since you read it")]
+    #[error("it was modified after you loaded it")]
     Changed,
     /// Nobody would be left who signs in with a password and may do everything.
     #[error(
-        "nobody else can sign in with a password and has the policy administrator: give it to \
-         another user first"
+        "no other user with a password has the administrator policy: attach it to another user \
+         first"
     )]
     LastAdministrator,
     /// The user or the key does not get in.
-    #[error("the user or the access key is locked or has expired, so nothing is allowed")]
+    #[error("the user or access key is disabled or expired, so all requests are denied")]
     LockedOut,
     /// The policy is attached to somebody.
     #[error("the policy is attached to a user or a group: detach it first")]
@@ -90,11 +90,23 @@ pub enum PeopleError {
     #[error("{0}")]
     Wider(&'static str),
     /// There can be no more.
-    #[error("there can be at most {1} {0}")]
+    #[error("the limit is {1} {0}")]
     TooMany(&'static str, usize),
     /// A key shall end at a time that is past, or too far away.
-    #[error("the end has to be between now and the year 3000: give it in milliseconds since 1970")]
+    #[error("the expiry must be between now and the year 3000, in milliseconds since 1970")]
     End,
+    /// The overlap of a rotation is too long.
+    #[error("the overlap can be at most 90 days")]
+    Overlap,
+    /// An expired key cannot be rotated.
+    #[error("the access key has expired: create a new one instead")]
+    Expired,
+    /// Changing a user's grants would change the permissions of others.
+    #[error("the policy {0} is also attached to other users or groups: detach it there first")]
+    SharedBucketAccess(PolicyName),
+    /// The stored history of a policy does not decode.
+    #[error("the history of the policy cannot be read")]
+    History(#[source] RecordError),
     /// The text is not a policy.
     #[error(transparent)]
     Policy(#[from] PolicyError),
@@ -108,7 +120,7 @@ pub enum PeopleError {
     #[error(transparent)]
     OldPassword(SignInError),
     /// Too much is being changed at once.
-    #[error("too many people are signing in")]
+    #[error("too many sign-ins are in progress")]
     Busy,
     /// It could not be stored.
     #[error(transparent)]

@@ -145,13 +145,13 @@ impl<S: DocumentStore> Inner<S> {
     }
 }
 
-fn members(directory: &Directory, group: &Group) -> Vec<Arc<User>> {
+pub(super) fn members(directory: &Directory, group: &Group) -> Vec<Arc<User>> {
     let is_member =
         |user: &&Arc<User>| user.account.id == group.account && user.groups.contains(&group.name);
     directory.users.values().filter(is_member).cloned().collect()
 }
 
-fn find<'a>(draft: &'a Draft, wanted: &GroupOf) -> Result<&'a Arc<Group>, PeopleError> {
+pub(super) fn find<'a>(draft: &'a Draft, wanted: &GroupOf) -> Result<&'a Arc<Group>, PeopleError> {
     let found = draft.directory.groups.get(&(wanted.account, wanted.name.clone()));
     found.ok_or(PeopleError::Missing(Missing::Group))
 }

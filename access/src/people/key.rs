@@ -1,22 +1,20 @@
 //! Access keys that people make, and those that nobody uses any more.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use coffer_types::{AccessKeyId, AccountId, Timestamp, UserId, UserName};
 
-use super::draft::{check_seen, next};
+use super::draft::{Draft, check_seen, next};
 use super::target::Target;
 use super::{Inner, Missing, People, PeopleError, user};
-use crate::account::{KeyTerms, LastUse};
+use crate::account::KeyTerms;
 use crate::directory::Directory;
 use crate::identity::{KeyOf, ListKeys, NewKey, PeopleOf, UserOf, Who};
-use crate::record::{self, ACCESS_KEY};
-use crate::{
-    AccessKey, Authorized, Credentials, DocumentStore, KeyOrigin, Principal, action, documents,
-};
+use crate::{AccessKey, Authorized, Credentials, DocumentStore, KeyOrigin, Principal, action};
 
-/// After so many days without use, a key is reported.
-const UNUSED_DAYS: u32 = 90;
+/// After this time without use, a key is reported.
+const UNUSED_AFTER: Duration = Duration::from_hours(90 * 24);
 /// Keys that a user, or an account itself, may have.
 const KEYS_MAX: usize = 100;
 /// Characters that may say what a key is for.
@@ -31,8 +29,14 @@ pub struct KeyInfo {
     pub key: Arc<AccessKey>,
     /// Whose it is; `None` for a key of the account itself.
     pub user: Option<UserName>,
-    /// The day on which it was last used; `None` if that is not known.
+    /// The day on which it was last used; `None` for never.
     pub used: Option<Timestamp>,
+}
+
+impl KeyInfo {
+    fn of(directory: &Directory, key: &Arc<AccessKey>) -> Self {
+        Self { key: Arc::clone(key), user: owner(directory, key), used: key.used.time() }
+    }
 }
 
 impl<S: DocumentStore> People<S> {
@@ -87,7 +91,7 @@ impl<S: DocumentStore> People<S> {
     pub fn keys(&self, list: &Authorized<action::ListAccessKeys, ListKeys>) -> Vec<KeyInfo> {
         let (directory, ListKeys { account, user }) = (self.0.access.snapshot(), list.input());
         let of_account = directory.keys.values().filter(|key| key.account.id == *account);
-        let all = of_account.map(|key| info(&directory, key));
+        let all = of_account.map(|key| KeyInfo::of(&directory, key));
         let wanted = |key: &KeyInfo| user.is_none() || key.user == *user;
         let mut keys: Vec<_> = all.filter(wanted).collect();
         keys.sort_by(|a, b| a.key.id.as_str().cmp(b.key.id.as_str()));
@@ -122,9 +126,10 @@ impl<S: DocumentStore> People<S> {
 
     /// Keys of the account that nobody has used for 90 days.
     pub fn unused_keys(&self, account: AccountId) -> Vec<AccessKeyId> {
-        let (directory, today) = (self.0.access.snapshot(), self.0.today());
+        let (directory, now) = (self.0.access.snapshot(), self.0.now());
         let unused = directory.keys.values().filter(|key| {
-            key.account.id == account && today.saturating_sub(key.used.day()) >= UNUSED_DAYS
+            let since = key.used.time().unwrap_or(key.created);
+            key.account.id == account && since.plus(UNUSED_AFTER) <= now
         });
         let mut unused: Vec<AccessKeyId> = unused.map(|key| key.id).collect();
         unused.sort_unstable_by(|a, b| a.as_str().cmp(b.as_str()));
@@ -153,26 +158,30 @@ impl<S: DocumentStore> Inner<S> {
             check_limits_kept(&old.terms, &terms)?;
             draft.remove_key(&old);
         }
-        let owner = &draft.directory;
+        let key = self.add_key(&mut draft, account, user, terms)?;
+        self.commit(&create, draft, Target::Key(key.id, &replaces)).await?;
+        Ok(Credentials { access_key: key.id.to_string(), secret: key.secret.clone() })
+    }
+
+    /// Adds a key with a new id and secret to a draft. The caller has authorized that.
+    pub(super) fn add_key(
+        &self,
+        draft: &mut Draft,
+        account: AccountId,
+        user: Option<UserId>,
+        terms: KeyTerms,
+    ) -> Result<Arc<AccessKey>, PeopleError> {
         let same = |key: &&Arc<AccessKey>| key.account.id == account && key.user == user;
-        if owner.keys.values().filter(same).count() >= KEYS_MAX {
-            return Err(PeopleError::TooMany("access keys of one owner", KEYS_MAX));
+        if draft.directory.keys.values().filter(same).count() >= KEYS_MAX {
+            return Err(PeopleError::TooMany("access keys per owner", KEYS_MAX));
         }
         let credentials = Credentials::generate(&*self.world.rand);
         let id = AccessKeyId::parse(&credentials.access_key).expect("it was generated as one");
         let account = self.access.account(account);
         let account = account.expect("the proof names it, and accounts are never removed");
         let now = self.now();
-        let key = draft.put_key(AccessKey {
-            user,
-            created: now,
-            changed: now,
-            terms,
-            used: LastUse::stored(self.today()),
-            ..AccessKey::new(id, credentials.secret.clone(), account, KeyOrigin::Made)
-        });
-        self.commit(&create, draft, Target::Key(key.id, &replaces)).await?;
-        Ok(credentials)
+        let key = AccessKey::new(id, credentials.secret, account, KeyOrigin::Made);
+        Ok(draft.put_key(AccessKey { user, created: now, changed: now, terms, ..key }))
     }
 
     async fn change_key(
@@ -186,7 +195,8 @@ impl<S: DocumentStore> Inner<S> {
         check_seen(key.changed, seen)?;
         check_about(&terms)?;
         check_end(&terms, Some(&key.terms), self.now())?;
-        if (terms.ends, &terms.policy) != (key.terms.ends, &key.terms.policy) {
+        let activates = terms.active && !key.terms.active;
+        if activates || (terms.ends, &terms.policy) != (key.terms.ends, &key.terms.policy) {
             check_within(change.principal(), key.user.as_ref(), &terms)?;
         }
         let changed = next(key.changed, self.now());
@@ -195,7 +205,7 @@ impl<S: DocumentStore> Inner<S> {
             draft.end_sessions(&Who::Key(key.id), None);
         }
         self.commit(&change, draft, Target::Key(key.id, &[])).await?;
-        Ok(info(&self.access.snapshot(), &key))
+        Ok(KeyInfo::of(&self.access.snapshot(), &key))
     }
 
     async fn remove_key(
@@ -207,21 +217,6 @@ impl<S: DocumentStore> Inner<S> {
         draft.remove_key(&key);
         self.commit(&delete, draft, Target::Key(key.id, &[])).await
     }
-
-    /// Writes the days on which keys were used, where they have changed.
-    pub(super) async fn save_days(self: Arc<Self>) {
-        let directory = self.access.snapshot();
-        let unsaved = directory.keys.values().filter(|key| key.used.is_unsaved());
-        let unsaved: Vec<Arc<AccessKey>> = unsaved.cloned().collect();
-        for key in unsaved {
-            let day = key.used.day();
-            let put = documents::write(ACCESS_KEY, key.id, record::encode_access_key(&key));
-            match self.store.put_document(put).await {
-                Ok(()) => key.used.saved(day),
-                Err(error) => tracing::debug!(%error, "the last use of a key was not stored"),
-            }
-        }
-    }
 }
 
 fn key_of(directory: &Directory, account: AccountId, id: AccessKeyId) -> KeyOf {
@@ -230,17 +225,20 @@ fn key_of(directory: &Directory, account: AccountId, id: AccessKeyId) -> KeyOf {
 }
 
 /// A key that can be changed.
-fn find<'a>(directory: &'a Directory, wanted: &KeyOf) -> Result<&'a Arc<AccessKey>, PeopleError> {
+pub(super) fn find<'a>(
+    directory: &'a Directory,
+    wanted: &KeyOf,
+) -> Result<&'a Arc<AccessKey>, PeopleError> {
     let found = directory.keys.get(wanted.id.as_str());
     let found = found.filter(|key| key.account.id == wanted.account);
     match found {
         None => Err(PeopleError::Missing(Missing::AccessKey)),
         Some(key) if key.origin == KeyOrigin::Root => Err(PeopleError::Fixed(
-            "this is the key of the first start: to replace it, start the server with another one \
+            "this is the root access key: to replace it, restart the server with a new one \
              in COFFER_ROOT_ACCESS_KEY and COFFER_ROOT_SECRET_KEY",
         )),
         Some(key) if key.origin == KeyOrigin::Bootstrap => Err(PeopleError::Fixed(
-            "the settings file names this access key: change it there, and start the server again",
+            "this access key is defined in the settings file: change it there and restart the server",
         )),
         Some(key) => Ok(key),
     }
@@ -248,7 +246,7 @@ fn find<'a>(directory: &'a Directory, wanted: &KeyOf) -> Result<&'a Arc<AccessKe
 
 fn check_about(terms: &KeyTerms) -> Result<(), PeopleError> {
     let fits = terms.about.chars().count() <= ABOUT_MAX;
-    if fits { Ok(()) } else { Err(PeopleError::TooMany("characters about a key", ABOUT_MAX)) }
+    if fits { Ok(()) } else { Err(PeopleError::TooMany("characters in a description", ABOUT_MAX)) }
 }
 
 /// Refuses a new end in another unit: a program that counts in seconds would get a key that never
@@ -261,7 +259,11 @@ fn check_end(terms: &KeyTerms, old: Option<&KeyTerms>, now: Timestamp) -> Result
 
 /// A key that may manage keys could otherwise lift its own limits, or make a sibling without them.
 /// Whether one policy allows less than another cannot be decided in general, so it has to be the same.
-fn check_within(by: &Principal, user: Option<&UserId>, new: &KeyTerms) -> Result<(), PeopleError> {
+pub(super) fn check_within(
+    by: &Principal,
+    user: Option<&UserId>,
+    new: &KeyTerms,
+) -> Result<(), PeopleError> {
     let own = match by {
         Principal::Holder(key) if user.is_none() || key.user.as_ref() == user => &key.terms,
         _ => return Ok(()),
@@ -269,7 +271,7 @@ fn check_within(by: &Principal, user: Option<&UserId>, new: &KeyTerms) -> Result
     let lasts_longer = own.ends.is_some_and(|own| new.ends.is_none_or(|new| new > own));
     if lasts_longer || (own.policy.is_some() && own.policy != new.policy) {
         return Err(PeopleError::Wider(
-            "your access key is limited: give this one the same policy and no later end, or sign in \
+            "your access key is limited: give this key the same policy and no later expiry, or sign in \
              with a password",
         ));
     }
@@ -281,7 +283,7 @@ fn check_limits_kept(old: &KeyTerms, new: &KeyTerms) -> Result<(), PeopleError> 
     if (old.policy.is_some() && new.policy.is_none()) || (old.ends.is_some() && new.ends.is_none())
     {
         return Err(PeopleError::Wider(
-            "the key that it replaces has a policy or an end: give the new one those, too",
+            "the replaced key has a policy or an expiry, so the new key needs them too",
         ));
     }
     Ok(())
@@ -289,10 +291,4 @@ fn check_limits_kept(old: &KeyTerms, new: &KeyTerms) -> Result<(), PeopleError> 
 
 fn owner(directory: &Directory, key: &AccessKey) -> Option<UserName> {
     Some(directory.users.get(key.user.as_ref()?)?.name.clone())
-}
-
-fn info(directory: &Directory, key: &Arc<AccessKey>) -> KeyInfo {
-    let day = u64::from(key.used.day());
-    let used = (day > 0).then(|| Timestamp::from_millis(day * 86_400_000));
-    KeyInfo { key: Arc::clone(key), user: owner(directory, key), used }
 }

@@ -9,18 +9,22 @@
 //! Every change runs as a task of its own, under one lock. So memory never gets an older state than
 //! the documents have, and a change whose client has left is not cut off between the two.
 
+mod bucket_access;
 mod cookie;
 mod draft;
 mod error;
+mod export;
 mod group;
 mod hashing;
 mod key;
 mod link;
+mod members;
 mod new_password;
 mod password;
 mod places;
 mod policy;
 mod repositories;
+mod rotation;
 mod rules;
 mod sessions;
 mod sign_in;
@@ -39,16 +43,19 @@ use coffer_storage_engine::ports::World;
 use coffer_types::{AccountId, Timestamp};
 use tokio::sync::{Mutex, oneshot};
 
+pub use self::bucket_access::BucketAccess;
 pub(crate) use self::cookie::Cookie;
 pub use self::error::{Missing, PeopleError, RefusedPassword, SignInError};
+pub use self::export::Export;
 pub use self::key::KeyInfo;
 pub use self::link::Link;
 pub use self::policy::PolicyInfo;
 pub use self::repositories::RepositoryError;
+pub use self::rotation::Rotation;
 pub use self::rules::{RulesError, SeenPolicy};
 pub use self::sessions::SessionInfo;
 pub use self::sign_in::{SignedIn, Visit};
-pub use self::user::UserInfo;
+pub use self::user::{CreatedUser, UserChange, UserInfo};
 
 use self::hashing::Hashing;
 use self::throttle::Throttle;
@@ -88,7 +95,7 @@ impl<S: DocumentStore> People<S> {
             world,
         });
         inner.access.set_today(inner.today());
-        inner.access.date_keys(inner.now(), inner.today());
+        inner.access.date_keys(inner.now());
         let upkeep = upkeep::look_after(Arc::downgrade(&inner));
         inner.world.runtime.spawn("people-upkeep", Box::pin(upkeep));
         Self(inner)

@@ -5,17 +5,20 @@ use std::sync::Arc;
 
 use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserName};
 
-use super::draft::{check_name, check_seen, next};
+use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
-use super::{Inner, Missing, People, PeopleError};
+use super::{Inner, Missing, People, PeopleError, bucket_access};
 use crate::directory::Directory;
 use crate::grant;
-use crate::identity::{NamedPolicy, PeopleOf, PolicyOf};
+use crate::identity::{NamedPolicy, PeopleOf, PolicyOf, PolicyVersion, User};
 use crate::policy::{WrittenPolicy, ready};
+use crate::record::{self, POLICY_HISTORY};
 use crate::{Authorized, DocumentStore, action};
 
 /// Policies that an account may have.
 const POLICIES_MAX: usize = 1_500;
+/// Earlier versions that are kept of each policy.
+const VERSIONS_MAX: usize = 5;
 
 /// A policy, and whom it is attached to.
 #[derive(Clone, Debug)]
@@ -55,6 +58,17 @@ impl<S: DocumentStore> People<S> {
         Ok(with_attached(&directory, *account, vec![found]).remove(0))
     }
 
+    /// The earlier versions of a policy, newest first. Built-in policies have none.
+    pub fn policy_versions(
+        &self,
+        get: &Authorized<action::GetPolicy, PolicyOf>,
+    ) -> Result<Vec<PolicyVersion>, PeopleError> {
+        if grant::ready(&get.input().name).is_some() {
+            return Ok(Vec::new());
+        }
+        self.0.history(find(&self.0.access.snapshot(), get.input())?)
+    }
+
     /// Creates a policy.
     pub async fn create_policy(
         &self,
@@ -92,7 +106,18 @@ impl<S: DocumentStore> Inner<S> {
         written: Arc<WrittenPolicy>,
     ) -> Result<PolicyInfo, PeopleError> {
         let mut draft = self.draft();
-        let PolicyOf { account, name } = create.input().clone();
+        let policy = self.add_policy(&mut draft, create.input().clone(), written)?;
+        self.commit(&create, draft, Target::Policy(&policy.name)).await?;
+        Ok(of_account(&policy))
+    }
+
+    /// Adds a new policy to a draft. The caller has authorized that.
+    pub(super) fn add_policy(
+        &self,
+        draft: &mut Draft,
+        PolicyOf { account, name }: PolicyOf,
+        written: Arc<WrittenPolicy>,
+    ) -> Result<Arc<NamedPolicy>, PeopleError> {
         check_name(name.as_str())?;
         let policies = &draft.directory.policies;
         let same = |other: &PolicyName| other.as_str().eq_ignore_ascii_case(name.as_str());
@@ -103,9 +128,42 @@ impl<S: DocumentStore> Inner<S> {
         if policies.keys().filter(|(owner, _)| *owner == account).count() >= POLICIES_MAX {
             return Err(PeopleError::TooMany("policies", POLICIES_MAX));
         }
-        let policy = draft.put_policy(NamedPolicy { account, name, changed: self.now(), written });
-        self.commit(&create, draft, Target::Policy(&policy.name)).await?;
-        Ok(of_account(&policy))
+        Ok(draft.put_policy(NamedPolicy { account, name, changed: self.now(), written }))
+    }
+
+    /// Adds a new version of a policy to a draft, and moves the current one to the history. The
+    /// caller has authorized that.
+    pub(super) fn revise_policy(
+        &self,
+        draft: &mut Draft,
+        current: &NamedPolicy,
+        written: Arc<WrittenPolicy>,
+    ) -> Result<Arc<NamedPolicy>, PeopleError> {
+        if written != current.written {
+            let mut versions = match self.history(current) {
+                // An unreadable history must not prevent revoking a permission.
+                Err(PeopleError::History(error)) => {
+                    tracing::warn!(%error, "discarding the unreadable history of a policy");
+                    Vec::new()
+                }
+                read => read?,
+            };
+            let text = current.written.text().to_owned();
+            versions.insert(0, PolicyVersion { created: current.changed, text });
+            versions.truncate(VERSIONS_MAX);
+            draft.put_history(current, versions);
+        }
+        let changed = next(current.changed, self.now());
+        Ok(draft.put_policy(NamedPolicy { changed, written, ..current.clone() }))
+    }
+
+    /// Histories are read on demand: in memory they would multiply the size of the directory.
+    fn history(&self, policy: &NamedPolicy) -> Result<Vec<PolicyVersion>, PeopleError> {
+        let name = record::name_in(policy.account, &policy.name);
+        let Some(document) = self.store.document(POLICY_HISTORY, &name)? else {
+            return Ok(Vec::new());
+        };
+        record::decode_history(&document.bytes).map_err(PeopleError::History)
     }
 
     async fn change_policy(
@@ -115,12 +173,17 @@ impl<S: DocumentStore> Inner<S> {
         seen: Option<Timestamp>,
     ) -> Result<PolicyInfo, PeopleError> {
         let mut draft = self.draft();
-        let policy = NamedPolicy::clone(find(&draft.directory, change.input())?);
-        check_seen(policy.changed, seen)?;
-        let changed = next(policy.changed, self.now());
-        let policy = draft.put_policy(NamedPolicy { changed, written, ..policy });
-        self.commit(&change, draft, Target::Policy(&policy.name)).await?;
+        let current = Arc::clone(find(&draft.directory, change.input())?);
+        check_seen(current.changed, seen)?;
+        let policy = self.revise_policy(&mut draft, &current, written)?;
         let account = policy.account;
+        // Grants are edited with their user. A form that was opened earlier must not undo this edit.
+        let owner = bucket_access::user_name(&policy.name);
+        if let Some(user) = owner.and_then(|name| draft.directory.user_in(account, &name).cloned())
+        {
+            draft.put_user(User { changed: next(user.changed, self.now()), ..User::clone(&user) });
+        }
+        self.commit(&change, draft, Target::Policy(&policy.name)).await?;
         Ok(with_attached(&self.access.snapshot(), account, vec![of_account(&policy)]).remove(0))
     }
 
@@ -144,7 +207,9 @@ fn find<'a>(
     wanted: &PolicyOf,
 ) -> Result<&'a Arc<NamedPolicy>, PeopleError> {
     if grant::ready(&wanted.name).is_some() {
-        return Err(PeopleError::Fixed("the ready policies are the same in every store"));
+        return Err(PeopleError::Fixed(
+            "built-in policies cannot be changed: copy it to a new policy",
+        ));
     }
     let found = directory.policies.get(&(wanted.account, wanted.name.clone()));
     found.ok_or(PeopleError::Missing(Missing::Policy))
@@ -162,7 +227,7 @@ fn all_ready() -> impl Iterator<Item = PolicyInfo> {
     })
 }
 
-fn of_account(policy: &NamedPolicy) -> PolicyInfo {
+pub(super) fn of_account(policy: &NamedPolicy) -> PolicyInfo {
     let NamedPolicy { name, changed, written, .. } = policy.clone();
     PolicyInfo { name, about: None, changed, written, users: Vec::new(), groups: Vec::new() }
 }

@@ -26,13 +26,13 @@ pub enum RepositoryError {
     #[error("these keys belong to the repository {0}: choose another prefix or bucket")]
     Overlaps(RepositoryName),
     /// Another one answers at one of its host names.
-    #[error("another repository answers at {0}: take the name from that one first")]
+    #[error("another repository uses the host name {0}: remove it there first")]
     HostTaken(String),
     /// The account has too many.
     #[error("an account can have at most {REPOSITORIES_MAX} repositories")]
     TooMany,
     /// It is not as the caller has found it.
-    #[error("somebody else has just changed or deleted the repository: try again")]
+    #[error("the repository was just modified or deleted: try again")]
     Changed,
     /// It could not be stored.
     #[error(transparent)]

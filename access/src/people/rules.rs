@@ -25,11 +25,11 @@ pub enum RulesError {
     #[error(
         "the policy would make the bucket public, which its block of public access prevents. \
          Name who may do what, or lift the block first: run `aws s3api delete-public-access-block \
-         --bucket BUCKET`, or select \"Accept a policy that makes it public\" in the console"
+         --bucket BUCKET`, or clear \"Block public access\" in the console"
     )]
     Public,
     /// The policy is not the one that the caller has read.
-    #[error("somebody else has changed the policy since you read it")]
+    #[error("the policy was modified after you loaded it")]
     Changed,
     /// The change could not be stored.
     #[error(transparent)]

@@ -52,6 +52,7 @@ impl<S: DocumentStore> People<S> {
             return None;
         }
         let principal = directory.principal(&session.who, now)?;
+        people.note_use(&principal);
         if acts && session.touch(now) {
             let id = id.clone();
             // The request does not wait for it.
@@ -118,8 +119,18 @@ impl<S: DocumentStore> Inner<S> {
         if !stored {
             return Err(SignInError::Wrong);
         }
+        self.note_use(&principal);
         let cookie = Secret::new(self.cookie.set(secret.expose(), stay, client.tls));
         Ok(SignedIn { principal, session: id, cookie })
+    }
+
+    /// Records that a session of this user or key was used today.
+    fn note_use(&self, principal: &Principal) {
+        match principal {
+            Principal::Anonymous => {}
+            Principal::User(user) => user.used.note(self.today()),
+            Principal::Holder(key) => key.used.note(self.today()),
+        }
     }
 
     /// Stores a session, unless its owner was locked out or got another password or secret since

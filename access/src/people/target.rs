@@ -2,6 +2,7 @@
 
 use coffer_types::{AccessKeyId, AccountId, GroupName, PolicyName, Timestamp, UserName};
 
+use super::bucket_access;
 use crate::directory::Directory;
 use crate::entry::{Properties, REPLACES, properties};
 
@@ -13,6 +14,13 @@ pub(super) enum Target<'a> {
     Policy(&'a PolicyName),
     /// An access key, and those that it replaces.
     Key(AccessKeyId, &'a [AccessKeyId]),
+    /// An access key, and the one that it was rotated from.
+    Rotation {
+        new: AccessKeyId,
+        old: AccessKeyId,
+    },
+    /// A group, and the users whose membership changes.
+    Members(&'a GroupName, &'a [UserName]),
 }
 
 impl Target<'_> {
@@ -23,12 +31,16 @@ impl Target<'_> {
                 let user = directory.user_in(account, name)?;
                 let keys =
                     directory.keys.values().filter(|key| key.user.as_ref() == Some(&user.id));
+                let generated =
+                    directory.policies.get(&(account, bucket_access::policy_name(name)));
+                let generated = generated.filter(|policy| user.policies.contains(&policy.name));
                 properties([
                     ("active", user.active.to_string()),
                     ("hasPassword", user.has_password().to_string()),
                     ("policies", listed(&user.policies)),
                     ("groups", listed(&user.groups)),
                     ("keys", listed(keys.map(|key| key.id))),
+                    ("bucketAccess", listed(generated.map(|policy| policy.written.text()))),
                 ])
             }
             Self::Group(name) => {
@@ -39,6 +51,19 @@ impl Target<'_> {
                     ("policies", listed(&group.policies)),
                     ("members", members.to_string()),
                 ])
+            }
+            Self::Members(group, users) => {
+                let users = users.iter().filter_map(|name| directory.user_in(account, name));
+                let members = users.filter(|user| user.groups.contains(group));
+                let mut state = Self::Group(group).state(directory, account)?;
+                state.extend(properties([("users", listed(members.map(|user| &user.name)))]));
+                state
+            }
+            Self::Rotation { new, old } => {
+                let mut state = Target::Key(new, &[old]).state(directory, account)?;
+                let old_ends = directory.keys.get(old.as_str())?.terms.ends;
+                state.extend(properties([("oldKeyExpiresAt", listed(old_ends.map(date)))]));
+                state
             }
             Self::Policy(name) => {
                 let policy = directory.policies.get(&(account, name.clone()))?;

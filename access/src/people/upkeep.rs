@@ -1,18 +1,26 @@
-//! What is done every hour: sessions and links that are past are removed, and the days on which
-//! keys were used are written.
+//! Periodic work: storing when keys and users were last used, and removing expired sessions and
+//! sign-in links.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use super::Inner;
-use crate::DocumentStore;
+use crate::record::{self, ACCESS_KEY, USER};
+use crate::{DocumentStore, documents};
 
-const PAUSE: Duration = Duration::from_hours(1);
+/// Short, so that a restart seldom turns a used key back into one that was never used. Each key and
+/// user is still written at most once a day.
+const PAUSE: Duration = Duration::from_mins(1);
+/// Expired sessions are removed once an hour.
+const ROUNDS_PER_CLEANUP: u32 = 60;
 
 /// Runs until all clones of `People` are gone. Between its rounds it keeps nothing alive.
 pub(super) async fn look_after<S: DocumentStore>(people: Weak<Inner<S>>) {
-    while let Some(inner) = people.upgrade() {
-        inner.in_order(Inner::remove_past).await;
+    for round in (0..ROUNDS_PER_CLEANUP).cycle() {
+        let Some(inner) = people.upgrade() else { return };
+        if round == 0 {
+            inner.in_order(Inner::remove_past).await;
+        }
         let pause = inner.world.runtime.sleep(PAUSE);
         drop(inner);
         pause.await;
@@ -29,6 +37,28 @@ impl<S: DocumentStore> Inner<S> {
             if let Err(error) = removed {
                 tracing::debug!(%error, "sessions and links that are past are removed later");
             }
+        }
+    }
+
+    /// Stores the days of last use that have changed. After an error, the next round continues.
+    pub(super) async fn save_days(self: Arc<Self>) {
+        let directory = self.access.snapshot();
+        // The day is read before the record is encoded, so a later use is never marked as saved.
+        let keys = directory.keys.values().filter(|key| key.used.is_unsaved()).map(|key| {
+            let day = key.used.day();
+            (&key.used, day, documents::write(ACCESS_KEY, key.id, record::encode_access_key(key)))
+        });
+        let users = directory.users.values().filter(|user| user.used.is_unsaved()).map(|user| {
+            let day = user.used.day();
+            (&user.used, day, documents::write(USER, &user.id, record::encode_user(user)))
+        });
+        let unsaved: Vec<_> = keys.chain(users).collect();
+        for (used, day, put) in unsaved {
+            if let Err(error) = self.store.put_document(put).await {
+                tracing::debug!(%error, "the last use of a key or user was not stored");
+                return;
+            }
+            used.saved(day);
         }
     }
 }

@@ -7,14 +7,15 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName
 
 use super::draft::{check_name, check_seen, next};
 use super::target::Target;
-use super::{Inner, Missing, People, PeopleError};
+use super::{BucketAccess, Inner, Missing, People, PeopleError, bucket_access};
+use crate::account::LastUse;
 use crate::action::Action;
 use crate::credentials::draw_id;
 use crate::directory::Directory;
 use crate::grant::{self, Grant};
 use crate::identity::{Attached, GroupOf, ListUsers, NewUser, User, UserOf};
 use crate::policy::Principal;
-use crate::{Account, Authorized, DocumentStore, Secret, Subject, action};
+use crate::{AccessKey, Account, Authorized, DocumentStore, KeyTerms, Secret, Subject, action};
 
 /// Users that an account may have.
 const USERS_MAX: usize = 10_000;
@@ -30,6 +31,32 @@ pub struct UserInfo {
     pub grants: Arc<[Grant]>,
     /// How many access keys the user has.
     pub keys: u64,
+    /// The day on which the user or one of the user's keys was last used; `None` for never.
+    pub used: Option<Timestamp>,
+    /// The policy generated from the user's bucket grants, if it is attached.
+    pub bucket_access: Option<PolicyName>,
+}
+
+/// A new user.
+#[derive(Debug)]
+pub struct CreatedUser {
+    /// The user.
+    pub info: UserInfo,
+    /// The access key, if one was requested.
+    pub key: Option<Arc<AccessKey>>,
+}
+
+/// The new state of a user.
+#[derive(Clone, Debug)]
+pub struct UserChange {
+    /// Whether the user is enabled.
+    pub active: bool,
+    /// All of the user's policies and groups.
+    pub attached: Attached,
+    /// What happens to the generated policy. This takes precedence over `attached`.
+    pub bucket_access: BucketAccess,
+    /// The time of the last change that the caller knows.
+    pub seen: Option<Timestamp>,
 }
 
 impl<S: DocumentStore> People<S> {
@@ -64,11 +91,11 @@ impl<S: DocumentStore> People<S> {
         Ok(with_details(&directory, &[user]).remove(0))
     }
 
-    /// Creates a user.
+    /// Creates a user, with the generated policy and the access key in the same commit.
     pub async fn create_user(
         &self,
         create: Authorized<action::CreateUser, NewUser>,
-    ) -> Result<UserInfo, PeopleError> {
+    ) -> Result<CreatedUser, PeopleError> {
         let people = &self.0;
         let NewUser { name, password, .. } = create.input();
         // Checked again below. Here it saves the work of hashing the password.
@@ -81,19 +108,13 @@ impl<S: DocumentStore> People<S> {
         people.in_order(move |people| people.store_user(create, password)).await
     }
 
-    /// Sets what is attached to a user, and whether the user gets in. `seen` is the time of the last
-    /// change that the caller knows.
+    /// Changes a user's status and permissions.
     pub async fn change_user(
         &self,
-        change: Authorized<action::UpdateUser, UserOf>,
-        active: bool,
-        attached: Attached,
-        seen: Option<Timestamp>,
+        update: Authorized<action::UpdateUser, UserOf>,
+        change: UserChange,
     ) -> Result<UserInfo, PeopleError> {
-        let change = move |people: Arc<Inner<S>>| async move {
-            people.store_change(change, active, attached, seen).await
-        };
-        self.0.in_order(change).await
+        self.0.in_order(move |people| people.store_change(update, change)).await
     }
 
     /// Deletes a user, with all keys and sessions.
@@ -110,19 +131,25 @@ impl<S: DocumentStore> Inner<S> {
         self: Arc<Self>,
         create: Authorized<action::CreateUser, NewUser>,
         password: Option<Secret>,
-    ) -> Result<UserInfo, PeopleError> {
-        let NewUser { account, name, attached, .. } = create.input();
+    ) -> Result<CreatedUser, PeopleError> {
+        let NewUser { account, name, attached, bucket_access, with_key, .. } = create.input();
         self.check_name_free(name)?;
         let mut draft = self.draft();
         let of_account = draft.directory.users.values().filter(|user| user.account.id == *account);
         if of_account.count() >= USERS_MAX {
             return Err(PeopleError::TooMany("users", USERS_MAX));
         }
-        check_attached(&draft.directory, *account, attached)?;
-        let user = UserOf { account: *account, name: name.clone() };
-        self.may_attach(&create, &user, &Attached::default(), attached)?;
+        let named = UserOf { account: *account, name: name.clone() };
+        let mut attached = attached.clone();
+        let access = bucket_access.clone().map_or(BucketAccess::Keep, BucketAccess::Set);
+        self.change_bucket_access(&create, &mut draft, &named, access, &mut attached.policies)?;
+        check_attached(&draft.directory, *account, &attached)?;
+        self.may_attach(&create, &named, &Attached::default(), &attached)?;
         if password.is_some() {
-            self.also(&create, action::CreateLoginProfile, &user)?;
+            self.also(&create, action::CreateLoginProfile, &named)?;
+        }
+        if *with_key {
+            self.also(&create, action::CreateAccessKey, &named)?;
         }
         let (account, now) = (self.access.account(*account), self.now());
         let account = account.expect("the proof names it, and accounts are never removed");
@@ -134,34 +161,45 @@ impl<S: DocumentStore> Inner<S> {
             created: now,
             changed: now,
             active: true,
-            policies: attached.policies.clone(),
-            groups: attached.groups.clone(),
+            policies: attached.policies,
+            groups: attached.groups,
             password,
+            used: LastUse::default(),
         });
-        self.commit(&create, draft, Target::User(&create.input().name)).await?;
-        Ok(with_details(&self.access.snapshot(), &[user]).remove(0))
+        let key = with_key.then(|| {
+            self.add_key(&mut draft, named.account, Some(user.id.clone()), KeyTerms::default())
+        });
+        let key = key.transpose()?;
+        self.commit(&create, draft, Target::User(name)).await?;
+        Ok(CreatedUser { info: with_details(&self.access.snapshot(), &[user]).remove(0), key })
     }
 
     async fn store_change(
         self: Arc<Self>,
-        change: Authorized<action::UpdateUser, UserOf>,
-        active: bool,
-        attached: Attached,
-        seen: Option<Timestamp>,
+        update: Authorized<action::UpdateUser, UserOf>,
+        change: UserChange,
     ) -> Result<UserInfo, PeopleError> {
-        let mut draft = self.draft();
-        let user = User::clone(find(&draft.directory, change.input())?);
+        let UserChange { active, mut attached, bucket_access, seen } = change;
+        let (mut draft, named) = (self.draft(), update.input());
+        let user = User::clone(find(&draft.directory, named)?);
         check_seen(user.changed, seen)?;
+        self.change_bucket_access(
+            &update,
+            &mut draft,
+            named,
+            bucket_access,
+            &mut attached.policies,
+        )?;
         check_attached(&draft.directory, user.account.id, &attached)?;
         let (policies, groups) = (user.policies.clone(), user.groups.clone());
-        self.may_attach(&change, change.input(), &Attached { policies, groups }, &attached)?;
+        self.may_attach(&update, named, &Attached { policies, groups }, &attached)?;
         let Attached { policies, groups } = attached;
         let changed = next(user.changed, self.now());
         if !active {
             draft.lock_out(&user.id);
         }
         let user = draft.put_user(User { changed, active, policies, groups, ..user });
-        self.commit(&change, draft, Target::User(&change.input().name)).await?;
+        self.commit(&update, draft, Target::User(&named.name)).await?;
         Ok(with_details(&self.access.snapshot(), &[user]).remove(0))
     }
 
@@ -169,10 +207,19 @@ impl<S: DocumentStore> Inner<S> {
         self: Arc<Self>,
         delete: Authorized<action::DeleteUser, UserOf>,
     ) -> Result<(), PeopleError> {
-        let mut draft = self.draft();
-        let id = find(&draft.directory, delete.input())?.id.clone();
+        let (mut draft, named) = (self.draft(), delete.input());
+        let User { id, mut policies, .. } = User::clone(find(&draft.directory, named)?);
+        if policies.contains(&bucket_access::policy_name(&named.name)) {
+            self.change_bucket_access(
+                &delete,
+                &mut draft,
+                named,
+                BucketAccess::Remove,
+                &mut policies,
+            )?;
+        }
         draft.remove_user(&id);
-        self.commit(&delete, draft, Target::User(&delete.input().name)).await
+        self.commit(&delete, draft, Target::User(&named.name)).await
     }
 
     /// Whether whoever changes a user may attach and detach what the change does.
@@ -256,7 +303,7 @@ fn check_attached(
 ) -> Result<(), PeopleError> {
     check_policies(directory, account, &attached.policies)?;
     if attached.groups.len() > ATTACHED_MAX {
-        return Err(PeopleError::TooMany("groups of a user", ATTACHED_MAX));
+        return Err(PeopleError::TooMany("groups per user", ATTACHED_MAX));
     }
     let exists = |group: &GroupName| directory.groups.contains_key(&(account, group.clone()));
     let all = attached.groups.iter().all(exists);
@@ -270,7 +317,7 @@ pub(super) fn check_policies(
     policies: &[PolicyName],
 ) -> Result<(), PeopleError> {
     if policies.len() > ATTACHED_MAX {
-        return Err(PeopleError::TooMany("policies of a user or a group", ATTACHED_MAX));
+        return Err(PeopleError::TooMany("policies per user or group", ATTACHED_MAX));
     }
     let exists = |name: &PolicyName| {
         grant::ready(name).is_some() || directory.policies.contains_key(&(account, name.clone()))
@@ -280,16 +327,26 @@ pub(super) fn check_policies(
 }
 
 fn with_details(directory: &Directory, users: &[Arc<User>]) -> Vec<UserInfo> {
-    let mut keys: HashMap<&UserId, u64> = users.iter().map(|user| (&user.id, 0)).collect();
-    for owner in directory.keys.values().filter_map(|key| key.user.as_ref()) {
-        if let Some(count) = keys.get_mut(owner) {
-            *count += 1;
+    let info = |user: &Arc<User>| {
+        let name = bucket_access::policy_name(&user.name);
+        let generated = directory.policies.get(&(user.account.id, name));
+        let generated = generated.filter(|policy| user.policies.contains(&policy.name));
+        UserInfo {
+            user: Arc::clone(user),
+            grants: directory.grants.get(&user.id).cloned().unwrap_or_default(),
+            keys: 0,
+            used: user.used.time(),
+            bucket_access: generated.map(|policy| policy.name.clone()),
+        }
+    };
+    let mut infos: Vec<_> = users.iter().map(info).collect();
+    let positions: HashMap<&UserId, usize> =
+        users.iter().enumerate().map(|(at, user)| (&user.id, at)).collect();
+    for key in directory.keys.values() {
+        if let Some(at) = key.user.as_ref().and_then(|owner| positions.get(owner)) {
+            infos[*at].keys += 1;
+            infos[*at].used = infos[*at].used.max(key.used.time());
         }
     }
-    let info = |user: &Arc<User>| UserInfo {
-        grants: directory.grants.get(&user.id).cloned().unwrap_or_default(),
-        keys: keys[&user.id],
-        user: Arc::clone(user),
-    };
-    users.iter().map(info).collect()
+    infos
 }

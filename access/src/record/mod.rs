@@ -8,9 +8,10 @@
 //! |---|---|---|
 //! | `account`, its canonical id | 1 | no |
 //! | `access_key`, its id | 3 | yes |
-//! | `user`, its id | 2 | yes |
+//! | `user`, its id | 3 | yes |
 //! | `group`, the canonical id of its account, `/` and its name | 1 | no |
 //! | `policy`, the canonical id of its account, `/` and its name | 1 | no |
+//! | `policy_history`, named like its policy | 1 | no |
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
 //! | `bucket_rules`, the bucket's id | 1 | no |
 //! | `repository`, its name | 1 | no |
@@ -28,6 +29,7 @@ mod group;
 pub(crate) mod job;
 mod link;
 mod policy;
+mod policy_history;
 mod repository;
 mod session;
 mod settings;
@@ -51,6 +53,7 @@ pub(crate) use self::entry::{decode_entry, encode_entry, trail};
 pub(crate) use self::group::{decode_group, encode_group};
 pub(crate) use self::link::{decode_link, encode_link};
 pub(crate) use self::policy::{decode_policy, encode_policy};
+pub(crate) use self::policy_history::{decode_history, encode_history};
 pub(crate) use self::repository::{decode_repository, encode_repository};
 pub(crate) use self::session::{decode_session, encode_session};
 pub(crate) use self::settings::{decode_settings, encode_settings};
@@ -66,6 +69,8 @@ pub(crate) const USER: &str = "user";
 pub(crate) const GROUP: &str = "group";
 /// Document kind of policies for users and groups.
 pub(crate) const POLICY: &str = "policy";
+/// Document kind of the earlier versions of those policies.
+pub(crate) const POLICY_HISTORY: &str = "policy_history";
 /// Document kind of sessions.
 pub(crate) const SESSION: &str = "session";
 /// Document kind of links that sign in.

@@ -1,7 +1,7 @@
 //! `user`. Version 1: name: text · account: 32 bytes · password: text, as argon2 writes it with its
 //! parameters (`$argon2id$v=19$m=19456,t=2,p=1$SALT$HASH`), empty for none · created: milliseconds
 //! since 1970. Version 2 adds: changed: milliseconds since 1970 · active: bool · policies: list of
-//! texts · groups: list of texts.
+//! texts · groups: list of texts. Version 3 adds: used: day since 1970, 0 for never.
 //!
 //! A user of version 1 is an administrator.
 
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use super::RecordError;
-use crate::account::Account;
+use crate::account::{Account, LastUse};
 use crate::identity::User;
 use crate::policy::ready;
 use crate::secret::Secret;
@@ -28,15 +28,21 @@ struct UserV1 {
     created: Timestamp,
 }
 
-/// A decoded user, whose account is still only an id.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct UserV2 {
+struct UserV2 {
     /// Its fields come first, without anything around them.
     first: UserV1,
     changed: Timestamp,
     active: bool,
     policies: Vec<PolicyName>,
     groups: Vec<GroupName>,
+}
+
+/// A decoded user, whose account is still only an id.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct UserV3 {
+    second: UserV2,
+    used: u32,
 }
 
 /// Encodes a user.
@@ -49,40 +55,45 @@ pub(crate) fn encode_user(user: &User) -> Zeroizing<Vec<u8>> {
     };
     let (policies, groups) = (user.policies.clone(), user.groups.clone());
     let (changed, active) = (user.changed, user.active);
-    super::encode(2, &UserV2 { first, changed, active, policies, groups })
+    let second = UserV2 { first, changed, active, policies, groups };
+    super::encode(3, &UserV3 { second, used: user.used.day() })
 }
 
 /// Decodes a user.
-pub(crate) fn decode_user(bytes: &[u8]) -> Result<UserV2, RecordError> {
-    match super::versioned(bytes, 2)? {
+pub(crate) fn decode_user(bytes: &[u8]) -> Result<UserV3, RecordError> {
+    let second = match super::versioned(bytes, 3)? {
         (1, record) => {
             let first: UserV1 = super::parse(record)?;
             let policies = vec![PolicyName::parse(ready::ADMINISTRATOR.name)?];
-            Ok(UserV2 { changed: first.created, first, active: true, policies, groups: vec![] })
+            UserV2 { changed: first.created, first, active: true, policies, groups: vec![] }
         }
-        (_, record) => super::parse(record),
-    }
+        (2, record) => super::parse(record)?,
+        (_, record) => return super::parse(record),
+    };
+    Ok(UserV3 { second, used: 0 })
 }
 
-impl UserV2 {
+impl UserV3 {
     /// The account that it names.
     pub(crate) fn account(&self) -> AccountId {
-        self.first.account
+        self.second.first.account
     }
 
     /// The user of this id, with the account that the record names.
     pub(crate) fn of(self, id: UserId, account: Arc<Account>) -> User {
-        let password = Some(self.first.password.as_str()).filter(|hash| !hash.is_empty());
+        let UserV2 { first, changed, active, policies, groups } = self.second;
+        let password = Some(first.password.as_str()).filter(|hash| !hash.is_empty());
         User {
             id,
-            name: self.first.name.clone(),
+            name: first.name.clone(),
             account,
-            created: self.first.created,
-            changed: self.changed,
-            active: self.active,
-            policies: self.policies,
-            groups: self.groups,
+            created: first.created,
+            changed,
+            active,
+            policies,
+            groups,
             password: password.map(Secret::new),
+            used: LastUse::stored(self.used),
         }
     }
 }
@@ -105,13 +116,18 @@ mod tests {
             policies: vec![PolicyName::parse("readonly").expect("valid")],
             groups: vec![GroupName::parse("devs").expect("valid")],
             password: Some(Secret::new("$argon2id$")),
+            used: LastUse::stored(5),
         }
     }
 
     #[test]
     fn golden_bytes() {
         let tail = b"\x0a$argon2id$\xac\x02\xad\x02\x00\x01\x08readonly\x01\x04devs";
-        let golden = [&b"\x02\x04anna"[..], &[7; 32], tail].concat();
+        let second = [&b"\x02\x04anna"[..], &[7; 32], tail].concat();
+        let older = decode_user(&second).expect("decodes").of(user().id, user().account);
+        assert_eq!((older.used.day(), older), (0, user()));
+        let golden = [b"\x03", &second[1..], b"\x05"].concat();
+        assert_eq!(decode_user(&golden).expect("decodes").used, 5);
         assert_eq!(*encode_user(&user()), golden);
         let decoded = decode_user(&golden).expect("decodes");
         assert_eq!(decoded.account(), user().account.id);

@@ -11,9 +11,9 @@ use hyper::header::{self, HeaderValue};
 use super::Failure;
 
 /// The way back in for somebody who has lost the password, or has an old link.
-const NEW_LINK: &str = "run `coffer signin` on the server: it prints a link that signs you in";
+const NEW_LINK: &str = "run `coffer signin` on the server to get a new sign-in link";
 const LOST_PASSWORD: &str = "check Caps Lock; if the password is lost, run `coffer signin` on the \
-                             server: it prints a link that signs you in";
+                             server to get a sign-in link";
 
 impl Failure {
     /// Nobody was signed in.
@@ -31,7 +31,7 @@ impl Failure {
     }
 
     fn busy() -> Self {
-        Self::unavailable("too many people are signing in: try again in a moment")
+        Self::unavailable("too many sign-ins are in progress: try again in a moment")
     }
 }
 
@@ -41,7 +41,9 @@ impl From<SignInError> for Failure {
             SignInError::Wrong => {
                 Self::not_signed_in("wrong-password", &error).hinting(LOST_PASSWORD)
             }
-            SignInError::LinkOver => Self::not_signed_in("link-over", &error).hinting(NEW_LINK),
+            SignInError::LinkOver => {
+                Self::not_signed_in("link-over", &error).code("SignInLinkExpired").hinting(NEW_LINK)
+            }
             SignInError::TooMany { retry_after } => Self::too_many_attempts(&error, retry_after),
             SignInError::Busy => Self::busy(),
             SignInError::Store(error) => error.into(),
@@ -54,34 +56,45 @@ impl From<PeopleError> for Failure {
         let conflict =
             |kind, title| Self::new(StatusCode::CONFLICT, kind, title, error.to_string());
         match error {
-            PeopleError::Dots => {
-                Self::bad_request("bad-name", "The name is refused", error.to_string())
-                    .at(Some("name".to_owned()))
-            }
+            PeopleError::Dots => Self::bad_request("bad-name", "Invalid name", error.to_string())
+                .at(Some("name".to_owned())),
             PeopleError::NameTaken(..) | PeopleError::NameGranted(_) => {
                 Self::name_taken(&error.to_string()).at(Some("name".to_owned()))
             }
             PeopleError::Missing(what) => missing(what, &error),
-            PeopleError::Changed => conflict("changed-meanwhile", "Somebody else has changed it")
-                .hinting("read it again, and decide what to keep"),
-            PeopleError::LastAdministrator => {
-                conflict("last-administrator", "This is the last administrator")
+            PeopleError::Changed => conflict("changed-meanwhile", "Modified by another user")
+                .code("ConcurrentModification")
+                .hinting("reload it, review the changes and try again"),
+            PeopleError::LastAdministrator => conflict("last-administrator", "Last administrator"),
+            PeopleError::LockedOut => {
+                conflict("locked-out", "User or access key disabled").code("PrincipalDisabled")
             }
-            PeopleError::LockedOut => conflict("locked-out", "Nothing is allowed"),
-            PeopleError::InUse => conflict("policy-in-use", "The policy is in use"),
-            PeopleError::Fixed(_) => conflict("fixed", "It cannot be changed here"),
-            PeopleError::Wider(_) => conflict("wider-key", "The key would have fewer limits"),
-            PeopleError::TooMany(..) => conflict("too-many", "There are too many"),
-            PeopleError::End => {
-                Self::bad_request("bad-end", "The end is out of range", error.to_string())
-                    .at(Some("ends".to_owned()))
+            PeopleError::InUse => conflict("policy-in-use", "Policy in use"),
+            PeopleError::Fixed(_) => {
+                conflict("fixed", "Cannot be modified").code("UnmodifiableEntity")
             }
+            PeopleError::Wider(_) => {
+                conflict("wider-key", "Access key too permissive").code("KeyTooPermissive")
+            }
+            PeopleError::TooMany(..) => {
+                conflict("too-many", "Limit exceeded").code("LimitExceeded")
+            }
+            PeopleError::End => Self::bad_request("bad-end", "Invalid expiry", error.to_string())
+                .code("InvalidExpiry")
+                .at(Some("ends".to_owned())),
+            PeopleError::Overlap => {
+                Self::bad_request("invalid-overlap", "Invalid overlap", error.to_string())
+                    .in_field("overlapSeconds")
+            }
+            PeopleError::Expired => conflict("access-key-expired", "Access key expired"),
+            PeopleError::SharedBucketAccess(_) => conflict("policy-in-use", "Policy in use"),
+            PeopleError::History(ref cause) => Self::internal(&format!("{error}: {cause}")),
             PeopleError::Policy(refused) => refused.into(),
             PeopleError::Denied(denied) => denied.into(),
             PeopleError::Password(refused) => refused.into(),
             PeopleError::OldPassword(SignInError::Wrong) => {
                 let detail = "the current password is wrong: check Caps Lock";
-                Self::new(StatusCode::FORBIDDEN, "wrong-password", "Not changed", detail)
+                Self::new(StatusCode::FORBIDDEN, "wrong-password", "Incorrect password", detail)
                     .at(Some("old".to_owned()))
             }
             PeopleError::OldPassword(error) => error.into(),
@@ -93,19 +106,20 @@ impl From<PeopleError> for Failure {
 
 fn missing(what: Missing, error: &PeopleError) -> Failure {
     let (kind, title) = match what {
-        Missing::User => ("no-such-user", "There is no such user"),
-        Missing::Group => ("no-such-group", "There is no such group"),
-        Missing::Policy => ("no-such-policy", "There is no such policy"),
-        Missing::AccessKey => ("no-such-access-key", "There is no such access key"),
-        Missing::Session => ("no-such-session", "There is no such session"),
+        Missing::User => ("no-such-user", "User not found"),
+        Missing::Group => ("no-such-group", "Group not found"),
+        Missing::Policy => ("no-such-policy", "Policy not found"),
+        Missing::AccessKey => ("no-such-access-key", "Access key not found"),
+        Missing::Session => ("no-such-session", "Session not found"),
     };
-    let detail = format!("{error}: it may be gone in the meantime");
+    let detail = format!("{error}: it may have been deleted");
     Failure::new(StatusCode::NOT_FOUND, kind, title, detail)
 }
 
 impl From<PolicyError> for Failure {
     fn from(refused: PolicyError) -> Self {
-        Self::bad_request("refused-policy", "The policy is refused", refused.to_string())
+        Self::bad_request("refused-policy", "Invalid policy", refused.to_string())
+            .code("MalformedPolicy")
     }
 }
 
@@ -113,7 +127,8 @@ impl From<RulesError> for Failure {
     fn from(error: RulesError) -> Self {
         match error {
             RulesError::Policy(_) | RulesError::Public => {
-                Self::bad_request("refused-policy", "The policy is refused", error.to_string())
+                Self::bad_request("refused-policy", "Invalid policy", error.to_string())
+                    .code("MalformedPolicy")
             }
             RulesError::Changed => PeopleError::Changed.into(),
             RulesError::Store(error) => error.into(),
@@ -124,8 +139,8 @@ impl From<RulesError> for Failure {
 impl From<RefusedPassword> for Failure {
     fn from(refused: RefusedPassword) -> Self {
         let detail = format!("{refused}: choose another one");
-        Self::bad_request("weak-password", "The password is refused", detail)
-            .hinting("four words that do not belong together are long and easy to remember")
+        Self::bad_request("weak-password", "Password rejected", detail)
+            .hinting("a passphrase of four unrelated words is strong and easy to remember")
             .at(Some("password".to_owned()))
     }
 }
@@ -134,21 +149,21 @@ impl From<Denied> for Failure {
     fn from(denied: Denied) -> Self {
         let (kind, title) = match denied {
             Denied::Anonymous => return Self::unauthenticated(Refused::Anonymous),
-            Denied::NotOwner => ("not-owner", "The bucket is not yours"),
+            Denied::NotOwner => ("not-owner", "Access denied"),
             Denied::ByPolicy => {
                 let detail = "a policy denies this: an administrator can say which one";
-                let title = "A policy denies this";
+                let title = "Access denied by a policy";
                 return Self::new(StatusCode::FORBIDDEN, "denied-by-policy", title, detail);
             }
             Denied::NotAllowed => {
                 let detail = "none of your policies allows this: ask an administrator for one";
-                return Self::new(StatusCode::FORBIDDEN, "not-allowed", "Not allowed", detail);
+                return Self::new(StatusCode::FORBIDDEN, "not-allowed", "Access denied", detail);
             }
             Denied::Repository => {
                 let title = "These objects belong to a repository";
                 return Self::new(StatusCode::FORBIDDEN, "repository", title, denied.to_string());
             }
-            Denied::NotRoot => ("not-root", "Only the root account may do this"),
+            Denied::NotRoot => ("not-root", "Root account required"),
         };
         let detail = format!("{denied}: use an access key of that account");
         Self::new(StatusCode::FORBIDDEN, kind, title, detail)

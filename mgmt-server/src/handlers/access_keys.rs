@@ -2,17 +2,18 @@
 //! that creates it, and nowhere else.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use coffer_access::policy::WrittenPolicy;
-use coffer_access::{KeyInfo, KeyOrigin, KeyTerms, ListKeys, NewKey, action};
+use coffer_access::{self as access, KeyInfo, KeyOrigin, KeyTerms, ListKeys, NewKey, action};
 use coffer_mgmt_api::{
     AccessKey, AccessKeys, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, Hidden, KeySource,
-    ListAccessKeys, NewAccessKey,
+    ListAccessKeys, NewAccessKey, RotateAccessKey, RotatedAccessKey,
 };
 use coffer_types::AccessKeyId;
 
 use super::PAGE;
-use super::policies::texts;
+use super::policies::{compile_grants, invalid_grants, texts};
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
@@ -37,9 +38,13 @@ impl Handled for ListAccessKeys {
 
 impl Handled for CreateAccessKey {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<NewAccessKey>, Failure> {
-        let Self { user, about, ends, policy, replaces } = asked.what.clone();
+        let Self { user, about, ends, policy, grants, replaces } = asked.what.clone();
         let user = user.or_else(|| api.people.own_name(&asked.principal));
-        let terms = KeyTerms { active: true, about: about.into(), ends, policy: limit(policy)? };
+        if policy.is_some() && !grants.is_empty() {
+            return Err(invalid_grants("give either grants or a policy, not both".to_owned()));
+        }
+        let policy = limit(policy)?.or(compile_grants(&grants)?);
+        let terms = KeyTerms { active: true, about: about.into(), ends, policy };
         let warnings = warnings(terms.policy.as_deref());
         let key = NewKey { account: asked.account()?, user, terms, replaces };
         let made = api.people.create_access_key(asked.may(action::CreateAccessKey, key)?).await?;
@@ -61,11 +66,31 @@ impl Handled for ChangeAccessKey {
     }
 }
 
+impl Handled for RotateAccessKey {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<RotatedAccessKey>, Failure> {
+        let key = api.people.find_key(asked.account()?, asked.at);
+        let rotate = asked.may(action::CreateAccessKey, key)?;
+        let overlap = Duration::from_secs(asked.what.overlap_seconds.into());
+        let rotation = api.people.rotate_access_key(rotate, overlap).await?;
+        let key = with_secret(&rotation.new);
+        Ok(Reply::new(RotatedAccessKey { key, old_key_expires_at: rotation.old_expires_at }))
+    }
+}
+
 impl Handled for DeleteAccessKey {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let key = api.people.find_key(asked.account()?, asked.at);
         api.people.delete_access_key(asked.may(action::DeleteAccessKey, key)?).await?;
         Ok(Reply::new(()))
+    }
+}
+
+/// A key as the response that creates it shows it.
+pub(super) fn with_secret(key: &access::AccessKey) -> NewAccessKey {
+    NewAccessKey {
+        access_key: key.id,
+        secret_key: Hidden::new(key.secret.expose()),
+        warnings: warnings(key.terms.policy.as_deref()),
     }
 }
 

@@ -1,7 +1,10 @@
 //! `/api/v1/groups`: the groups of an account.
 
 use coffer_access::{self as access, GroupOf, PeopleOf, action};
-use coffer_mgmt_api::{ChangeGroup, CreateGroup, DeleteGroup, Group, Groups, ListGroups};
+use coffer_mgmt_api::{
+    AddGroupMembers, ChangeGroup, CreateGroup, DeleteGroup, Group, Groups, ListGroups,
+    RemoveGroupMembers,
+};
 
 use crate::api::Api;
 use crate::failure::Failure;
@@ -32,6 +35,24 @@ impl Handled for ChangeGroup {
         let change = asked.may(action::UpdateGroup, group)?;
         let Self { policies, seen } = asked.what;
         let (group, members) = api.people.change_group(change, policies, seen).await?;
+        Ok(Reply::new(shown(&group, members)))
+    }
+}
+
+impl Handled for AddGroupMembers {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Group>, Failure> {
+        let group = GroupOf { account: asked.account()?, name: asked.at.clone() };
+        let change = asked.may(action::AddUserToGroup, group)?;
+        let (group, members) = api.people.add_members(change, asked.what.users).await?;
+        Ok(Reply::new(shown(&group, members)))
+    }
+}
+
+impl Handled for RemoveGroupMembers {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Group>, Failure> {
+        let group = GroupOf { account: asked.account()?, name: asked.at.clone() };
+        let change = asked.may(action::RemoveUserFromGroup, group)?;
+        let (group, members) = api.people.remove_members(change, asked.what.users).await?;
         Ok(Reply::new(shown(&group, members)))
     }
 }

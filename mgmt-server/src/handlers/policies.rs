@@ -1,12 +1,15 @@
 //! `/api/v1/policies`: the policies that can be attached, and what is wrong with a text.
 
-use coffer_access::policy::{self, ActionName, Kind, Warning};
+use std::sync::Arc;
+
+use coffer_access::policy::{self, ActionName, Kind, Warning, WrittenPolicy};
 use coffer_access::{PeopleError, PeopleOf, PolicyInfo, PolicyOf, action};
 use coffer_mgmt_api::{
-    Actions, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DeletePolicy, GetPolicy,
-    ListActions, ListPolicies, Mistake, Policies, Policy, PolicyLine,
+    Actions, BucketGrant, ChangePolicy, CheckPolicy, CheckedPolicy, CreatePolicy, DeletePolicy,
+    GRANTS_MAX, GetPolicy, ListActions, ListPolicies, ListPolicyVersions, Mistake, Policies,
+    Policy, PolicyLine, PolicyVersion, PolicyVersions, policy_from_grants,
 };
-use coffer_types::PolicyName;
+use coffer_types::{ObjectKey, PolicyName};
 
 use super::PAGE;
 use crate::api::Api;
@@ -32,6 +35,16 @@ impl Handled for GetPolicy {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Policy>, Failure> {
         let get = asked.may(action::GetPolicy, named(&asked)?)?;
         Ok(Reply::new(shown(api.people.policy(&get)?)))
+    }
+}
+
+impl Handled for ListPolicyVersions {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<PolicyVersions>, Failure> {
+        let get = asked.may(action::GetPolicy, named(&asked)?)?;
+        let versions = api.people.policy_versions(&get)?.into_iter();
+        let versions = versions
+            .map(|version| PolicyVersion { created_at: version.created, text: version.text });
+        Ok(Reply::new(PolicyVersions { versions: versions.collect() }))
     }
 }
 
@@ -80,6 +93,38 @@ impl Handled for ListActions {
         let actions = ActionName::all().map(|action| action.as_str().to_owned()).collect();
         Ok(Reply::new(Actions { actions }))
     }
+}
+
+/// Validates grants and compiles their policy; `None` if there are none.
+pub(super) fn compile_grants(
+    grants: &[BucketGrant],
+) -> Result<Option<Arc<WrittenPolicy>>, Failure> {
+    if grants.is_empty() {
+        return Ok(None);
+    }
+    if grants.len() > GRANTS_MAX {
+        return Err(invalid_grants(format!("the limit is {GRANTS_MAX} grants")));
+    }
+    for grant in grants {
+        let BucketGrant { bucket, prefix, .. } = grant;
+        if grant.is_empty() {
+            return Err(invalid_grants(format!("choose read, write or list for bucket {bucket}")));
+        }
+        if !prefix.is_empty()
+            && let Err(error) = ObjectKey::parse(prefix)
+        {
+            return Err(invalid_grants(format!("invalid prefix for bucket {bucket}: {error}")));
+        }
+    }
+    let compiled = WrittenPolicy::parse(&policy_from_grants(grants)).map_err(|error| {
+        invalid_grants(format!("the grants do not fit into one policy: {}", error.problem))
+    })?;
+    Ok(Some(Arc::new(compiled)))
+}
+
+/// The error for a request whose field `grants` is wrong.
+pub(super) fn invalid_grants(detail: String) -> Failure {
+    Failure::bad_request("invalid-grants", "Invalid grants", detail).in_field("grants")
 }
 
 /// The policy in the path of a request.

@@ -2,14 +2,20 @@
 
 use std::sync::Arc;
 
-use coffer_access::{self as access, Attached, Grant, NewUser, Secret, UserInfo, UserOf, action};
+use coffer_access::{
+    self as access, Attached, BucketAccess, Export, Grant, NewUser, PeopleOf, PolicyOf, Secret,
+    UserChange, UserInfo, UserOf, action,
+};
 use coffer_mgmt_api::{
-    AttachedPolicy, ChangePassword, ChangeUser, CreateUser, DeleteUser, GetUser, ListUsers,
-    SetPassword, User, Users,
+    AttachedPolicy, BucketGrant, ChangePassword, ChangeUser, CreateUser, CreatedUser, DeleteUser,
+    Endpoint, ExportIam, ExportedGroup, ExportedPolicy, ExportedUser, GetUser, IamExport,
+    ListUsers, SetPassword, User, Users, grants_from_policy,
 };
 use coffer_types::UserName;
 
 use super::PAGE;
+use super::access_keys::with_secret;
+use super::policies::compile_grants;
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
@@ -20,7 +26,7 @@ impl Handled for ListUsers {
         let account = asked.account()?;
         let list = access::ListUsers { account, prefix, group, after, limit: PAGE };
         let (users, more) = api.people.users(&asked.may(action::ListUsers, list)?);
-        let users: Vec<User> = users.into_iter().map(shown).collect();
+        let users: Vec<User> = users.into_iter().map(|user| shown(&asked, user)).collect();
         let next = users.last().filter(|_| more).map(|user| user.name.clone());
         Ok(Reply::new(Users { users, next }))
     }
@@ -29,27 +35,63 @@ impl Handled for ListUsers {
 impl Handled for GetUser {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<User>, Failure> {
         let get = asked.may(action::GetUser, named(&asked)?)?;
-        Ok(Reply::new(shown(api.people.user(&get)?)))
+        Ok(Reply::new(shown(&asked, api.people.user(&get)?)))
     }
 }
 
 impl Handled for CreateUser {
-    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<User>, Failure> {
-        let Self { name, password, groups, policies } = asked.what.clone();
-        let password = password.map(|password| Secret::new(password.expose()));
-        let attached = Attached { policies, groups };
-        let user = NewUser { account: asked.account()?, name, password, attached };
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<CreatedUser>, Failure> {
+        let Self { name, password, groups, policies, grants, create_key } = asked.what.clone();
+        let user = NewUser {
+            account: asked.account()?,
+            name,
+            password: password.map(|password| Secret::new(password.expose())),
+            attached: Attached { policies, groups },
+            bucket_access: compile_grants(&grants)?,
+            with_key: create_key,
+        };
         let created = api.people.create_user(asked.may(action::CreateUser, user)?).await?;
-        Ok(Reply::new(shown(created)))
+        let key = created.key.as_deref().map(with_secret);
+        Ok(Reply::new(CreatedUser { user: shown(&asked, created.info), key }))
     }
 }
 
 impl Handled for ChangeUser {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<User>, Failure> {
-        let change = asked.may(action::UpdateUser, named(&asked)?)?;
-        let Self { active, groups, policies, seen } = asked.what;
-        let attached = Attached { policies, groups };
-        Ok(Reply::new(shown(api.people.change_user(change, active, attached, seen).await?)))
+        let update = asked.may(action::UpdateUser, named(&asked)?)?;
+        let Self { active, groups, policies, grants, seen } = asked.what.clone();
+        let bucket_access = match grants {
+            None => BucketAccess::Keep,
+            Some(grants) => {
+                compile_grants(&grants)?.map_or(BucketAccess::Remove, BucketAccess::Set)
+            }
+        };
+        let change =
+            UserChange { active, attached: Attached { policies, groups }, bucket_access, seen };
+        Ok(Reply::new(shown(&asked, api.people.change_user(update, change).await?)))
+    }
+}
+
+impl Handled for ExportIam {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<IamExport>, Failure> {
+        let list = asked.may(action::ListUsers, PeopleOf(asked.account()?))?;
+        let Export { policies, groups, users } = api.people.export(&list)?;
+        let policies = policies.into_iter().map(|policy| ExportedPolicy {
+            text: policy.written.text().to_owned(),
+            name: policy.name,
+        });
+        let groups = groups.iter().map(|group| ExportedGroup {
+            name: group.name.clone(),
+            policies: group.policies.clone(),
+        });
+        let users = users.iter().map(|user| ExportedUser {
+            name: user.name.clone(),
+            active: user.active,
+            groups: user.groups.clone(),
+            policies: user.policies.clone(),
+        });
+        let (policies, groups, users) = (policies.collect(), groups.collect(), users.collect());
+        Ok(Reply::new(IamExport { policies, groups, users }))
     }
 }
 
@@ -82,12 +124,13 @@ impl Handled for ChangePassword {
 }
 
 /// The user in the path of a request.
-fn named<E: coffer_mgmt_api::Endpoint<At = UserName>>(asked: &Asked<E>) -> Result<UserOf, Failure> {
+fn named<E: Endpoint<At = UserName>>(asked: &Asked<E>) -> Result<UserOf, Failure> {
     Ok(UserOf { account: asked.account()?, name: asked.at.clone() })
 }
 
 /// Converts a user to the API's type.
-fn shown(info: UserInfo) -> User {
+fn shown<E: Endpoint>(asked: &Asked<E>, info: UserInfo) -> User {
+    let grants = bucket_grants(asked, &info);
     let user = Arc::unwrap_or_clone(info.user);
     let policy =
         |grant: &Grant| AttachedPolicy { name: grant.policy.clone(), group: grant.group.clone() };
@@ -100,5 +143,16 @@ fn shown(info: UserInfo) -> User {
         groups: user.groups,
         policies: info.grants.iter().map(policy).collect(),
         keys: info.keys,
+        last_used_at: info.used,
+        grants_policy: info.bucket_access,
+        grants,
     }
+}
+
+/// The grants reveal the text of their policy, so they need the permission to read it.
+fn bucket_grants<E: Endpoint>(asked: &Asked<E>, info: &UserInfo) -> Option<Vec<BucketGrant>> {
+    let Some(name) = &info.bucket_access else { return Some(Vec::new()) };
+    let policy = PolicyOf { account: info.user.account.id, name: name.clone() };
+    asked.allowed(action::GetPolicy, policy).ok()?;
+    grants_from_policy(info.grants.iter().find(|grant| grant.policy == *name)?.text())
 }

@@ -23,7 +23,11 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::CreateGroup>();
     routes.mount::<api::ChangeGroup>();
     routes.mount::<api::DeleteGroup>();
+    routes.mount::<api::AddGroupMembers>();
+    routes.mount::<api::RemoveGroupMembers>();
+    routes.mount::<api::ExportIam>();
     routes.mount::<api::ListPolicies>();
+    routes.mount::<api::ListPolicyVersions>();
     routes.mount::<api::CreatePolicy>();
     routes.mount::<api::GetPolicy>();
     routes.mount::<api::ChangePolicy>();
@@ -34,5 +38,6 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::ListAccessKeys>();
     routes.mount::<api::CreateAccessKey>();
     routes.mount::<api::ChangeAccessKey>();
+    routes.mount::<api::RotateAccessKey>();
     routes.mount::<api::DeleteAccessKey>();
 }

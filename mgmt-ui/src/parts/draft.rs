@@ -8,9 +8,8 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use wasm_bindgen::JsCast;
 
-use super::{Field, Input, Mood, anew, badge, button, diff, field, words};
-use crate::session::Session;
-use crate::{api, browser, text};
+use super::{Field, Input, Mood, anew, badge, diff, field, words};
+use crate::{api, browser, text, unsaved};
 
 /// How long nobody has to type before the text is checked, in milliseconds.
 const PAUSE: i32 = 300;
@@ -24,8 +23,6 @@ pub(crate) struct Draft {
     pub(crate) text: RwSignal<String>,
     /// The stored text that the edits started from. Set it after saving.
     pub(crate) saved: RwSignal<String>,
-    /// Whether the text is an unsaved one from an earlier visit.
-    restored: RwSignal<bool>,
     /// What is wrong with it.
     pub(crate) mistake: RwSignal<Option<Mistake>>,
     /// What may not work as its author expects.
@@ -38,8 +35,8 @@ impl Draft {
     /// One that begins with this text.
     pub(crate) fn new(text: String, actions: RwSignal<Vec<String>>) -> Self {
         let (mistake, warnings) = (RwSignal::new(None), RwSignal::new(Vec::new()));
-        let (saved, restored) = (RwSignal::new(text.clone()), RwSignal::new(false));
-        Self { text: RwSignal::new(text), saved, restored, mistake, warnings, actions }
+        let saved = RwSignal::new(text.clone());
+        Self { text: RwSignal::new(text), saved, mistake, warnings, actions }
     }
 
     /// Whether the text differs from the saved one. Reactive.
@@ -55,36 +52,11 @@ impl Draft {
     /// Goes back to the saved text.
     pub(crate) fn discard(self) {
         self.text.set(self.saved.get_untracked());
-        self.restored.set(false);
     }
 
-    /// Protects unsaved edits: the browser asks before it closes the tab, and after any other
-    /// navigation the editor with the same `key`, such as `bucket/photos`, restores them.
-    pub(crate) fn guarded(self, key: &str) -> Self {
-        let user = Session::get().me.with_untracked(|me| me.as_ref().map(|me| me.name.clone()));
-        let key = format!("policy-draft/{}/{key}", user.unwrap_or_default());
-        let storage = || window().session_storage().ok().flatten();
-        if let Some(unsaved) = storage().and_then(|storage| storage.get_item(&key).ok()?) {
-            self.text.set(unsaved);
-            self.restored.set(true);
-        }
-        Effect::new(move |_| {
-            let unsaved = self.is_changed().then(|| self.text.get());
-            if unsaved.is_none() {
-                self.restored.set(false);
-            }
-            // Without storage, only the question before closing the tab remains.
-            let _ = storage().map(|storage| match unsaved {
-                Some(text) => storage.set_item(&key, &text),
-                None => storage.remove_item(&key),
-            });
-        });
-        let listener = window_event_listener(ev::beforeunload, move |event| {
-            if untrack(|| self.is_changed()) {
-                event.prevent_default();
-            }
-        });
-        on_cleanup(move || listener.remove());
+    /// Asks before a navigation discards unsaved edits.
+    pub(crate) fn guarded(self) -> Self {
+        unsaved::guard(move || self.is_changed());
         self
     }
 
@@ -136,12 +108,6 @@ impl Draft {
                 view! { {text::at_line(line, column)}" "{words(&problem)} }
             })
         };
-        let restored = move || {
-            self.restored.get().then(|| {
-                let discard = button("link", text::draft_discard(), move || self.discard());
-                view! { <p role="status">{text::draft_restored()}" "{discard}</p> }
-            })
-        };
         let gutter = NodeRef::<html::Div>::new();
         let scrolled = move |_| {
             if let (Some(gutter), Some(element)) = (gutter.get_untracked(), element.get_untracked())
@@ -152,7 +118,6 @@ impl Draft {
         view! {
             <div class="field">
                 <label for="policy">{text::policy()}</label>
-                {anew(restored)}
                 <div class="editor">
                     <div class="gutter" aria-hidden="true" node_ref=gutter>{self.line_numbers()}</div>
                     <textarea id="policy" spellcheck="false" autocapitalize="off" wrap="off"

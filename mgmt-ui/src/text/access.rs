@@ -100,7 +100,6 @@ texts! {
     diff_summary(added, removed) = "Lines added: {added}, removed: {removed}.";
     diff_approximate = "The changed range is too large to compare line by line.";
     diff_truncated(count) = "Only the first {count} lines are shown.";
-    draft_restored = "Your unsaved changes were restored.";
     draft_discard = "Discard changes";
 
     // Sessions.

@@ -9,7 +9,8 @@ use super::world::{House, PASSWORD, ROOT, SECRET, allowed, attached, people_of};
 use crate::ensure::tests::bootstrap;
 use crate::identity::{Attached, NewUser, SessionOf};
 use crate::people::{Inner, Missing, PeopleError, SignInError};
-use crate::record::{ACCESS_KEY, USER};
+use crate::policy::WrittenPolicy;
+use crate::record::{ACCESS_KEY, POLICY, USER};
 use crate::{Principal, RefusedPassword, Secret, action};
 
 #[tokio::test]
@@ -36,6 +37,8 @@ async fn a_weak_password_creates_nobody() {
         name: UserName::parse("anna").expect("valid"),
         password: Some(Secret::new("password1234")),
         attached: Attached::default(),
+        bucket_access: None,
+        with_key: false,
     };
     let created =
         house.people.create_user(allowed(&house.root(), action::CreateUser, create)).await;
@@ -94,9 +97,16 @@ async fn an_account_that_is_no_longer_configured_is_closed() {
     let name = UserName::parse("adam").expect("valid");
     let account = people_of(&holder).0;
     let attached = attached(&["administrator"], &[]);
-    let create = NewUser { account, name, password: Some(Secret::new(PASSWORD)), attached };
+    let create = NewUser {
+        account,
+        name,
+        password: Some(Secret::new(PASSWORD)),
+        attached,
+        bucket_access: None,
+        with_key: false,
+    };
     let create = allowed(&holder, action::CreateUser, create);
-    let adam = Principal::User(house.people.create_user(create).await.expect("created").user);
+    let adam = Principal::User(house.people.create_user(create).await.expect("created").info.user);
     let key = house.make_key(&adam).await.expect("created");
     let session = house.sign_in("adam", PASSWORD).await.expect("right");
 
@@ -129,4 +139,39 @@ async fn keys_that_nobody_uses_are_reported() {
     assert_eq!(unused(&house), [made.access_key.as_str()]);
     let house = house.restart(SECRET, vec![]).await;
     assert_eq!(unused(&house), [made.access_key.as_str()], "the days were stored");
+}
+
+#[tokio::test]
+async fn a_user_with_policy_and_key_is_one_commit() {
+    let house = House::build().await;
+    let text = r#"{"Statement":{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"}}"#;
+    let create = || {
+        let user = NewUser {
+            account: people_of(&house.root()).0,
+            name: UserName::parse("reader").expect("valid"),
+            password: None,
+            attached: Attached::default(),
+            bucket_access: Some(WrittenPolicy::parse(text).expect("valid").into()),
+            with_key: true,
+        };
+        house.people.create_user(allowed(&house.root(), action::CreateUser, user))
+    };
+    let stored = || [USER, POLICY, ACCESS_KEY].map(|kind| house.memory.names(kind).len());
+    house.memory.fail_after(Some(0));
+    assert!(matches!(create().await, Err(PeopleError::Store(_))));
+    assert_eq!(stored(), [0, 0, 1]);
+    house.memory.fail_after(Some(1));
+    create().await.expect("one write is enough");
+    assert_eq!(stored(), [1, 1, 2]);
+}
+
+#[tokio::test]
+async fn the_last_use_of_a_user_is_stored() {
+    let house = House::build().await;
+    let id = house.add("admin").await.expect("created").id.clone();
+    let used = |house: &House| house.access.snapshot().users[&id].used.time();
+    assert_eq!(used(&house), None);
+    house.sign_in("admin", PASSWORD).await.expect("right");
+    house.people.0.in_order(Inner::save_days).await;
+    assert!(used(&house.restart(SECRET, vec![]).await).is_some());
 }

@@ -14,7 +14,7 @@ use coffer_types::{
 use super::world::{House, PASSWORD, ROOT, SECRET, allowed, attached, people_of, sent, visit};
 use crate::action::Action;
 use crate::identity::{GroupOf, NewKey, PolicyOf, SessionOf, User, UserOf};
-use crate::people::{Missing, PeopleError, UserInfo};
+use crate::people::{BucketAccess, Missing, PeopleError, UserChange, UserInfo};
 use crate::policy::WrittenPolicy;
 use crate::record::{ACCESS_KEY, GROUP, SESSION, USER};
 use crate::{Denied, KeyTerms, Principal, Secret, SignInError, Subject, action};
@@ -24,6 +24,15 @@ const HOME: &str = r#"{"Version": "2012-10-17", "Statement": [
     {"Effect": "Allow", "Action": "s3:*Object", "Resource": "arn:aws:s3:::shared/home/${aws:username}/*"},
     {"Effect": "Allow", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::shared",
      "Condition": {"StringLike": {"s3:prefix": "home/${aws:username}/*"}}}]}"#;
+
+fn user_change(active: bool, policies: &[&str], seen: Option<Timestamp>) -> UserChange {
+    UserChange {
+        active,
+        attached: attached(policies, &[]),
+        bucket_access: BucketAccess::Keep,
+        seen,
+    }
+}
 
 impl House {
     async fn write_policy(&self, name: &str, text: &str) -> Result<(), PeopleError> {
@@ -57,7 +66,7 @@ impl House {
         seen: Option<Timestamp>,
     ) -> Result<UserInfo, PeopleError> {
         let change = allowed(&self.root(), action::UpdateUser, self.named(name));
-        self.people.change_user(change, active, attached(policies, &[]), seen).await
+        self.people.change_user(change, user_change(active, policies, seen)).await
     }
 
     async fn delete(&self, name: &str) -> Result<(), PeopleError> {
@@ -247,7 +256,7 @@ async fn whoever_may_change_users_cannot_make_administrators() {
     let change = |policies: &[&str], active| {
         let change =
             house.access.authorize(&help, (&sent(), &()), action::UpdateUser, house.named("anna"));
-        house.people.change_user(change.expect("may"), active, attached(policies, &[]), None)
+        house.people.change_user(change.expect("may"), user_change(active, policies, None))
     };
     let made = change(&["administrator"], true).await;
     assert!(matches!(made, Err(PeopleError::Denied(Denied::NotAllowed))));

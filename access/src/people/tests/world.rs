@@ -159,9 +159,11 @@ impl House {
             name: UserName::parse(name).expect("valid"),
             password: Some(Secret::new(PASSWORD)),
             attached: attached(policies, groups),
+            bucket_access: None,
+            with_key: false,
         };
         let create = allowed(&self.root(), action::CreateUser, create);
-        Ok(self.people.create_user(create).await?.user)
+        Ok(self.people.create_user(create).await?.info.user)
     }
 
     /// Somebody creates an access key, for themselves or for their account.

@@ -133,7 +133,7 @@ impl Form {
         };
         let about = self.about.trimmed();
         Some((
-            CreateAccessKey { user, about, ends: ends.get(), policy, replaces: Vec::new() },
+            CreateAccessKey { user, about, ends: ends.get(), policy, ..Default::default() },
             tries,
         ))
     }

@@ -55,8 +55,13 @@ impl Secret {
         let done = Rc::clone(&close);
         let send = move || {
             let (about, policy) = (about.clone(), Some(policy.clone()));
-            let create =
-                CreateAccessKey { user: None, about, ends: ends.get(), policy, replaces: vec![] };
+            let create = CreateAccessKey {
+                user: None,
+                about,
+                ends: ends.get(),
+                policy,
+                ..Default::default()
+            };
             self.create(create, None, sending, Vec::new(), Rc::clone(&done));
         };
         parts::sheet(sheet, sending.works, send, move || close())

@@ -8,7 +8,7 @@ use crate::session::Session;
 use crate::{parts, text};
 
 /// The path of the page.
-pub(crate) const PATH: &str = "/people";
+pub(crate) const PATH: &str = "/users";
 
 const GROUPS: &str = "groups";
 

@@ -52,6 +52,8 @@ pub(super) fn create(acts: Acts, choices: &Choices) -> AnyView {
             password: (!is_program.get_untracked()).then_some(typed),
             groups: chosen.groups(),
             policies: chosen.policies(),
+            grants: Vec::new(),
+            create_key: false,
         };
         let answer = async move { api::call(&(), &create).await };
         sending.send(answer, vec![("name", name), ("password", password)], move |_| {
@@ -84,6 +86,7 @@ pub(super) fn change(acts: Acts, user: User, choices: &Choices) -> AnyView {
             active: active.get_untracked(),
             groups: chosen.groups(),
             policies: chosen.policies(),
+            grants: None,
             seen: Some(seen.unwrap_or(user.changed)),
         };
         let name = user.name.clone();
