@@ -218,6 +218,8 @@ pub struct PresignedUrl {
     pub url: Hidden,
     /// The access key that signed it.
     pub access_key: AccessKeyId,
+    /// See [`NewShare::private_host`].
+    pub private_host: bool,
     /// When it expires.
     pub expires_at: Timestamp,
 }

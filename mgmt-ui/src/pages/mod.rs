@@ -23,6 +23,7 @@ pub(crate) mod sections;
 pub(crate) mod sessions;
 pub(crate) mod settings;
 pub(crate) mod shares;
+pub(crate) mod shares;
 pub(crate) mod shell;
 pub(crate) mod sign_in;
 pub(crate) mod welcome;
