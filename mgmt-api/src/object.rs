@@ -55,6 +55,9 @@ pub struct Object {
     pub modified: Timestamp,
     /// Whether it was deleted, and only its versions are left.
     pub deleted: bool,
+    /// The ID of the version that was current, in a search with `asOf`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version_id: Option<String>,
 }
 
 /// Lists the versions of one key, the newest first.

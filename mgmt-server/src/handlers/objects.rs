@@ -36,7 +36,7 @@ fn current(entry: ListEntry<list::ObjectSummary>) -> Entry {
     match entry {
         ListEntry::CommonPrefix(prefix) => Entry::Folder(prefix),
         ListEntry::Item(list::ObjectSummary { key, size, modified, .. }) => {
-            Entry::Object(Object { key, size, modified, deleted: false })
+            Entry::Object(Object { key, size, modified, deleted: false, version_id: None })
         }
     }
 }
@@ -48,7 +48,7 @@ fn newest(entry: ListEntry<coffer_storage_engine::object::VersionInfo>) -> Optio
         ListEntry::Item(version) => version.is_latest.then(|| {
             let deleted = version.is_delete_marker;
             let (size, modified) = (version.size, version.modified);
-            Entry::Object(Object { key: version.key, size, modified, deleted })
+            Entry::Object(Object { key: version.key, size, modified, deleted, version_id: None })
         }),
     }
 }

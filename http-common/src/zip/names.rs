@@ -1,0 +1,100 @@
+//! Turns object keys into entry names that are safe to extract.
+//!
+//! A name is relative, stays inside the target directory, and has components that common file
+//! systems accept. No two files get the same name, even where case is ignored, and no file gets
+//! the name of a directory.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{ENTRIES_MAX, NAME_BYTES_MAX, ZipError};
+
+/// File systems allow 255 bytes. The rest is left for the suffix of a duplicate.
+const COMPONENT_MAX: usize = 240;
+/// Longer endings are not treated as file name extensions.
+const EXTENSION_MAX: usize = 16;
+
+/// The names used so far, in lower case.
+#[derive(Default)]
+pub(super) struct Names {
+    files: BTreeSet<String>,
+    /// Directories that have an entry of their own, with the final slash.
+    directories: BTreeSet<String>,
+    /// The last suffix used for a name, so that many duplicates do not take quadratic time.
+    suffixes: BTreeMap<String, usize>,
+    bytes: usize,
+}
+
+impl Names {
+    /// The name for a file.
+    pub(super) fn file(&mut self, key: &str) -> Result<String, ZipError> {
+        let (parents, leaf) = key.rsplit_once('/').unwrap_or(("", key));
+        let (parent, leaf) = (self.path(parents), component(leaf));
+        let mut name = format!("{parent}{leaf}");
+        let wanted = name.to_lowercase();
+        while self.is_taken(&name.to_lowercase()) {
+            let number = self.suffixes.entry(wanted.clone()).or_insert(1);
+            *number += 1;
+            let (stem, extension) = split_extension(&leaf);
+            name = format!("{parent}{stem} ({number}){extension}");
+        }
+        self.count(&name)?;
+        self.files.insert(name.to_lowercase());
+        Ok(name)
+    }
+
+    /// The name for a directory entry; `None` for the root, or if there already is one.
+    pub(super) fn directory(&mut self, key: &str) -> Result<Option<String>, ZipError> {
+        let name = self.path(key);
+        if name.is_empty() || self.directories.contains(&name.to_lowercase()) {
+            return Ok(None);
+        }
+        self.count(&name)?;
+        self.directories.insert(name.to_lowercase());
+        Ok(Some(name))
+    }
+
+    fn count(&mut self, name: &str) -> Result<(), ZipError> {
+        self.bytes += name.len();
+        let is_full = self.files.len() + self.directories.len() >= ENTRIES_MAX;
+        if is_full || self.bytes > NAME_BYTES_MAX { Err(ZipError::TooLarge) } else { Ok(()) }
+    }
+
+    /// A directory path with a final slash, which avoids the names of files.
+    fn path(&self, directories: &str) -> String {
+        let mut path = String::new();
+        for directory in directories.split('/').filter(|directory| !directory.is_empty()) {
+            path.push_str(&component(directory));
+            while self.files.contains(&path.to_lowercase()) {
+                path.push('_');
+            }
+            path.push('/');
+        }
+        path
+    }
+
+    fn is_taken(&self, name: &str) -> bool {
+        let directory = format!("{name}/");
+        let has_children = |names: &BTreeSet<String>| {
+            let first = names.range::<String, _>(&directory..).next();
+            first.is_some_and(|first| first.starts_with(&directory))
+        };
+        self.files.contains(name) || has_children(&self.files) || has_children(&self.directories)
+    }
+}
+
+/// One safe path component.
+pub(super) fn component(text: &str) -> String {
+    // Bidirectional overrides can disguise a file's extension.
+    let is_override = |c| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let safe = text.replace(|c: char| c.is_control() || "\\:".contains(c) || is_override(c), "_");
+    let (stem, extension) = split_extension(&safe);
+    let stem = &stem[..stem.floor_char_boundary(COMPONENT_MAX - extension.len())];
+    let safe = format!("{stem}{extension}");
+    // Windows drops trailing dots and spaces, which turns ".. " into "..".
+    if safe.trim_matches(['.', ' ']).is_empty() { "_".repeat(safe.len().max(1)) } else { safe }
+}
+
+fn split_extension(name: &str) -> (&str, &str) {
+    let dot = name.rfind('.').filter(|dot| *dot > 0 && name.len() - dot <= EXTENSION_MAX);
+    name.split_at(dot.unwrap_or(name.len()))
+}
