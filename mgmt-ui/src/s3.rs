@@ -88,5 +88,6 @@ fn failure(status: u16, body: &str) -> Failed {
     let (kind, request_id) = (element("Code"), element("RequestId"));
     let (kind, request_id) = (kind.unwrap_or_default(), request_id.unwrap_or_default());
     let detail = element("Message").unwrap_or_else(|| text::status(status));
-    Failed::Problem(Problem { kind, title, status, detail, request_id, hint, field })
+    let code = kind.clone();
+    Failed::Problem(Problem { kind, code, title, status, detail, request_id, hint, field })
 }

@@ -79,6 +79,11 @@ fn row(bucket: Bucket) -> AnyView {
     ])
 }
 
+/// The badges of a bucket for a page header.
+pub(crate) fn badges(bucket: &Bucket) -> AnyView {
+    (bucket.access.as_ref().map(|access| reach(access.reach)), kept(bucket.versioning)).into_any()
+}
+
 /// How far a bucket is open, in a word.
 pub(crate) fn reach(reach: Reach) -> AnyView {
     match reach {

@@ -1,12 +1,16 @@
 //! One object beside the listing: what it is, what is stored with it, and its versions.
 
+mod preview;
+mod readers;
+mod versions;
+
 use coffer_mgmt_api::{DeleteObjects, ListVersions, Versioning};
 use gloo_net::http::Method;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::head::{Head, Version};
-use super::{Place, Shown, delete, preview, readers, versions};
+use super::{Place, Shown, delete};
 use crate::api::Failed;
 use crate::icon::{self, icon};
 use crate::parts;
@@ -14,7 +18,7 @@ use crate::session::Session;
 use crate::{address, browser, format, s3, text};
 
 /// The card.
-pub(super) fn shown(
+pub(super) fn view(
     place: Memo<Place>,
     key: &str,
     version: Option<String>,
@@ -64,7 +68,7 @@ pub(super) fn shown(
     let close = move || place.with(|place| place.object(None).link());
     let label = title.clone();
     view! {
-        <aside class="card" aria-label=label>
+        <aside class="card panel" aria-label=label>
             <header>
                 <h2 data-server=""><bdi>{title}</bdi></h2>
                 <span class="spacer"></span>

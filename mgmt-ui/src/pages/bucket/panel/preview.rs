@@ -6,7 +6,7 @@ use gloo_net::http::Method;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::head::{Head, Version};
+use crate::pages::bucket::head::{Head, Version};
 use crate::api::Failed;
 use crate::kind::{self, Kind};
 use crate::session::Session;

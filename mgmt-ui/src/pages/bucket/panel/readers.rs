@@ -5,7 +5,7 @@ use coffer_mgmt_api::{ListReaders, Reader, TriedAccess};
 use coffer_types::ObjectKey;
 use leptos::prelude::*;
 
-use super::head::Version;
+use crate::pages::bucket::head::Version;
 use crate::parts::{self, Sending};
 use crate::session::Session;
 use crate::{api, policy, text};

@@ -5,8 +5,8 @@ use coffer_types::ObjectKey;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::head::Version;
-use super::{Place, delete};
+use crate::pages::bucket::head::Version;
+use crate::pages::bucket::{Place, delete};
 use crate::api::{self, Failed};
 use crate::live;
 use crate::parts::{self, Dialog};

@@ -1,11 +1,13 @@
 //! The bucket itself: what is in it, whether it keeps versions, emptying and deleting it.
 
+mod policy;
+
 use coffer_mgmt_api::{DeleteBucket, EmptyBucket, ListSweeps, SetVersioning, Sweeps, Versioning};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::policy::{self, Edits};
-use super::{Bucket, Place, Shown, delete};
+use self::policy::Edits;
+use super::{Bucket, Shown, delete};
 use crate::api::{self, Failed};
 use crate::live;
 use crate::pages::buckets::{PATH, kept};
@@ -21,8 +23,7 @@ enum Asked {
 }
 
 /// The card.
-pub(super) fn shown(place: Memo<Place>, bucket: Shown) -> AnyView {
-    let name = place.with_untracked(|place| place.bucket.clone());
+pub(super) fn view(bucket: Shown, name: coffer_types::BucketName) -> AnyView {
     let asked = RwSignal::new(None::<Asked>);
     let failed = RwSignal::new(None::<Failed>);
     let edits = RwSignal::new(None);
@@ -33,8 +34,9 @@ pub(super) fn shown(place: Memo<Place>, bucket: Shown) -> AnyView {
     let inside = parts::loaded(bucket, move |bucket| facts(&bucket, asked, failed, edits));
     let freed = move || sweeps.and_then(|sweeps| sweeps.value.get()).and_then(freed);
     let dialog = move || {
+        let what = asked.get()?;
         let bucket = bucket.value.get_untracked()?;
-        Some(ask(asked.get()?, &bucket, asked, failed))
+        Some(ask(what, &bucket, asked, failed))
     };
     let inside = view! {
         <div class="in">{parts::alert(failed)}{inside}{parts::anew(freed)}</div>
