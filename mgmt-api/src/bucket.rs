@@ -1,27 +1,27 @@
-//! Requests and answers of the bucket endpoints.
+//! Requests and responses of the bucket endpoints.
 
 use coffer_types::{BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// Creates a bucket for the account that asks.
+/// Creates a bucket in the caller's account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreateBucket {
-    /// Its name.
+    /// The bucket name.
     pub name: BucketName,
 }
 
-/// Whether a bucket keeps the versions that are replaced or deleted.
+/// The versioning state of a bucket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Versioning {
-    /// It never did.
+    /// Versioning was never enabled.
     Off,
-    /// It does.
+    /// Overwritten and deleted objects are kept as noncurrent versions.
     Enabled,
-    /// It did: the old versions are still there.
+    /// No new versions are created; existing ones are kept.
     Suspended,
 }
 
@@ -30,54 +30,64 @@ pub enum Versioning {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Bucket {
-    /// Its name.
+    /// The bucket name.
     pub name: BucketName,
     /// When it was created.
     pub created: Timestamp,
-    /// Whether it keeps versions.
+    /// The versioning state.
     pub versioning: Versioning,
-    /// What is in it; `None` for whoever may not list it.
+    /// Object counts and size; `None` if the caller may not list the bucket.
     pub content: Option<Content>,
-    /// For whoever may not list it: a folder that they may list, if their policies name one.
+    /// If the caller may not list the bucket: a prefix that their policies let them list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
-    /// Who may use it; `None` for whoever may not know.
+    /// The access status; `None` without `s3:GetBucketPolicyStatus`.
     pub access: Option<BucketAccess>,
 }
 
-/// Who may use a bucket besides its account.
+/// Who has access to a bucket through its bucket policy or a public repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
+#[allow(clippy::struct_excessive_bools)] // independent facts, each a JSON field
 pub struct BucketAccess {
-    /// How far its policy lets others in.
+    /// Whether the bucket is private, shared or public.
     pub reach: Reach,
-    /// Whom its policy allows something: users of the account by name, other accounts by number,
-    /// `*` for everybody. Empty for whoever may not read the policy.
+    /// The principals of the policy's `Allow` statements: users of the account by name, other
+    /// accounts by ID, `*` for anyone. Empty if the caller may not read the policy.
     pub shared_with: Vec<String>,
-    /// Whether it has a policy, which may also only deny.
+    /// Whether the bucket has a policy, even one that only denies.
     pub has_policy: bool,
-    /// Whether a policy that makes it public is refused.
+    /// Whether public bucket policies are rejected (`BlockPublicPolicy`).
     pub blocks_public: bool,
-    /// What may not work as the author of its policy expects, each with its line and column.
+    /// Whether the bucket policy is public, and not restricted by the public access block.
+    #[serde(default)]
+    pub public_policy: bool,
+    /// Whether the bucket holds a public package repository.
+    #[serde(default)]
+    pub public_repository: bool,
+    /// Whether the caller may read and replace the bucket policy.
+    #[serde(default)]
+    pub editable: bool,
+    /// Warnings about the policy, each with its line and column.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
 
-/// How far a bucket is open.
+/// The access level of a bucket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Reach {
-    /// It has no policy that allows anything: its account alone.
+    /// Only the owning account has access.
     Private,
-    /// Whoever its policy names.
+    /// The bucket policy grants access to specific principals.
     Shared,
-    /// Everybody may do something, by its policy or through a public repository.
+    /// Anonymous users have access, through the bucket policy or a public repository.
     Public,
 }
 
-/// What is in a bucket, counted exactly.
+/// Exact object counts and size of a bucket.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
@@ -92,14 +102,26 @@ pub struct Content {
     pub bytes: u64,
 }
 
-/// Lists the buckets of the account in which whoever asks may do anything, by name.
+/// Lists the account's buckets in which the caller has any permission, ordered by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListBuckets {
-    /// What their names begin with.
+    /// Only names that start with this.
     #[serde(default)]
     pub prefix: String,
+    /// Only names that contain this, ignoring case.
+    #[serde(default)]
+    pub search: Option<String>,
+    /// Only buckets in this versioning state.
+    #[serde(default)]
+    pub versioning: Option<Versioning>,
+    /// Only buckets with this access level.
+    #[serde(default)]
+    pub reach: Option<Reach>,
+    /// The page size, from 1 to 200. The default is 200.
+    #[serde(default)]
+    pub limit: Option<u16>,
     /// [`Buckets::next`] of the previous page.
     #[serde(default)]
     pub after: Option<String>,
@@ -112,7 +134,8 @@ pub struct ListBuckets {
 pub struct Buckets {
     /// At most 200.
     pub buckets: Vec<Bucket>,
-    /// Where the next page begins, if there is one.
+    /// The cursor of the next page, if there is one. A filtered request examines at most 10,000
+    /// buckets, so even a short or empty page can have one.
     pub next: Option<String>,
 }
 
@@ -122,35 +145,35 @@ pub struct Buckets {
 #[serde(deny_unknown_fields)]
 pub struct GetBucket {}
 
-/// Deletes the bucket in the path, which has to be empty.
+/// Deletes the bucket in the path, which must be empty.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DeleteBucket {}
 
-/// Says whether the bucket in the path keeps versions from now on.
+/// Enables or suspends versioning for the bucket in the path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SetVersioning {
-    /// Whether it does.
+    /// True to enable versioning, false to suspend it.
     pub enabled: bool,
 }
 
-/// A request to delete everything that was written to a bucket, or below a prefix, up to a moment.
-/// The server has to refuse arrays before it parses the body: serde would read the fields of a
-/// struct from an array as well.
+/// Permanently deletes all versions that were written to a bucket, or under a prefix, up to a point
+/// in time.
+// The server must reject arrays before it parses the body: serde also reads a struct from an array.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct EmptyBucket {
-    /// The prefix of the keys to delete; empty for the whole bucket. `null` is refused, so that a
+    /// The prefix of the keys to delete; empty for the whole bucket. `null` is rejected, so that a
     /// variable that was not set does not empty the bucket.
     #[serde(default)]
     pub prefix: String,
-    /// The moment, as returned in [`Sweeps::up_to`]: what was written later is kept. So a request
-    /// that is sent again, by anyone, deletes nothing newer. A signed request may leave it out:
-    /// it then deletes up to now, and works only once.
+    /// The point in time, from [`Sweeps::up_to`]. Later writes are kept, so a replayed request
+    /// deletes nothing newer. A signed request may omit it: it then deletes up to now, and works
+    /// only once.
     #[serde(default, rename = "up_to")]
     pub up_to: Option<String>,
 }
@@ -174,7 +197,7 @@ pub struct Emptied {
 #[serde(deny_unknown_fields)]
 pub struct ListSweeps {}
 
-/// What was deleted from a bucket and still takes up space.
+/// Bulk deletions whose space is still being reclaimed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
@@ -182,8 +205,7 @@ pub struct ListSweeps {}
 pub struct Sweeps {
     /// The bucket.
     pub bucket: BucketName,
-    /// The current moment of the bucket, to be sent as [`EmptyBucket::up_to`]. Clients must not
-    /// interpret it.
+    /// The bucket's current position, an opaque value for [`EmptyBucket::up_to`].
     #[serde(rename = "up_to")]
     pub up_to: String,
     /// The unfinished sweeps, oldest first; they are processed in this order.
@@ -205,6 +227,35 @@ pub struct Sweep {
     pub swept_bytes: u64,
     /// Whether all versions are removed, and only open uploads are left to remove.
     pub versions_done: bool,
+}
+
+/// Lists the users and other accounts that have any permission in the bucket in the path.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ListBucketUsers {}
+
+/// The response to [`ListBucketUsers`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct BucketUsers {
+    /// The first 200: enabled users by name, then other accounts.
+    pub users: Vec<BucketUser>,
+    /// How many more there are.
+    pub more: u64,
+}
+
+/// A user or another account with access to a bucket.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct BucketUser {
+    /// The username, or the ID of another account.
+    pub name: String,
+    /// Which of `s3:ListBucket`, `s3:GetObject`, `s3:PutObject` and `s3:DeleteObject` are allowed at
+    /// the top level of the bucket. Empty if access is limited to prefixes or to other actions.
+    pub actions: Vec<String>,
 }
 
 #[cfg(test)]

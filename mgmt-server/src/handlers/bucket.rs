@@ -1,4 +1,4 @@
-//! `GET /api/v1/buckets/{bucket}`: what is in a bucket, and how it is set up.
+//! `GET /api/v1/buckets/{bucket}`: a bucket's size and settings.
 
 use coffer_access::action::{self, BucketSetting};
 use coffer_mgmt_api::{Bucket, BucketAccess, Content, Endpoint, GetBucket, Reach, Versioning};
@@ -17,7 +17,7 @@ impl Handled for GetBucket {
     }
 }
 
-/// Converts a bucket to the API's type, with what the sender may know.
+/// Converts a bucket to the API's type, leaving out what the caller may not read.
 pub(super) fn shown<E: Endpoint>(
     api: &Api,
     asked: &Asked<E>,
@@ -39,46 +39,62 @@ pub(super) fn shown<E: Endpoint>(
             &bucket.into(),
         )
     });
-    let versioning = match bucket.versioning {
-        bucket::Versioning::Off => Versioning::Off,
-        bucket::Versioning::Enabled => Versioning::Enabled,
-        bucket::Versioning::Suspended => Versioning::Suspended,
-    };
-    let status = asked.allowed(BucketSetting::GetBucketPolicyStatus, BucketRef::from(bucket));
-    let access = status.ok().map(|status| {
-        let rules = api.access.bucket_rules(&status);
-        let mut named = rules.shared_with();
-        let is_public = rules.is_public() || api.access.has_public_repository(status.input(), None);
-        let reach = match (named.is_empty(), is_public) {
-            (_, true) => Reach::Public,
-            (true, false) => Reach::Private,
-            (false, false) => Reach::Shared,
-        };
-        let mut warnings = rules.policy.as_ref().map(|it| texts(it.warnings())).unwrap_or_default();
-        if asked.allowed(BucketSetting::GetBucketPolicy, status.input()).is_err() {
-            named.clear();
-            warnings.clear();
-        }
-        let short = |name: String| {
-            let own = asked.principal.account().map(|account| format!("{}/", account.number()));
-            own.and_then(|own| name.strip_prefix(&own).map(str::to_owned)).unwrap_or(name)
-        };
-        let shared_with = named.into_iter().map(short).collect();
-        let blocks_public = rules.block.is_some_and(|block| block.policy);
-        BucketAccess {
-            reach,
-            shared_with,
-            has_policy: rules.policy.is_some(),
-            blocks_public,
-            warnings,
-        }
-    });
     Ok(Bucket {
         name: bucket.name.clone(),
         created: bucket.created,
-        versioning,
+        versioning: versioning_of(bucket),
         content,
         folder: folder.flatten(),
-        access,
+        access: access_of(api, asked, bucket),
+    })
+}
+
+/// The versioning state as the API's type.
+pub(super) fn versioning_of(bucket: &BucketInfo) -> Versioning {
+    match bucket.versioning {
+        bucket::Versioning::Off => Versioning::Off,
+        bucket::Versioning::Enabled => Versioning::Enabled,
+        bucket::Versioning::Suspended => Versioning::Suspended,
+    }
+}
+
+/// The access status; `None` if the caller may not read it.
+pub(super) fn access_of<E: Endpoint>(
+    api: &Api,
+    asked: &Asked<E>,
+    bucket: &BucketInfo,
+) -> Option<BucketAccess> {
+    let status =
+        asked.allowed(BucketSetting::GetBucketPolicyStatus, BucketRef::from(bucket)).ok()?;
+    let rules = api.access.bucket_rules(&status);
+    let mut principals = rules.shared_with();
+    let public_policy = rules.is_public();
+    let public_repository = api.access.has_public_repository(status.input(), None);
+    let reach = match (principals.is_empty(), public_policy || public_repository) {
+        (_, true) => Reach::Public,
+        (true, false) => Reach::Private,
+        (false, false) => Reach::Shared,
+    };
+    let mut warnings =
+        rules.policy.as_ref().map(|policy| texts(policy.warnings())).unwrap_or_default();
+    let may = |setting| asked.allowed(setting, status.input()).is_ok();
+    let readable = may(BucketSetting::GetBucketPolicy);
+    if !readable {
+        principals.clear();
+        warnings.clear();
+    }
+    let short = |name: String| {
+        let own = asked.principal.account().map(|account| format!("{}/", account.number()));
+        own.and_then(|own| name.strip_prefix(&own).map(str::to_owned)).unwrap_or(name)
+    };
+    Some(BucketAccess {
+        reach,
+        shared_with: principals.into_iter().map(short).collect(),
+        has_policy: rules.policy.is_some(),
+        blocks_public: rules.block.is_some_and(|block| block.policy),
+        public_policy,
+        public_repository,
+        editable: readable && may(BucketSetting::PutBucketPolicy),
+        warnings,
     })
 }

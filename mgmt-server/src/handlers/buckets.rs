@@ -1,32 +1,76 @@
-//! `GET /api/v1/buckets`: the buckets of the account in which the sender may do anything.
+//! `GET /api/v1/buckets`: the account's buckets in which the caller has any permission.
 
 use coffer_access::action;
 use coffer_mgmt_api::{Buckets, ListBuckets};
-use coffer_storage_engine::bucket;
+use coffer_storage_engine::bucket::{self, BucketInfo, BucketPage};
 
 use super::PAGE;
-use super::bucket::shown;
+use super::bucket::{access_of, shown, versioning_of};
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
 
+/// The most buckets that one filtered request examines.
+const SCAN_MAX: usize = 10_000;
+
 impl Handled for ListBuckets {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Buckets>, Failure> {
-        let Self { prefix, after } = asked.what.clone();
-        let list = bucket::ListBuckets { owner: asked.account()?, prefix, after, limit: PAGE };
-        let page = match asked.allowed(action::ListAllMyBuckets, list.clone()) {
-            Ok(all) => api.store.list_buckets(&all)?,
-            Err(_) => {
-                let from = (&asked.visit.sent, asked.headers());
-                api.store.usable_buckets(&asked.principal, from, list)?
-            }
-        };
-        let mut buckets = Vec::with_capacity(page.buckets.len());
-        for bucket in &page.buckets {
-            buckets.push(shown(api, &asked, bucket)?);
+        let limit = asked.what.limit.map_or(PAGE, usize::from);
+        if !(1..=PAGE).contains(&limit) {
+            let detail = format!("limit must be between 1 and {PAGE}");
+            return Err(
+                Failure::bad_request("invalid-limit", "Invalid limit", detail).in_field("limit")
+            );
         }
-        let last = buckets.last().filter(|_| page.truncated);
-        let next = last.map(|bucket| bucket.name.to_string());
-        Ok(Reply::new(Buckets { buckets, next }))
+        let search = asked.what.search.as_deref().unwrap_or_default().to_ascii_lowercase();
+        let Self { versioning, reach, .. } = asked.what;
+        let matches = |bucket: &BucketInfo| {
+            bucket.name.as_str().contains(&search)
+                && versioning.is_none_or(|wanted| wanted == versioning_of(bucket))
+                && reach.is_none_or(|wanted| {
+                    access_of(api, &asked, bucket).is_some_and(|access| access.reach == wanted)
+                })
+        };
+        let mut buckets = Vec::new();
+        let mut cursor = asked.what.after.clone();
+        for _ in 0..SCAN_MAX / PAGE {
+            let page = page_after(api, &asked, cursor)?;
+            for bucket in page.buckets.iter().filter(|bucket| matches(bucket)) {
+                // Ending at a further match means that the next page is never empty.
+                if buckets.len() == limit {
+                    return Ok(Reply::new(continued(buckets)));
+                }
+                buckets.push(shown(api, &asked, bucket)?);
+            }
+            let last = page.buckets.last().filter(|_| page.truncated);
+            cursor = last.map(|bucket| bucket.name.to_string());
+            if cursor.is_none() {
+                break;
+            }
+        }
+        Ok(Reply::new(Buckets { buckets, next: cursor }))
     }
+}
+
+/// A full page that is followed by another.
+fn continued(buckets: Vec<coffer_mgmt_api::Bucket>) -> Buckets {
+    let next = buckets.last().map(|bucket| bucket.name.to_string());
+    Buckets { buckets, next }
+}
+
+/// The next buckets that the caller may see.
+fn page_after(
+    api: &Api,
+    asked: &Asked<ListBuckets>,
+    after: Option<String>,
+) -> Result<BucketPage, Failure> {
+    let prefix = asked.what.prefix.clone();
+    let list = bucket::ListBuckets { owner: asked.account()?, prefix, after, limit: PAGE };
+    Ok(match asked.allowed(action::ListAllMyBuckets, list.clone()) {
+        Ok(all) => api.store.list_buckets(&all)?,
+        Err(_) => {
+            let from = (&asked.visit.sent, asked.headers());
+            api.store.usable_buckets(&asked.principal, from, list)?
+        }
+    })
 }

@@ -1,13 +1,16 @@
-//! `GET /api/v1/buckets/{bucket}/readers`: who may read an object, and which statement says so.
+//! Effective access: who can read an object (`GET /api/v1/buckets/{bucket}/readers`), and who can
+//! use a bucket (`GET /api/v1/buckets/{bucket}/users`).
 
 use std::pin::pin;
 
 use coffer_access::action::{self, Action};
 use coffer_access::{Denied, PeopleOf, Principal, Resource, one_by_one};
-use coffer_mgmt_api::{ListReaders, Reader, Readers};
+use coffer_mgmt_api::{BucketUser, BucketUsers, ListBucketUsers, ListReaders, Reader, Readers};
 use coffer_storage_engine::bucket::BucketRef;
+use coffer_types::ObjectKey;
 use futures::StreamExt;
 
+use super::PAGE;
 use super::try_access::{shown, simulated};
 use crate::api::Api;
 use crate::failure::Failure;
@@ -51,6 +54,47 @@ impl Handled for ListReaders {
             perhaps.remove(&in_policies(&who));
         }
         found.perhaps.extend(perhaps);
+        Ok(Reply::new(found))
+    }
+}
+
+impl Handled for ListBucketUsers {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<BucketUsers>, Failure> {
+        let account = asked.account()?;
+        let simulate = asked.may(action::SimulatePrincipalPolicy, PeopleOf(account))?;
+        let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
+        if bucket.owner() != Some(account) {
+            return Err(Denied::NotOwner.into());
+        }
+        // As a key, `*` matches the resource `BUCKET/*` but no narrower pattern.
+        let any_key = ObjectKey::parse("*").expect("a valid key");
+        let describe = |principal: &Principal| {
+            let (sent, headers) = simulated(&asked.visit, true);
+            api.access.admit(principal, (&sent, &headers), Resource::Bucket(&bucket)).ok()?;
+            let object = Resource::Object(&bucket, &any_key, None);
+            let checks = [
+                (action::ListBucket.name(), Resource::Bucket(&bucket)),
+                (action::GetObject.name(), object),
+                (action::PutObject.name(), object),
+                (action::DeleteObject.name(), object),
+            ];
+            let allowed = checks.into_iter().filter(|(action, resource)| {
+                api.access.explain(principal, (&sent, &headers), action, *resource).allowed
+            });
+            let actions = allowed.map(|(action, _)| action.to_owned()).collect();
+            Some(BucketUser { name: name_of(principal)?, actions })
+        };
+        let mut found = BucketUsers { users: Vec::new(), more: 0 };
+        let mut principals = pin!(one_by_one(api.people.principals(&simulate)));
+        while let Some(principal) = principals.next().await {
+            match describe(&principal) {
+                // An account appears once for each of its root keys.
+                Some(user) if found.users.contains(&user) => {}
+                Some(user) if found.users.len() < PAGE => found.users.push(user),
+                Some(_) => found.more += 1,
+                None => {}
+            }
+        }
         Ok(Reply::new(found))
     }
 }

@@ -13,4 +13,5 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::EmptyBucket>();
     routes.mount::<api::ListSweeps>();
     routes.mount::<api::ListReaders>();
+    routes.mount::<api::ListBucketUsers>();
 }
