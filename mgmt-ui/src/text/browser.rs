@@ -23,6 +23,8 @@ texts! {
         restored.";
     nothing_here = "There is nothing here yet. Drop files on this page, or copy a folder:";
 
+    jobs = "Jobs";
+
     // Uploads.
     upload_folder = "Upload folder";
     drop_here = "Drop files and folders here";

@@ -1,15 +1,11 @@
 //! A bucket: its folders and objects, and beside them the bucket itself or one object.
 
-mod about;
+mod context;
 mod delete;
-mod head;
-mod object;
+mod panel;
 mod place;
-mod policy;
-mod preview;
-mod readers;
+mod settings;
 mod table;
-mod versions;
 
 use coffer_mgmt_api::{GetBucket, RestoreVersion, Versioning};
 use leptos::ev;
@@ -17,7 +13,8 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use web_sys::{DragEvent, HtmlInputElement};
 
-pub(crate) use place::Place;
+use context::{Action, BucketPage};
+pub(crate) use place::{Place, Tab};
 
 use crate::icon::{self, icon};
 use crate::live::{self, Live};
@@ -46,14 +43,12 @@ fn of(place: Memo<Place>) -> AnyView {
         live::follow::<GetBucket>(move || (bucket.clone(), GetBucket {}))
     };
     let beside = Memo::new(move |_| place.with(|place| (place.key.clone(), place.version.clone())));
-    // Whoever may use only a part of a bucket may not know what is in all of it.
-    let refused = Memo::new(move |_| {
-        live.failed.with(|failed| failed.as_ref().is_some_and(|failed| failed.status() == 403))
-    });
-    let side = move || match beside.get() {
-        (Some(key), version) => untrack(|| object::shown(place, &key, version, live)),
-        (None, _) if refused.get() => ().into_any(),
-        (None, _) => about::shown(place, live),
+    let page = BucketPage { place, bucket: live, dialog: RwSignal::new(None) };
+    let tab = Memo::new(move |_| place.with(|place| place.tab));
+    let side = move || match (tab.get(), beside.get()) {
+        (Tab::Settings, _) => untrack(|| settings::view(page)),
+        (_, (Some(key), version)) => untrack(|| panel::view(page, &key, version)),
+        (_, (None, _)) => ().into_any(),
     };
     // Whoever may put objects may restore old ones.
     let may = Session::get().may::<RestoreVersion>();
