@@ -1,56 +1,71 @@
-//! What an object is, as far as the console shows it.
+//! Chooses the preview for an object from its content type and file extension.
 
-/// The most bytes of a text that is shown.
-const TEXT_MAX: u64 = 1 << 20;
-/// Endings of files that are texts, whatever their content type says.
-const TEXTS: [&str; 16] = [
-    "cfg", "conf", "csv", "htm", "html", "ini", "json", "log", "md", "sql", "svg", "toml", "txt",
-    "xml", "yaml", "yml",
-];
+/// Extensions of text files, which clients often upload as `application/octet-stream`.
+const TEXT_EXTENSIONS: &str = "c cfg conf cpp css go h htm html ini java js log properties py rb rs \
+                               sh sql svg tf toml txt xml yaml yml";
 
-/// How something is shown.
+/// How an object is previewed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// As a picture.
-    Picture,
-    /// With a player.
-    Sound,
-    /// With a player.
-    Film,
-    /// As text.
-    Text,
-    /// Not at all.
+    Image,
+    Audio,
+    Video,
+    Pdf,
+    /// A zip or tar file, whose entries the server lists.
+    Archive,
+    Text(Syntax),
+    /// There is no preview.
     Other,
 }
 
-/// What an object of this content type, name and size is. An SVG can contain scripts, so it is a
-/// text.
-pub(crate) fn of(content_type: &str, name: &str, size: u64) -> Kind {
+/// How a text is rendered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Syntax {
+    Plain,
+    /// CSV or TSV.
+    Delimited,
+    /// JSON or JSON Lines.
+    Json,
+    Markdown,
+}
+
+/// The preview for this content type and file name. HTML and SVG can contain scripts, so they are
+/// plain text.
+pub(crate) fn of(content_type: &str, name: &str) -> Kind {
     let content_type = content_type.split(';').next().unwrap_or_default().trim();
     let content_type = content_type.to_ascii_lowercase();
-    let (class, kind) = content_type.split_once('/').unwrap_or_default();
-    let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
-    let has_text = kind.ends_with("json") || kind.ends_with("xml") || kind.ends_with("yaml");
-    match class {
-        "image" if !kind.starts_with("svg") => Kind::Picture,
-        "audio" => Kind::Sound,
-        "video" => Kind::Film,
-        _ if size > TEXT_MAX => Kind::Other,
-        "text" | "image" => Kind::Text,
-        _ if has_text || ending.is_some_and(|it| TEXTS.contains(&it.as_str())) => Kind::Text,
+    let (class, subtype) = content_type.split_once('/').unwrap_or_default();
+    let name = name.to_ascii_lowercase();
+    let name = name.replace(".tar.gz", ".tgz");
+    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
+    match (class, subtype, extension) {
+        ("image", _, _) if subtype.starts_with("svg") => Kind::Text(Syntax::Plain),
+        ("image", _, _) => Kind::Image,
+        ("audio", _, _) => Kind::Audio,
+        ("video", _, _) => Kind::Video,
+        (_, "pdf", _) | (_, _, "pdf") => Kind::Pdf,
+        (_, "zip" | "x-tar", _) | (_, _, "zip" | "jar" | "whl" | "tar" | "tgz" | "crate") => {
+            Kind::Archive
+        }
+        // Clients label `data.csv.gz` as `text/csv`.
+        (_, _, "gz" | "bz2" | "xz" | "zst") => Kind::Other,
+        (_, "csv" | "tab-separated-values", _) | (_, _, "csv" | "tsv") => {
+            Kind::Text(Syntax::Delimited)
+        }
+        (_, "markdown", _) | (_, _, "md" | "markdown") => Kind::Text(Syntax::Markdown),
+        (_, "jsonl", _) | (_, _, "json" | "jsonl" | "ndjson") => Kind::Text(Syntax::Json),
+        _ if subtype.ends_with("json") => Kind::Text(Syntax::Json),
+        (_, _, "png" | "jpg" | "jpeg" | "gif" | "webp" | "avif") => Kind::Image,
+        (_, _, "mp3" | "wav" | "flac" | "ogg" | "m4a") => Kind::Audio,
+        (_, _, "mp4" | "webm" | "mov") => Kind::Video,
+        _ if class == "text"
+            || ["xml", "yaml", "javascript"].iter().any(|end| subtype.ends_with(end))
+            || TEXT_EXTENSIONS.split(' ').any(|known| known == extension) =>
+        {
+            Kind::Text(Syntax::Plain)
+        }
         _ => Kind::Other,
     }
-}
-
-/// Whether bytes that were read as UTF-8 are a text, and would be the same when they are written.
-pub(crate) fn is_text(read: &str) -> bool {
-    !read.contains(['\0', '\u{fffd}'])
-        && with_line_ends(&read.replace('\r', ""), read.contains('\r')) == read
-}
-
-/// A text as it is stored. Browsers end each line of a text area with `\n`, whatever it had before.
-pub(crate) fn with_line_ends(typed: &str, crlf: bool) -> String {
-    if crlf { typed.replace('\n', "\r\n") } else { typed.to_owned() }
 }
 
 #[cfg(test)]
@@ -58,23 +73,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_shown_that_could_run() {
+    fn the_preview_follows_type_and_extension() {
         for (content_type, name, kind) in [
-            ("image/jpeg", "a", Kind::Picture),
-            ("Image/SVG+XML; charset=utf-8", "a", Kind::Text),
-            ("text/html", "a.html", Kind::Text),
-            ("video/mp4", "a", Kind::Film),
-            ("audio/ogg", "a", Kind::Sound),
-            ("application/json", "a", Kind::Text),
-            ("binary/octet-stream", "a.TOML", Kind::Text),
+            ("image/jpeg", "a", Kind::Image),
+            ("binary/octet-stream", "a.PNG", Kind::Image),
+            ("video/mp4", "a", Kind::Video),
+            ("audio/ogg", "a", Kind::Audio),
+            ("", "a.pdf", Kind::Pdf),
+            ("application/gzip", "a.tar.gz", Kind::Archive),
+            ("text/csv", "a.csv.gz", Kind::Other),
+            ("application/vnd.ms-excel", "a.csv", Kind::Text(Syntax::Delimited)),
+            ("application/x-ndjson", "a", Kind::Text(Syntax::Json)),
+            ("text/plain", "README.md", Kind::Text(Syntax::Markdown)),
+            ("binary/octet-stream", "a.TOML", Kind::Text(Syntax::Plain)),
             ("binary/octet-stream", "a.exe", Kind::Other),
             ("", "", Kind::Other),
         ] {
-            assert_eq!(of(content_type, name, 10), kind, "{content_type} {name}");
+            assert_eq!(of(content_type, name), kind, "{content_type} {name}");
         }
-        assert_eq!(of("text/plain", "a", TEXT_MAX + 1), Kind::Other);
-        assert_eq!(of("video/mp4", "a", u64::MAX), Kind::Film);
-        assert!(is_text("a\r\nb") && !is_text("a\r\nb\n") && !is_text("a\rb"));
-        assert!(is_text("a\nb") && !is_text("a\u{fffd}"));
+    }
+
+    #[test]
+    fn markup_that_could_run_is_plain_text() {
+        for (content_type, name) in
+            [("Image/SVG+XML; charset=utf-8", "a.png"), ("text/html", "a"), ("", "a.svg")]
+        {
+            assert_eq!(of(content_type, name), Kind::Text(Syntax::Plain), "{content_type} {name}");
+        }
     }
 }

@@ -13,10 +13,12 @@ mod app;
 #[cfg(target_arch = "wasm32")]
 mod browser;
 mod diff;
+mod encoding;
 mod format;
 mod fuzzy;
 #[cfg(target_arch = "wasm32")]
 mod icon;
+mod json_source;
 mod kind;
 #[cfg(target_arch = "wasm32")]
 mod live;
@@ -28,6 +30,7 @@ mod parts;
 mod plan;
 mod plot;
 mod policy;
+mod public_read;
 #[cfg(target_arch = "wasm32")]
 mod s3;
 mod s3_error;

@@ -1,1 +1,0 @@
-//! Reads CSV and JSON as tables, for previews.
