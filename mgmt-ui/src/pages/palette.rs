@@ -118,7 +118,7 @@ impl Palette {
     }
 
     async fn ask(self, prefix: String) -> Result<(), api::Failed> {
-        let list = ListBuckets { prefix: prefix.to_ascii_lowercase(), after: None };
+        let list = ListBuckets { prefix: prefix.to_ascii_lowercase(), ..Default::default() };
         for bucket in api::call(&(), &list).await?.buckets {
             self.add(icon::BUCKET, bucket.name.as_str(), buckets::path_of(&bucket.name));
         }

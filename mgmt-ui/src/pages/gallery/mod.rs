@@ -30,6 +30,7 @@ pub(crate) fn page() -> AnyView {
             {states()}
             {dialogs()}
             {parts::within("card", parts::within("in", parts::markdown(sample::MARKDOWN)))}
+            {parts::diff::view("one\ntwo\nthree\n", "one\n2\nthree\n")}
             {overview::view(sample::overview(), None, RwSignal::new(None))}
             {buckets::table(sample::buckets(), "")}
             {sessions::table(sample::sessions(), RwSignal::new(None))}

@@ -59,10 +59,9 @@ impl Form {
         let fields = [("name", self.name), ("password", self.password)];
         if self.done.with_untracked(|done| done.user.as_ref() != Some(&name)) {
             let create = CreateUser {
-                name: name.clone(),
                 password: Some(password.clone()),
-                groups: Vec::new(),
                 policies: vec![PolicyName::parse(ADMINISTRATOR).expect("a name")],
+                ..CreateUser::named(name.clone())
             };
             self.call(&create, &fields).await?;
             self.done.update(|done| done.user = Some(name.clone()));
