@@ -24,7 +24,6 @@ pub(crate) mod sections;
 pub(crate) mod sessions;
 pub(crate) mod settings;
 pub(crate) mod shares;
-pub(crate) mod shares;
 pub(crate) mod shell;
 pub(crate) mod sign_in;
 pub(crate) mod welcome;

@@ -26,7 +26,7 @@ pub(crate) fn page(session: Session) -> AnyView {
 fn side(session: Session) -> AnyView {
     let version = move || session.me.with(|me| me.as_ref().map(|me| me.server.version.clone()));
     let drawer = NodeRef::<html::Aside>::new();
-    let close_after_link = move |event| {
+    let close_after_link = move |event: web_sys::MouseEvent| {
         if let Ok(Some(_)) = event_target::<web_sys::Element>(&event).closest("a")
             && let Some(drawer) = drawer.get_untracked()
         {
