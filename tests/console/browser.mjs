@@ -35,10 +35,21 @@ export const PATIENCE = 30_000;
 const DESK = { width: 1280, height: 800 };
 export const PHONE = { width: 360, height: 780 };
 
+// Chromium uses only the last `--disable-features`, so this repeats Playwright's list.
+const DISABLED_FEATURES = [
+  "AimEnabled", "AvoidCorsURLLoaderRestartOnRedirect", "AvoidUnnecessaryBeforeUnloadCheckSync",
+  "DestroyProfileOnBrowserClose", "HttpsFirstBalancedModeAutoEnable", "HttpsUpgrades", "LensOverlay",
+  "MediaRouter", "NetworkTimeServiceQuerying", "OptimizationHints", "PaintHolding",
+  "PreconnectToSearch", "ThirdPartyStoragePartitioning", "Translate",
+  // These start renderers that no test uses. Without them a page load takes about half the CPU.
+  "InitialWebUI", "RenderDocument", "SpareRendererForSitePerProcess", "WebUIOmniboxAimPopup",
+  "WebUIOmniboxPopup", "WebUIReloadButton",
+];
+
 // `--disable-quic` and the rest keep Chromium from asking anybody but the server.
 const FLAGS = [
   "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-  "--disable-component-update", "--disable-sync",
+  "--disable-component-update", "--disable-sync", `--disable-features=${DISABLED_FEATURES}`,
   // A name that is not localhost, for pages over plain HTTP.
   "--host-resolver-rules=MAP console.test 127.0.0.1",
 ];
