@@ -23,6 +23,8 @@ mod hidden;
 mod job;
 mod metrics;
 mod object;
+#[cfg(feature = "openapi")]
+pub mod openapi;
 mod overview;
 mod package;
 mod policy;

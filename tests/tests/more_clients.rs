@@ -5,7 +5,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use coffer_tests::{
-    client_if_any, client_program, installed, package_script, skip, with_client, with_server,
+    Launch, client_if_any, client_program, installed, package_script, skip, with_client,
+    with_server,
 };
 
 const LIMIT: Duration = Duration::from_mins(5);
@@ -21,6 +22,7 @@ const PODMAN_TESTS: usize = 1;
 const DOCKER_TESTS: usize = 1;
 const YARN_TESTS: usize = 2;
 const NPM_TESTS: usize = 3;
+const OPENAPI_TESTS: usize = 3;
 
 #[test]
 fn pyarrow_pandas_and_smart_open() {
@@ -28,6 +30,22 @@ fn pyarrow_pandas_and_smart_open() {
     with_server(|server| {
         client_program(&python, server).arg("more/frames.py").passes(FRAME_TESTS, LIMIT);
     });
+}
+
+#[test]
+fn openapi_validator_generator_and_fuzzer() {
+    let python = installed("more/bin/python");
+    // The only place, besides its own drive, that generated requests may name to the server.
+    let scratch = tempfile::tempdir().expect("a directory");
+    let mut server = Launch::on(&scratch.path().join("drive")).start();
+    client_program(&python, &server)
+        .arg("more/management_api.py")
+        .text("MANAGEMENT", &format!("http://{}", server.management))
+        .text("SCHEMATHESIS_TELEMETRY", "false")
+        .env("SCRATCH", scratch.path())
+        .env("HYPOTHESIS_STORAGE_DIRECTORY", &scratch.path().join("hypothesis"))
+        .passes(OPENAPI_TESTS, 2 * LIMIT);
+    server.stop();
 }
 
 #[test]

@@ -21,6 +21,10 @@ macro_rules! endpoints {
         })*
 
         pub(super) const LINES: &[$crate::Line] = &[$(<$name as $crate::Endpoint>::LINE),*];
+
+        #[cfg(feature = "openapi")]
+        pub(super) const OPERATIONS: &[fn(&mut $crate::openapi::Builder)] =
+            &[$($crate::openapi::Builder::endpoint::<$name>),*];
     };
 }
 
@@ -42,6 +46,25 @@ const AREAS: [&[Line]; 6] = [
 
 /// All endpoints.
 pub const ENDPOINTS: &[Line] = &concatenated::<{ count() }>();
+
+/// Adds all endpoints to the OpenAPI document, with one tag per area.
+#[cfg(feature = "openapi")]
+pub(crate) fn describe(builder: &mut crate::openapi::Builder) {
+    let areas: [_; AREAS.len()] = [
+        ("Server", "Health, metrics, settings, drives, backups, audit log", server::OPERATIONS),
+        ("Identity", "Sessions, users, groups, policies and access keys", identity::OPERATIONS),
+        ("Buckets", "Buckets and their settings", buckets::OPERATIONS),
+        ("Objects", "Objects, versions and jobs", objects::OPERATIONS),
+        ("Shares", "Share links", shares::OPERATIONS),
+        ("Packages", "Package repositories", packages::OPERATIONS),
+    ];
+    for (tag, description, operations) in areas {
+        builder.tag(tag, description);
+        for add in operations {
+            add(builder);
+        }
+    }
+}
 
 const fn count() -> usize {
     let (mut area, mut count) = (0, 0);

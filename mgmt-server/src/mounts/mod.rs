@@ -3,6 +3,7 @@
 mod buckets;
 mod identity;
 mod objects;
+mod openapi;
 mod packages;
 mod server;
 mod shares;
@@ -32,6 +33,7 @@ impl Routes {
         objects::mount(&mut routes);
         shares::mount(&mut routes);
         packages::mount(&mut routes);
+        openapi::mount(&mut routes);
         routes
     }
 
