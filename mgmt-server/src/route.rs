@@ -11,8 +11,8 @@ use axum::extract::{RawPathParams, Request, State};
 use axum::response::Response;
 use coffer_access::action::Action;
 use coffer_access::{
-    Access, ApiHeaders, AuthType, Authorized, Denied, Headers, Principal, Sent, Signature, Subject,
-    UNSIGNED_PAYLOAD, Visit,
+    Access, Actor, ApiHeaders, AuthType, Authorized, Denied, Headers, Principal, Sent, Signature,
+    Subject, UNSIGNED_PAYLOAD, Visit,
 };
 use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Refused};
 use coffer_mgmt_api::{At, Endpoint, Needs};
@@ -140,17 +140,24 @@ pub(crate) async fn run<E: Handled>(
         first.map_or_else(String::new, |(_, value)| value.to_owned())
     });
     let id = sent.id;
-    match carry_out::<E>(&api, placeholder, request, sent).await {
+    let mut actor = Actor::default();
+    let mut response = match carry_out::<E>(&api, placeholder, request, sent, &mut actor).await {
         Ok(response) => answer::finished(response, id),
         Err(failure) => failure.answer(id),
-    }
+    };
+    // For the access log.
+    response.extensions_mut().insert(E::LINE);
+    response.extensions_mut().insert(actor);
+    response
 }
 
+/// Sets `actor` once the caller is authenticated, so that failures name the caller too.
 async fn carry_out<E: Handled>(
     api: &Api,
     placeholder: Option<String>,
     request: Request,
     sent: Sent,
+    actor: &mut Actor,
 ) -> Result<Response, Failure> {
     let (head, body) = request.into_parts();
     if head.uri.query().is_some() && !body::takes_query::<E>() {
@@ -163,7 +170,8 @@ async fn carry_out<E: Handled>(
         headers: ApiHeaders::default(),
     };
     let (sender, body) = auth::identify(api, E::LINE.needs, &head, body, &visit).await?;
-    let at = placeholder.ok_or_else(|| "the path is not UTF-8".to_owned());
+    *actor = api.people.actor(&sender.principal);
+    let at = placeholder.ok_or_else(|| "the path is not valid UTF-8".to_owned());
     let at = at.and_then(|text| E::At::from_path(&text));
     let at = at.map_err(|why| Failure::path(E::At::INVALID, why))?;
     let what = body::fields::<E>(head.uri.query().unwrap_or_default(), &body)?;

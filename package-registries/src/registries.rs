@@ -4,7 +4,7 @@
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use coffer_access::{Access, ApiHeaders, Client, People, Repository, Sent, Store};
+use coffer_access::{Access, Actor, ApiHeaders, Client, People, Repository, Sent, Store};
 use coffer_types::{PackageFormat, RequestId};
 use http_body_util::BodyExt;
 use hyper::Request;
@@ -68,7 +68,9 @@ impl Registries {
         let mut body = Inbound::new(body.map_err(Into::into).boxed_unsync(), &head, &self.shared);
         let (origin, operation) =
             (mount.origin(&self.shared.config, &head, client), OnceLock::new());
-        let answered = self.route(&mount, (&head, &mut body), sent, (&origin, &operation)).await;
+        let mut actor = Actor::default();
+        let answered =
+            self.route(&mount, (&head, &mut body), sent, (&origin, &operation), &mut actor).await;
         let operation = operation.get().copied().unwrap_or("Registry");
         let (mut answer, code) = match answered {
             Ok(answer) => (answer, None),
@@ -82,6 +84,7 @@ impl Registries {
         }
         service::guard(&mut answer, &mount);
         answer.extensions_mut().insert(Outcome { operation, code });
+        answer.extensions_mut().insert(actor);
         answer
     }
 
@@ -91,9 +94,11 @@ impl Registries {
         (head, body): (&Parts, &mut Inbound),
         sent: Sent,
         (origin, operation): (&str, &OnceLock<&'static str>),
+        actor: &mut Actor,
     ) -> Result<Answer, Failure> {
         let path = mount.segments(head.uri.path())?;
         let credentials = service::identify(&self.shared, head, &sent, mount.is_for_images())?;
+        *actor = self.shared.people.actor(&credentials.principal);
         body.expect_sha256(credentials.body_sha256.clone());
         if mount.is_for_images()
             && let Some((name, answer)) = oci::serve_root(head.uri.path(), &credentials, &sent)

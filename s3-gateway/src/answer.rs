@@ -16,6 +16,10 @@ const REQUEST_ID: HeaderName = HeaderName::from_static("x-amz-request-id");
 const HOST_ID: HeaderName = HeaderName::from_static("x-amz-id-2");
 const XML: HeaderValue = HeaderValue::from_static("application/xml");
 
+/// The code of an error response, such as `NoSuchKey`. It is in the response's extensions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ErrorName(pub String);
+
 /// What an answer says about its request.
 #[derive(Debug)]
 pub(crate) struct About<'a> {
@@ -78,6 +82,7 @@ impl About<'_> {
         document.plain("RequestId", self.id);
         document.plain("HostId", self.host_id.to_str().unwrap_or_default());
         let bytes = document.finish("Error");
+        response.extensions_mut().insert(ErrorName(told.code.clone()));
         response.headers_mut().insert(CONTENT_TYPE, XML);
         response.headers_mut().insert(CONTENT_LENGTH, HeaderValue::from(bytes.len()));
         *response.body_mut() =

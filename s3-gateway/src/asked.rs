@@ -80,6 +80,7 @@ impl Api {
                 Failure::of(Code::InvalidAccessKeyId)
             })?,
         };
+        state.set_principal(&principal);
         let [expected_owner, expected_source_owner] = [EXPECTED_OWNER, EXPECTED_SOURCE_OWNER]
             .map(|header| ExpectedOwner { named: request.headers.get(&header).cloned(), header });
         let access = Arc::clone(&self.access);

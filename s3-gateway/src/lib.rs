@@ -42,6 +42,7 @@ mod wire;
 mod workarounds;
 mod xml;
 
+pub use answer::ErrorName;
 pub use config::{BaseDomain, GatewayConfig, InvalidBaseDomain, InvalidRegion, Region};
 pub use operation::OperationName;
 pub use request::Visitor;

@@ -33,6 +33,7 @@ pub(crate) struct RequestState {
     operation: OnceLock<usize>,
     verified: OnceLock<Verified>,
     signature: OnceLock<Signature>,
+    principal: OnceLock<Principal>,
     /// Whether some of the body is still to be read.
     body_left: AtomicBool,
     inner: Mutex<Inner>,
@@ -76,8 +77,18 @@ impl RequestState {
     ) -> Arc<Self> {
         let (operation, verified, inner) = (OnceLock::new(), OnceLock::new(), Mutex::default());
         let body_left = AtomicBool::new(has_body);
-        let signature = OnceLock::new();
-        Arc::new(Self { id, budget, visitor, operation, verified, signature, body_left, inner })
+        let (signature, principal) = (OnceLock::new(), OnceLock::new());
+        Arc::new(Self {
+            id,
+            budget,
+            visitor,
+            operation,
+            verified,
+            signature,
+            principal,
+            body_left,
+            inner,
+        })
     }
 
     /// The state that [`crate::S3Gateway::call`] put into every request.
@@ -93,6 +104,15 @@ impl RequestState {
     pub(crate) fn set_operation(&self, position: usize) {
         // The access check may set it more than once, but always to the same value.
         let _ = self.operation.set(position);
+    }
+
+    /// The caller, once authenticated.
+    pub(crate) fn principal(&self) -> Option<&Principal> {
+        self.principal.get()
+    }
+
+    pub(crate) fn set_principal(&self, principal: &Principal) {
+        self.principal.get_or_init(|| principal.clone());
     }
 
     /// What is known from the first reading, if this is the second one.

@@ -87,7 +87,8 @@ impl S3Gateway {
     /// connection. The extensions of the request can contain a [`RequestId`], to be used in the
     /// response and in the log, a [`Client`], which says where it comes from, and a
     /// [`Visitor`], who needs no signature. Those of the response contain an [`OperationName`] if
-    /// the operation is known.
+    /// the operation is known, a [`coffer_access::Actor`] if the caller is, and an
+    /// [`ErrorName`](crate::ErrorName) if the request failed.
     pub async fn call<B>(&self, mut request: Request<B>) -> Response<Body>
     where
         B: hyper::body::Body<Data = Bytes> + Send + Unpin + 'static,
@@ -100,6 +101,9 @@ impl S3Gateway {
         let mut response = self.answer(request, &state).await;
         if let Some(operation) = state.operation() {
             response.extensions_mut().insert(OperationName(OPERATIONS[operation].name));
+        }
+        if let Some(principal) = state.principal() {
+            response.extensions_mut().insert(self.shared.api.people.actor(principal));
         }
         response
     }

@@ -142,9 +142,15 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("log.level", Some("--log-level"), "info")
         .about("Log level, optionally per target")
         .details(
-            "`off`, `error`, `warn`, `info`, `debug` or `trace`. `info,access=debug` enables the \
-             access log, and `s3s=debug` the protocol library's log. Signatures and secrets are \
-             never logged.",
+            "`off`, `error`, `warn`, `info`, `debug` or `trace`. `info,s3s=debug` adds the \
+             protocol library's log. Signatures and secrets are never logged.",
+        ),
+    one("log.access", Some("--access-log"), "false")
+        .about("Log one line per request to the S3 and management APIs")
+        .details(
+            "Each line has the request ID, caller, operation, status, error code, bytes and \
+             duration. It does not change the level of other log lines, and is the same as adding \
+             `access=debug` to `log.level`.",
         ),
     one("audit.max_age", None, "365 d").about("Retention period of the audit log").details(
         "At least one day. Downtime counts as one hour at most, so a wrong clock deletes \

@@ -69,7 +69,7 @@ pub(super) fn settings(
         trusted_proxies: trusted_proxies(&mut layers, &mut warnings),
         tls: tls(&mut layers),
         log_format: layers.value("log.format", log_format),
-        log_level: layers.value("log.level", log_level),
+        log_level: log_filter(&mut layers),
         limits: limits(&mut layers),
         upload_budget: layers.value("limits.upload_budget", upload_budget),
         audit: Retention {
@@ -169,7 +169,7 @@ fn root_in_file(
         }
         let text = read_text(file).map_err(|error| error.describe(file))?;
         let root = parse_credentials(&text).ok_or_else(|| {
-            format!("{} has to have one line, ACCESS-KEY-ID:SECRET", file.display())
+            format!("{} must contain one line, ACCESS-KEY-ID:SECRET", file.display())
         })?;
         root.check().map_err(|refused| format!("{}: {refused}", file.display()))?;
         Ok(root)
@@ -343,6 +343,11 @@ fn log_format(text: &str) -> Result<LogFormat, ValueError> {
         "json" => Ok(LogFormat::Json),
         _ => Err(ValueError::neither(text, "text", "json")),
     }
+}
+
+fn log_filter(layers: &mut Layers) -> String {
+    let level = layers.value("log.level", log_level);
+    if layers.value("log.access", value::switch) { format!("{level},access=debug") } else { level }
 }
 
 fn log_level(text: &str) -> Result<String, ValueError> {

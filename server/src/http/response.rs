@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use coffer_s3_gateway::ErrorName;
 use coffer_types::RequestId;
 use hyper::header::{self, HeaderValue};
 use hyper::{Response, StatusCode};
@@ -91,6 +92,7 @@ impl S3Error {
             );
             with_type(status, "application/xml", xml)
         };
+        response.extensions_mut().insert(ErrorName(code.to_owned()));
         let headers = response.headers_mut();
         headers.insert(REQUEST_ID_HEADER, id_value(id));
         if status == StatusCode::SERVICE_UNAVAILABLE {

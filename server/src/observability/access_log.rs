@@ -4,15 +4,19 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use coffer_access::Client;
+use coffer_access::{Actor, Client};
+use coffer_mgmt_api::{Line, Problem};
+use coffer_s3_gateway::ErrorName;
 use coffer_types::RequestId;
 use hyper::{Method, Request, Response, StatusCode, Uri};
+use tracing::field::display;
 
 use crate::http::body::{Ending, Progress};
+use crate::observability::logging;
 use crate::observability::metrics::Metrics;
 use crate::observability::traffic::FinishedRequest;
 
-/// The target of these lines, for `log.level = "info,access=debug"`.
+/// The target of these lines, which `log.access` sets to the level `debug`.
 pub(crate) const TARGET: &str = "access";
 
 /// Which operation a response belongs to, as S3 names it. The gateway leaves it in the extensions
@@ -24,20 +28,26 @@ pub(crate) struct Operation(pub(crate) &'static str);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ErrorCode(pub(crate) &'static str);
 
+/// The path segment after this prefix is the secret of a share link.
+const SHARE_PATH: &str = "/s/";
+
 /// The status that is recorded if the client disconnected before the response began.
 const CLIENT_GONE: u16 = 499;
 
 /// A request between its head and the last byte of its response. However it ends, it leaves one
 /// line and is counted once.
 pub(crate) struct Exchange {
-    metrics: Arc<Metrics>,
+    /// `None` for the management API.
+    metrics: Option<Arc<Metrics>>,
     begun: Instant,
     client: Client,
     method: Method,
-    target: String,
+    path: String,
     request_id: RequestId,
     op: &'static str,
-    code: Option<&'static str>,
+    registry_code: Option<&'static str>,
+    code: Option<String>,
+    actor: Actor,
     status: Option<StatusCode>,
     progress: Arc<Progress>,
     sent: u64,
@@ -45,22 +55,35 @@ pub(crate) struct Exchange {
 }
 
 impl Exchange {
-    /// A request that was just received.
+    /// Starts an exchange for a request to the S3 API or a registry.
     pub(crate) fn begin<B>(
         metrics: Arc<Metrics>,
         request: &Request<B>,
         request_id: RequestId,
         client: Client,
     ) -> Self {
+        let mut exchange = Self::management(request, request_id, client);
+        exchange.metrics = Some(metrics);
+        exchange
+    }
+
+    /// Starts an exchange for a request to the management API, which the S3 metrics do not count.
+    pub(crate) fn management<B>(
+        request: &Request<B>,
+        request_id: RequestId,
+        client: Client,
+    ) -> Self {
         Self {
-            metrics,
+            metrics: None,
             begun: Instant::now(),
             client,
             method: request.method().clone(),
-            target: if is_wanted() { redacted(request.uri()) } else { String::new() },
+            path: if is_wanted() { redacted(request.uri()) } else { String::new() },
             request_id,
             op: "none",
+            registry_code: None,
             code: None,
+            actor: Actor::default(),
             status: None,
             progress: Arc::default(),
             sent: 0,
@@ -73,33 +96,49 @@ impl Exchange {
         &self.progress
     }
 
-    /// Takes the status and the operation from the response, for the log line.
+    /// Takes the status from the response, and the operation, error code and caller from the
+    /// extensions in which each protocol leaves them.
     pub(crate) fn record_response<B>(&mut self, response: &Response<B>) {
+        let extensions = response.extensions();
         self.status = Some(response.status());
-        self.op = response.extensions().get::<Operation>().map_or(self.op, |op| op.0);
-        self.code = response.extensions().get::<ErrorCode>().map(|code| code.0);
+        let op = extensions.get::<Operation>().map(|op| op.0);
+        self.op = op.or_else(|| extensions.get::<Line>().map(|line| line.name)).unwrap_or(self.op);
+        self.registry_code = extensions.get::<ErrorCode>().map(|code| code.0);
+        let code = extensions.get::<ErrorName>().map(|name| name.0.as_str());
+        let code = code.or_else(|| extensions.get::<Problem>().map(|problem| &*problem.code));
+        self.code = code.or(self.registry_code).map(str::to_owned);
+        self.actor = extensions.get::<Actor>().cloned().unwrap_or_default();
     }
 
     fn write_line(&self) {
         let micros = u64::try_from(self.begun.elapsed().as_micros()).unwrap_or(u64::MAX);
-        let Self { request_id, client, method, target, op, code, sent, .. } = self;
+        let Self { request_id, client, method, path, op, code, sent, .. } = self;
+        let api = if self.metrics.is_some() { "s3" } else { "management" };
+        let account = self.actor.account.as_ref().map(display);
+        let user = self.actor.user.as_ref().map(display);
+        let access_key = self.actor.key.as_ref().map(display);
         let received = self.progress.received();
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
-        // `peer` is the older name of `client`, which log collectors may still use.
+        // `peer` and `target` are the older names of `client` and `path`. In JSON, `target` is
+        // taken: it names the logger.
+        let target = (!logging::is_json()).then_some(path);
         if let Some(error) = &self.error {
             tracing::warn!(
-                target: TARGET, %request_id, %client, peer = %client, %method, target, op, status,
-                received, sent, micros, error, "the response was cut off"
+                target: TARGET, %request_id, api, %client, peer = %client, account, user,
+                access_key, %method, path, target, op, status, code, received, sent,
+                micros, error, "the response was cut off"
             );
         } else if (500..600).contains(&status) {
             tracing::info!(
-                target: TARGET, %request_id, %client, peer = %client, %method, target, op, status,
-                code, received, sent, micros, "request"
+                target: TARGET, %request_id, api, %client, peer = %client, account, user,
+                access_key, %method, path, target, op, status, code, received, sent,
+                micros, "request"
             );
         } else {
             tracing::debug!(
-                target: TARGET, %request_id, %client, peer = %client, %method, target, op, status,
-                code, received, sent, micros, "request"
+                target: TARGET, %request_id, api, %client, peer = %client, account, user,
+                access_key, %method, path, target, op, status, code, received, sent,
+                micros, "request"
             );
         }
     }
@@ -117,9 +156,11 @@ impl Drop for Exchange {
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
         let (took, received) = (self.begun.elapsed(), self.progress.received());
         let ended = FinishedRequest { operation: self.op, status, took, received, sent: self.sent };
-        self.metrics.requests().count(ended);
-        if let Some(code) = self.code {
-            self.metrics.count_registry_error(self.op, code);
+        if let Some(metrics) = &self.metrics {
+            metrics.requests().count(ended);
+            if let Some(code) = self.registry_code {
+                metrics.count_registry_error(self.op, code);
+            }
         }
         self.write_line();
     }
@@ -133,7 +174,10 @@ fn is_wanted() -> bool {
 /// Path and query as they may appear in a log: values of the query are left out unless they are
 /// public, because presigned requests have signatures, credentials and session tokens there.
 fn redacted(uri: &Uri) -> String {
-    let mut target = coffer_package_registries::redacted_path(uri.path()).into_owned();
+    let mut target = match uri.path().strip_prefix(SHARE_PATH) {
+        Some(rest) => format!("{SHARE_PATH}…{}", rest.find('/').map_or("", |end| &rest[end..])),
+        None => coffer_package_registries::redacted_path(uri.path()).into_owned(),
+    };
     let Some(query) = uri.query() else {
         return target;
     };
@@ -195,6 +239,14 @@ mod tests {
             "/bucket/key?versionId=3&X-Amz-Signature=…&X-Amz-Credential=…\
              &X-Amz-Security-Token=…&acl&Signature=…&AWSAccessKeyId=…&prefix=a%2Fb"
         );
+    }
+
+    #[test]
+    fn share_links_are_redacted() {
+        for (target, logged) in [("/s/secret", "/s/…"), ("/s/secret/a/b?zip=1", "/s/…/a/b?zip=…")]
+        {
+            assert_eq!(redacted(&target.parse().expect("a target")), logged);
+        }
     }
 
     #[test]

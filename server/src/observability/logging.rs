@@ -39,11 +39,21 @@ pub(crate) fn begin(
         }
         LogFormat::Json => {
             let lines = lines.json().flatten_event(true).with_span_list(false);
-            tracing_subscriber::registry().with(filter).with(lines).try_init()?;
+            tracing_subscriber::registry().with(filter).with(lines).with(JsonFormat).try_init()?;
         }
     }
     log_panics(log.clone());
     Ok(())
+}
+
+/// Marks a subscriber that writes JSON.
+struct JsonFormat;
+
+impl<S: tracing::Subscriber> tracing_subscriber::Layer<S> for JsonFormat {}
+
+/// Whether log lines are written as JSON.
+pub(crate) fn is_json() -> bool {
+    tracing::dispatcher::get_default(tracing::Dispatch::is::<JsonFormat>)
 }
 
 /// A panic is a defect: it is logged like everything else, instead of being printed directly.

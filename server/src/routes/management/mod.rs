@@ -11,17 +11,18 @@ use coffer_access::Client;
 use coffer_mgmt_server::ManagementApi;
 use coffer_s3_gateway::Visitor;
 use http_body_util::BodyExt;
-use hyper::body::Incoming;
+use hyper::body::{Body, Bytes, Incoming};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{HeaderMap, Method, Request, Response, StatusCode};
 
 use crate::config::BodyLimits;
 use crate::http::allowed_hosts::{AllowedHosts, HostError};
-use crate::http::body::{BoxError, RequestBody, ResponseBody};
+use crate::http::body::{BoxError, CountedBody, RequestBody, ResponseBody};
 use crate::http::connections::{PendingBody, RunningRequest};
 use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Handler;
 use crate::http::response::{self, RequestIds};
+use crate::observability::access_log::Exchange;
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
 use crate::routes::s3::{Backend, S3Handler};
@@ -95,18 +96,19 @@ impl<F: Backend> ManagementHandler<F> {
         running: &RunningRequest,
     ) -> Response<ResponseBody> {
         let id = self.requests.next();
+        let exchange = Exchange::management(&request, id, client);
         let response = match (known, self.api.get()) {
             (Err(not), _) => coffer_mgmt_server::not_here(id, not.status(), not.to_string()),
             (Ok(()), None) => coffer_mgmt_server::starting(id),
             (Ok(()), Some(api)) => {
                 let body_limits = self.config.body_limits;
-                let watched = |body| {
-                    PendingBody::new(RequestBody::new(body, body_limits, Arc::default()), running)
-                };
+                let progress = Arc::clone(exchange.progress());
+                let watched =
+                    |body| PendingBody::new(RequestBody::new(body, body_limits, progress), running);
                 api.answer(request.map(watched), id, client).await
             }
         };
-        response.map(|body| body.map_err(BoxError::from).boxed_unsync())
+        logged(response, exchange)
     }
 
     /// Passes a request on to the S3 gateway, if a signed-in user sent it.
@@ -121,7 +123,7 @@ impl<F: Backend> ManagementHandler<F> {
             Some(api) => api.visitor(&request, id, client),
         };
         match visitor {
-            Err(refusal) => refusal.map(|body| body.map_err(BoxError::from).boxed_unsync()),
+            Err(refusal) => logged(*refusal, Exchange::management(&request, id, client)),
             Ok((visitor, session)) => {
                 // Without a body there is nothing to guard, and the console reads the headers.
                 let reads_headers = request.method() == Method::HEAD;
@@ -201,6 +203,18 @@ impl<F: Backend> Handler for ManagementHandler<F> {
     }
 }
 
+/// Writes the access log line when the response has been sent.
+fn logged<B>(response: Response<B>, mut exchange: Exchange) -> Response<ResponseBody>
+where
+    B: Body<Data = Bytes> + Send + 'static,
+    BoxError: From<B::Error>,
+{
+    exchange.record_response(&response);
+    response.map(|body| {
+        CountedBody::new(body.map_err(BoxError::from).boxed_unsync(), exchange).boxed_unsync()
+    })
+}
+
 /// Whether the API accepts this request only with a valid signature, which covers the host name and
 /// which no web page can make. Cookies and signing in both need the console's header.
 fn needs_signature(headers: &HeaderMap) -> bool {
@@ -215,6 +229,7 @@ mod tests {
     use coffer_storage_engine::engine::EngineStatus;
 
     use super::*;
+    use crate::observability::access_log::Exchange;
     use crate::observability::health::tests::vitals;
     use crate::routes::s3::S3HandlerConfig;
     use crate::wiring::Gateway;
