@@ -56,6 +56,7 @@ fn writes_end_when_the_folder_is_moved_and_go_on_after_a_start() {
     let acknowledged = until_refused(&server);
     let health = plain_get(server.management, "/healthz").expect("an answer").text();
     assert!(health.contains("moved, deleted or unmounted"), "{health}");
+    assert!(health.contains(r#""failing_checks":["drives","writes"]"#), "{health}");
     assert_eq!(get(&server, "first"), b"first", "reads go on");
     assert!(!drive.exists(), "nothing is made where it was");
 
@@ -121,7 +122,7 @@ fn a_lost_identity_is_mended_and_both_lost_have_a_way_out() {
     let (id, copy) = (drive.join("drive.id"), drive.join("drive.id.copy"));
     fs::remove_file(&id).expect("removed");
     let mut server = Launch::on(&drive).start();
-    server.until_said("  Mended       ");
+    server.until_said("  Repaired     ");
     assert_eq!(get(&server, "first"), b"first");
     server.stop();
 

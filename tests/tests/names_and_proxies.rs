@@ -89,7 +89,7 @@ fn health_under_an_unknown_name_has_only_the_basic_fields() {
         assert_eq!(health["state"], "serving");
         assert_eq!(
             fields(&health),
-            "damage damaged start state store uptime_seconds version write_refusal"
+            "damage damaged failing_checks start state store uptime_seconds version write_refusal"
         );
         let start = "formatted milliseconds rebuilt_indexes replayed_bytes replayed_commands";
         assert_eq!(fields(&health["start"]), start);

@@ -17,6 +17,8 @@
 //! The probes for `live` and `ready` read no file, and wait for no lock that is held during file
 //! access, so a slow drive does not look like a dead process.
 
+mod checks;
+
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -28,8 +30,12 @@ use coffer_types::Timestamp;
 use hyper::{Response, StatusCode};
 use serde::{Serialize, Serializer};
 
+use self::checks::Check;
 use crate::http::body::{BoxError, ResponseBody};
 use crate::http::response;
+
+/// Storage is reported as nearly full above this percentage.
+const NEARLY_FULL_PERCENT: u64 = 85;
 
 /// Reads the engine's exact figures.
 pub(crate) type ReadStatus = Box<dyn Fn() -> Result<EngineStatus, BoxError> + Send + Sync>;
@@ -58,6 +64,8 @@ pub(crate) struct Lifecycle {
     stopping: AtomicBool,
     /// How many requests ended in a panic.
     panics: AtomicUsize,
+    /// Whether the store is deleted when the process exits.
+    pub(crate) is_ephemeral: bool,
 }
 
 /// The current state of the process.
@@ -81,6 +89,10 @@ pub(crate) enum State {
 pub(crate) struct Health {
     /// The current state of the process.
     pub(crate) state: State,
+    /// The names of the checks that fail.
+    pub(crate) failing_checks: Vec<&'static str>,
+    /// The result of each check.
+    pub(crate) checks: Vec<Check>,
     /// The version of the program.
     pub(crate) version: &'static str,
     /// Seconds since the process began.
@@ -104,7 +116,7 @@ pub(crate) struct Health {
 
 /// One entry for each damage, so that scripts can count them. The real texts may name keys.
 fn without_names<S: Serializer>(damage: &[String], out: S) -> Result<S::Ok, S::Error> {
-    out.collect_seq(damage.iter().map(|_| "damage was found: `coffer status` describes it"))
+    out.collect_seq(damage.iter().map(|_| "corruption was found: run `coffer status` for details"))
 }
 
 /// How backups stand.
@@ -169,7 +181,13 @@ impl Lifecycle {
             vitals: OnceLock::new(),
             stopping: AtomicBool::new(false),
             panics: AtomicUsize::new(0),
+            is_ephemeral: false,
         }
+    }
+
+    /// Sets whether the store is deleted when the process exits.
+    pub(crate) fn ephemeral(self, is_ephemeral: bool) -> Self {
+        Self { is_ephemeral, ..self }
     }
 
     /// The engine is open. Called once.
@@ -268,8 +286,10 @@ impl Lifecycle {
         } else {
             State::Serving
         };
-        Health {
+        let mut health = Health {
             state,
+            failing_checks: Vec::new(),
+            checks: Vec::new(),
             version: env!("CARGO_PKG_VERSION"),
             uptime_seconds: self.uptime().as_secs(),
             write_refusal,
@@ -279,7 +299,11 @@ impl Lifecycle {
             store: status.as_ref().map(StoreHealth::of),
             protection,
             backup: self.backup(),
-        }
+        };
+        health.checks = checks::run(&health);
+        let failing = health.checks.iter().filter(|check| check.status == checks::Status::Fail);
+        health.failing_checks = failing.map(|check| check.name).collect();
+        health
     }
 }
 
@@ -298,6 +322,14 @@ impl StartHealth {
 }
 
 impl StoreHealth {
+    /// The percentage of raw capacity in use, if it is above the alert threshold.
+    pub(crate) fn nearly_full(&self) -> Option<u8> {
+        let (total, available) = (u128::from(self.drive_total), u128::from(self.drive_available));
+        let used = total.saturating_sub(available) * 100;
+        let percent = u8::try_from(used.checked_div(total)?).ok()?;
+        (used > total * u128::from(NEARLY_FULL_PERCENT)).then_some(percent)
+    }
+
     fn of(status: &EngineStatus) -> Self {
         Self {
             drive_total: status.drive_total,

@@ -24,7 +24,8 @@ const HEAD: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\
 <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
 <title>Coffer</title>\n<style>\n\
 :root { color-scheme: light dark; }\n\
-body { font: 16px/1.5 system-ui, sans-serif; max-width: 44rem; margin: 3rem auto; padding: 0 1rem; }\n\
+body { font: 16px/1.5 system-ui, sans-serif; max-width: 44rem; margin: 3rem auto; padding: 0 \
+1rem; }\n\
 h1 { margin-bottom: 0; }\n\
 table { border-collapse: collapse; margin: 1rem 0; }\n\
 th, td { text-align: left; padding: .2rem 1.5rem .2rem 0; vertical-align: top; }\n\
@@ -54,16 +55,19 @@ pub(crate) fn respond(health: &Health, addresses: &Addresses) -> Response<Respon
 fn render(health: &Health, addresses: &Addresses) -> String {
     let mut page = String::from(HEAD);
     let state = match health.state {
-        State::Starting => "starting: the store's log is being replayed",
-        State::Serving => "serving",
-        State::Degraded => "degraded: requests are served, but see below",
-        State::Failed => "failed: read-only until it is restarted",
-        State::Stopping => "stopping: running requests finish",
+        State::Starting => "Starting: replaying the write-ahead log",
+        State::Serving => "Healthy",
+        State::Degraded => "Degraded: requests are served, but see below",
+        State::Failed => "Failed: read-only until restarted",
+        State::Stopping => "Stopping: finishing running requests",
     };
     push(&mut page, format_args!("<h1>Coffer</h1>\n<p><span class=\"state\">{state}</span></p>\n"));
     if let Some(refusal) = &health.write_refusal {
         let refusal = escape(refusal);
-        push(&mut page, format_args!("<p class=\"bad\">Problem with writes: {refusal}</p>\n"));
+        push(
+            &mut page,
+            format_args!("<p class=\"bad\">Writes are rejected or delayed: {refusal}</p>\n"),
+        );
     }
     if health.damaged > 0 {
         let found = health.damaged;
@@ -71,7 +75,7 @@ fn render(health: &Health, addresses: &Addresses) -> String {
             &mut page,
             format_args!(
                 "<p class=\"bad\">Damage found: {found}. <code>coffer api GET \
-                 /api/v1/overview</code> names what it is.</p>\n"
+                 /api/v1/overview</code> lists it.</p>\n"
             ),
         );
     }
@@ -93,6 +97,9 @@ fn table(page: &mut String, health: &Health, addresses: &Addresses) {
     row("S3", addresses.s3.clone());
     row("TLS", if addresses.tls { "on" } else { "off" }.to_owned());
     row("Uptime", format!("{} s", health.uptime_seconds));
+    if !health.failing_checks.is_empty() {
+        row("Failing checks", health.failing_checks.join(", "));
+    }
     if let Some(start) = &health.start {
         let text = format!(
             "replayed {} commands ({} of log), ready in {} ms",
@@ -107,7 +114,7 @@ fn table(page: &mut String, health: &Health, addresses: &Addresses) {
         row("Objects", store.objects.to_string());
         row("Size of all versions", bytes(store.bytes));
         let free = format!("{} of {}", bytes(store.drive_available), bytes(store.drive_total));
-        row("Free on the drive", free);
+        row("Raw free space", free);
     }
     let start = page.find("<tr>").expect("rows were written");
     page.insert_str(start, "<table>\n");

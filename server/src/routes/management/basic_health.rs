@@ -9,8 +9,17 @@ use crate::http::response;
 use crate::observability::health::{Lifecycle, State};
 
 // Lists of what is allowed, so that a field that is added to the full response stays out.
-const FIELDS: &[&str] =
-    &["state", "version", "uptime_seconds", "write_refusal", "damaged", "damage", "start", "store"];
+const FIELDS: &[&str] = &[
+    "state",
+    "failing_checks",
+    "version",
+    "uptime_seconds",
+    "write_refusal",
+    "damaged",
+    "damage",
+    "start",
+    "store",
+];
 const START_FIELDS: &[&str] =
     &["formatted", "replayed_commands", "replayed_bytes", "rebuilt_indexes", "milliseconds"];
 const STORE_FIELDS: &[&str] =

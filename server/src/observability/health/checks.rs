@@ -1,0 +1,153 @@
+//! The named checks of the health report, which say why the state is not `serving`.
+//!
+//! The report is public, so messages contain no paths, bucket names or keys.
+
+use coffer_mgmt_api::Drives;
+use serde::Serialize;
+
+use super::{Health, State};
+
+/// The result of a check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Status {
+    Ok,
+    /// Needs attention, but does not change the state.
+    Warn,
+    Fail,
+}
+
+/// One check.
+#[derive(Debug, Serialize)]
+pub(crate) struct Check {
+    pub(crate) name: &'static str,
+    pub(crate) status: Status,
+    /// What is wrong; absent if the check passes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) message: Option<String>,
+}
+
+impl Check {
+    fn new(name: &'static str, failure: Option<String>, warning: Option<String>) -> Self {
+        let status = match (&failure, &warning) {
+            (Some(_), _) => Status::Fail,
+            (None, Some(_)) => Status::Warn,
+            (None, None) => Status::Ok,
+        };
+        Self { name, status, message: failure.or(warning) }
+    }
+}
+
+/// Runs all checks. Until the store is open, only the process can be checked.
+pub(super) fn run(health: &Health) -> Vec<Check> {
+    let process = match health.state {
+        State::Starting => Some("the server is starting".to_owned()),
+        State::Stopping => Some("the server is shutting down".to_owned()),
+        State::Serving | State::Degraded | State::Failed => None,
+    };
+    let process = Check::new("process", process, None);
+    if health.start.is_none() {
+        return vec![process];
+    }
+    let drives = health.protection.as_ref();
+    let damage = (health.damaged > 0)
+        .then(|| format!("problems found: {}; `coffer status` lists them", health.damaged));
+    let backup = health.backup.as_ref().filter(|backup| backup.failing);
+    let backup = backup.map(|_| "the last backup failed, is corrupt or is overdue".to_owned());
+    vec![
+        process,
+        Check::new("drives", drives.and_then(offline_drives), drives.and_then(slow_drives)),
+        Check::new("redundancy", drives.and_then(reduced_redundancy), None),
+        free_space(health),
+        index(health),
+        Check::new("writes", health.write_refusal.clone(), None),
+        Check::new("integrity", damage, None),
+        Check::new("backup", None, backup),
+    ]
+}
+
+fn offline_drives(all: &Drives) -> Option<String> {
+    let offline = all.drives.iter().filter(|drive| !drive.state.serves()).count();
+    (offline > 0).then(|| format!("{offline} of {} drives offline", all.drives.len()))
+}
+
+fn slow_drives(all: &Drives) -> Option<String> {
+    let slow = all.drives.iter().filter(|drive| drive.slow).count();
+    (slow > 0).then(|| format!("{slow} of {} drives slow", all.drives.len()))
+}
+
+fn reduced_redundancy(all: &Drives) -> Option<String> {
+    let redundancy = all.redundancy.filter(|_| !all.safe)?;
+    Some(if redundancy.counted {
+        format!("not all data is protected at parity {}", all.parity)
+    } else {
+        "redundancy is being verified".to_owned()
+    })
+}
+
+/// The engine reports why it rejects writes only as text, so the cause is found by its words.
+fn write_refusal_about(health: &Health, phrases: &[&str]) -> Option<String> {
+    health.write_refusal.clone().filter(|why| phrases.iter().any(|phrase| why.contains(phrase)))
+}
+
+fn free_space(health: &Health) -> Check {
+    let full = write_refusal_about(health, &["is full", "are full", "No space", "quota"]);
+    let percent = health.store.as_ref().and_then(super::StoreHealth::nearly_full);
+    Check::new("free_space", full, percent.map(|percent| format!("storage is {percent} % full")))
+}
+
+fn index(health: &Health) -> Check {
+    let unreadable = health.store.is_none().then(|| "the metadata index cannot be read".to_owned());
+    Check::new("index", write_refusal_about(health, &["index"]).or(unreadable), None)
+}
+
+#[cfg(test)]
+mod tests {
+    use coffer_storage_engine::engine::{
+        DriveReport, DriveState, EngineFailure, EngineStatus, Fault,
+    };
+    use coffer_storage_engine::metadata::MetadataError;
+
+    use crate::observability::health::tests::vitals;
+    use crate::observability::health::{Lifecycle, Vitals};
+
+    fn failing(vitals: Vitals) -> Vec<&'static str> {
+        let lifecycle = Lifecycle::begin();
+        assert_eq!(lifecycle.health().failing_checks, ["process"]);
+        lifecycle.serving(vitals);
+        lifecycle.health().failing_checks
+    }
+
+    #[test]
+    fn each_fault_names_its_check() {
+        let healthy = EngineStatus::default;
+        assert!(failing(vitals(healthy(), &[])).is_empty());
+        assert_eq!(failing(vitals(healthy(), &["bucket/key: corrupt"])), ["integrity"]);
+
+        let write_refusal = Some(MetadataError::DriveFull.to_string());
+        let full = EngineStatus { write_refusal, ..healthy() };
+        assert_eq!(failing(vitals(full, &[])), ["free_space", "writes"]);
+
+        let gone = DriveReport { state: DriveState::Failed(Fault::Gone), ..DriveReport::default() };
+        let offline = EngineStatus { drives: vec![gone], ..healthy() };
+        assert_eq!(failing(vitals(offline, &[])), ["drives"]);
+
+        let mut corrupt = vitals(healthy(), &[]);
+        let why = "an index is damaged (group 1): restart".to_owned();
+        let failure = EngineFailure { why, restart_mends: true };
+        corrupt.failure = Box::new(move || Some(failure.clone()));
+        assert_eq!(failing(corrupt), ["index", "writes"]);
+    }
+
+    #[test]
+    fn low_free_space_is_a_warning() {
+        let lifecycle = Lifecycle::begin();
+        let low = EngineStatus { drive_total: 100, drive_available: 9, ..EngineStatus::default() };
+        lifecycle.serving(vitals(low, &[]));
+        let health = lifecycle.health();
+        let check = health.checks.iter().find(|check| check.name == "free_space").expect("listed");
+        assert_eq!(check.status, super::Status::Warn);
+        assert_eq!(check.message.as_deref(), Some("storage is 91 % full"));
+        assert!(health.failing_checks.is_empty());
+    }
+}
