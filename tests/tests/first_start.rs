@@ -1,6 +1,8 @@
 //! The first minutes with Coffer: what a first start writes, prints and promises, and one sentence
 //! with a remedy for each usual mistake.
 
+mod ephemeral;
+
 use std::fs;
 use std::net::TcpListener;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};

@@ -1,12 +1,13 @@
-//! The message that the server prints at startup, for the person who started it. The secret is
-//! never printed: the line for curl reads it from the credentials file, or from the environment.
+//! The message that the server prints at startup, for the person who started it. The secret key
+//! is printed only if it was generated for an ephemeral server. The line for curl reads it from the
+//! credentials file, or from the environment.
 
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use coffer_access::Secret;
+use coffer_access::{Credentials, Secret};
 use coffer_storage_engine::StartReport;
 
 use crate::config::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, Settings};
@@ -27,6 +28,8 @@ pub(crate) struct StartupInfo<'a> {
     pub(crate) console: Console,
     /// Where the root account's key is.
     pub(crate) key: RootKeySource<'a>,
+    /// Whether the drive is deleted at exit.
+    pub(crate) is_ephemeral: bool,
     /// Listeners without TLS that other machines may reach.
     pub(crate) exposed: Vec<SocketAddr>,
     /// What runs a command in this container, if it has no shell.
@@ -40,7 +43,6 @@ pub(crate) struct StartupInfo<'a> {
 }
 
 /// Where the root account's key is.
-#[derive(Clone, Copy)]
 pub(crate) enum RootKeySource<'a> {
     /// In the credentials file.
     Drive,
@@ -48,14 +50,16 @@ pub(crate) enum RootKeySource<'a> {
     File(&'a Path),
     /// In variables.
     Environment,
+    /// Generated for an ephemeral server, and printed. It is in the credentials file too.
+    Printed(Credentials),
 }
 
 impl<'a> RootKeySource<'a> {
-    pub(crate) fn of(settings: &'a Settings) -> Self {
+    pub(crate) fn of(settings: &'a Settings, printable: Option<&Credentials>) -> Self {
         match (&settings.root_key_file, &settings.root) {
             (Some(file), _) => Self::File(file),
             (None, Some(_)) => Self::Environment,
-            (None, None) => Self::Drive,
+            (None, None) => printable.cloned().map_or(Self::Drive, Self::Printed),
         }
     }
 }
@@ -95,6 +99,11 @@ pub(crate) fn text(started: &StartupInfo<'_>) -> String {
              in {millis} ms."
         ));
     }
+    if started.is_ephemeral {
+        line(format_args!(
+            "  Ephemeral    nothing is kept: all data is deleted when the server stops"
+        ));
+    }
     line(format_args!("  S3           {}", started.endpoints.s3));
     line(format_args!("  Management   {}", started.endpoints.management));
     line(format_args!("  Console      {}", console_line(started)));
@@ -102,26 +111,8 @@ pub(crate) fn text(started: &StartupInfo<'_>) -> String {
     if !started.exposed.is_empty() {
         line(format_args!("  Network      {}", exposure(started)));
     }
-    for index in &started.report.rebuilt_indexes {
-        line(format_args!("  Rebuilt      index {index}"));
-    }
-    for left_out in &started.report.left_out {
-        line(format_args!("  Not used     {left_out}"));
-    }
-    for mended in &started.report.mended {
-        line(format_args!("  Mended       {mended}"));
-    }
-    for damage in started.report.damage.iter().chain(&started.report.gone) {
-        line(format_args!("  Damaged      {damage}"));
-    }
-    if started.report.accepted_loss {
-        line(format_args!(
-            "  Kept         all object data, even if its metadata was lost; `coffer \
-             rebuild-index` frees the space of such data"
-        ));
-    }
-    if let Some(doubt) = &started.report.clock {
-        line(format_args!("  Clock        {doubt}"));
+    for finding in findings(started.report) {
+        line(format_args!("  {finding}"));
     }
     if started.report.formatted {
         if let Some(curl) = curl_line(started) {
@@ -133,14 +124,31 @@ pub(crate) fn text(started: &StartupInfo<'_>) -> String {
     text
 }
 
+/// What the start repaired or found wrong, one line each.
+fn findings(report: &StartReport) -> Vec<String> {
+    let mut lines = Vec::new();
+    lines.extend(report.rebuilt_indexes.iter().map(|index| format!("Rebuilt      index {index}")));
+    lines.extend(report.left_out.iter().map(|drive| format!("Not used     {drive}")));
+    lines.extend(report.mended.iter().map(|file| format!("Repaired     {file}")));
+    let damage = report.damage.iter().chain(&report.gone);
+    lines.extend(damage.map(|damage| format!("Damaged      {damage}")));
+    lines.extend(report.accepted_loss.then(|| {
+        "Kept         all object data, even if its metadata was lost; `coffer rebuild-index` \
+         frees the space of such data"
+            .to_owned()
+    }));
+    lines.extend(report.clock.iter().map(|doubt| format!("Clock        {doubt}")));
+    lines
+}
+
 /// How to get into the console.
 fn console_line(started: &StartupInfo<'_>) -> String {
     match &started.console {
         Console::Link(link) => {
-            format!("{}  (signs you in once, within 15 minutes)", link.expose())
+            format!("{}  (one-time sign-in link, valid for 15 minutes)", link.expose())
         }
         Console::Command => {
-            format!("run `{}` for a link that signs you in", command(started, "signin"))
+            format!("run `{}` for a sign-in link", command(started, "signin"))
         }
         Console::SignIn => started.endpoints.management.clone(),
         Console::Missing => "not in this build; `make run` builds it".to_owned(),
@@ -148,12 +156,17 @@ fn console_line(started: &StartupInfo<'_>) -> String {
 }
 
 fn credentials_line(started: &StartupInfo<'_>) -> String {
-    match started.key {
+    match &started.key {
         RootKeySource::Drive => {
-            format!("{} (readable by you alone)", credentials::path(started.drive).display())
+            format!("{} (readable only by you)", credentials::path(started.drive).display())
         }
         RootKeySource::File(file) => format!("from {}", file.display()),
         RootKeySource::Environment => format!("from {ROOT_ACCESS_VARIABLE}"),
+        RootKeySource::Printed(key) => format!(
+            "generated for this run\n  Access key   {}\n  Secret key   {}",
+            key.access_key,
+            key.secret.expose()
+        ),
     }
 }
 
@@ -164,8 +177,8 @@ fn exposure(started: &StartupInfo<'_>) -> String {
     if started.report.formatted {
         lines.extend(
             [
-                "Nobody gets in without a key or a password, but whoever reaches a port reads",
-                "health and metrics, and whoever is on the way reads objects and passwords.",
+                "Data requires an access key or a password, but health and metrics are public,",
+                "and objects and passwords cross the network unencrypted.",
                 "Set tls.cert and tls.key, or put a proxy with TLS in front.",
             ]
             .map(str::to_owned),
@@ -179,9 +192,9 @@ fn exposure(started: &StartupInfo<'_>) -> String {
 
 /// `None` if curl would not find the key.
 fn curl_line(started: &StartupInfo<'_>) -> Option<String> {
-    let user = match (started.key, &started.exec) {
+    let user = match (&started.key, &started.exec) {
         (RootKeySource::File(_), _) | (_, Some(_)) => return None,
-        (RootKeySource::Drive, None) => {
+        (RootKeySource::Drive | RootKeySource::Printed(_), None) => {
             format!("--config {}", quoted(&credentials::path(started.drive).to_string_lossy()))
         }
         (RootKeySource::Environment, None) => {
@@ -190,7 +203,8 @@ fn curl_line(started: &StartupInfo<'_>) -> Option<String> {
     };
     let Endpoints { region, s3, .. } = started.endpoints;
     Some(format!(
-        "curl -i --aws-sigv4 \"aws:amz:{region}:s3\" -H x-amz-content-sha256:UNSIGNED-PAYLOAD {user} -X PUT {s3}/first"
+        "curl -i --aws-sigv4 \"aws:amz:{region}:s3\" -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
+         {user} -X PUT {s3}/first"
     ))
 }
 
@@ -220,6 +234,7 @@ mod tests {
             },
             console,
             key: if key_in_file { RootKeySource::Drive } else { RootKeySource::Environment },
+            is_ephemeral: false,
             exposed: Vec::new(),
             exec: None,
             program: "target/quick/coffer",
@@ -236,7 +251,8 @@ mod tests {
             "http://127.0.0.1:9000\n",
             "http://127.0.0.1:9001\n",
             "./data/credentials",
-            "  curl -i --aws-sigv4 \"aws:amz:us-east-1:s3\" -H x-amz-content-sha256:UNSIGNED-PAYLOAD --config ./data/credentials -X PUT \
+            "  curl -i --aws-sigv4 \"aws:amz:us-east-1:s3\" -H \
+             x-amz-content-sha256:UNSIGNED-PAYLOAD --config ./data/credentials -X PUT \
              http://127.0.0.1:9000/first\n",
             "eval \"$(target/quick/coffer env ./data)\"",
         ] {
@@ -253,12 +269,9 @@ mod tests {
         for (console, expected) in [
             (
                 Console::Link(link),
-                "http://127.0.0.1:9001/signin#k7  (signs you in once, within 15 minutes)",
+                "http://127.0.0.1:9001/signin#k7  (one-time sign-in link, valid for 15 minutes)",
             ),
-            (
-                Console::Command,
-                "run `target/quick/coffer signin 'my data'` for a link that signs you in",
-            ),
+            (Console::Command, "run `target/quick/coffer signin 'my data'` for a sign-in link"),
             (Console::SignIn, "http://127.0.0.1:9001"),
             (Console::Missing, "not in this build; `make run` builds it"),
         ] {
@@ -281,7 +294,7 @@ mod tests {
         let text = told(&report, "./data", true);
         assert!(text.contains("replayed 7 commands (2.0 KiB of log)"));
         assert!(text.contains("index group 2\n"));
-        assert!(text.contains("Mended       drive.id was missing\n"));
+        assert!(text.contains("Repaired     drive.id was missing\n"));
         assert!(text.contains("Damaged      bucket/key: a block is rotten\n"));
         assert!(text.contains("Clock        the clock is 2 hours behind\n"));
         assert!(!text.contains("curl"));

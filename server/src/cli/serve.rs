@@ -10,7 +10,7 @@
 use std::io::IsTerminal;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::Duration;
 
@@ -22,12 +22,15 @@ use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
 use crate::cli::banner::{self, Console, RootKeySource, StartupInfo};
-use crate::config::{ListenerLimits, Settings};
+use crate::config::{self, Flags, ListenerLimits, Loaded, Settings};
 use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
 use crate::host::drive_files::DriveFiles;
+use crate::host::ephemeral::EphemeralDrive;
 use crate::host::open_files::{self, Shares};
-use crate::host::shutdown::{ShutdownControl, ShutdownWatch, Stage, handle_signals, stages};
+use crate::host::shutdown::{
+    ShutdownControl, ShutdownWatch, Stage, StopRequest, handle_signals, stages,
+};
 use crate::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
 use crate::host::{memory, new_store, owner};
 use crate::http::allowed_hosts::AllowedHosts;
@@ -36,7 +39,7 @@ use crate::http::listener::Listener;
 use crate::http::tls::Certificate;
 use crate::observability::health::Lifecycle;
 use crate::observability::metrics::Metrics;
-use crate::observability::supervisor;
+use crate::observability::{logging, supervisor};
 use crate::routes::console_assets;
 use crate::routes::management::{ManagementConfig, ManagementHandler};
 use crate::routes::s3::{S3Handler, S3HandlerConfig};
@@ -58,7 +61,7 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
         .thread_name("coffer")
         .enable_all()
         .build()
-        .map_err(|error| Failure::failed(format!("threads cannot be started: {error}")))?;
+        .map_err(|error| Failure::failed(format!("cannot start threads: {error}")))?;
     runtime.block_on(async { open_files::outlive_size_limit() });
     Ok(runtime)
 }
@@ -67,10 +70,39 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
 pub(crate) fn run(settings: &Settings, log: &StreamWriter) -> Result<(), Failure> {
     check_directories(&settings.drives)?;
     let settings = &Settings { drives: new_store::drives_to_open(settings)?, ..settings.clone() };
+    run_on_drives(settings, None, log)
+}
+
+/// Serves from a new temporary directory until a signal asks to stop, and removes it.
+pub(crate) fn run_ephemeral(flags: &Flags, log: &StreamWriter) -> Result<(), Failure> {
+    let drive = Arc::new(EphemeralDrive::create().map_err(|error| {
+        let parent = std::env::temp_dir();
+        Failure::failed(format!(
+            "cannot create a temporary directory in {}: {error}; set TMPDIR to a writable one",
+            parent.display()
+        ))
+    })?);
+    let Loaded { settings, warnings, .. } =
+        config::load_ephemeral(flags, std::env::vars_os(), drive.path())
+            .map_err(|problems| Failure::usage(config::lines(&problems)))?;
+    logging::begin(settings.log_format, &settings.log_level, log)
+        .map_err(|error| Failure::from_error(&error))?;
+    for warning in &warnings {
+        tracing::warn!("{warning}");
+    }
+    run_on_drives(&settings, Some(Arc::downgrade(&drive)), log)
+}
+
+/// `ephemeral` is weak, so that the signal thread, which never ends, does not keep the drive alive.
+fn run_on_drives(
+    settings: &Settings,
+    ephemeral: Option<Weak<EphemeralDrive>>,
+    log: &StreamWriter,
+) -> Result<(), Failure> {
     let shares = open_files::share(memory::connections(settings.limits.connections))?;
     memory::check();
     let runtime = runtime()?;
-    let served = runtime.block_on(serve(settings, shares, log));
+    let served = runtime.block_on(serve(settings, shares, ephemeral, log));
     // The engine is closed by now, and the process ends after this call. Dropping the runtime would
     // take the timers away from writers that have not noticed that yet.
     std::mem::forget(runtime);
@@ -80,7 +112,7 @@ pub(crate) fn run(settings: &Settings, log: &StreamWriter) -> Result<(), Failure
 /// One of several directories may be unusable: the engine knows whether it can do without.
 fn check_directories(drives: &[PathBuf]) -> Result<(), Failure> {
     let unnamed = Failure::usage(
-        "name the folder for the data: coffer serve DRIVE, as in coffer serve ./data (or set \
+        "specify a data directory: coffer serve DRIVE, as in coffer serve ./data (or set \
          drives in coffer.toml, or COFFER_DRIVES)",
     );
     drives.iter().map(|drive| check_directory(drive)).reduce(Result::or).unwrap_or(Err(unnamed))?;
@@ -111,17 +143,35 @@ struct Ports {
     management_address: SocketAddr,
 }
 
-async fn serve(settings: &Settings, shares: Shares, log: &StreamWriter) -> Result<(), Failure> {
-    let limits = settings.limits;
-    let mut stop = handle_signals(limits.shutdown_grace, settings.tls.is_some(), log.clone())
-        .map_err(|error| Failure::failed(format!("signals cannot be handled: {error}")))?;
+fn install_signal_handlers(
+    settings: &Settings,
+    ephemeral: Option<Weak<EphemeralDrive>>,
+    log: &StreamWriter,
+) -> Result<StopRequest, Failure> {
+    let before_exit = move || {
+        if let Some(drive) = ephemeral.and_then(|drive| drive.upgrade()) {
+            drive.remove();
+        }
+    };
+    handle_signals(settings.limits.shutdown_grace, settings.tls.is_some(), log.clone(), before_exit)
+        .map_err(|error| Failure::failed(format!("cannot install signal handlers: {error}")))
+}
+
+async fn serve(
+    settings: &Settings,
+    shares: Shares,
+    ephemeral: Option<Weak<EphemeralDrive>>,
+    log: &StreamWriter,
+) -> Result<(), Failure> {
+    let (limits, is_ephemeral) = (settings.limits, ephemeral.is_some());
+    let mut stop = install_signal_handlers(settings, ephemeral, log)?;
     let (stop_s3, stopping_s3) = stages();
     let (stop_management, stopping_management) = stages();
     let tls = tls(settings, &stopping_s3)?;
     let ports = bind(settings, shares, tls.as_ref()).await?;
 
     let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
-    let lifecycle = Arc::new(Lifecycle::begin());
+    let lifecycle = Arc::new(Lifecycle::begin().ephemeral(is_ephemeral));
     let metrics = Arc::new(Metrics::new(Arc::clone(&lifecycle)).counting_dropped(log.dropped()));
     let requests = Arc::clone(metrics.requests());
     let (s3_handler, api) = port_handlers(settings, &endpoints, &lifecycle, &metrics);
@@ -138,6 +188,7 @@ async fn serve(settings: &Settings, shares: Shares, log: &StreamWriter) -> Resul
     api.open(handlers);
     let vitals = opened.vitals();
     let OpenStore { engine, gateway, backups, people, root, root_key, report, took, .. } = opened;
+    let key = RootKeySource::of(settings, is_ephemeral.then_some(&root_key));
     let (own, is_configured) = (engine.clone(), settings.root.is_some());
     let files = DriveFiles { engine: own, endpoints: endpoints.clone(), root_key, is_configured };
     let remove_files = files.keep()?;
@@ -150,7 +201,8 @@ async fn serve(settings: &Settings, shares: Shares, log: &StreamWriter) -> Resul
         others: drives.len().saturating_sub(1),
         endpoints: &endpoints,
         console: console_access(&people, root, &endpoints.management).await,
-        key: RootKeySource::of(settings),
+        key,
+        is_ephemeral,
         exposed: exposed(settings),
         exec: supervisor::exec(),
         program: &std::env::args().next().unwrap_or_else(|| "coffer".to_owned()),
@@ -243,7 +295,7 @@ async fn console_access(people: &People, root: AccountId, url: &str) -> Console 
             Console::Link(Secret::new(url.expose()))
         }
         Err(error) => {
-            tracing::warn!(%error, "there is no link to the console: run `coffer signin`");
+            tracing::warn!(%error, "cannot create a sign-in link: run `coffer signin`");
             Console::Command
         }
     }

@@ -83,6 +83,23 @@ pub(crate) fn load(
     flags: &Flags,
     variables: impl IntoIterator<Item = (OsString, OsString)>,
 ) -> Result<Loaded, Vec<Problem>> {
+    load_with(flags, variables, None)
+}
+
+/// As [`load`], for a server whose only drive is the temporary directory `drive`.
+pub(crate) fn load_ephemeral(
+    flags: &Flags,
+    variables: impl IntoIterator<Item = (OsString, OsString)>,
+    drive: &Path,
+) -> Result<Loaded, Vec<Problem>> {
+    load_with(flags, variables, Some(drive))
+}
+
+fn load_with(
+    flags: &Flags,
+    variables: impl IntoIterator<Item = (OsString, OsString)>,
+    ephemeral_drive: Option<&Path>,
+) -> Result<Loaded, Vec<Problem>> {
     let variables: Vec<_> =
         variables.into_iter().map(|(name, value)| (name, env::without_line_end(value))).collect();
     let mut layers = Layers::default();
@@ -100,9 +117,33 @@ pub(crate) fn load(
         let flag = setting.flag.expect("a key that a flag sets names its flag");
         layers.set(setting, texts.clone(), Origin::Flag(flag));
     }
+    if let Some(drive) = ephemeral_drive {
+        override_for_ephemeral(&mut layers, drive);
+    }
     let file = file.map(|(path, _)| path);
     let (settings, warnings) = validate::settings(layers, &secrets, accounts, file.as_deref())?;
     Ok(Loaded { settings, file, warnings })
+}
+
+/// Overrides the settings that belong to a persistent store. A configured backup target is one of
+/// them: backups of the empty store would push the real ones out of its retention.
+fn override_for_ephemeral(layers: &mut Layers, drive: &Path) {
+    let origin = Origin::Flag("--ephemeral");
+    let Some(drive) = drive.to_str() else {
+        return layers.problem(origin, "the temporary directory (TMPDIR) is not valid UTF-8");
+    };
+    for key in ["drives", "create_store", "parity", "backup.target", "backup.schedule"] {
+        let is_set = layers.written(key).is_some();
+        if is_set {
+            layers.warning(layers.origin(key), format!("{key} is ignored with --ephemeral"));
+        }
+        let setting = Setting::by_key(key).expect("a key of the table");
+        if key == "drives" {
+            layers.set(setting, vec![drive.to_owned()], origin.clone());
+        } else if is_set {
+            layers.set(setting, vec![String::new()], origin.clone());
+        }
+    }
 }
 
 /// The file to read: the one that the flag or the variable names, which must exist, or

@@ -4,6 +4,7 @@
 pub(crate) mod address_file;
 pub(crate) mod credentials;
 pub(crate) mod drive_files;
+pub(crate) mod ephemeral;
 pub(crate) mod memory;
 pub(crate) mod new_store;
 pub(crate) mod open_files;

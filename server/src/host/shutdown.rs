@@ -119,10 +119,12 @@ struct SignalHandler {
 
 /// Replaces the default action of signals, which is to end the process at once. `grace` is the time
 /// for running requests to finish; `reloads` says whether SIGHUP reloads the certificate.
+/// `before_exit` runs if a signal ends the process without an orderly stop.
 pub(crate) fn handle_signals(
     grace: Duration,
     reloads: bool,
     log: StreamWriter,
+    before_exit: impl FnOnce() + Send + 'static,
 ) -> io::Result<StopRequest> {
     let orderly = Arc::new(AtomicBool::new(false));
     let (stop_sender, stop_receiver) = watch::channel(None);
@@ -135,6 +137,7 @@ pub(crate) fn handle_signals(
     };
     thread::Builder::new().name("signals".to_owned()).spawn(move || {
         let code = runtime.block_on(handler.run(async || signals.next().await));
+        before_exit();
         log.flush(EXIT_FLUSH_TIMEOUT);
         std::process::exit(code);
     })?;

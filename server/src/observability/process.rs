@@ -88,6 +88,10 @@ impl ServerProcess {
 }
 
 impl Process for ServerProcess {
+    fn is_ephemeral(&self) -> bool {
+        self.lifecycle.is_ephemeral
+    }
+
     fn overview(&self, _: &Authorized<action::GetOverview, Server>) -> Overview {
         let traffic = self.history().last_minute(|| self.sample());
         let growth = self.history().growth();
