@@ -3,180 +3,181 @@
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Asks for them.
+/// Lists the drives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ListDrives {}
 
-/// Takes an empty folder into service, or a drive that has returned.
+/// Adds an empty directory as a drive, or brings a drive back online.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AddDrive {
-    /// Its folder.
+    /// The absolute path of the drive on the server.
     pub path: String,
 }
 
-/// Begins to move everything off a drive, which then leaves the store.
+/// Starts moving all data off a drive, which is then removed from the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DrainDrive {
-    /// Its folder.
+    /// The absolute path of the drive on the server.
     pub path: String,
-    /// Only say what that would mean.
+    /// Only report the effect, and change nothing.
     #[serde(default)]
     pub preview: bool,
 }
 
-/// Keeps a drive that is being drained.
+/// Cancels a drain, and keeps the drive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CancelDrain {
-    /// Its folder.
+    /// The absolute path of the drive on the server.
     pub path: String,
 }
 
-/// Sets how fast shards are healed, drained and balanced. Last copies are always healed at full speed.
+/// Throttles rebuilds, drains and rebalancing. Data with no redundancy left is always rebuilt at
+/// full speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SetPace {
-    /// The share of the time that this takes while clients are served; 0 pauses it altogether.
+    /// The percentage of time that this work may take while clients are served; 0 pauses it.
     pub percent: u8,
 }
 
-/// What draining a drive means.
+/// The effect of draining a drive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Drain {
-    /// The bytes that it has.
+    /// Raw bytes on the drive. Less than this is added to the others if the parity drops.
     pub bytes: u64,
-    /// How many drives may be lost before.
+    /// The number of drive failures that the store survives before the drain.
     pub parity_before: u8,
-    /// And afterwards.
+    /// The same after the drain.
     pub parity_after: u8,
-    /// The drives that stay.
+    /// The remaining drives.
     pub gains: Vec<Gain>,
 }
 
-/// What a drain means for another drive.
+/// The effect of a drain on a remaining drive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Gain {
-    /// Its folder.
+    /// The path of the drive.
     pub path: String,
-    /// About how many bytes more it will hold.
+    /// The estimated growth of its raw usage.
     pub bytes: u64,
 }
 
-/// All drives.
+/// All drives, and the redundancy of the store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 #[allow(clippy::struct_field_names)] // the name of the list in JSON
 #[allow(clippy::struct_excessive_bools)] // independent facts
 pub struct Drives {
-    /// Each of them.
+    /// The drives.
     pub drives: Vec<DriveInfo>,
-    /// How many the store is meant to be able to lose.
+    /// The number of drive failures that the store is meant to survive.
     pub parity: u8,
-    /// Whether it can do so now.
+    /// Whether all drives are online and all data has that parity.
     pub safe: bool,
-    /// How many more may fail before writes stop. It can be less than `parity`.
+    /// How many more drives may fail before writes stop. It can be less than `parity`.
     #[serde(default)]
     pub write_tolerance: u16,
-    /// The parity that so many drives usually have, if the store is too full for it.
+    /// The default parity for this number of drives, if the store is too full for it.
     #[serde(default)]
     pub withheld_parity: Option<u8>,
     /// Groups of drives, by slot, that are on the same disk and would fail together.
     #[serde(default)]
     pub shared_devices: Vec<Vec<u16>>,
-    /// Bytes of large objects that still fit with that parity.
+    /// Free space for object data, after parity and reserves.
     pub usable: u64,
-    /// `None` with one drive.
+    /// Null with one drive.
     pub redundancy: Option<Redundancy>,
-    /// Whether shards have to move, and no drive has room for them.
+    /// Whether a rebuild or drain is blocked by lack of free space.
     pub lacks_room: bool,
-    /// Whether long index files are still being checked after the start.
+    /// Whether large index files are still being verified after startup.
     pub unchecked: bool,
-    /// Whether too few are in service to write.
+    /// Whether too few drives are online to write.
     pub lacks_drives: bool,
-    /// Whether so many are out of service that acknowledged changes may be missing.
+    /// Whether so many drives are offline that acknowledged writes may be missing.
     #[serde(default)]
     pub lacks_changes: bool,
     /// Whether a drive can be added without a restart.
     #[serde(default)]
     pub accepts_drives: bool,
-    /// What is being healed, drained or balanced.
+    /// The running rebuild, drain or rebalance.
     pub moving: Option<Moving>,
-    /// See [`SetPace`].
+    /// The speed limit of that work, in percent; 0 if it is paused.
     pub pace: u8,
-    /// The last ten times that something was moved since the server's start, the newest first.
+    /// The last ten rebuilds, drains and rebalances since startup, newest first.
     pub history: Vec<Moved>,
 }
 
-/// Shards that were healed, drained or balanced in one go.
+/// A finished rebuild, drain or rebalance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Moved {
-    /// When that ended.
+    /// When it finished.
     pub ended: Timestamp,
-    /// How long it took.
+    /// Its duration.
     pub millis: u64,
-    /// Their bytes.
+    /// Bytes written.
     pub bytes: u64,
 }
 
-/// One drive. Its figures are zero while it is out of service beside others.
+/// One drive. If one of several is offline, its figures are zero.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DriveInfo {
-    /// Its number, which no other drive of the store ever has.
+    /// The drive's number, which is never reused.
     pub slot: u16,
-    /// Its folder.
+    /// The drive's directory.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub path: String,
-    /// What it does.
+    /// The drive's state.
     pub state: DriveState,
-    /// Why it is out of service.
+    /// Why it is offline.
     pub why: Option<String>,
     /// Whether it is being drained, or replaced.
     pub leaving: bool,
-    /// Its size.
+    /// The size of its file system.
     pub total: u64,
-    /// What is free.
+    /// Free space on its file system, and in its own free segments.
     pub available: u64,
-    /// What its shards take.
+    /// Raw space used by its shards.
     pub stored: u64,
-    /// Fragments that are known to be damaged, up to a thousand.
+    /// Known corrupt fragments, up to 1,000.
     pub damaged: u64,
-    /// How long its flushes have taken lately, or how long it has not answered, if that is longer.
+    /// Recent flush latency, or the time without a response if that is longer.
     pub latency_micros: u64,
-    /// Whether that is far longer than on the other drives. Writes wait for it.
+    /// Whether its latency is far above that of the other drives. Writes wait for it.
     pub slow: bool,
 }
 
-/// What a drive does.
+/// The state of a drive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum DriveState {
-    /// It is read and written.
+    /// Online.
     InService,
-    /// The same, but it has not got all that it should have.
+    /// Online, but still being rebuilt.
     CatchingUp,
-    /// It is not in its folder.
+    /// Its directory is missing or empty.
     Missing,
-    /// Its file system takes no writes.
+    /// Its file system is read-only.
     ReadOnly,
-    /// It has stopped answering.
+    /// It does not respond.
     Hung,
-    /// It has had another error.
+    /// It had an I/O error.
     Failed,
 }
 
@@ -187,46 +188,47 @@ impl DriveState {
     }
 }
 
-/// The last count of all that is stored, by how many more drives it could lose.
+/// Stored data, grouped by how many more drive failures it survives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Redundancy {
-    /// Whether the count is complete, for the drives as they are now.
+    /// Whether the background count is complete for the current drives.
     pub counted: bool,
-    /// As many as the store is meant to. What was written since the count is not included.
+    /// Data with full parity. While the store is `safe`, `objects` and `bytes` are the current
+    /// totals of all object versions; otherwise they are from the last count.
     pub full: Tally,
-    /// Fewer, but one at least.
+    /// Data that survives at least one more failure, but fewer than intended.
     pub reduced: Tally,
-    /// None.
+    /// Data with no redundancy left.
     pub last_copy: Tally,
-    /// They cannot be read.
+    /// Data that cannot be read.
     pub unreadable: Tally,
 }
 
-/// What has one level of redundancy.
+/// The amount of data at one level of redundancy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Tally {
-    /// Versions and open uploads whose weakest extent has it. Empty ones have no extent.
+    /// Object versions and incomplete uploads, by their least redundant extent.
     pub objects: u64,
-    /// Extents. An object has one for each part, and for each 64 MiB.
+    /// Extents at the last count. An object has one per part and per 64 MiB.
     pub extents: u64,
-    /// The bytes of objects in them.
+    /// Logical bytes.
     pub bytes: u64,
 }
 
-/// Progress in bytes of the shards that are written.
+/// The progress of a rebuild, drain or rebalance, in raw bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Moving {
-    /// So far.
+    /// Bytes written so far.
     pub done: u64,
-    /// In all.
+    /// The estimated total.
     pub expected: u64,
     /// The rate so far.
     pub bytes_per_second: u64,
-    /// At that rate; `None` until there is one.
+    /// The estimated remaining time; null until there is a rate.
     pub seconds_left: Option<u64>,
 }

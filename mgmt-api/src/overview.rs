@@ -3,34 +3,34 @@
 use coffer_types::{AccessKeyId, BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// Asks for it.
+/// Gets the overview.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GetOverview {}
 
-/// What the first page shows.
+/// Health, capacity, traffic and alerts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Overview {
-    /// Whether everything works.
+    /// The health of the server.
     pub state: State,
-    /// When the process began.
+    /// When the server started.
     pub began: Timestamp,
-    /// What the last start did.
+    /// Statistics of the last startup.
     pub start: Option<Start>,
-    /// All drives together.
+    /// The capacity of all drives together.
     pub drive: Option<Drive>,
     /// S3 requests of the last minute.
     pub traffic: Traffic,
-    /// What is stored.
+    /// Bucket and object totals.
     pub stored: Option<Stored>,
-    /// The moment that the last good backup shows.
+    /// The time of the last good backup.
     pub backup: Option<Timestamp>,
-    /// When the last pass of the scrub began that has read everything.
+    /// When the last completed scrub started.
     pub scrubbed: Option<Timestamp>,
-    /// What needs a person, the most urgent first.
+    /// Alerts, most urgent first.
     pub needs: Vec<Need>,
 }
 
@@ -39,85 +39,88 @@ pub struct Overview {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum State {
-    /// Everything works.
+    /// Healthy.
     Serving,
-    /// It serves, but something is damaged or refused.
+    /// Serving, but data is corrupt, redundancy is reduced or writes are rejected.
     Degraded,
-    /// Nothing is written until the next start.
+    /// Read-only until the server is restarted or its drives are back.
     Failed,
-    /// No new work.
+    /// Shutting down.
     Stopping,
 }
 
-/// What a start did.
+/// Startup statistics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Start {
-    /// How long it took.
+    /// The startup time.
     pub milliseconds: u64,
-    /// Changes that were replayed from the log.
+    /// Commands replayed from the write-ahead log.
     pub replayed: u64,
 }
 
-/// The drive, in bytes.
+/// The capacity of all drives, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Drive {
-    /// Its size.
+    /// Raw capacity. A file system that several drives share counts once.
     pub total: u64,
-    /// What is free.
+    /// Raw free space.
     pub available: u64,
-    /// What stored objects take.
+    /// Raw space used by objects, including parity and copies.
     pub stored: u64,
-    /// When it will be full.
+    /// Free space for object data, after parity and reserves.
+    #[serde(default)]
+    pub usable: u64,
+    /// When storage will be full.
     pub full: Forecast,
 }
 
-/// When a drive will be full at its present pace.
+/// When storage will be full at the current growth rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(tag = "kind", rename_all = "camelCase")]
 pub enum Forecast {
-    /// It has not been watched for a day yet.
+    /// There is less than a day of history.
     Unknown,
     /// Not within five years.
     NotSoon,
-    /// In so many days.
+    /// Within a number of days.
     Within {
-        /// The days.
+        /// The number of days.
         days: u32,
     },
 }
 
-/// Requests over some time.
+/// Request statistics for an interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Traffic {
-    /// Over how many seconds they were counted.
+    /// The length of the interval.
     pub seconds: u32,
-    /// How many.
+    /// The number of requests.
     pub requests: u64,
-    /// How many of them the server failed.
+    /// The number of server errors.
     pub failed: u64,
-    /// 99 of 100 took no longer; `None` without requests.
+    /// The 99th percentile of latency; null without requests.
     pub p99_micros: Option<u64>,
 }
 
-/// What is stored.
+/// Bucket and object totals.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Stored {
     /// Buckets of all accounts.
     pub buckets: u64,
-    /// Their objects.
+    /// Objects in all buckets.
     pub objects: u64,
     /// Bytes of all versions.
     pub bytes: u64,
-    /// The largest buckets of the account that asks, at most five.
+    /// The five largest buckets of the caller's account.
     pub largest: Vec<BucketSize>,
 }
 
@@ -126,53 +129,53 @@ pub struct Stored {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BucketSize {
-    /// Its name.
+    /// The bucket name.
     pub name: BucketName,
-    /// Its objects.
+    /// The number of objects.
     pub objects: u64,
     /// Bytes of all versions.
     pub bytes: u64,
 }
 
-/// Something that needs a person.
+/// An alert.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Need {
-    /// Writes are refused or delayed.
+    /// Writes are rejected or delayed.
     WritesRefused {
-        /// Why, in a sentence.
+        /// The cause, and what to do.
         why: String,
     },
-    /// Something stored cannot be read any more.
+    /// Stored data is corrupt or missing.
     Damaged {
-        /// A sentence for each, at most 100.
+        /// A description of each problem, at most 100.
         found: Vec<String>,
-        /// How many there are.
+        /// The total number of problems.
         count: u64,
     },
-    /// Drives are missing, or something lacks shards or copies.
+    /// Drives are offline, or redundancy is reduced.
     Drives {
-        /// Which, and what to do, in a sentence.
+        /// The cause, and what to do.
         why: String,
     },
-    /// The drive is more than 85 % full.
+    /// Storage is more than 85 % full.
     DriveFull {
-        /// How full.
+        /// The percentage of raw capacity in use.
         percent: u8,
     },
-    /// Others can read what this browser sends.
+    /// The caller's connection does not use TLS.
     NotEncrypted,
-    /// The last backup has failed, is damaged, or is overdue.
+    /// There is no backup, or the last one failed, is corrupt or is overdue.
     Backup {
-        /// Which of these, in a sentence.
+        /// The cause, and what to do.
         why: String,
     },
-    /// There is one drive and no backup, and so one copy.
+    /// There is one drive and no backup.
     OneCopy,
-    /// Nobody has used these keys for 90 days.
+    /// Access keys have not been used for 90 days.
     KeysUnused {
-        /// Their ids.
+        /// Their IDs.
         keys: Vec<AccessKeyId>,
     },
 }

@@ -9,6 +9,7 @@ use coffer_mgmt_api::{
     Moved, Moving, Redundancy, SetPace, Tally,
 };
 use coffer_storage_engine::engine::{self, DriveReport, EngineStatus, Fault};
+use hyper::StatusCode;
 
 use crate::api::Api;
 use crate::failure::Failure;
@@ -24,6 +25,12 @@ impl Handled for ListDrives {
 impl Handled for AddDrive {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let allowed = asked.may(action::AddDrive, Server)?;
+        if api.process.is_ephemeral() {
+            let detail = "an ephemeral server takes no drives: restart it without --ephemeral";
+            let title = "Server is ephemeral";
+            let failure = Failure::new(StatusCode::CONFLICT, "drive-refused", title, detail);
+            return Err(failure.code("EphemeralServer"));
+        }
         api.store.add_drive(allowed, absolute(&asked.what.path)?).await?;
         Ok(Reply::new(()))
     }
@@ -60,7 +67,7 @@ fn absolute(path: &str) -> Result<&Path, Failure> {
 }
 
 /// The drives of an engine as the API shows them.
-pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drives {
+pub fn shown_drives(EngineStatus { drives, safety, totals, .. }: &EngineStatus) -> Drives {
     let tally = |engine::Tally { objects, extents, bytes }| Tally { objects, extents, bytes };
     Drives {
         drives: drives.iter().map(drive).collect(),
@@ -72,7 +79,13 @@ pub fn shown_drives(EngineStatus { drives, safety, .. }: &EngineStatus) -> Drive
         usable: safety.usable,
         redundancy: safety.redundancy.map(|all| Redundancy {
             counted: safety.is_counted,
-            full: tally(all.full),
+            // The background count misses later writes. While the store is safe, they all have
+            // full parity, and the bucket counters are exact.
+            full: if safety.is_safe {
+                Tally { objects: totals.versions, bytes: totals.bytes, extents: all.full.extents }
+            } else {
+                tally(all.full)
+            },
             reduced: tally(all.reduced),
             last_copy: tally(all.last_copy),
             unreadable: tally(all.unreadable),

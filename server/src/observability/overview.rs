@@ -19,8 +19,6 @@ use crate::observability::traffic::UsageSample;
 const DAY: Duration = Duration::from_hours(24);
 /// Forecasts beyond this are not shown.
 const DAYS_MAX: u32 = 5 * 365;
-/// The drive is said to be nearly full from here.
-const NEARLY_FULL_PERCENT: u64 = 85;
 /// The maximum number of damage reports that are listed.
 const DAMAGES_MAX: usize = 100;
 /// How many of the largest buckets are listed.
@@ -33,8 +31,10 @@ const REST: Duration = Duration::from_millis(40);
 /// So few buckets are read every time.
 const FEW: u64 = 100;
 
-const NO_BACKUP: &str = "there is no backup, and drives do not protect against mistakes or fire: run \
-                         `coffer backup TARGET`";
+const NO_BACKUP: &str = "no backup yet, and parity does not protect against deletion or loss of \
+                         the server: run `coffer backup TARGET`";
+
+const EPHEMERAL: &str = "this server is ephemeral: all data is deleted when it stops";
 
 /// Knows the process and its store.
 pub(crate) struct Overviews {
@@ -74,6 +74,7 @@ impl Overviews {
             total: store.drive_total,
             available: store.drive_available,
             stored: store.live_bytes,
+            usable: health.protection.as_ref().map_or(0, |drives| drives.usable),
             full: growth.map_or(Forecast::Unknown, |[first, last]| {
                 forecast(first, last, store.drive_available)
             }),
@@ -90,7 +91,7 @@ impl Overviews {
             stored: store.and_then(|store| self.stored(store)),
             backup: health.backup.as_ref().and_then(|backup| backup.good),
             scrubbed: store.and_then(|store| store.scrubbed),
-            needs: needs(&health),
+            needs: needs(&health, self.lifecycle.is_ephemeral),
         }
     }
 
@@ -159,7 +160,7 @@ fn state(state: health::State) -> State {
 }
 
 /// The alerts that the process can raise by itself.
-fn needs(health: &Health) -> Vec<Need> {
+fn needs(health: &Health, is_ephemeral: bool) -> Vec<Need> {
     let mut needs = Vec::new();
     if let Some(why) = health.write_refusal.clone() {
         needs.push(Need::WritesRefused { why });
@@ -171,10 +172,12 @@ fn needs(health: &Health) -> Vec<Need> {
     let exposure =
         |all| exposure(all, health.write_refusal.is_some()).or_else(|| shared_devices(all));
     needs.extend(health.protection.as_ref().and_then(exposure).map(|why| Need::Drives { why }));
-    if let Some(percent) = health.store.as_ref().and_then(nearly_full) {
+    if let Some(percent) = health.store.as_ref().and_then(StoreHealth::nearly_full) {
         needs.push(Need::DriveFull { percent });
     }
-    if let Some(backup) = &health.backup {
+    if is_ephemeral {
+        needs.push(Need::Backup { why: EPHEMERAL.to_owned() });
+    } else if let Some(backup) = &health.backup {
         needs.extend(backup.problem.clone().map(|why| Need::Backup { why }));
         needs.extend(backup.good.is_none().then(|| match &health.protection {
             Some(Drives { parity: 1.., .. }) => Need::Backup { why: NO_BACKUP.to_owned() },
@@ -191,32 +194,38 @@ fn exposure(all: &Drives, refuses_writes: bool) -> Option<String> {
     let away = away.map(|drive| drive.path.as_str()).collect::<Vec<_>>().join(", ");
     let todo = if !away.is_empty() && all.lacks_changes {
         format!(
-            "out of service: {away}. Bring each back. If they are lost, restore a backup, or \
+            "offline drives: {away}. Reconnect them. If they are lost, restore a backup, or \
              restart with --accept-degraded --accept-loss to continue with what is left"
         )
     } else if !away.is_empty() && !all.accepts_drives {
         format!(
-            "out of service: {away}. Bring each back. If they are lost, restart with \
+            "offline drives: {away}. Reconnect them. If they are lost, restart with \
              --accept-degraded, and replace them with `coffer drive add PATH`"
         )
     } else if !away.is_empty() {
         format!(
-            "out of service: {away}. Bring each back, or replace it with `coffer drive add PATH`"
+            "offline drives: {away}. Reconnect them, or replace them with `coffer drive add PATH`"
         )
     } else if all.lacks_room {
-        "no drive has room for what has to move: `coffer drive add PATH`".to_owned()
+        "not enough free space to rebuild or drain: add a drive with `coffer drive add \
+         PATH`"
+            .to_owned()
     } else if count.unreadable.extents > 0 {
-        "some objects have lost too many shards: bring their drives back, or delete them".to_owned()
+        "some objects have lost too many shards: reconnect their drives, or delete the \
+         objects"
+            .to_owned()
     } else if all.pace == 0 {
-        "healing is paused: `coffer drive pace 33` goes on".to_owned()
+        "the rebuild is paused: resume it with `coffer drive pace 33`".to_owned()
     } else if refuses_writes {
-        "what lacks copies gets them once the store can write again".to_owned()
+        "redundancy is restored once writes are accepted again".to_owned()
     } else {
-        "shards are being counted and written: wait, `coffer status` shows the progress".to_owned()
+        "redundancy is being verified and rebuilt: `coffer status` shows the progress".to_owned()
     };
     Some(match count.last_copy.bytes {
         0 => todo,
-        last => format!("{} would be lost with one more drive; {todo}", crate::units::bytes(last)),
+        last => {
+            format!("{} would be lost if one more drive failed; {todo}", crate::units::bytes(last))
+        }
     })
 }
 
@@ -225,20 +234,13 @@ pub(crate) fn shared_devices(all: &Drives) -> Option<String> {
     let names = |slots: &Vec<u16>| slots.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
     let groups: Vec<_> = all.shared_devices.iter().map(names).collect();
     let largest = all.shared_devices.iter().map(Vec::len).max()?;
-    let effect = if largest > all.parity.into() { "loses data" } else { "takes several drives" };
+    let effect =
+        if largest > all.parity.into() { "loses data" } else { "takes several drives offline" };
     Some(format!(
-        "drives share a device ({}), so the failure of one disk {effect}: put each drive on a disk \
-         of its own",
+        "drives share a device ({}), so the failure of one disk {effect}: put each drive on its \
+         own disk",
         groups.join("; ")
     ))
-}
-
-/// How full the drive is, in percent, if that is too much.
-fn nearly_full(store: &StoreHealth) -> Option<u8> {
-    let (total, available) = (u128::from(store.drive_total), u128::from(store.drive_available));
-    let used = total.saturating_sub(available) * 100;
-    let percent = u8::try_from(used.checked_div(total)?).ok()?;
-    (used > total * u128::from(NEARLY_FULL_PERCENT)).then_some(percent)
 }
 
 /// When the available bytes will be used up, if the stored bytes go on growing as they did between
@@ -285,7 +287,7 @@ mod tests {
     fn needs_of(status: EngineStatus, damage: &[&str]) -> Vec<Need> {
         let lifecycle = Lifecycle::begin();
         lifecycle.serving(vitals(status, damage));
-        needs(&lifecycle.health())
+        needs(&lifecycle.health(), false)
     }
 
     #[test]

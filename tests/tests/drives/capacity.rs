@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use coffer_tests::{Launch, pattern};
+use coffer_tests::{Launch, manage, pattern, plain_get};
 use serde_json::json;
 
 use super::Site;
@@ -46,6 +46,8 @@ fn grown_when_full() -> Option<(Site, Volumes)> {
     expect_rejections(&mut site);
     let stored = (0..300).take_while(|number| accepts(&site, &format!("old{number}"))).count();
     assert!((50..200).contains(&stored), "{stored}");
+    let health = plain_get(site.server.management, "/healthz").expect("a response").json();
+    assert_eq!(health["failing_checks"], json!(["free_space", "writes"]), "{health}");
     site.run("drive add d", 0, "");
     site.run("drive add e", 0, "parity stays at 1");
     Some((site, volumes))
@@ -59,6 +61,21 @@ fn expect_rejections(site: &mut Site) {
 
 fn accepts(site: &Site, key: &str) -> bool {
     site.ask("PUT", key, &vec![7; 1 << 20]).status == 200
+}
+
+#[test]
+fn the_overview_and_the_drives_report_the_same_figures() {
+    let site = Site::on("a b c d");
+    site.until(|status| status["safe"] == true);
+    assert!(accepts(&site, "written-after-the-count"));
+    let get = |path| manage(&site.server, &site.server.keys, "GET", path, "").json();
+    let (overview, drives) = (get("/api/v1/overview"), get("/api/v1/drives"));
+    assert_eq!(drives["redundancy"]["full"]["objects"], 1, "{drives}");
+    assert_eq!(drives["redundancy"]["full"]["bytes"], overview["stored"]["bytes"]);
+    // With two data and two parity shards, at most half of the raw space is usable. The margin is
+    // for other tests, which write to the same file system.
+    let figure = |name: &str| overview["drive"][name].as_u64().expect(name);
+    assert!((1..figure("available") / 3 * 2).contains(&figure("usable")), "{overview}");
 }
 
 #[test]

@@ -348,7 +348,7 @@ fn a_pause_outlasts_a_restart_and_holds_up_all_but_last_copies() {
     site.serve("a b c d e");
     let reduced = |it: &Value| it["redundancy"]["reduced"]["objects"] == 1;
     site.until(|it| it["redundancy"]["counted"] == true && reduced(it));
-    site.run("status", 3, "healing is paused");
+    site.run("status", 3, "the rebuild is paused");
     thread::sleep(Duration::from_secs(1));
     assert_eq!(site.server.figure("coffer_moved_bytes_total"), 0);
     site.destroy("b");

@@ -146,7 +146,7 @@ fn two_of_four_only_read() {
     assert_eq!(site.ask("PUT", "key", &vec![7; 300_000]).status, 200);
     site.destroy("a b");
     site.until_away(&["/a", "/b"]);
-    for advice in ["replace it with `coffer drive add PATH`", "restart with --accept-degraded"] {
+    for advice in ["replace them with `coffer drive add PATH`", "restart with --accept-degraded"] {
         site.server.announce("drives");
         let refused = site.ask("PUT", "key", b"new");
         assert!(refused.status == 503 && refused.text().contains("Too few drives"), "{refused:?}");
