@@ -43,7 +43,15 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("mgmt-ui", &["mgmt-api", "types"]),
     (
         "mgmt-server",
-        &["mgmt-api", "package-registries", "cluster", "access", "storage-engine", "types"],
+        &[
+            "mgmt-api",
+            "package-registries",
+            "cluster",
+            "access",
+            "http-common",
+            "storage-engine",
+            "types",
+        ],
     ),
     (
         "server",

@@ -6,8 +6,8 @@ use coffer_mgmt_api::ENDPOINTS;
 use super::Finding;
 use super::source::{Repository, Source};
 
-/// The table of endpoints. The rule applies to repositories that have one.
-const TABLE: &str = "mgmt-api/src/endpoint.rs";
+/// The files of the endpoint table. The rule applies to repositories that have one.
+pub(super) const TABLE: &str = "mgmt-api/src/table/";
 const CLIENTS: [&str; 2] = ["mgmt-ui/src/", "server/src/cli/remote/"];
 
 pub(super) fn check(repository: &Repository) -> Vec<Finding> {
@@ -16,19 +16,23 @@ pub(super) fn check(repository: &Repository) -> Vec<Finding> {
 }
 
 fn check_names(repository: &Repository, names: &[&str]) -> Vec<Finding> {
-    let Some(table) = repository.sources.iter().find(|source| source.path == TABLE) else {
-        return Vec::new();
-    };
+    let tables: Vec<_> =
+        repository.sources.iter().filter(|source| source.path.starts_with(TABLE)).collect();
     let is_client = |source: &&Source| CLIENTS.iter().any(|folder| source.path.starts_with(folder));
     let clients: Vec<_> = repository.sources.iter().filter(is_client).collect();
     let uncalled = names.iter().filter(|name| !clients.iter().any(|client| calls(client, name)));
-    let advice = |name| {
+    let advice = |name: &str| {
         format!(
             "nothing in {} calls {name}: build its page or its command, or remove the endpoint",
             CLIENTS.join(" or ")
         )
     };
-    uncalled.map(|name| table.finding(line_of(table, name), "caller", advice(name))).collect()
+    // A name that no file declares is from another version of the table, and is skipped.
+    let finding = |name: &&str| {
+        let (table, line) = tables.iter().find_map(|table| Some((table, line_of(table, name)?)))?;
+        Some(table.finding(line, "caller", advice(name)))
+    };
+    uncalled.filter_map(finding).collect()
 }
 
 /// Whether a file names the request of an endpoint outside its tests.
@@ -41,18 +45,20 @@ fn calls(client: &Source, name: &str) -> bool {
 }
 
 /// The line of the table that declares an endpoint.
-fn line_of(table: &Source, name: &str) -> usize {
+fn line_of(table: &Source, name: &str) -> Option<usize> {
     let declares = |line: &str| {
         let rest = line.trim_start().strip_prefix(name);
         rest.is_some_and(|rest| rest.starts_with(": "))
     };
-    table.text.lines().position(declares).map_or(1, |index| index + 1)
+    table.text.lines().position(declares).map(|index| index + 1)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{TABLE, check, check_names};
+    use super::{check, check_names};
     use crate::tidy::tree::{Tree, places};
+
+    const TABLE: &str = "mgmt-api/src/table/server.rs";
 
     #[test]
     fn an_endpoint_that_nobody_calls_is_found() {
@@ -67,14 +73,15 @@ mod tests {
             .with("server/src/cli/remote/c.rs", tests)
             .with("server/src/d.rs", "use coffer_mgmt_api::Forgotten;\n");
         let findings = check_names(&tree.read(), &["Called", "Tested", "Forgotten"]);
-        let found = ["mgmt-api/src/endpoint.rs:3: caller", "mgmt-api/src/endpoint.rs:4: caller"];
+        let found =
+            ["mgmt-api/src/table/server.rs:3: caller", "mgmt-api/src/table/server.rs:4: caller"];
         assert_eq!(places(&findings), found);
     }
 
     #[test]
     fn a_command_is_a_caller_too() {
         let call = "fn f() { call(&coffer_mgmt_api::Called {}); }\n";
-        let tree = Tree::new().with(TABLE, "").with("server/src/cli/remote/a.rs", call);
+        let tree = Tree::new().with(TABLE, "Called: Get;").with("server/src/cli/remote/a.rs", call);
         assert_eq!(check_names(&tree.read(), &["Called"]), []);
     }
 
