@@ -34,7 +34,7 @@ struct Asset {
 /// permission; scripts and styles inside the page have none.
 const POLICY: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; \
      img-src 'self' data: blob:; media-src 'self' blob:; font-src 'self'; connect-src 'self'; \
-     form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+     frame-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 const ASSETS: &str = "/assets/";
 
@@ -100,6 +100,7 @@ impl Asset {
         match self.path.rsplit_once('.') {
             Some((_, "js")) => "text/javascript; charset=utf-8",
             Some((_, "css")) => "text/css; charset=utf-8",
+            Some((_, "txt")) => "text/plain; charset=utf-8",
             // Browsers compile a module while it arrives only if it has exactly this type.
             Some((_, "wasm")) => "application/wasm",
             _ => "application/octet-stream",
