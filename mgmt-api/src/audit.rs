@@ -3,8 +3,7 @@
 use coffer_types::{AuditTopic, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// Lists the entries of the account, the newest first. A text matches any part of its field,
-/// without case.
+/// Lists the account's audit log, newest first. Text filters match substrings, ignoring case.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -23,7 +22,7 @@ pub struct ListAuditEntries {
     pub since: Option<Timestamp>,
     /// Before this time.
     pub until: Option<Timestamp>,
-    /// [`AuditEntries::next`] of the previous page.
+    /// `next` of the previous page.
     pub after: Option<String>,
 }
 
@@ -34,23 +33,23 @@ pub struct ListAuditEntries {
 pub struct AuditEntries {
     /// At most 200.
     pub entries: Vec<AuditEntry>,
-    /// Where the next page begins, if there is one. A long search ends a page early, so even an
-    /// empty one may have a next.
+    /// The cursor of the next page, if any. A long search ends a page early, so an empty page may
+    /// have one too.
     pub next: Option<String>,
 }
 
-/// One entry. Without `requestId` it is something that a start of the server did.
+/// An audit log entry. One without `requestId` was caused by a server startup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AuditEntry {
-    /// Names it for good; `None` for what is still being counted in this minute.
+    /// A permanent ID; null for denied requests that are still being counted.
     pub id: Option<String>,
-    /// When it was committed. Refusals are committed up to a minute after they happened.
+    /// When it was committed. Denied requests are committed up to a minute late.
     pub time: Timestamp,
-    /// What it is about.
+    /// The topic.
     pub topic: AuditTopic,
-    /// The account of whoever did it.
+    /// The caller's account.
     pub account: Option<String>,
     /// The user who was signed in, or whose key signed.
     pub user: Option<String>,
@@ -60,15 +59,15 @@ pub struct AuditEntry {
     pub session: Option<String>,
     /// The address of the client.
     pub address: Option<String>,
-    /// The request, as in the server's log; of several, the last.
+    /// The request ID; for several requests, that of the last.
     pub request_id: Option<String>,
-    /// What was done, such as `iam:DeleteUser`.
+    /// The action, such as `iam:DeleteUser`.
     pub action: String,
-    /// To what, such as `user/anna` or `bucket/photos`.
+    /// The resource, such as `bucket/photos`.
     pub target: String,
-    /// Why it was refused, if it was.
+    /// Why the request was denied, if it was.
     pub refused: Option<String>,
-    /// How many requests it stands for.
+    /// The number of requests that the entry represents.
     pub count: u64,
     /// The target before and after, without secrets.
     pub properties: Vec<Property>,

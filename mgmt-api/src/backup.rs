@@ -8,24 +8,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::Hidden;
 
-/// Asks how backups stand. It does not touch the target.
+/// Gets the backup status, without accessing the target.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GetBackupState {}
 
-/// How backups stand.
+/// The backup status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BackupState {
-    /// The target of the settings, or else that of the last backup.
+    /// The configured target, or else that of the last backup.
     pub target: Option<String>,
-    /// When the schedule makes the next one.
+    /// The time of the next scheduled backup.
     pub next: Option<Timestamp>,
     /// The endpoint of `s3://` targets.
     pub remote: Option<String>,
-    /// The last jobs since the start, the newest first.
+    /// Recent jobs since startup, newest first.
     pub jobs: Vec<BackupJob>,
 }
 
@@ -34,41 +34,41 @@ pub struct BackupState {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct BackupJob {
-    /// When it began. No two have the same.
+    /// When the job started. It is unique among jobs.
     pub began: Timestamp,
-    /// What it is, in words.
+    /// A description of the job.
     pub title: String,
-    /// Whether it has ended, and how.
+    /// The state of the job.
     pub state: JobState,
-    /// What it does, with rate and time left; in the end, what it did.
+    /// Its progress, with rate and remaining time, or its result.
     pub message: String,
-    /// Bytes of its present stage so far.
+    /// Bytes processed in the current stage.
     pub done: u64,
-    /// How many are expected; 0 if that is not known.
+    /// The expected total; 0 if unknown.
     pub expected: u64,
 }
 
-/// Whether a job has ended, and how.
+/// The state of a backup job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum JobState {
-    /// It has not.
+    /// In progress.
     Running,
-    /// All is well.
+    /// Completed.
     Done,
-    /// It came to its end, and met damage.
+    /// Completed, but found corruption.
     Damaged,
-    /// It ended early.
+    /// Failed or cancelled.
     Failed,
 }
 
-/// Reads which backups a target has.
+/// Lists the backups in a target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct ListBackups {
-    /// Naming one needs `coffer:CreateBackup`, too.
+    /// A target other than the default also requires `coffer:CreateBackup`.
     pub target: Option<String>,
 }
 
@@ -76,7 +76,7 @@ pub struct ListBackups {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Backups {
-    /// The newest first.
+    /// Newest first.
     pub backups: Vec<Backup>,
 }
 
@@ -86,57 +86,57 @@ pub struct Backups {
 pub struct Backup {
     /// Its number in its target.
     pub number: u64,
-    /// The moment that it shows.
+    /// The time of its snapshot.
     pub time: Option<Timestamp>,
-    /// Its objects.
+    /// The number of objects.
     pub objects: u64,
     /// Bytes of all versions.
     pub bytes: u64,
     /// Bytes that it added to the target.
     pub written: u64,
-    /// What is known to be wrong with it, without a verification.
+    /// A problem that is known without a verification.
     pub problem: Option<String>,
 }
 
-/// Begins a backup. It has every write that was acknowledged before.
+/// Starts a backup that includes every write acknowledged so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct CreateBackup {
-    /// Where to.
+    /// An absolute path on the server, or `s3://bucket/prefix`; by default the configured target.
     pub target: Option<String>,
-    /// If there is one, the store key goes along under it. At least 12 characters.
+    /// Set it to include the store key, encrypted. At least 12 characters.
     pub passphrase: Option<Hidden>,
     /// Use the target although it was emptied, or another copy of this store has used it last.
     pub take_over: bool,
 }
 
-/// Begins to read every byte of a target.
+/// Starts verifying all data in a target.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct VerifyBackups {
-    /// Which one.
+    /// An absolute path on the server, or `s3://bucket/prefix`; by default the configured target.
     pub target: Option<String>,
 }
 
-/// Begins to bring a bucket, or a part of it, back. Nothing that is there is replaced.
+/// Starts restoring a bucket, or a prefix of it. Existing objects are not overwritten.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RestoreBucket {
-    /// Where from.
+    /// An absolute path on the server, or `s3://bucket/prefix`; by default the configured target.
     pub target: Option<String>,
-    /// From this backup, instead of the newest.
+    /// The backup to restore; by default the newest.
     pub number: Option<u64>,
-    /// Or from the newest that is not later.
+    /// Restore the newest backup at or before this time. Excludes `number`.
     pub at: Option<Timestamp>,
     /// The name of the bucket in the backup.
     pub bucket: BucketName,
-    /// What the keys begin with.
+    /// Restore only keys with this prefix.
     #[serde(default)]
     pub prefix: String,
-    /// Into a bucket of this name, instead of its own.
+    /// The destination bucket; by default the original name.
     pub into: Option<BucketName>,
 }
 
@@ -146,7 +146,8 @@ pub struct RestoreBucket {
 #[serde(deny_unknown_fields)]
 pub struct CancelBackupJob {}
 
-/// Says where `s3://` targets are. It is stored sealed; only the URL is ever shown again.
+/// Sets the endpoint and key of `s3://` targets. They are stored encrypted, and only the URL is
+/// returned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -165,6 +166,6 @@ pub struct SetBackupRemote {
     /// Whether the bucket goes into the host name instead of the path.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub virtual_host: bool,
-    /// A target to list first. If that fails, endpoint and key stay as they are.
+    /// A target to test with. If listing it fails, nothing is changed.
     pub target: Option<String>,
 }

@@ -3,7 +3,7 @@
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// How far back to look.
+/// A time range that ends now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
@@ -32,7 +32,7 @@ impl TimeRange {
     }
 }
 
-/// Asks for the figures of a range.
+/// Gets request metrics.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -44,38 +44,38 @@ pub struct ListMetrics {
     pub operation: Option<String>,
 }
 
-/// The figures of a range.
+/// Request metrics for a time range.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Metrics {
-    /// Where the range ends: at the newest sample.
+    /// The end of the range: the time of the newest sample.
     pub until: Timestamp,
     /// The operations that occur in the range, by name.
     pub operations: Vec<String>,
-    /// The oldest first. There are none for the time in which the server did not run.
+    /// Oldest first. There are none for times when the server was not running.
     pub periods: Vec<Period>,
 }
 
-/// The requests that ended within some seconds. Figures that are 0 are left out.
+/// The requests that finished in one interval. Zero values are omitted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", default)]
 pub struct Period {
-    /// When it began.
+    /// The start of the interval.
     pub began: Timestamp,
-    /// How long it is. The newest one, and the last one before a stop, may be shorter than others.
+    /// Its length. The newest interval, and the last before a shutdown, may be shorter.
     pub seconds: u32,
-    /// Whether it is the first one after a start.
+    /// Whether it is the first interval after a startup.
     #[serde(skip_serializing_if = "is_default")]
     pub started: bool,
     /// All requests.
     #[serde(skip_serializing_if = "is_default")]
     pub requests: u64,
-    /// Those that were answered with 4xx, or whose client left.
+    /// Requests with a 4xx response, or whose client disconnected.
     #[serde(skip_serializing_if = "is_default")]
     pub client_errors: u64,
-    /// Those that were answered with 5xx.
+    /// Requests with a 5xx response.
     #[serde(skip_serializing_if = "is_default")]
     pub server_errors: u64,
     /// Bytes of request bodies.
@@ -84,10 +84,10 @@ pub struct Period {
     /// Bytes of response bodies.
     #[serde(skip_serializing_if = "is_default")]
     pub sent: u64,
-    /// Half of the requests took no longer; `None` without requests.
+    /// The median latency; absent without requests.
     #[serde(skip_serializing_if = "is_default")]
     pub p50_micros: Option<u64>,
-    /// 99 of 100 took no longer.
+    /// The 99th percentile of latency.
     #[serde(skip_serializing_if = "is_default")]
     pub p99_micros: Option<u64>,
 }

@@ -4,7 +4,7 @@ use coffer_types::package::{PackageLine, Setup};
 use coffer_types::{BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// Asks for the repositories of the own account in which the sender may do anything.
+/// Lists the repositories of the caller's account that the caller can access.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -14,7 +14,7 @@ pub struct ListRepositories {}
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Repositories {
-    /// All of them.
+    /// The repositories.
     pub repositories: Vec<Repository>,
 }
 
@@ -25,25 +25,25 @@ pub struct Repositories {
 pub struct Repository {
     /// Its name.
     pub name: RepositoryName,
-    /// Which clients it serves.
+    /// The package format.
     pub format: PackageFormat,
     /// The bucket that has its objects.
     pub bucket: BucketName,
-    /// What their keys begin with.
+    /// The key prefix of its objects.
     pub prefix: String,
-    /// Whether everybody may read it.
+    /// Whether anonymous users can read it.
     pub public: bool,
-    /// Whether a version may be published again with other bytes, and a tag be moved.
+    /// Whether versions can be overwritten and tags moved.
     pub replace: bool,
-    /// The most bytes of a file.
+    /// The maximum file size in bytes.
     pub largest_file: u64,
-    /// Host names at whose root it answers, too.
+    /// Additional host names that serve it at their root.
     pub hosts: Vec<String>,
     /// When it was created.
     pub created: Timestamp,
-    /// Where clients reach it.
+    /// The URL for clients.
     pub url: String,
-    /// How they are set up.
+    /// Setup instructions for clients.
     pub setup: Vec<Setup>,
     /// The policy that narrows an access key to reading all packages of this repository.
     #[serde(default)]
@@ -57,35 +57,35 @@ pub struct Repository {
 pub struct CreateRepository {
     /// Its name.
     pub name: RepositoryName,
-    /// Which clients it serves.
+    /// The package format.
     pub format: PackageFormat,
     /// The bucket, which is created if it is missing; by default `packages`.
     #[serde(default)]
     pub bucket: Option<BucketName>,
-    /// What its keys begin with; by default its name and a slash.
+    /// The key prefix; by default the name and a slash.
     #[serde(default)]
     pub prefix: Option<String>,
-    /// Whether to serve the packages that lie there already. Without this, there must be none.
+    /// Whether to adopt packages that exist under the prefix. Otherwise there must be none.
     #[serde(default)]
     pub take_over: bool,
-    /// What can be changed later.
+    /// The settings that can be changed later.
     #[serde(default)]
     pub terms: ChangeRepository,
 }
 
-/// Changes a repository. What is left out stays.
+/// Updates a repository. Omitted fields keep their values.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
 pub struct ChangeRepository {
-    /// Whether everybody may read it. At first nobody may.
+    /// Whether anonymous users can read it. Initially false.
     pub public: Option<bool>,
-    /// Whether versions may be replaced. At first only tags of images may.
+    /// Whether versions can be overwritten. Initially true only for image tags.
     pub replace: Option<bool>,
-    /// The most bytes of a file: a number, or a text such as `0.5 GiB`.
+    /// The maximum file size: a number of bytes, or a string such as `0.5 GiB`.
     #[serde(deserialize_with = "coffer_types::quantity::optional_size")]
     pub largest_file: Option<u64>,
-    /// Host names at whose root it answers, too. Only the root account may set them.
+    /// Additional host names that serve it at their root. Only the root account can set them.
     pub hosts: Option<Vec<String>>,
 }
 
@@ -94,54 +94,54 @@ pub struct ChangeRepository {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct DeleteRepository {
-    /// What becomes of its objects. Without this, it must not have packages.
+    /// What to do with its objects. Required if it has packages.
     pub objects: Option<LeftObjects>,
 }
 
-/// What becomes of the objects of a repository.
+/// What to do with the objects of a deleted repository.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum LeftObjects {
-    /// They stay in the bucket.
+    /// Keep them in the bucket.
     Keep,
-    /// They are deleted for good.
+    /// Delete them permanently.
     Delete,
 }
 
-/// Hashes the next artifacts again, and compares the records with the objects.
+/// Verifies the checksums and records of the next batch of artifacts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct VerifyRepository {
-    /// `next` of the step before.
+    /// `next` of the previous response.
     pub after: Option<String>,
 }
 
-/// Renders what clients read of the next packages again, from their records.
+/// Rebuilds the index files of the next batch of packages.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct ReindexRepository {
-    /// `next` of the step before.
+    /// `next` of the previous response.
     pub after: Option<String>,
 }
 
-/// Removes the next of the deleted versions, tags and manifests for good, before their time.
+/// Permanently removes the next batch of deleted versions, tags and manifests before they expire.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct PurgeRepository {
-    /// `next` of the step before.
+    /// `next` of the previous response.
     pub after: Option<String>,
 }
 
-/// Searches the packages that the sender may read.
+/// Searches the packages that the caller can read.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct ListPackages {
-    /// A part of the name; empty for all.
+    /// A substring of the name; empty for all.
     pub text: String,
     /// Only in this repository.
     pub repository: Option<RepositoryName>,
@@ -157,20 +157,20 @@ pub struct Packages {
     pub more: bool,
 }
 
-/// Asks for a package.
+/// Gets a package.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GetPackage {
     /// Its name.
     pub name: String,
-    /// Whether it may be one that is not published yet, for which a key is to be made.
+    /// Accept a package that is not published yet, in order to create a key for it.
     #[serde(default)]
     pub new: bool,
 }
 
-/// Yanks a version: it stays for those who have chosen it, but is not chosen any more. npm calls
-/// this deprecating. Tags of images cannot be yanked.
+/// Yanks a version: existing lock files keep working, but it is no longer selected. npm calls this
+/// deprecating. Image tags cannot be yanked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -179,12 +179,12 @@ pub struct YankPackage {
     pub name: String,
     /// The version.
     pub version: String,
-    /// Why, which may be empty; `null` undoes it.
+    /// The reason, which may be empty; null unyanks.
     #[serde(deserialize_with = "Option::deserialize")]
     pub reason: Option<String>,
 }
 
-/// Deletes a version or a tag. It can be brought back for a while.
+/// Deletes a version or a tag. It can be restored until it expires.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -195,7 +195,7 @@ pub struct DeletePackage {
     pub version: String,
 }
 
-/// Brings a deleted version back, or lets a tag name again what it has named before.
+/// Restores a deleted version, or an earlier target of a tag.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]

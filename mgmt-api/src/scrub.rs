@@ -3,43 +3,43 @@
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Asks how it stands.
+/// Gets the scrub status.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct GetScrub {}
 
-/// Begins a pass now. One that was asked for before goes on.
+/// Starts a scrub, unless a requested one is already running.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct BeginScrub {}
 
-/// Ends the running pass.
+/// Cancels the running scrub.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CancelScrub {}
 
-/// How it stands.
+/// The scrub status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Scrub {
-    /// The last pass that has read everything.
+    /// The last completed scrub.
     pub last: Option<ScrubPass>,
-    /// The pass that is under way.
+    /// The running scrub.
     pub running: Option<ScrubPass>,
 }
 
-/// A pass in figures.
+/// Statistics of one scrub.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ScrubPass {
-    /// When it began. It covers what was stored by then.
+    /// When it started. It covers the data stored until then.
     pub began: Timestamp,
-    /// Bytes that it has dealt with.
+    /// Bytes verified.
     pub done: u64,
-    /// About how many that will be at its end.
+    /// The estimated total.
     pub expected: u64,
     /// Extents that are damaged or missing. An object has one for each part, or for each 64 MiB.
     pub damaged: u64,

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Lists them.
+/// Lists the settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -24,14 +24,14 @@ pub struct Settings {
 pub struct Setting {
     /// Its path in `coffer.toml`, such as `s3.listen`.
     pub key: String,
-    /// What it is for.
+    /// A description.
     pub about: String,
     /// Its value; empty if it has none.
     pub value: String,
-    /// Its value if nobody sets it.
+    /// The default value.
     pub default: String,
-    /// The file and line, the variable or the flag that set it; `None` if nobody did.
+    /// The file and line, variable or flag that set it; null for the default.
     pub source: Option<String>,
-    /// What changing it takes, in a sentence.
+    /// How to change it.
     pub change: String,
 }

@@ -50,7 +50,7 @@ pub enum Refused {
     #[error("the request must have one Authorization header, with an AWS signature of version 4")]
     Malformed,
     /// It was made for another service.
-    #[error("the signature is made for another service: sign for the service \"coffer\"")]
+    #[error("the signature is for another service: sign for the service \"coffer\"")]
     Service,
     /// A header is missing, occurs twice, or is not covered.
     #[error("the request must have exactly one header {0}, covered by the signature")]
@@ -60,11 +60,11 @@ pub enum Refused {
     Date,
     /// The hash of the body is not 64 lower-case hexadecimal digits.
     #[error(
-        "the header x-amz-content-sha256 has to be the SHA-256 of the body as hexadecimal digits"
+        "the header x-amz-content-sha256 must be the SHA-256 of the body as hexadecimal digits"
     )]
     Body,
     /// Signed too long ago, or in the future.
-    #[error("the request was signed more than 15 minutes before or after now: set the clock right")]
+    #[error("the request time is more than 15 minutes from the server's: check both clocks")]
     Skewed,
 }
 

@@ -38,14 +38,20 @@ pub(crate) struct Failure {
     code: Option<&'static str>,
     title: &'static str,
     detail: Cow<'static, str>,
-    /// What to do, if the detail does not say it.
-    hint: Option<&'static str>,
-    /// The path of the field that is wrong.
-    field: Option<Box<str>>,
-    /// An additional header.
-    header: Option<Box<(HeaderName, HeaderValue)>>,
+    /// Boxed to keep `Result`s small.
+    extras: Box<Extras>,
     /// The cause, for the log and not for the client.
     cause: Option<BoxError>,
+}
+
+/// The optional parts of a failure's response.
+#[derive(Debug, Default)]
+struct Extras {
+    /// What to do, if the detail does not say it.
+    hint: Option<&'static str>,
+    /// The path of the invalid field.
+    field: Option<String>,
+    header: Option<(HeaderName, HeaderValue)>,
 }
 
 impl Failure {
@@ -58,8 +64,7 @@ impl Failure {
         detail: impl Into<Cow<'static, str>>,
     ) -> Self {
         let detail = detail.into();
-        let (code, hint, field, header, cause) = (None, None, None, None, None);
-        Self { status, kind, code, title, detail, hint, field, header, cause }
+        Self { status, kind, code: None, title, detail, extras: Box::default(), cause: None }
     }
 
     /// Sets a code that is more specific than the kind.
@@ -69,18 +74,19 @@ impl Failure {
 
     /// Names the request field that is invalid.
     pub(crate) fn in_field(self, field: &str) -> Self {
-        Self { field: Some(field.into()), ..self }
+        self.at(Some(field.to_owned()))
     }
 
     /// Adds a response header.
     pub(crate) fn with(mut self, name: HeaderName, value: HeaderValue) -> Self {
-        self.header = Some(Box::new((name, value)));
+        self.extras.header = Some((name, value));
         self
     }
 
     /// Adds advice that the detail does not give.
-    pub(crate) fn hinting(self, hint: &'static str) -> Self {
-        Self { hint: Some(hint), ..self }
+    pub(crate) fn hinting(mut self, hint: &'static str) -> Self {
+        self.extras.hint = Some(hint);
+        self
     }
 
     /// What is wrong, for an answer that lists several failures.
@@ -89,8 +95,9 @@ impl Failure {
     }
 
     /// Names the field that is wrong, if it is one.
-    pub(crate) fn at(self, field: Option<String>) -> Self {
-        Self { field: field.map(String::into_boxed_str), ..self }
+    pub(crate) fn at(mut self, field: Option<String>) -> Self {
+        self.extras.field = field;
+        self
     }
 
     /// A failure with status 400.
@@ -103,13 +110,25 @@ impl Failure {
     }
 
     fn malformed_body(detail: String) -> Self {
-        Self::bad_request("malformed-body", "The body cannot be understood", detail)
+        Self::bad_request("malformed-body", "Malformed request body", detail)
+    }
+
+    /// A field that is well-formed JSON, but has an unacceptable value.
+    fn invalid_field(field: &str, detail: String) -> Self {
+        Self::bad_request("malformed-body", "Invalid parameter", detail)
+            .code("InvalidParameter")
+            .in_field(field)
+    }
+
+    /// Replaces the code and the title, for an error that shares its kind with others.
+    fn specifically(self, code: &'static str, title: &'static str) -> Self {
+        Self { title, ..self.code(code) }
     }
 
     /// A failure with status 503 and `Retry-After`.
     pub(crate) fn unavailable(detail: &'static str) -> Self {
         let status = StatusCode::SERVICE_UNAVAILABLE;
-        let title = "Temporarily unavailable";
+        let title = "Service unavailable";
         Self::new(status, "unavailable", title, detail).with(header::RETRY_AFTER, RETRY_SECONDS)
     }
 
@@ -120,133 +139,147 @@ impl Failure {
 
     /// The engine is not open yet.
     pub(crate) fn starting() -> Self {
-        Self::unavailable("the store is starting: try again in a moment")
+        Self::unavailable("the server is starting: try again in a moment")
+            .specifically("ServerStarting", "Server is starting")
     }
 
     /// The request was sent to a host name that this port does not answer to.
     pub(crate) fn not_here(status: StatusCode, detail: String) -> Self {
-        Self::new(status, "unknown-host", "This port does not answer to that name", detail)
+        Self::new(status, "unknown-host", "Host name not allowed", detail)
     }
 
     /// No endpoint has this path.
     pub(crate) fn no_endpoint() -> Self {
         let detail = "there is no such endpoint: check the path and the server's version";
-        Self::new(StatusCode::NOT_FOUND, "no-such-endpoint", "There is no such path", detail)
+        Self::new(StatusCode::NOT_FOUND, "no-such-endpoint", "Endpoint not found", detail)
     }
 
     /// The endpoints at this path have these other methods.
     pub(crate) fn wrong_method(methods: &[&str]) -> Self {
         let detail = format!("this path accepts only {}", methods.join(" and "));
-        let title = "The method is not allowed";
+        let title = "Method not allowed";
         Self::new(StatusCode::METHOD_NOT_ALLOWED, "wrong-method", title, detail)
     }
 
     /// The request is not signed as it has to be.
     pub(crate) fn unauthenticated(refused: Refused) -> Self {
-        let kind = match refused {
-            Refused::Anonymous => "anonymous",
-            Refused::Skewed => "clock-skew",
+        let (kind, code, title) = match refused {
+            Refused::Anonymous => {
+                ("anonymous", "AuthenticationRequired", "Authentication required")
+            }
+            Refused::Skewed => ("clock-skew", "RequestTimeTooSkewed", "Clock skew too large"),
             Refused::Malformed
             | Refused::Service
             | Refused::Header(_)
             | Refused::Date
-            | Refused::Body => "malformed-signature",
+            | Refused::Body => ("malformed-signature", "MalformedSignature", "Malformed signature"),
         };
-        Self::unauthorized(kind, "The request is not signed correctly", refused.to_string())
+        Self::unauthorized(kind, title, refused.to_string()).code(code)
     }
 
     /// The key does not exist, or its secret is different. The response does not reveal which.
     pub(crate) fn wrong_key() -> Self {
-        let detail = "there is no such access key here, or its secret is different: check both, \
-                      and that this is the right server";
-        Self::unauthorized("wrong-key", "The signature does not match", detail.to_owned())
+        let detail = "the access key or the secret key is incorrect: check both, and the endpoint";
+        Self::unauthorized("wrong-key", "Invalid credentials", detail.to_owned())
+            .code("InvalidCredentials")
     }
 
     /// The body is not the one that was signed.
     pub(crate) fn other_body() -> Self {
         let detail = "the body was changed after it was signed: sign and send the request again";
-        Self::unauthorized("altered-body", "The signature does not match", detail.to_owned())
+        Self::unauthorized("altered-body", "Body does not match its signature", detail.to_owned())
+            .code("ContentSha256Mismatch")
     }
 
     /// The console sent a request whose session is over.
     pub(crate) fn signed_out() -> Self {
-        let detail = "you are not signed in, or your session is over: sign in again";
+        let detail = "you are not signed in, or your session has expired: sign in again";
         Self::unauthorized("signed-out", "Not signed in", detail.to_owned())
     }
 
     /// Another page may have made the browser send this.
     pub(crate) fn foreign() -> Self {
         let detail = format!(
-            "the request has neither a signature nor the header {CONSOLE_HEADER}, so another page \
-             may have caused it: sign it, or send it from the console"
+            "a request needs a signature, or the header {CONSOLE_HEADER} as protection against \
+             cross-site request forgery"
         );
-        let title = "The request does not come from the console";
-        Self::new(StatusCode::FORBIDDEN, "foreign-request", title, detail)
+        let title = "Cross-site request rejected";
+        Self::new(StatusCode::FORBIDDEN, "foreign-request", title, detail).code("CsrfHeaderMissing")
     }
 
     /// Only users have passwords.
     pub(crate) fn no_password() -> Self {
-        let detail = "you signed in with an access key, which has no password: make another key";
-        Self::bad_request("no-password", "There is no password", detail.to_owned())
+        let detail =
+            "you signed in with an access key, which has no password: rotate the key instead";
+        Self::bad_request("no-password", "No password to change", detail.to_owned())
     }
 
     /// Policies know no such action.
     pub(crate) fn no_action(name: &str) -> Self {
-        let detail = format!("policies know no action {name:?}; one is s3:GetObject");
-        Self::bad_request("no-such-action", "There is no such action", detail).in_field("action")
+        let detail = format!("unknown action {name:?}: use a policy action such as s3:GetObject");
+        Self::bad_request("no-such-action", "Unknown action", detail).in_field("action")
     }
 
     /// The text names neither a bucket nor an object.
     pub(crate) fn no_resource(why: &impl Display) -> Self {
-        let detail = format!("write photos, photos/a.jpg or user/anna: {why}");
-        Self::bad_request("no-such-resource", "That is no bucket or object", detail)
+        let detail = format!("expected BUCKET, BUCKET/KEY or user/NAME: {why}");
+        Self::bad_request("no-such-resource", "Invalid resource", detail)
+            .code("InvalidResource")
             .at(Some("resource".to_owned()))
     }
 
     /// What stands in the place of the placeholder is not valid.
     pub(crate) fn path(kind: &'static str, detail: String) -> Self {
         let title = match kind {
-            "invalid-bucket-name" => "The bucket name is not valid",
-            _ => "The path is not valid",
+            "invalid-bucket-name" => "Invalid bucket name",
+            "invalid-access-key" => "Invalid access key ID",
+            "invalid-group-name" => "Invalid group name",
+            "invalid-policy-name" => "Invalid policy name",
+            "invalid-repository-name" => "Invalid repository name",
+            "invalid-session-id" => "Invalid session ID",
+            "invalid-user-name" => "Invalid user name",
+            _ => "Invalid path",
         };
         Self::bad_request(kind, title, detail)
     }
 
     /// The endpoint takes no query.
     pub(crate) fn query() -> Self {
-        let detail = "this endpoint takes no query: send the request without what follows the ?";
-        Self::bad_request("unexpected-query", "A query is not allowed", detail.to_owned())
+        let detail = "this endpoint takes no query parameters";
+        Self::bad_request("unexpected-query", "Unexpected query parameters", detail.to_owned())
     }
 
     /// The query is not what the endpoint takes.
     pub(crate) fn malformed_query(error: &impl Display) -> Self {
-        let detail = format!("the query is not the one that this endpoint takes: {error}");
-        Self::bad_request("malformed-query", "The query cannot be understood", detail)
+        let detail = format!("invalid query parameters: {error}");
+        Self::bad_request("malformed-query", "Malformed query", detail)
     }
 
     /// The body is longer than allowed.
     pub(crate) fn too_large() -> Self {
-        let detail = format!("a body has at most {BODY_MAX} bytes: send a shorter one");
-        let title = "The body is too large";
+        let detail = format!("the request body is limited to {BODY_MAX} bytes");
+        let title = "Request body too large";
         Self::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", title, detail)
+            .code("BodyTooLarge")
             .with(header::CONNECTION, HeaderValue::from_static("close"))
     }
 
     /// The body could not be read to its end.
     pub(crate) fn broken_body(error: &dyn Error) -> Self {
         let detail = format!("the body could not be read ({error}): send the request again");
-        Self::bad_request("broken-body", "The body is incomplete", detail)
+        Self::bad_request("broken-body", "Incomplete request body", detail)
+            .code("IncompleteBody")
             .with(header::CONNECTION, HeaderValue::from_static("close"))
     }
 
     /// The body is not what the endpoint takes.
     pub(crate) fn json(error: &serde_json::Error) -> Self {
-        Self::malformed_body(format!("the body is not the JSON that this endpoint takes: {error}"))
+        Self::malformed_body(format!("invalid JSON body: {error}"))
     }
 
     /// The body is no JSON object.
     pub(crate) fn no_object() -> Self {
-        Self::malformed_body("the body is not a JSON object: send one in braces".to_owned())
+        Self::malformed_body("the body is not a JSON object".to_owned())
     }
 
     /// The body is not text.
@@ -256,16 +289,17 @@ impl Failure {
 
     /// The request has a body, but the endpoint takes none.
     pub(crate) fn unexpected_body() -> Self {
-        let detail = "this endpoint takes no body: send the request without one";
+        let detail = "this endpoint takes no body";
         Self::malformed_body(detail.to_owned())
     }
 
     /// Builds the response for the client, and logs the failure if it needs an operator.
     pub(crate) fn answer(self, id: RequestId) -> Response {
-        let Self { status, kind, code, title, detail, hint, field, header, cause } = self;
+        let Self { status, kind, code, title, detail, extras, cause } = self;
+        let Extras { hint, field, header } = *extras;
         let code = code.map_or_else(|| pascal_case(kind), str::to_owned);
         if status == StatusCode::INTERNAL_SERVER_ERROR || cause.is_some() {
-            tracing::error!(request_id = %id, kind, cause = cause.as_deref(), "{detail}");
+            tracing::error!(request_id = %id, kind, code, cause = cause.as_deref(), "{detail}");
         }
         let problem = Problem {
             kind: format!("{PROBLEM_KIND}{kind}"),
@@ -275,12 +309,14 @@ impl Failure {
             detail: detail.into_owned(),
             request_id: id.to_string(),
             hint: hint.map(str::to_owned),
-            field: field.map(String::from),
+            field,
         };
         let mut response = answer::with_type(status, PROBLEM_TYPE, answer::json(&problem));
-        if let Some((name, value)) = header.map(|header| *header) {
+        if let Some((name, value)) = header {
             response.headers_mut().insert(name, value);
         }
+        // For the access log.
+        response.extensions_mut().insert(problem);
         answer::finished(response, id)
     }
 
@@ -293,7 +329,7 @@ impl Failure {
     /// The field that is wrong.
     #[cfg(test)]
     pub(crate) fn field(&self) -> Option<String> {
-        self.field.as_deref().map(str::to_owned)
+        self.extras.field.clone()
     }
 }
 

@@ -82,19 +82,21 @@ impl Failure {
                 format!("{path} cannot be created because its parent is missing: create that first")
             }
             io::ErrorKind::PermissionDenied => format!(
-                "this user may not write to {path}: change its owner (chown -R {user} FOLDER; for a \
-                 container, on its host), or name another folder"
+                "this user may not write to {path}: change its owner (chown -R {user} DIRECTORY; \
+                 for a \
+                 container, on its host), or choose another directory"
             ),
             io::ErrorKind::ReadOnlyFilesystem => format!(
-                "{path} lies on a read-only file system: mount it writable, or name another folder"
+                "{path} is on a read-only file system: mount it writable, or choose another \
+                 directory"
             ),
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
-                format!("{path} has no space left: free some, or name another folder")
+                format!("{path} has no space left: free some, or choose another directory")
             }
             io::ErrorKind::NotADirectory | io::ErrorKind::AlreadyExists => {
-                format!("{path} is not a folder: name a folder for the data")
+                format!("{path} is not a directory: specify a data directory")
             }
-            _ => format!("{path} cannot be used ({error}): name another folder"),
+            _ => format!("{path} cannot be used ({error}): choose another directory"),
         })
     }
 
@@ -115,7 +117,7 @@ pub(crate) fn unreadable(file: &Path, error: &io::Error) -> String {
     let remedy = match error.kind() {
         io::ErrorKind::PermissionDenied => format!("; let user {} read it", geteuid().as_raw()),
         io::ErrorKind::IsADirectory => {
-            "; docker mounts a folder where a file is missing".to_owned()
+            "; docker mounts a directory where a file is missing".to_owned()
         }
         _ => String::new(),
     };

@@ -72,7 +72,7 @@ class Image(Case):
         log = docker("logs", name)
         self.assertIn("listens on [::]:9000 and [::]:9001 without TLS", log)
         self.assertNotRegex(log, "WARN|ERROR|/signin#")
-        self.assertIn("/signin#", run("sh", "-c", re.search("run `(.*)` for a link", log)[1]))
+        self.assertIn("/signin#", run("sh", "-c", re.search("run `(.*)` for a sign-in link", log)[1]))
 
     def test_it_gets_healthy_with_tls_and_as_any_user(self):
         certificate(self.folder / "cert", self.folder / "key")

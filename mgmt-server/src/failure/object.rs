@@ -10,26 +10,26 @@ use super::Failure;
 impl Failure {
     /// The text is not the id of a version.
     pub(crate) fn version(text: &str) -> Self {
-        let detail = format!("{text:?} is not the id of a version: list them to get one");
-        Self::bad_request("invalid-version", "The version is not valid", detail)
+        let detail = format!("{text:?} is not a valid version ID");
+        Self::bad_request("invalid-version", "Invalid version ID", detail)
             .at(Some("version".to_owned()))
     }
 
-    /// There is no such upload, or it is over.
+    /// Upload not found, or it is over.
     pub(crate) fn no_such_upload() -> Self {
-        let detail = "there is no such upload: it was completed or aborted, or never began";
-        Self::new(StatusCode::NOT_FOUND, "no-such-upload", "There is no such upload", detail)
+        let detail = "the multipart upload does not exist: it may have been completed or aborted";
+        Self::new(StatusCode::NOT_FOUND, "no-such-upload", "Upload not found", detail)
     }
 
     /// A request names more objects than one may.
     pub(crate) fn too_many_objects(max: usize) -> Self {
-        let detail = format!("a request deletes at most {max} objects: send several");
-        Self::bad_request("too-many-objects", "There are too many objects", detail)
+        let detail = format!("a request can delete at most {max} objects");
+        Self::bad_request("too-many-objects", "Too many objects", detail)
             .at(Some("objects".to_owned()))
     }
 
     fn no_such_object(detail: String) -> Self {
-        Self::new(StatusCode::NOT_FOUND, "no-such-object", "There is no such object", detail)
+        Self::new(StatusCode::NOT_FOUND, "no-such-object", "Object not found", detail)
     }
 }
 
@@ -40,24 +40,36 @@ impl From<ObjectError> for Failure {
             ObjectError::NoSuchUpload => Self::no_such_upload(),
             ObjectError::Source(error) => (*error).into(),
             ObjectError::Metadata(error) => error.into(),
-            ObjectError::NoSuchKey { .. }
-            | ObjectError::NoSuchVersion(_)
-            | ObjectError::NothingToMatch => Self::no_such_object(error.to_string()),
-            ObjectError::Conflict
-            | ObjectError::PreconditionFailed(_)
-            | ObjectError::NotModified { .. } => Self::conflict(error.to_string()),
+            ObjectError::NoSuchKey { .. } | ObjectError::NothingToMatch => {
+                Self::no_such_object(error.to_string()).code("NoSuchKey")
+            }
+            ObjectError::NoSuchVersion(_) => Self::no_such_object(error.to_string())
+                .specifically("NoSuchVersion", "Version not found"),
+            ObjectError::Conflict => Self::conflict(error.to_string()),
+            ObjectError::PreconditionFailed(_) | ObjectError::NotModified { .. } => {
+                Self::conflict(error.to_string())
+                    .specifically("PreconditionFailed", "Object has changed")
+            }
+            ObjectError::IsDeleteMarker { .. } => {
+                let title = "Version is a delete marker";
+                Self::bad_request("invalid-request", title, error.to_string())
+                    .code("IsDeleteMarker")
+            }
+            ObjectError::TooLarge { .. } => {
+                Self::bad_request("invalid-request", "Object too large", error.to_string())
+                    .code("EntityTooLarge")
+            }
             ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_) => {
-                let detail = "stored bytes of this object cannot be read; the server's log names \
+                let detail = "the object's data cannot be read; the server's log names \
                               the cause under this request id";
                 Self { cause: Some(Box::new(error)), ..Self::internal(detail) }
+                    .specifically("ObjectUnreadable", "Object is unreadable")
             }
-            ObjectError::IsDeleteMarker { .. }
-            | ObjectError::RangeNotSatisfiable { .. }
+            ObjectError::RangeNotSatisfiable { .. }
             | ObjectError::WrongLength { .. }
             | ObjectError::Md5Mismatch
             | ObjectError::ChecksumMismatch { .. }
             | ObjectError::Body(_)
-            | ObjectError::TooLarge { .. }
             | ObjectError::InvalidPart { .. }
             | ObjectError::InvalidPartOrder
             | ObjectError::NoParts
@@ -66,7 +78,7 @@ impl From<ObjectError> for Failure {
             | ObjectError::ChecksumMismatchesUpload { .. }
             | ObjectError::WrongUploadSize { .. }
             | ObjectError::NoSuchPart { .. } => {
-                let title = "This cannot be done with the object";
+                let title = "Invalid request";
                 Self::bad_request("invalid-request", title, error.to_string())
             }
         }

@@ -14,10 +14,8 @@ use super::Failure;
 impl Failure {
     /// The prefix is longer than any key.
     pub(crate) fn prefix(len: usize, max: usize) -> Self {
-        let detail = format!(
-            "a key has at most {max} bytes, this prefix has {len}: no key can begin with it"
-        );
-        Self::bad_request("prefix-too-long", "The prefix is too long", detail)
+        let detail = format!("the prefix has {len} bytes, but keys are limited to {max} bytes");
+        Self::bad_request("prefix-too-long", "Prefix too long", detail)
             .at(Some("prefix".to_owned()))
     }
 
@@ -25,7 +23,8 @@ impl Failure {
     pub(crate) fn no_moment() -> Self {
         let detail = "the body has to contain up_to, which limits the deletion to what was written \
                       before: get its value from GET /api/v1/buckets/BUCKET/sweeps first";
-        Self::bad_request("no-moment", "up_to is missing", detail.to_owned())
+        Self::bad_request("no-moment", "Missing up_to", detail.to_owned())
+            .code("MissingUpTo")
             .at(Some("up_to".to_owned()))
     }
 
@@ -33,7 +32,8 @@ impl Failure {
     pub(crate) fn replayed() -> Self {
         let detail = "a request with this signature was received before, and this one deleted \
                       nothing: sign a new one at least a second later, or send up_to";
-        Self::new(StatusCode::CONFLICT, "replayed", "The request was already used", detail)
+        Self::new(StatusCode::CONFLICT, "replayed", "Request replayed", detail)
+            .code("RequestReplayed")
     }
 
     /// The limit of remembered signatures is reached; older ones have to expire first.
@@ -48,33 +48,36 @@ impl Failure {
     pub(crate) fn malformed_moment() -> Self {
         let detail = "up_to is not a value that GET /api/v1/buckets/BUCKET/sweeps returned: send \
                       it unchanged";
-        Self::bad_request("malformed-moment", "up_to is not valid", detail.to_owned())
+        Self::bad_request("malformed-moment", "Invalid up_to", detail.to_owned())
+            .code("InvalidUpTo")
             .at(Some("up_to".to_owned()))
     }
 
     /// Somebody else came first.
     pub(crate) fn conflict(detail: String) -> Self {
-        Self::new(StatusCode::CONFLICT, "conflict", "Another change came first", detail)
+        Self::new(StatusCode::CONFLICT, "conflict", "Conflicting change", detail)
     }
 
     /// A user or a bucket has this name.
     pub(super) fn name_taken(taken: &str) -> Self {
-        let detail = format!("{taken}: choose another one");
-        Self::new(StatusCode::CONFLICT, "name-taken", "The name is taken", detail)
+        let detail = format!("{taken}: choose another name");
+        Self::new(StatusCode::CONFLICT, "name-taken", "Name already in use", detail)
             .at(Some("name".to_owned()))
     }
 
     /// The account has this bucket already.
     pub(crate) fn already_yours(name: &BucketName) -> Self {
         let detail = format!("the account already has the bucket {name}");
-        Self::new(StatusCode::CONFLICT, ALREADY_YOURS, "The bucket is yours already", detail)
+        Self::new(StatusCode::CONFLICT, ALREADY_YOURS, "Bucket already exists", detail)
+            .code("BucketAlreadyOwnedByYou")
             .at(Some("name".to_owned()))
     }
 
     /// A defect, or damage.
     pub(crate) fn internal(detail: &'static str) -> Self {
-        let title = "The store is damaged or has a defect";
+        let title = "Internal error";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", title, detail)
+            .code("InternalError")
     }
 }
 
@@ -83,21 +86,23 @@ impl From<BucketError> for Failure {
         match error {
             BucketError::NotFound(_) => {
                 let detail = format!("{error}: check its name");
-                let title = "There is no such bucket";
+                let title = "Bucket not found";
                 Self::new(StatusCode::NOT_FOUND, "no-such-bucket", title, detail)
             }
             BucketError::TooManyDrops(_) => {
                 let detail = format!("{error}: try again when some of them are done");
-                let title = "Too many deletions are in progress";
+                let title = "Too many deletions in progress";
                 Self::new(StatusCode::CONFLICT, "too-many-sweeps", title, detail)
+                    .code("TooManyDeletions")
             }
             BucketError::NoSuchMoment(_) => {
                 let detail = "up_to belongs to an earlier bucket of this name, or to another \
                               store: get a new value from GET /api/v1/buckets/BUCKET/sweeps";
-                let title = "The bucket is a different one";
-                Self::new(StatusCode::CONFLICT, "other-moment", title, detail)
+                let title = "Stale up_to";
+                Self::new(StatusCode::CONFLICT, "other-moment", title, detail).code("StaleUpTo")
             }
-            BucketError::Exists { .. } => Self::name_taken(&error.to_string()),
+            BucketError::Exists { .. } => Self::name_taken(&error.to_string())
+                .specifically("BucketAlreadyExists", "Bucket already exists"),
             BucketError::NotEmpty(name) => {
                 let detail =
                     format!("the bucket {name} still contains objects or versions: empty it first");
@@ -112,9 +117,9 @@ impl From<BucketError> for Failure {
 impl From<DocumentError> for Failure {
     fn from(error: DocumentError) -> Self {
         match error {
-            DocumentError::Conflict { .. } => {
-                Self::conflict("somebody else changed the same just now: try again".to_owned())
-            }
+            DocumentError::Conflict { .. } => Self::conflict(
+                "another request changed this resource at the same time: try again".to_owned(),
+            ),
             DocumentError::Sealed(_) => {
                 let detail = "a record cannot be decrypted with the store key; the server's log \
                               names it under this request id";
@@ -127,19 +132,15 @@ impl From<DocumentError> for Failure {
 
 impl From<DriveChangeError> for Failure {
     fn from(error: DriveChangeError) -> Self {
-        Self::new(
-            StatusCode::CONFLICT,
-            "drive-refused",
-            "The drives were not changed",
-            error.to_string(),
-        )
+        Self::new(StatusCode::CONFLICT, "drive-refused", "Drive change rejected", error.to_string())
+            .code("DriveChangeRejected")
     }
 }
 
 impl Failure {
     pub(crate) fn relative_path() -> Self {
-        let detail = "name the folder by its absolute path on the server's machine";
-        Self::malformed_body(detail.to_owned()).at(Some("path".to_owned()))
+        let detail = "the path must be an absolute path on the server";
+        Self::invalid_field("path", detail.to_owned())
     }
 }
 
@@ -147,19 +148,21 @@ impl From<MetadataError> for Failure {
     fn from(error: MetadataError) -> Self {
         let failure = match &error {
             MetadataError::Unavailable => {
-                return Self::unavailable("the store is stopping or overloaded: try again");
+                return Self::unavailable("the server is shutting down or overloaded: try again");
             }
             MetadataError::DriveFull => Self::unavailable(
                 "the drive is full: delete something or add space, then try again",
-            ),
+            )
+            .specifically("StorageFull", "Storage is full"),
             MetadataError::TooFewDrives(_) => Self::unavailable(
-                "too few drives are in service to write safely: `coffer status` names those that \
-                 have to come back",
-            ),
+                "too few drives are online to write safely: `coffer status` lists the offline ones",
+            )
+            .specifically("InsufficientDrives", "Too few drives online"),
             MetadataError::DriveFailed(_) => Self::unavailable(
-                "the drive takes no more writes until the server is restarted: a write failed, or \
-                 its folder was moved, deleted or unmounted; the server's log says which",
-            ),
+                "the drive is read-only until the server is restarted: a write failed, or its \
+                 directory was moved, deleted or unmounted; see the server's log",
+            )
+            .specifically("DriveFailed", "Drive failed"),
             MetadataError::Index(_) | MetadataError::Row { .. } | MetadataError::NoGroup { .. } => {
                 Self::internal(
                     "the store could not read its index; the server's log names the cause under \

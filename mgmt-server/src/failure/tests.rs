@@ -69,6 +69,21 @@ async fn refusals_of_buckets() {
 }
 
 #[tokio::test]
+async fn expected_errors_have_their_own_code_and_keep_their_type() {
+    let name = || BucketName::parse("photos").expect("valid");
+    let cases: [(Failure, _, _); 3] = [
+        (BucketError::NotEmpty(name()).into(), "conflict", "BucketNotEmpty"),
+        (BucketError::NotFound(name()).into(), "no-such-bucket", "NoSuchBucket"),
+        (MetadataError::DriveFull.into(), "unavailable", "StorageFull"),
+    ];
+    for (failure, kind, code) in cases {
+        let (_, problem, _) = told(failure).await;
+        assert!(problem.is(kind), "{problem:?}");
+        assert_eq!(problem.code, code);
+    }
+}
+
+#[tokio::test]
 async fn refusals_of_people() {
     assert_told([
         (Denied::Anonymous.into(), 401, "anonymous"),

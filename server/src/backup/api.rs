@@ -32,7 +32,7 @@ impl Backups {
     fn target(&self, named: Option<&str>) -> Result<Location, BackupRequestError> {
         let invalid = |message| BackupRequestError::InvalidField("target", message);
         let Some(named) = named else {
-            let missing = || invalid("name a target, or set backup.target".to_owned());
+            let missing = || invalid("specify a target, or set backup.target".to_owned());
             return self.0.default_target().ok_or_else(missing);
         };
         Location::parse(named).map_err(|error| invalid(error.to_string()))
@@ -78,7 +78,7 @@ async fn probe(
         // Nothing that works is at stake, and the job can wait longer than this request.
         Err(error) if s3::is_overloaded(&error) && !replaces_another() => Ok(()),
         Err(error) => Err(BackupRequestError::Unavailable(format!(
-            "endpoint and key were not kept, check them: {error}"
+            "the endpoint and key were not saved, check them: {error}"
         ))),
     }
 }
@@ -114,7 +114,7 @@ impl BackupService for Backups {
             })?;
             let listed = match tokio::time::timeout(TIMEOUT, receiver).await {
                 Ok(Ok(listed)) => listed.map_err(|error| error.to_string()),
-                _ => Err("the target is slow to answer: check it, and try again".to_owned()),
+                _ => Err("the target timed out: check it, and try again".to_owned()),
             };
             listed.map_err(BackupRequestError::Unavailable)
         })
@@ -128,7 +128,7 @@ impl BackupService for Backups {
         let target = self.target(create.target.as_deref())?;
         let passphrase = create.passphrase.map(|it| Zeroizing::new(it.expose().to_owned()));
         if passphrase.as_ref().is_some_and(|it| it.chars().count() < PASSPHRASE_MIN) {
-            let why = format!("a passphrase has at least {PASSPHRASE_MIN} characters");
+            let why = format!("a passphrase must have at least {PASSPHRASE_MIN} characters");
             return Err(BackupRequestError::InvalidField("passphrase", why));
         }
         let with = if passphrase.is_some() { ", with the store key" } else { "" };
@@ -211,7 +211,8 @@ impl BackupService for Backups {
                 [("region", &*region), ("accessKey", &access_key), ("secret", secret.expose())]
             {
                 if !(1..=256).contains(&text.len()) || !text.bytes().all(|c| c.is_ascii_graphic()) {
-                    let why = format!("{field} has 1 to 256 printable characters, without spaces");
+                    let why =
+                        format!("{field} must have 1 to 256 printable characters, without spaces");
                     return Err(BackupRequestError::InvalidField(field, why));
                 }
             }
@@ -222,7 +223,8 @@ impl BackupService for Backups {
             };
             if session_token.as_ref().is_some_and(|token| !is_token(token.expose())) {
                 let why = format!(
-                    "a session token has 1 to {TOKEN_MAX} printable characters, without spaces"
+                    "a session token must have 1 to {TOKEN_MAX} printable characters, without \
+                     spaces"
                 );
                 return Err(BackupRequestError::InvalidField("sessionToken", why));
             }

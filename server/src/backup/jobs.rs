@@ -52,9 +52,9 @@ impl Jobs {
         let mut jobs = self.lock();
         if let Some(Job { title, ended: None, abort, .. }) = jobs.front() {
             let remedy = if abort.is_aborted() {
-                "it stops as soon as its target answers; if that hangs, restart the server"
+                "it stops as soon as its target responds; if that hangs, restart the server"
             } else {
-                "wait for its end, or stop it with `coffer backup cancel`"
+                "wait for it to finish, or stop it with `coffer backup cancel`"
             };
             return Err(BackupRequestError::Unavailable(format!(
                 "another job is running ({title}): {remedy}"

@@ -37,7 +37,7 @@ pub(crate) enum KeyFileError {
     #[error("cannot read {0}: {1}")]
     Encoding(PathBuf, DecodeError),
     #[error(
-        "{0} has to have one line, ACCESS-KEY-ID:SECRET, or aws_access_key_id and \
+        "{0} must contain one line, ACCESS-KEY-ID:SECRET, or aws_access_key_id and \
          aws_secret_access_key in its only or its default profile"
     )]
     NoKey(PathBuf),

@@ -33,7 +33,7 @@ pub(crate) struct S3Access<'a> {
 /// Why a client for an `s3://` target cannot be created.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TargetError {
-    #[error("it is not known where s3:// is: give --s3-url and --s3-key-file")]
+    #[error("no endpoint is configured for s3:// targets: set --s3-url and --s3-key-file")]
     NoEndpoint,
     #[error(transparent)]
     InvalidUrl(#[from] ValueError),
@@ -73,7 +73,7 @@ pub(super) fn is_overloaded(error: &io::Error) -> bool {
 
 fn advice(error: &S3Error) -> Option<&'static str> {
     Some(match error {
-        S3Error::Http { error: HttpError::NotHttp, .. } => "if it speaks TLS, write https://",
+        S3Error::Http { error: HttpError::NotHttp, .. } => "if it uses TLS, write https://",
         S3Error::Http { error: HttpError::NotTls, .. } => "if it has no certificate, write http://",
         S3Error::Trust(_)
         | S3Error::Http { error: HttpError::Untrusted(Distrust::UnknownIssuer), .. } => {

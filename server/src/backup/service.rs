@@ -75,7 +75,7 @@ impl Backups {
         let is_unfinished = |target: &_| service.last(target).is_some_and(|last| last.unfinished);
         let unfinished = service.default_target().filter(is_unfinished);
         service.history().failure = unfinished.map(|target| {
-            format!("the last backup to {target} has failed or was interrupted: make another")
+            format!("the last backup to {target} has failed or was interrupted: run it again")
         });
         Ok(Self(Arc::new(service)))
     }
@@ -125,7 +125,7 @@ impl Backups {
         let newest = history.last.iter().max_by_key(|(_, last)| last.made);
         let damaged = newest.filter(|(_, last)| last.good != Some(last.made));
         let damaged =
-            damaged.map(|(target, _)| format!("the last backup to {target} is not whole"));
+            damaged.map(|(target, _)| format!("the last backup to {target} is incomplete"));
         let problem = history.failure.clone().or(damaged).or(overdue);
         BackupHealth { good, age_seconds, failing: problem.is_some(), problem }
     }
@@ -189,7 +189,7 @@ impl Service {
         progress: &Progress,
     ) -> Result<JobOutcome, BackupError> {
         if self.is_inside(target) {
-            let text = "the target is inside this store, and would be lost with it: name another";
+            let text = "the target is inside this store, and would be lost with it: choose another";
             return Err(BackupError::Store(text.to_owned()));
         }
         let repository = self.repository(target)?;

@@ -25,11 +25,11 @@ pub(crate) enum ValueError {
     AboveMaximum { text: String, max: &'static str },
     #[error("{0:?} is too large")]
     Overflow(String),
-    #[error("{0:?} has to be more than 0")]
+    #[error("{0:?} must be greater than 0")]
     Zero(String),
     #[error("{0:?} is less than a day; write days as in 365 d")]
     ShorterThanDay(String),
-    #[error("{0:?} is no number of drives from 1 to {PARITY_MAX}")]
+    #[error("{0:?} is not a number of drives from 1 to {PARITY_MAX}")]
     Parity(String),
     #[error("{0}; or write never")]
     ScrubInterval(Box<Self>),
@@ -44,7 +44,7 @@ pub(crate) enum ValueError {
          editor) nor 64 hexadecimal digits: {0}"
     )]
     StoreKeyFile(DecodeError),
-    #[error("a target has at most 512 bytes, and no control characters")]
+    #[error("a target is limited to 512 bytes, without control characters")]
     MalformedTarget,
     #[error("the prefix of {0:?} may have only letters, digits and - _ . /")]
     TargetPrefix(String),
@@ -52,9 +52,11 @@ pub(crate) enum ValueError {
     Bucket(#[from] InvalidBucketName),
     #[error(transparent)]
     Path(#[from] io::Error),
-    #[error("{text:?} is neither a time of the day such as 02:30 nor a span such as 6 h ({error})")]
+    #[error(
+        "{text:?} is neither a time of day such as 02:30 nor an interval such as 6 h ({error})"
+    )]
     Schedule { text: String, error: Box<Self> },
-    #[error("a span is between a second and a year")]
+    #[error("the interval must be between a second and a year")]
     ScheduleRange,
 }
 

@@ -35,7 +35,7 @@ fn change(setting: &Setting, origin: &Origin) -> String {
         Origin::Flag(name) => format!("change `{name}` on the command line"),
     };
     match setting.key {
-        "segment_size" => "it is fixed by the first start of a drive".to_owned(),
+        "segment_size" => "fixed at a drive's first start".to_owned(),
         "tls.cert" | "tls.key" => format!("{edit}, and restart; a renewed file needs no restart"),
         _ => format!("{edit}, and restart"),
     }

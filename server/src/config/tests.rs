@@ -285,7 +285,7 @@ fn wrong_values_are_refused_where_they_stand() {
         ("[limits]\nconnections = 0", "\"0\" is less than 1"),
         ("[limits]\nheader_bytes = \"2 MiB\"", "is more than 1 MiB"),
         ("[limits]\nidle_timeout = 30", "is not a time with its unit"),
-        ("[limits]\nidle_timeout = \"0 s\"", "has to be more than 0"),
+        ("[limits]\nidle_timeout = \"0 s\"", "must be greater than 0"),
         ("[limits]\nupload_budget = \"1 MiB\"", "is less than"),
         ("segment_size = \"1 MiB\"", "is less than"),
         ("segment_size = \"5000 KiB\"", "multiple"),

@@ -61,14 +61,15 @@ pub(crate) fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failur
         return Err(Failure::failed(format!(
             "{empty} holds no store, but the store on {others} had a drive there, so no new store \
              was created. If a disk is not mounted, mount it. If it was replaced or drained, name \
-             all drives, on the command line or as `drives` in the settings. To begin anew, set \
+             all drives, on the command line or as `drives` in the settings. To create a new \
+             store, set \
              create_store to true"
         )));
     }
     if !settings.create_store {
         return Err(Failure::failed(format!(
             "{} holds no store, and create_store is false. Mount its disk, name the other drives \
-             of the store, or restore a backup; to begin anew, set create_store to true",
+             of the store, or restore a backup; to create a new store, set create_store to true",
             names(named)
         )));
     }

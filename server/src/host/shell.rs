@@ -34,9 +34,11 @@ pub(crate) fn exports(settings: &Settings, drive: &Path) -> Result<String, Failu
 fn no_credentials(drive: &Path) -> Failure {
     let drive = drive.display();
     Failure::failed(format!(
-        "there is no credentials file in {drive}: name the folder of a store that has been \
+        "there is no credentials file in {drive}: specify the data directory of a store that has \
+         been \
          started, as in coffer env ./data; if its server gets the root key from \
-         COFFER_ROOT_KEY_FILE, or COFFER_ROOT_ACCESS_KEY and COFFER_ROOT_SECRET_KEY, set them here, \
+         COFFER_ROOT_KEY_FILE, or COFFER_ROOT_ACCESS_KEY and COFFER_ROOT_SECRET_KEY, set them \
+         here, \
          too"
     ))
 }
@@ -92,7 +94,8 @@ mod tests {
         };
         let lines = export_lines(&root, &endpoints);
         let script = format!(
-            "AWS_SESSION_TOKEN=old; {lines} printf '%s|' \"$COFFER_ENDPOINT\" \"$AWS_ACCESS_KEY_ID\" \
+            "AWS_SESSION_TOKEN=old; {lines} printf '%s|' \"$COFFER_ENDPOINT\" \
+             \"$AWS_ACCESS_KEY_ID\" \
              \"$AWS_SECRET_ACCESS_KEY\" \"$AWS_ENDPOINT_URL\" \"$AWS_REGION\" \
              \"$AWS_DEFAULT_REGION\" \"$AWS_SESSION_TOKEN\""
         );

@@ -24,7 +24,7 @@ pub(crate) enum HostError {
     NoHost,
     /// It was sent to a name that is not known.
     #[error(
-        "this port does not answer requests for the host name {0}: if that name is yours, add it \
+        "the host name {0} is not allowed: if it is yours, add it \
          to management.names (or COFFER_MANAGEMENT_NAMES) and restart the server, or use its \
          address"
     )]

@@ -74,7 +74,7 @@ impl Certificate {
         let current = certified(&files)?;
         if let Some(days) = expired_for(&current) {
             let cert = files.cert.display();
-            tracing::warn!(%cert, "the certificate expired {days} days ago: clients will refuse it");
+            tracing::warn!(%cert, "the certificate expired {days} days ago: clients will reject it");
         }
         Ok(Arc::new(Self { files, current: RwLock::new(Arc::new(current)) }))
     }
@@ -142,7 +142,7 @@ impl Certificate {
                 tracing::error!(
                     cert = %self.files.cert.display(),
                     key = %self.files.key.display(),
-                    "the certificate cannot be read again: its files do not answer; the old one \
+                    "the certificate cannot be reloaded: reading its files timed out; the old one \
                      stays in use"
                 );
                 reload_if_changed.await
