@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use coffer_types::{ObjectKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::Entry;
+use crate::{Entry, Versioning};
 
 /// The most keys, prefixes and versions of one [`Selection`], together.
 pub const SELECTION_ITEMS_MAX: usize = 1_000;
@@ -158,6 +158,8 @@ pub enum SortBy {
 pub struct SearchResults {
     /// At most 200 folders and objects. A page can be empty and still have a `next`.
     pub entries: Vec<Entry>,
+    /// The bucket's versioning state.
+    pub versioning: Versioning,
     /// The cursor of the next page; null after the last one.
     pub next: Option<String>,
     /// How many keys or versions this request scanned.

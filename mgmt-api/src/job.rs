@@ -67,7 +67,7 @@ pub enum JobKind {
     Restore,
 }
 
-/// Starts a job. Objects written after it starts are left alone.
+/// Starts a job. Unless it only copies, it skips objects that are written after it starts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -152,7 +152,8 @@ pub struct Job {
     pub total: Option<u64>,
     /// How many were processed successfully.
     pub done: u64,
-    /// How many needed no change: the destination exists, or the version is already current.
+    /// How many were left alone: the destination exists, the version is already current, or the
+    /// object changed after the job started.
     pub skipped: u64,
     /// How many failed. `total - done - skipped - failed` have not been touched.
     pub failed: u64,

@@ -4,6 +4,8 @@
 use coffer_types::{ObjectKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use crate::Versioning;
+
 /// Lists what is directly below a prefix, by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -27,6 +29,8 @@ pub struct ListObjects {
 pub struct Objects {
     /// At most 200 folders and objects, by key.
     pub entries: Vec<Entry>,
+    /// The bucket's versioning state, for users who may list only a prefix.
+    pub versioning: Versioning,
     /// Where the next page begins, if there is one.
     pub next: Option<String>,
 }

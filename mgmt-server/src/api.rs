@@ -25,6 +25,11 @@ pub trait Process: Send + Sync + 'static {
 
     /// The settings in effect.
     fn settings(&self, allowed: &Authorized<action::ListSettings, Server>) -> Settings;
+
+    /// Whether the store is in a temporary directory that is deleted at exit.
+    fn is_ephemeral(&self) -> bool {
+        false
+    }
 }
 
 /// What the API works with.

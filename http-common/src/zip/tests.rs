@@ -1,6 +1,6 @@
 //! Tests of the zip writer and its entry names.
 
-use futures::executor::block_on;
+use futures_executor::block_on;
 
 use super::*;
 

@@ -1,8 +1,8 @@
 //! `GET /api/v1/buckets/{bucket}/objects`: folders and objects below a prefix.
 
 use coffer_access::action;
-use coffer_mgmt_api::{Entry, ListObjects, Object, Objects};
-use coffer_storage_engine::bucket::BucketRef;
+use coffer_mgmt_api::{Entry, ListObjects, Object, Objects, Versioning};
+use coffer_storage_engine::bucket::{self, BucketRef};
 use coffer_storage_engine::object::list::{self, ListEntry};
 
 use super::PAGE;
@@ -14,7 +14,8 @@ const DELIMITER: &str = "/";
 
 impl Handled for ListObjects {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Objects>, Failure> {
-        let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
+        let bucket = api.store.bucket(&asked.at)?;
+        let (versioning, bucket) = (versioning(bucket.versioning), BucketRef::from(&bucket));
         let (prefix, after) = (asked.what.prefix.clone(), asked.what.after.clone());
         let delimiter = DELIMITER.to_owned();
         if asked.what.deleted {
@@ -23,12 +24,21 @@ impl Handled for ListObjects {
             let page =
                 api.store.list_versions(asked.may_also(action::ListBucketVersions, list)?).await?;
             let entries = page.entries.into_iter().filter_map(newest).collect();
-            return Ok(Reply::new(Objects { entries, next: page.next.map(|(key, _)| key) }));
+            return Ok(Reply::new(Objects { entries, versioning, next: page.next.map(|(key, _)| key) }));
         }
         let list = list::ListObjects { bucket, prefix, delimiter, after, limit: PAGE };
         let page = api.store.list_objects(asked.may(action::ListBucket, list)?).await?;
         let entries = page.entries.into_iter().map(current).collect();
-        Ok(Reply::new(Objects { entries, next: page.next }))
+        Ok(Reply::new(Objects { entries, versioning, next: page.next }))
+    }
+}
+
+/// Converts a versioning state to the API's type.
+pub(super) fn versioning(versioning: bucket::Versioning) -> Versioning {
+    match versioning {
+        bucket::Versioning::Off => Versioning::Off,
+        bucket::Versioning::Enabled => Versioning::Enabled,
+        bucket::Versioning::Suspended => Versioning::Suspended,
     }
 }
 

@@ -56,6 +56,14 @@ pub(crate) fn add_security_headers(headers: &mut HeaderMap) {
     for (name, value) in SECURITY_HEADERS {
         headers.insert(name, value);
     }
+    // The PDF viewer only loads an inline response in a frame. The type must match exactly:
+    // browsers use the last one of a list.
+    if headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/pdf") {
+        headers.insert(header::CONTENT_DISPOSITION, HeaderValue::from_static("inline"));
+        let policy = "default-src 'none'; frame-ancestors 'self'; sandbox";
+        headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
+        return;
+    }
     let is_media = |kind: &HeaderValue| {
         let kind = kind.as_bytes().to_ascii_lowercase();
         MEDIA.iter().any(|class| kind.starts_with(class))
