@@ -4,6 +4,8 @@
 pub mod budget;
 pub mod conditions;
 mod gather;
+pub mod metadata;
+pub mod zip;
 
 pub use gather::Gathered;
 
