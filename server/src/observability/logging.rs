@@ -39,7 +39,7 @@ pub(crate) fn begin(
         }
         LogFormat::Json => {
             let lines = lines.json().flatten_event(true).with_span_list(false);
-            tracing_subscriber::registry().with(filter).with(JsonFormat).with(lines).try_init()?;
+            tracing_subscriber::registry().with(filter).with(lines).with(JsonFormat).try_init()?;
         }
     }
     log_panics(log.clone());
