@@ -45,6 +45,16 @@ impl<S: DocumentStore> People<S> {
         self.0.access.snapshot().name_of(principal)
     }
 
+    /// Names a principal for a log line; without session and address.
+    pub fn actor(&self, principal: &Principal) -> crate::Actor {
+        crate::Actor {
+            account: principal.account().map(|account| account.name.clone()),
+            user: self.own_name(principal),
+            key: principal.access_key().copied(),
+            ..crate::Actor::default()
+        }
+    }
+
     /// The id of the account's user of exactly this name.
     pub fn user_id(&self, account: AccountId, name: &str) -> Option<UserId> {
         let name = UserName::parse(name).ok()?;
