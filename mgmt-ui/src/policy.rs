@@ -1,77 +1,34 @@
 //! Policies that the console writes, in the language of AWS IAM, and decisions in words.
 
-use coffer_mgmt_api::{PolicyPlace, TriedAccess};
+use coffer_mgmt_api::{BucketGrant, PolicyPlace, TriedAccess, policy_from_grants};
+use coffer_types::BucketName;
 
 use serde::de::IgnoredAny;
 
-use crate::text;
+use crate::{format, text};
 
-/// What may be done in a bucket, or below a prefix.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Rights {
-    /// Read objects.
-    pub(crate) read: bool,
-    /// Upload, replace and delete objects.
-    pub(crate) write: bool,
-    /// List objects.
-    pub(crate) list: bool,
-}
-
-const READ: &str = r#""s3:GetObject*""#;
-const WRITE: &str = r#"[
-        "s3:PutObject",
-        "s3:AbortMultipartUpload",
-        "s3:ListMultipartUploadParts",
-        "s3:DeleteObject"
-      ]"#;
-const LIST: &str = r#""s3:ListBucket""#;
-
-/// The policy that allows this and nothing else. `below` is what the keys begin with, as a pattern.
-/// A listing has to name that prefix: without one it would show the names of all objects.
-pub(crate) fn limited(bucket: &str, below: &str, rights: Rights) -> String {
-    let bucket = format!("arn:aws:s3:::{bucket}");
-    let prefix = quoted(&format!("{below}*"));
-    let condition = if below.is_empty() {
-        String::new()
-    } else {
-        format!(",\n      \"Condition\": {{\"StringLike\": {{\"s3:prefix\": {prefix}}}}}")
-    };
-    let (all, objects) = (quoted(&bucket), quoted(&format!("{bucket}/{below}*")));
-    let statements = [
-        (rights.list, "List", LIST, &all, condition.as_str()),
-        (rights.read, "Read", READ, &objects, ""),
-        (rights.write, "Write", WRITE, &objects, ""),
-    ];
-    let allowed = statements.into_iter().filter(|(is_allowed, ..)| *is_allowed);
-    let statements: Vec<String> = allowed
-        .map(|(_, sid, action, resource, condition)| {
-            format!(
-                "    {{\n      \"Sid\": \"{sid}\",\n      \"Effect\": \"Allow\",\n      \
-                 \"Action\": {action},\n      \"Resource\": {resource}{condition}\n    }}"
-            )
-        })
-        .collect();
-    format!(
-        "{{\n  \"Version\": \"2012-10-17\",\n  \"Statement\": [\n{}\n  ]\n}}",
-        statements.join(",\n")
-    )
-}
-
-/// A policy to begin from: everybody who has it gets a folder in the bucket, called like the user.
+/// A policy to start from. It fits the grants form.
 pub(crate) fn example() -> String {
-    limited("photos", "${aws:username}/", Rights { read: true, write: true, list: true })
+    let bucket = BucketName::parse("my-bucket").expect("a valid name");
+    policy_from_grants(&[BucketGrant::read_write(bucket, String::new())])
 }
 
-/// A text as a pattern that matches nothing else.
-pub(crate) fn plain(text: &str) -> String {
-    let mut pattern = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '*' | '?' | '$' => pattern.extend(["${", letter.encode_utf8(&mut [0; 4]), "}"]),
-            _ => pattern.push(letter),
-        }
-    }
-    pattern
+/// What a grant allows, such as "Read, List".
+pub(crate) fn access(grant: &BucketGrant) -> String {
+    let allowed = [
+        grant.read.then(text::grant_read),
+        grant.write.then(text::grant_write),
+        grant.list.then(text::grant_list),
+    ];
+    allowed.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+/// Grants in one line, such as "photos/2026/ (Read, List)".
+pub(crate) fn summary(grants: &[BucketGrant]) -> String {
+    let one = |grant: &BucketGrant| {
+        format!("{}/{} ({})", grant.bucket, format::name(&grant.prefix), access(grant))
+    };
+    grants.iter().map(one).collect::<Vec<_>>().join("; ")
 }
 
 /// `policy` with one more statement; the rest of its text stays as it was written. An empty text
@@ -118,11 +75,6 @@ fn statement_span(policy: &str) -> Option<std::ops::Range<usize>> {
     }
 }
 
-/// `text` as a JSON string literal.
-fn quoted(text: &str) -> String {
-    serde_json::to_string(text).expect("a string always serializes")
-}
-
 /// A decision as a sentence, with the statement that it is due to.
 pub(crate) fn verdict(tried: &TriedAccess) -> String {
     let Some(decided) = &tried.statement else {
@@ -157,22 +109,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_limited_to_what_was_chosen() {
-        let all = Rights { read: true, write: true, list: true };
-        let policy = limited("photos", &plain("20*6/\"a\"/"), all);
-        for part in [
-            r#""Resource": "arn:aws:s3:::photos","#,
-            r#""Condition": {"StringLike": {"s3:prefix": "20${*}6/\"a\"/*"}}"#,
-            r#""Resource": "arn:aws:s3:::photos/20${*}6/\"a\"/*""#,
-            r#""Action": "s3:GetObject*","#,
-            r#""s3:PutObject","#,
-        ] {
-            assert!(policy.contains(part), "{part} is not in\n{policy}");
-        }
-        let reads = limited("photos", "", Rights { write: false, ..all });
-        assert!(reads.contains(r#""arn:aws:s3:::photos/*""#), "{reads}");
-        assert!(!reads.contains("PutObject") && !reads.contains("Condition"), "{reads}");
-        assert_eq!(quoted("a\n\\"), r#""a\n\\""#);
+    fn the_example_fits_the_form() {
+        let grants = coffer_mgmt_api::grants_from_policy(&example()).expect("generated");
+        assert_eq!(summary(&grants), "my-bucket/ (Read, Write, List)");
     }
 
     #[test]
@@ -206,12 +145,12 @@ mod tests {
         let tried = TriedAccess { allowed: true, statement: Some(statement.clone()) };
         assert_eq!(
             verdict(&tried),
-            "Allowed by statement “ListAndRead” of the policy readonly, from the group devs."
+            "Allowed by statement “ListAndRead” of the policy readonly, via group devs."
         );
         let bucket = DecidingStatement { of: PolicyPlace::Bucket, sid: None, ..statement };
         let tried = TriedAccess { allowed: false, statement: Some(bucket) };
-        assert_eq!(verdict(&tried), "Denied by statement “1” of the bucket's policy.");
+        assert_eq!(verdict(&tried), "Denied by statement “1” of the bucket policy.");
         let nothing = TriedAccess { allowed: false, statement: None };
-        assert_eq!(verdict(&nothing), "Denied: nothing allows it.");
+        assert_eq!(verdict(&nothing), "Denied: no statement allows it.");
     }
 }

@@ -21,7 +21,6 @@ const READ: &[&str] = &["s3:GetObject*"];
 /// Without `s3:DeleteObjectVersion`, so that a writer cannot destroy earlier versions.
 const WRITE: &[&str] =
     &["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"];
-const SHARE: &[&str] = &["coffer:CreateShare"];
 
 /// Access to the objects of one bucket, or to those with one prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,7 +32,7 @@ pub struct BucketGrant {
     /// The literal key prefix, such as `reports/`; empty for the whole bucket.
     #[serde(default)]
     pub prefix: String,
-    /// Download objects and their earlier versions. With `write`, also create share links.
+    /// Download objects and their earlier versions.
     #[serde(default)]
     pub read: bool,
     /// Upload, overwrite and delete objects, but not delete versions permanently.
@@ -129,7 +128,6 @@ fn document(grants: &[BucketGrant]) -> Document {
     statement.extend([
         Statement::allow("Read", READ, arns(|grant| grant.read, objects)),
         Statement::allow("Write", WRITE, arns(|grant| grant.write, objects)),
-        Statement::allow("Share", SHARE, arns(|grant| grant.read && grant.write, objects)),
     ]);
     statement.retain(|statement| !statement.resource.is_empty());
     Document { version: "2012-10-17", statement }
@@ -177,7 +175,7 @@ pub fn grants_from_policy(text: &str) -> Option<Vec<BucketGrant>> {
 }
 
 /// `text` as a policy pattern that matches only itself.
-pub fn literal_pattern(text: &str) -> String {
+fn literal_pattern(text: &str) -> String {
     let mut pattern = String::with_capacity(text.len());
     for character in text.chars() {
         match character {
@@ -210,6 +208,14 @@ mod tests {
             ];
             assert_eq!(grants_from_policy(&policy_from_grants(&grants)), Some(grants), "{prefix}");
         }
+    }
+
+    #[test]
+    fn a_prefix_is_literal_and_limits_listings() {
+        let policy =
+            policy_from_grants(&[BucketGrant::read_only(bucket("photos"), "2*6/\"/".into())]);
+        assert!(policy.contains(r#""arn:aws:s3:::photos/2${*}6/\"/*""#), "{policy}");
+        assert!(policy.contains("s3:prefix") && !policy.contains("PutObject"), "{policy}");
     }
 
     #[test]

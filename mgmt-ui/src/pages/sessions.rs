@@ -1,4 +1,4 @@
-//! Who is signed in, from where, and ending that.
+//! Console sessions: who is signed in from where, and revoking them.
 
 use coffer_mgmt_api::{ListSessions, RevokeSession, Sessions};
 use leptos::prelude::*;
@@ -36,10 +36,11 @@ pub(crate) fn table(sessions: Sessions, ending: RwSignal<Option<Row>>) -> AnyVie
     let rows = sessions.sessions.into_iter().map(|session| row(session, may, ending));
     let columns = vec![
         ("", text::who()),
-        ("", text::browser()),
+        ("", text::session_device()),
+        ("wide", text::session_address()),
         ("wider", text::signed_in()),
-        ("wide", text::last_used()),
-        ("wide", text::ends()),
+        ("wide", text::last_seen()),
+        ("wider", text::ends()),
         ("unseen", text::end_session()),
     ];
     view! { <section class="card">{parts::table(columns, rows.collect())}</section> }.into_any()
@@ -61,10 +62,14 @@ fn row(session: Row, may: bool, ending: RwSignal<Option<Row>>) -> AnyView {
     });
     parts::row(vec![
         parts::cell("wrap", view! { <b data-server="">{name}</b>" "{here} }.into_any()),
-        parts::datum("wrap", format!("{agent}, {address}")),
+        parts::cell(
+            "wrap",
+            parts::data("", vec![agent.into_any(), parts::narrow(address.clone())].into_any()),
+        ),
+        parts::datum("wrap wide", address),
         parts::cell("dim wider", began.into_any()),
         parts::cell("dim wide", used.into_any()),
-        parts::cell("dim wide", text::within(format::lasting(ends)).into_any()),
+        parts::cell("dim wider", text::within(format::lasting(ends)).into_any()),
         parts::cell("r", end.into_any()),
     ])
 }

@@ -13,6 +13,7 @@ use crate::{api, browser, text, unsaved};
 
 /// How long nobody has to type before the text is checked, in milliseconds.
 const PAUSE: i32 = 300;
+const ARN: &str = "arn:aws:s3:::";
 /// Lines that get a number. A text with more is far above the size limit of policies.
 const NUMBERED_MAX: u64 = 5_000;
 
@@ -147,13 +148,19 @@ impl Draft {
         })
     }
 
-    /// The field with all actions. The one that is chosen goes where the cursor is in the text.
+    /// The field that suggests actions and bucket ARNs. The one that is chosen goes where the cursor is in the text.
     fn completion(self, element: NodeRef<html::Textarea>) -> AnyView {
         let action = Field::new();
+        let (buckets, names) = (super::grants::bucket_names(), RwSignal::new(Vec::new()));
+        Effect::new(move |_| {
+            let arns = |bucket| [format!("{ARN}{bucket}"), format!("{ARN}{bucket}/*")];
+            let resources = buckets.get().into_iter().flat_map(arns);
+            names.set(self.actions.get().into_iter().chain(resources).collect::<Vec<_>>());
+        });
         let take = move || {
             let name = action.trimmed();
             let text = element.get_untracked();
-            let text = text.filter(|_| self.actions.with_untracked(|all| all.contains(&name)));
+            let text = text.filter(|_| names.with_untracked(|all| all.contains(&name)));
             if let Some(text) = text {
                 action.value.set(String::new());
                 insert(&text, &name);
@@ -168,7 +175,7 @@ impl Draft {
         let input = Input {
             help: text::insert_action_why(),
             optional: true,
-            among: Some(self.actions),
+            among: Some(names),
             ..Input::new("policy-action", text::insert_action())
         };
         view! { <div on:change=move |_| take() on:keydown=typed>{field(action, input)}</div> }

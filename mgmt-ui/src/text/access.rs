@@ -2,97 +2,166 @@
 
 texts! {
     // Packages.
-    package_key_why = "It may read and publish this package as far as you may, and nothing else.";
+    package_key_why = "The key can read and publish this package, within your own permissions.";
     token = "Token for package tools";
 
-    // People.
-    find_user = "Find a user";
+    // Users.
+    user_name = "Username";
+    console_access = "Console access";
+    with_access_key = "Create an access key";
+    user_is_active = "Active: the user can sign in and use access keys";
+    permissions = "Permissions";
+    iam_none = "None";
+    iam_group = "Group";
+    iam_description = "Description";
+    all_users = "All users";
+    user_summary = "Summary";
+    user_created = "Created";
+    password_is_set = "Set";
+    password_not_set = "Not set";
+    user_disable = "Disable";
+    user_enable = "Enable";
+    user_switch_question(action, name) = "{action} {name}?";
+    user_disable_effect = "The user is signed out, and the user's access keys stop working.";
+    user_enable_effect = "The user's password and active access keys work again.";
+    effective_policies = "Effective policies";
+    no_effective_policies = "No policies are attached.";
+    policy_origin = "Attached";
+    attached_directly = "directly";
+    via_group(group) = "via group {group}";
+    select_users = "Select";
+    select_user(name) = "Select {name}";
+    users_selected(count) = "{count} selected";
+    add_to_group = "Add to group";
+    remove_from_group = "Remove from group";
+    find_user = "Search users";
     name_letters = "Letters, digits and + = , . @ _ -";
-    only_for_programs = "Only for programs: no password, access keys alone";
-    gets_in = "Active: the user and the user's access keys get in";
-    may_do = "May do";
-    from_group(policy, group) = "{policy} from group {group}";
-    nothing = "Nothing yet";
-    keys_count(user, count) = "Keys of {user}: {count}";
-    no_users = "Nobody has a name here yet. Create a user for each person and each program.";
-    no_such_user = "There is nobody like this.";
-    in_group(group) = "In the group {group}";
+    from_group(policy, group) = "{policy} via group {group}";
+    keys_count(user, count) = "Access keys of {user}: {count}";
+    no_users = "No users yet. Create one for each person or application.";
+    no_such_user = "No users match.";
+    in_group(group) = "Members of {group}";
     show_all = "Show all";
-    change_this(name) = "Change {name}";
+    change_this(name) = "Edit {name}";
     delete_one(name) = "Delete {name}";
     user_goes(keys) =
-        "Access keys that go with the user: {keys}. What uses them stops working at once.";
+        "This also deletes the user's access keys ({keys}). Applications that use them lose access \
+        immediately.";
     set_password = "Set password";
     password_of(name) = "Set password of {name}";
-    password_why = "The user is signed out everywhere, and signs in with the new one.";
-    new_group = "New group";
+    password_why = "The user is signed out of all sessions.";
+    new_group = "Create group";
     members = "Members";
     members_count(group, count) = "Members of {group}: {count}";
-    no_groups = "There is no group yet. What a group may do, everybody in it may do.";
+    no_groups = "No groups yet. A group's policies apply to all of its members.";
     group_goes(members) =
-        "Members: {members}. They stay, but lose what they may do through the group.";
+        "Its members ({members}) are not deleted, but lose the group's permissions.";
 
-    // The own password.
+    // Bucket access.
+    bucket_access = "Bucket access";
+    grants_help = "Write includes overwriting and deleting objects, but not deleting versions.";
+    grant_number(number) = "Grant {number}";
+    grant_prefix = "Prefix (optional)";
+    grant_prefix_column = "Prefix";
+    grant_read = "Read";
+    grant_write = "Write";
+    grant_list = "List";
+    grant_add = "Add bucket";
+    grant_remove = "Remove";
+    grant_whole_bucket = "Entire bucket";
+    grant_not_a_folder = "This matches every key that starts with it. For a folder, end it with /.";
+    grant_empty(bucket) = "Choose Read, Write or List for {bucket}.";
+    grant_required = "Choose at least one bucket.";
+    no_grants = "No bucket access has been granted directly. Choose Edit to add some.";
+    grants_in_policy(policy) = "Bucket access is defined by the policy {policy}. Edit it there.";
+    policy_beyond_form = "The bucket access form cannot express this policy. Edit it as JSON.";
+
+    // Import and export.
+    iam_export = "Export";
+    iam_export_failed = "the browser could not save the file";
+    iam_import = "Import";
+    iam_import_title = "Import users, groups and policies";
+    iam_import_help = "Existing users are skipped. Exports contain no passwords or access keys.";
+    iam_import_file = "Export file";
+    iam_import_plan(users, groups, policies) =
+        "To be created: users: {users}, groups: {groups}, policies: {policies}.";
+    iam_import_too_large(mebibytes) = "the file is larger than {mebibytes} MiB";
+    iam_import_invalid(reason) =
+        "the file is not an export of users, groups and policies: {reason}";
+    iam_import_conflict(conflict) = "nothing was imported: {conflict}";
+    iam_import_stopped(name, reason) =
+        "the import stopped at {name}, and earlier entries were kept: {reason}";
+
+    // Changing your own password.
     present_password = "Current password";
     new_password = "New password";
-    password_changed = "Your password is changed";
-    others_signed_out = "Wherever else you were signed in, you have to sign in again.";
+    password_changed = "Password changed";
+    others_signed_out = "Your other sessions have been signed out.";
 
     // Access keys.
-    keys_why = "Programs sign in with them.";
-    keys_of(user) = "Keys of {user}";
-    no_keys = "There is no access key yet. Create one for each program.";
-    whose = "Whose";
-    the_account = "The account's own";
-    what_for = "What for";
-    used_or_made = "Last used or made";
-    not_known = "Not known";
-    ended = "Ended";
-    active_limited = "Active, limited";
-    from_the_start = "From the first start";
-    from_the_settings = "From the settings";
-    lock = "Lock";
-    unlock = "Unlock";
-    lock_this(name) = "Lock {name}";
-    unlock_this(name) = "Unlock {name}";
-    key_goes = "What uses it stops working at once.";
-    key_policy_why = "Without a policy, the key may do everything that its user may.";
-    such_as_backups = "Such as: backups of the office.";
-    empty_for_yours = "Leave it empty for a key of your own.";
-    all_of_the_user = "Everything that its user may";
-    part_of_a_bucket = "Only something in one bucket";
-    only_below = "Only below";
-    read = "Read";
-    write_and_delete = "Write and delete";
-    list = "List";
+    key_owner = "Owner";
+    same_as_owner = "Same as owner";
+    specific_buckets = "Specific buckets";
+    custom_policy = "Custom policy";
+    key_inactive = "Inactive";
+    key_deactivate = "Deactivate";
+    key_activate = "Activate";
+    key_deactivate_this(id) = "Deactivate {id}";
+    key_activate_this(id) = "Activate {id}";
+    rotate_key = "Rotate";
+    rotate_this(id) = "Rotate {id}";
+    rotate_help = "Creates a key with the same owner, permissions and expiry. Both keys work \
+        until the old one expires.";
+    rotate_old_expires = "Old key expires";
+    rotate_immediately = "Immediately";
+    keys_why = "Credentials for S3 clients, package tools and the command line.";
+    keys_of(user) = "Access keys of {user}";
+    no_keys = "No access keys yet. Create one for each application.";
+    the_account = "Account";
+    ended = "Expired";
+    from_the_start = "Root key";
+    from_the_settings = "From settings file";
+    key_goes = "Applications that use this key lose access immediately.";
+    key_policy_why = "With an empty policy, the key has all permissions of its owner.";
+    such_as_backups = "For example: nightly backups.";
+    empty_for_yours = "Leave empty to create a key for yourself.";
     saved_it = "I saved it";
 
     // Policies.
-    new_policy = "New policy";
-    of_this_account = "Made in this account";
+    simulate = "Simulate";
+    policy_review = "Review changes";
+    policy_save_changes = "Save changes";
+    policy_history = "History";
+    policy_no_history = "No earlier versions.";
+    policy_compare = "Compare";
+    policy_compare_version(time) = "Compare the version of {time}";
+    policy_changes_since(time) = "Changes since {time}";
+    policy_load_version = "Load into editor";
+    new_policy = "Create policy";
+    of_this_account = "Custom policy";
     at_line(line, column) = "Line {line}, column {column}:";
     warning = "Warning";
-    insert_action = "Insert an action";
-    insert_action_why = "Choose one, and it is written where the cursor is.";
-    copy_as_new = "Copy as a new policy";
+    insert_action = "Insert action or resource";
+    insert_action_why = "Choose one to insert it at the cursor.";
+    copy_as_new = "Duplicate";
     is_saved = "Saved";
-    who_has_it = "Who has it";
-    nobody_has_it = "Nobody. Choose it for a user or a group on the page People.";
-    policy_goes = "That works only while nobody has it.";
-    take_this = "Discard mine, use this one";
-    try_access = "Try it";
-    empty_for_anybody = "Leave it empty for somebody who does not sign in.";
-    to_what = "Bucket or object";
+    who_has_it = "Attached to";
+    nobody_has_it = "Not attached. Attach it to a user or group on the Users page.";
+    policy_goes = "A policy can be deleted only if it is not attached. Its history is deleted too.";
+    take_this = "Discard my changes";
+    try_access = "Policy simulator";
+    empty_for_anybody = "Leave empty for an anonymous request.";
+    to_what = "Resource";
     such_as_photos = "A bucket, or an object such as photos/2026/a.jpg.";
     allowed_by(statement, place) = "Allowed by statement “{statement}” of {place}.";
     denied_by(statement, place) = "Denied by statement “{statement}” of {place}.";
-    allowed_to_the_account = "Allowed: the account itself may do everything.";
-    nothing_allows = "Denied: nothing allows it.";
+    allowed_to_the_account = "Allowed: the account has full access to its own resources.";
+    nothing_allows = "Denied: no statement allows it.";
     of_the_policy(policy) = "the policy {policy}";
-    of_the_group(policy, group) = "the policy {policy}, from the group {group}";
+    of_the_group(policy, group) = "the policy {policy}, via group {group}";
     of_the_user = "a policy of the user";
     of_the_key = "the access key's policy";
-    of_the_bucket = "the bucket's policy";
+    of_the_bucket = "the bucket policy";
 
     // The policy editor and diffs.
     diff_title = "Changes";
@@ -100,19 +169,20 @@ texts! {
     diff_summary(added, removed) = "Lines added: {added}, removed: {removed}.";
     diff_approximate = "The changed range is too large to compare line by line.";
     diff_truncated(count) = "Only the first {count} lines are shown.";
-    draft_discard = "Discard changes";
 
     // Sessions.
-    sessions_why = "Everybody who is signed in to this account.";
-    no_sessions = "Nobody is signed in.";
-    browser = "Browser";
+    session_device = "Device";
+    session_address = "IP address";
+    last_seen = "Last seen";
+    sessions_why = "Active console sessions in this account.";
+    no_sessions = "No active sessions.";
     signed_in = "Signed in";
     last_used = "Last used";
-    this_one = "This one";
-    end_session_of(whose) = "End session: {whose}";
+    this_one = "Current";
+    end_session_of(whose) = "Revoke session: {whose}";
 
     // Who may read an object.
-    whoever_fits = "anybody who meets its conditions";
+    whoever_fits = "anyone who meets its conditions";
 
     // Times.
     within(time) = "in {time}";

@@ -12,6 +12,8 @@ use crate::live::Pulse;
 pub(super) enum Open {
     /// The form for this key.
     Change(AccessKey),
+    /// The form that rotates it.
+    Rotate(AccessKey),
     /// The question about deleting it.
     Delete(AccessKey),
 }
@@ -36,7 +38,7 @@ impl Acts {
         self.open.set(None);
     }
 
-    /// Locks a key out, or lets it in again.
+    /// Deactivates or activates a key. It does not ask first, because a leak is urgent.
     pub(super) fn switch(self, key: &AccessKey) {
         let id = key.id;
         let change = ChangeAccessKey { active: !key.active, ..same(key) };

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::acts::{Acts, same};
 use super::ends::{self, Ends};
 use crate::api::{self, CHANGED};
-use crate::parts::{self, Dialog, Draft, Field, Input, Sending, Sheet};
+use crate::parts::{self, Dialog, Draft, Field, GrantsForm, Input, Sending, Sheet};
 use crate::{browser, text};
 
 /// The form.
@@ -14,17 +14,21 @@ pub(super) fn sheet(acts: Acts, key: AccessKey) -> AnyView {
     let about = Field::new();
     about.value.set(key.about.clone());
     let ends = Ends::new(key.ends);
-    let draft = Draft::new(key.policy.clone().unwrap_or_default(), parts::actions()).checked();
+    let draft =
+        Draft::new(key.policy.clone().unwrap_or_default(), parts::actions()).checked().guarded();
     let sending = Sending::new();
     // What somebody else made of the key while this form was open.
     let now = RwSignal::new(None::<AccessKey>);
-    let input = Input { optional: true, first: true, ..Input::new("key-about", text::what_for()) };
+    let input =
+        Input { optional: true, first: true, ..Input::new("key-about", text::iam_description()) };
     let inside = view! {
         {parts::alert(sending.failed)}
         {parts::anew(move || now.get().map(|key| parts::meanwhile(facts(key))))}
         {parts::field(about, input)}
         {ends.view()}
+        {GrantsForm::for_policy(draft)}
         {draft.view()}
+        {draft.changes()}
         <p class="sub">{text::key_policy_why()}</p>
     };
     let title = text::change_this(key.id);
@@ -50,7 +54,9 @@ pub(super) fn sheet(acts: Acts, key: AccessKey) -> AnyView {
             acts.pulse.now();
         });
     };
-    parts::sheet(sheet, sending.works, send, move || acts.close())
+    let blocked = RwSignal::new(false);
+    Effect::new(move |_| blocked.set(sending.works.get() || !draft.is_valid()));
+    parts::sheet(sheet, blocked, send, move || acts.close())
 }
 
 /// The key as it is now.
@@ -67,12 +73,12 @@ async fn again(key: AccessKey) -> Option<AccessKey> {
 }
 
 fn facts(key: AccessKey) -> Vec<(String, String)> {
-    let state = if key.active { text::active() } else { text::locked() };
+    let state = if key.active { text::active() } else { text::key_inactive() };
     let ends = ends::when(key.ends, browser::now());
     let policy = key.policy.unwrap_or_default();
     vec![
         (text::state(), state),
-        (text::what_for(), key.about),
+        (text::iam_description(), key.about),
         (text::ends(), ends),
         (text::policy(), policy),
     ]

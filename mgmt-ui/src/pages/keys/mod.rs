@@ -4,6 +4,7 @@ mod acts;
 mod change;
 mod ends;
 mod new;
+mod rotate;
 mod secret;
 mod table;
 
@@ -38,7 +39,7 @@ pub(crate) fn page() -> AnyView {
     let may = Session::get().may::<CreateAccessKey>();
     let button = move || {
         (may && secret.0.with(Option::is_none)).then(|| {
-            view! { <a class="btn main" href=path_of_new()>{text::new_key()}</a> }
+            view! { <a class="btn main" href=address.with("new", "yes")>{text::new_key()}</a> }
         })
     };
     let only = move || {
@@ -53,12 +54,12 @@ pub(crate) fn page() -> AnyView {
     let creates = Memo::new(move |_| address.value("new").is_some());
     let go = address::navigator();
     let form = move || {
-        let go = go.clone();
+        let (go, back) = (go.clone(), untrack(|| address.with("new", "")));
         let close = move || {
             live.pulse.now();
-            go(PATH, true);
+            go(&back, true);
         };
-        creates.get().then(|| new::sheet(secret, Rc::new(close)))
+        creates.get().then(|| new::sheet(untrack(user), secret, Rc::new(close)))
     };
     let beside = (parts::age(live), parts::anew(button)).into_any();
     let shown = move |keys| table(keys, untrack(user).as_ref(), acts);
@@ -70,6 +71,7 @@ pub(crate) fn page() -> AnyView {
         {parts::anew(form)}
         {parts::anew(move || acts.open.get().map(|open| match open {
             Open::Change(key) => change::sheet(acts, key),
+            Open::Rotate(key) => rotate::sheet(acts, &key, secret),
             Open::Delete(key) => change::delete(acts, &key),
         }))}
     }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use coffer_mgmt_api::{CreateAccessKey, NewAccessKey};
+use coffer_mgmt_api::{BucketGrant, CreateAccessKey, NewAccessKey};
 use leptos::html;
 use leptos::prelude::*;
 
@@ -28,6 +28,11 @@ impl Secret {
     /// There is none yet.
     pub(crate) fn new() -> Self {
         Self(RwSignal::new(None))
+    }
+
+    /// Shows a key for S3 clients. `grants` are what it may do, if that is known.
+    pub(crate) fn show(self, key: NewAccessKey, grants: &[BucketGrant]) {
+        self.0.set(Some(Made { key, tries: Some(tries(grants)) }));
     }
 
     /// Its card, while there is one.
@@ -80,6 +85,16 @@ impl Secret {
             self.0.set(Some(Made { key, tries }));
             close();
         });
+    }
+}
+
+/// Shell commands that try the first grant.
+pub(super) fn tries(grants: &[BucketGrant]) -> String {
+    match grants.first() {
+        Some(first) => {
+            parts::tries(&format!("{}/{}", first.bucket, first.prefix), first.write, first.list)
+        }
+        None => parts::tries("YOUR-BUCKET/", true, true),
     }
 }
 

@@ -1,6 +1,9 @@
 //! The table of access keys.
 
-use coffer_mgmt_api::{AccessKey, AccessKeys, ChangeAccessKey, DeleteAccessKey, KeySource};
+use coffer_mgmt_api::{
+    AccessKey, AccessKeys, ChangeAccessKey, DeleteAccessKey, KeySource, RotateAccessKey,
+    grants_from_policy,
+};
 use coffer_types::UserName;
 use leptos::prelude::*;
 
@@ -8,7 +11,7 @@ use super::acts::{Acts, Open};
 use super::ends;
 use crate::parts::{self, Mood};
 use crate::session::Session;
-use crate::{address, browser, format, text};
+use crate::{address, browser, format, policy, text};
 
 /// The path of the page.
 pub(crate) const PATH: &str = "/keys";
@@ -24,9 +27,10 @@ pub(crate) fn table(keys: AccessKeys, user: Option<&UserName>, acts: Acts) -> An
     });
     let columns = vec![
         ("", text::access_key()),
-        ("wide", text::whose()),
-        ("wider", text::what_for()),
-        ("wide", text::used_or_made()),
+        ("wide", text::key_owner()),
+        ("wider", text::iam_description()),
+        ("wider", text::permissions()),
+        ("wide", text::last_used()),
         ("wider", text::ends()),
         ("", text::state()),
         ("unseen", text::change()),
@@ -42,7 +46,7 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         None => text::the_account().into_any(),
     };
     let used = match key.used {
-        None => text::not_known().into_any(),
+        None => text::never().into_any(),
         Some(day) if format::is_long_ago(now, day) => {
             parts::badge(Mood::Warning, format::day(now, day))
         }
@@ -53,10 +57,15 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         parts::badge(Mood::Plain, text::ended())
     } else if key.active && !key.warnings.is_empty() {
         parts::badge(Mood::Warning, text::warning())
-    } else if key.active && key.policy.is_some() {
-        parts::badge(Mood::Good, text::active_limited())
+    } else if key.active {
+        parts::badge(Mood::Good, text::active())
     } else {
-        parts::gets_in(key.active)
+        parts::badge(Mood::Warning, text::key_inactive())
+    };
+    let permissions = match key.policy.as_deref().map(grants_from_policy) {
+        None => parts::cell("wrap dim wider", text::same_as_owner().into_any()),
+        Some(None) => parts::cell("wrap dim wider", text::custom_policy().into_any()),
+        Some(Some(grants)) => parts::datum("wrap dim wider", policy::summary(&grants)),
     };
     let (id, about, ends) = (key.id.to_string(), key.about.clone(), ends::when(key.ends, now));
     let user = key.user.as_ref().map_or_else(text::the_account, ToString::to_string);
@@ -64,28 +73,29 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
     let end = match key.source {
         KeySource::Start => text::from_the_start().into_any(),
         KeySource::Settings => text::from_the_settings().into_any(),
-        KeySource::Made => buttons(key, acts),
+        KeySource::Made => buttons(key, has_ended, acts),
     };
     parts::row(vec![
         parts::cell("mono", parts::data("", vec![id.into_any(), below].into_any())),
         parts::cell("wrap wide", whose),
         parts::datum("wrap dim wider", about),
+        permissions,
         parts::cell("dim wide", used),
         parts::cell("dim wider", ends.into_any()),
         parts::cell("", state),
-        parts::cell("acts dim", end),
+        parts::cell("acts dim iam-actions", end),
     ])
 }
 
-fn buttons(key: AccessKey, acts: Acts) -> AnyView {
+fn buttons(key: AccessKey, has_ended: bool, acts: Acts) -> AnyView {
     let session = Session::get();
     let id = key.id;
     let change = session.may::<ChangeAccessKey>().then(|| {
         let (switched, changed) = (key.clone(), key.clone());
         let (label, spoken) = if key.active {
-            (text::lock(), text::lock_this(id))
+            (text::key_deactivate(), text::key_deactivate_this(id))
         } else {
-            (text::unlock(), text::unlock_this(id))
+            (text::key_activate(), text::key_activate_this(id))
         };
         let switch = parts::act(label, spoken, false, move || acts.switch(&switched));
         let change = parts::act(text::change(), text::change_this(id), false, move || {
@@ -93,10 +103,16 @@ fn buttons(key: AccessKey, acts: Acts) -> AnyView {
         });
         (switch, change)
     });
+    let rotate = (session.may::<RotateAccessKey>() && !has_ended).then(|| {
+        let key = key.clone();
+        parts::act(text::rotate_key(), text::rotate_this(id), false, move || {
+            acts.open.set(Some(Open::Rotate(key.clone())));
+        })
+    });
     let delete = session.may::<DeleteAccessKey>().then(|| {
         parts::act(text::delete(), text::delete_one(id), true, move || {
             acts.open.set(Some(Open::Delete(key.clone())));
         })
     });
-    (change, delete).into_any()
+    (change, rotate, delete).into_any()
 }

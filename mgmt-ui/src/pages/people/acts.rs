@@ -1,12 +1,16 @@
 //! What the buttons of the page do: each opens something above it.
 
+use std::collections::BTreeSet;
+
 use coffer_mgmt_api::{Group, User};
 use coffer_types::UserName;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::choices::Choices;
+use super::members::Membership;
 use crate::api::Failed;
+use crate::pages::keys::Secret;
 use crate::session::Session;
 
 /// What is open above the page.
@@ -20,6 +24,12 @@ pub(super) enum Open {
     Password(UserName),
     /// The question about deleting this user.
     DeleteUser(User),
+    /// The question about disabling or enabling this user.
+    SwitchUser(User),
+    /// The form that changes the groups of the selected users.
+    Members(Membership, Choices),
+    /// The form for importing a file.
+    Import,
     /// The form for a new group.
     NewGroup(Choices),
     /// The form for this group.
@@ -35,13 +45,23 @@ pub(crate) struct Acts {
     pub(super) open: RwSignal<Option<Open>>,
     /// Why something was not done.
     pub(super) failed: RwSignal<Option<Failed>>,
+    /// The selected users, also those on other pages of the list.
+    pub(super) selected: RwSignal<BTreeSet<UserName>>,
+    /// The access key of a user who was just created.
+    pub(super) secret: Secret,
 }
 
 impl Acts {
     /// Nothing is open.
     pub(crate) fn new() -> Self {
         let (open, failed) = (RwSignal::new(None), RwSignal::new(None));
-        Self { session: Session::get(), open, failed }
+        Self {
+            session: Session::get(),
+            open,
+            failed,
+            selected: RwSignal::default(),
+            secret: Secret::new(),
+        }
     }
 
     /// Opens a form as soon as it is known what there is to choose from.

@@ -29,11 +29,23 @@ impl Choices {
         }
         if session.may::<ListPolicies>() {
             let policies = api::call(&(), &ListPolicies {}).await?.policies.into_iter();
+            // Generated policies belong to one user each, and would soon bury the others.
+            let policies =
+                policies.filter(|policy| !is_generated(&policy.name) || policy.users == 0);
             choices.policies =
                 policies.map(|policy| (policy.name.to_string(), policy.about)).collect();
         }
         Ok(choices)
     }
+
+    /// The groups.
+    pub(super) fn group_names(&self) -> Vec<GroupName> {
+        self.groups.iter().filter_map(|(name, _)| GroupName::parse(name).ok()).collect()
+    }
+}
+
+fn is_generated(policy: &PolicyName) -> bool {
+    policy.as_str().starts_with("bucket-access-")
 }
 
 /// What is chosen.

@@ -1,19 +1,23 @@
-//! People: the users of the account, and their groups. The address says which of the two is shown.
+//! Users: the list of users, one user, or the groups. The URL says which is shown.
 
 mod acts;
 mod choices;
+mod detail;
 mod group;
 mod groups;
+mod members;
 mod password;
 mod tabs;
+mod transfer;
 mod user;
 mod users;
 
+use coffer_types::UserName;
 use leptos::prelude::*;
 
 pub(crate) use acts::Acts;
 pub(crate) use groups::table as groups_table;
-pub(crate) use tabs::PATH;
+pub(crate) use tabs::{PATH, path_of};
 pub(crate) use users::table as users_table;
 
 use crate::address::{self, Address};
@@ -26,9 +30,15 @@ pub(crate) fn page() -> AnyView {
     let acts = Acts::new();
     address::on_new(Box::new(move || acts.choose(Open::NewUser)));
     let shows_groups = Memo::new(move |_| tabs::shows_groups(address));
+    let user = Memo::new(move |_| UserName::parse(&address.value("user")?).ok());
     let list = move || {
-        let groups = shows_groups.get();
-        untrack(|| if groups { groups::page(acts) } else { users::page(address, acts) })
+        let (user, groups) = (user.get(), shows_groups.get());
+        acts.failed.set(None);
+        untrack(|| match user {
+            Some(name) => detail::page(name, acts),
+            None if groups => groups::page(acts),
+            None => users::page(address, acts),
+        })
     };
     let above = move || acts.open.get().map(|open| above(open, acts));
     (parts::anew(list), parts::anew(above)).into_any()
@@ -40,6 +50,9 @@ fn above(open: Open, acts: Acts) -> AnyView {
         Open::ChangeUser(user, choices) => user::change(acts, user, &choices),
         Open::Password(name) => password::sheet(name, move || acts.close()),
         Open::DeleteUser(user) => user::delete(acts, &user),
+        Open::SwitchUser(user) => user::switch(acts, user),
+        Open::Members(change, choices) => members::sheet(acts, change, &choices),
+        Open::Import => transfer::import(acts),
         Open::NewGroup(choices) => group::create(acts, &choices),
         Open::ChangeGroup(group, choices) => group::change(acts, group, &choices),
         Open::DeleteGroup(group) => group::delete(acts, &group),

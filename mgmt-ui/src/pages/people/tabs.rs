@@ -10,6 +10,11 @@ use crate::{parts, text};
 /// The path of the page.
 pub(crate) const PATH: &str = "/users";
 
+/// The address of a user's page.
+pub(crate) fn path_of(user: &str) -> String {
+    address::to(PATH, &[("user", user)])
+}
+
 const GROUPS: &str = "groups";
 
 /// Whether the address is that of the groups.

@@ -1,18 +1,20 @@
-//! The users of the account: who gets in, and what each of them may do.
+//! The users of the account: their status and permissions.
 
 use coffer_mgmt_api::{
-    AttachedPolicy, ChangeUser, CreateUser, DeleteUser, ListUsers, SetPassword, User, Users,
+    AttachedPolicy, ChangeUser, CreateUser, DeleteUser, ListPolicies, ListUsers, SetPassword, User,
+    Users,
 };
 use coffer_types::{GroupName, UserName};
 use leptos::prelude::*;
 
 use super::acts::{Acts, Open};
 use super::tabs::{self, PATH};
+use super::{members, transfer};
 use crate::address::{self, Address};
 use crate::pages::keys;
 use crate::parts;
 use crate::session::Session;
-use crate::{format, icon, live, text};
+use crate::{browser, format, icon, live, text};
 
 /// The page.
 pub(super) fn page(address: Address, acts: Acts) -> AnyView {
@@ -25,10 +27,16 @@ pub(super) fn page(address: Address, acts: Acts) -> AnyView {
     let search = parts::search(text::find_user(), untrack(find), move |typed| {
         go(&place(&typed, untrack(group).as_ref(), None), true);
     });
-    let beside = Session::get()
-        .may::<CreateUser>()
-        .then(|| parts::button("btn main", text::new_user(), move || acts.choose(Open::NewUser)));
-    let beside = view! { {parts::age(live)}{beside} };
+    let session = Session::get();
+    let (may_export, may_create) = (session.may::<ListPolicies>(), session.may::<CreateUser>());
+    let import = move || acts.open.set(Some(Open::Import));
+    let create = move || acts.choose(Open::NewUser);
+    let beside = view! {
+        {parts::age(live)}
+        {may_export.then(|| parts::button("btn", text::iam_export(), move || transfer::export(acts)))}
+        {(may_export && may_create).then(|| parts::button("btn", text::iam_import(), import))}
+        {may_create.then(|| parts::button("btn main", text::new_user(), create))}
+    };
     let only = move || {
         group().map(|group| {
             view! {
@@ -40,8 +48,9 @@ pub(super) fn page(address: Address, acts: Acts) -> AnyView {
     view! {
         {tabs::head(false, beside.into_any())}
         {parts::alert(acts.failed)}
+        {acts.secret.view()}
         <section class="card">
-            <header>{search}{parts::anew(only)}</header>
+            <header>{search}{parts::anew(only)}{members::toolbar(acts)}</header>
             {parts::loaded(live, shown)}
         </section>
     }
@@ -67,14 +76,18 @@ pub(crate) fn table(users: Users, find: &str, group: Option<&GroupName>, acts: A
         return parts::nothing(why);
     }
     let next = users.next.map(|next| parts::next_page(place(find, group, Some(&next))));
-    let columns = vec![
+    let mut columns = vec![
         ("", text::name()),
         ("", text::state()),
         ("wider", text::groups()),
-        ("wide", text::may_do()),
+        ("wide", text::permissions()),
+        ("wider", text::last_used()),
         ("r wide", text::keys()),
         ("unseen", text::change()),
     ];
+    if members::is_offered() {
+        columns.insert(0, ("tight unseen", text::select_users()));
+    }
     (parts::table(columns, users.users.into_iter().map(|user| row(user, acts)).collect()), next)
         .into_any()
 }
@@ -82,26 +95,52 @@ pub(crate) fn table(users: Users, find: &str, group: Option<&GroupName>, acts: A
 fn row(user: User, acts: Acts) -> AnyView {
     let name = user.name.to_string();
     let groups = user.groups.iter().map(GroupName::as_str).collect::<Vec<_>>().join(", ");
-    let keys = address::to(keys::PATH, &[("user", &name)]);
-    let count = format::count(user.keys);
-    let spoken = text::keys_count(&name, &count);
-    let keys = view! { <a href=keys aria-label=spoken>{count}</a> };
-    let may = policies(&user.policies);
-    let state = parts::gets_in(user.active);
-    parts::row(vec![
-        parts::name(icon::PERSON, name),
-        parts::cell("", state),
+    let mut cells = vec![
+        parts::named(tabs::path_of(&name), icon::PERSON, name, ().into_any()),
+        parts::cell("", parts::gets_in(user.active)),
         parts::datum("wrap dim wider", groups),
-        parts::cell("wrap wide", may),
-        parts::cell("r wide", keys.into_any()),
-        parts::cell("acts", buttons(user, acts)),
-    ])
+        parts::cell("wrap wide", policies(&user.policies)),
+        parts::cell("dim wider", last_used(&user).into_any()),
+        parts::cell("r wide", keys_link(&user)),
+    ];
+    if members::is_offered() {
+        cells.insert(0, parts::cell("tight", checkbox(user.name.clone(), acts)));
+    }
+    cells.push(parts::cell("acts iam-actions", buttons(user, acts)));
+    parts::row(cells)
+}
+
+fn checkbox(name: UserName, acts: Acts) -> AnyView {
+    let (label, shown) = (text::select_user(&name), name.clone());
+    let is_selected = move || acts.selected.with(|selected| selected.contains(&shown));
+    let toggle = move |_| {
+        acts.selected.update(|selected| {
+            if !selected.remove(&name) {
+                selected.insert(name.clone());
+            }
+        });
+    };
+    view! { <input type="checkbox" aria-label=label prop:checked=is_selected on:change=toggle /> }
+        .into_any()
+}
+
+/// When the user or one of the user's keys was last used.
+pub(super) fn last_used(user: &User) -> String {
+    user.last_used_at.map_or_else(text::never, |day| format::day(browser::now(), day))
+}
+
+/// The number of the user's keys, as a link to them.
+pub(super) fn keys_link(user: &User) -> AnyView {
+    let to = address::to(keys::PATH, &[("user", user.name.as_str())]);
+    let count = format::count(user.keys);
+    let spoken = text::keys_count(&user.name, &count);
+    view! { <a href=to aria-label=spoken>{count}</a> }.into_any()
 }
 
 /// What somebody may do: the names of the policies, and where each comes from.
 fn policies(policies: &[AttachedPolicy]) -> AnyView {
     if policies.is_empty() {
-        return view! { <span class="dim">{text::nothing()}</span> }.into_any();
+        return view! { <span class="dim">{text::iam_none()}</span> }.into_any();
     }
     let each = policies.iter().enumerate().map(|(at, AttachedPolicy { name, group })| {
         let shown = match group {
@@ -113,7 +152,8 @@ fn policies(policies: &[AttachedPolicy]) -> AnyView {
     each.collect::<Vec<_>>().into_any()
 }
 
-fn buttons(user: User, acts: Acts) -> AnyView {
+/// Edit, set password and delete, as far as the caller may.
+pub(super) fn buttons(user: User, acts: Acts) -> AnyView {
     let session = Session::get();
     let name = user.name.clone();
     let change = session.may::<ChangeUser>().then(|| {

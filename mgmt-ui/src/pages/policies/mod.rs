@@ -1,26 +1,35 @@
-//! Policies: the ready ones, those of the account, and trying what they decide.
+//! Policies: the built-in ones, those of the account, and the simulator.
 
+mod history;
 mod new;
 pub(crate) mod one;
 mod table;
 mod trial;
 
 use coffer_mgmt_api::{CreatePolicy, ListPolicies, TryAccess};
+use coffer_types::PolicyName;
 use leptos::prelude::*;
 
-pub(crate) use table::{PATH, table};
+pub(crate) use table::{PATH, path_of, table};
 
+use crate::address::{self, Address};
 use crate::session::Session;
-use crate::{live, parts, policy, text};
+use crate::{live, parts, text};
 
 /// The page.
 pub(crate) fn page() -> AnyView {
+    let address = Address::get();
+    let creates = Memo::new(move |_| address.value("new").is_some());
+    let copy = move || PolicyName::parse(&address.value("copy")?).ok();
+    parts::anew(move || if creates.get() { untrack(|| new::page(copy())) } else { untrack(list) })
+}
+
+fn list() -> AnyView {
     let session = Session::get();
     let live = live::watch::<ListPolicies>();
-    let writes = RwSignal::new(None::<String>);
     let number = session.me.with_untracked(|me| me.as_ref().map(|me| me.account_number.clone()));
     let button = session.may::<CreatePolicy>().then(|| {
-        parts::button("btn main", text::new_policy(), move || writes.set(Some(policy::example())))
+        view! { <a class="btn main" href=address::of_new(PATH)>{text::new_policy()}</a> }
     });
     let about = number.map(text::account_number).unwrap_or_default();
     view! {
@@ -29,7 +38,6 @@ pub(crate) fn page() -> AnyView {
             <section class="card">{parts::loaded(live, table)}</section>
             {session.may::<TryAccess>().then(trial::card)}
         </div>
-        {parts::anew(move || writes.get().map(|text| new::sheet(text, writes)))}
     }
     .into_any()
 }

@@ -1,16 +1,16 @@
-//! One policy: its text, who has it, and what somebody else has made of it meanwhile.
+//! One policy: its editor, where it is attached, and its history.
 
 use coffer_mgmt_api::{ChangePolicy, CreatePolicy, DeletePolicy, GetPolicy, Policy};
 use coffer_types::{GroupName, PolicyName, Timestamp, UserName};
 use leptos::prelude::*;
 
-use super::new;
 use super::table::PATH;
+use super::{history, new};
 use crate::address::Address;
 use crate::api::{self, CHANGED};
 use crate::live::{self, Live};
 use crate::pages::{not_found, people};
-use crate::parts::{self, Dialog, Draft, Mood, Sending};
+use crate::parts::{self, Dialog, Draft, GrantsForm, Mood, Sending, Sheet};
 use crate::session::Session;
 use crate::{address, text};
 
@@ -37,73 +37,100 @@ fn view(policy: &Policy, live: Live<Policy>) -> AnyView {
     let may = policy.about.is_none() && Session::get().may::<ChangePolicy>();
     let text = policy.text.clone();
     let draft = if may {
-        Draft::new(text, parts::actions()).checked()
+        Draft::new(text, parts::actions()).checked().guarded()
     } else {
         Draft::new(text, RwSignal::new(Vec::new()))
     };
-    Desk::new(policy, draft, live).view(policy, may)
+    Editor::new(policy, draft, live).view(policy, may)
 }
 
-/// What the page works with.
+/// The state of the page.
 #[derive(Clone, Copy)]
-struct Desk {
+struct Editor {
     live: Live<Policy>,
     draft: Draft,
-    /// The text that the draft began from, and when it was written.
-    base: RwSignal<(String, Timestamp)>,
-    /// What somebody else has written since.
+    /// When the text that the draft started from was saved.
+    base: RwSignal<Timestamp>,
+    /// A version that another user has saved since.
     theirs: RwSignal<Option<String>>,
+    /// Whether the dialog with the differences is open.
+    reviews: RwSignal<bool>,
     sending: Sending,
     saved: RwSignal<bool>,
 }
 
-impl Desk {
+impl Editor {
     fn new(policy: &Policy, draft: Draft, live: Live<Policy>) -> Self {
-        let desk = Self {
+        let editor = Self {
             live,
             draft,
-            base: RwSignal::new((policy.text.clone(), policy.changed)),
+            base: RwSignal::new(policy.changed),
             theirs: RwSignal::new(None),
+            reviews: RwSignal::new(false),
             sending: Sending::new(),
             saved: RwSignal::new(false),
         };
-        // Whoever has typed nothing yet sees what others write.
+        // Without local edits, the text follows what other users save.
         Effect::new(move |_| {
-            let newer = live.value.get().filter(|now| now.changed > desk.base.get_untracked().1);
-            if let Some(newer) = newer.filter(|_| !untrack(|| desk.is_changed())) {
-                desk.draft.text.set(newer.text.clone());
-                desk.base.set((newer.text, newer.changed));
+            let newer = live.value.get().filter(|now| now.changed > editor.base.get_untracked());
+            if let Some(newer) = newer.filter(|_| !untrack(|| draft.is_changed())) {
+                editor.rebase(&newer);
+                draft.discard();
             }
         });
-        desk
+        editor
     }
 
-    fn is_changed(self) -> bool {
-        self.base.with(|(base, _)| self.draft.text.with(|text| text != base))
+    fn rebase(self, stored: &Policy) {
+        self.draft.saved.set(stored.text.clone());
+        self.base.set(stored.changed);
     }
 
     fn save(self, name: PolicyName) {
-        let seen = self.base.with_untracked(|(_, changed)| *changed);
-        // Somebody may type on while it is saved.
         let text = self.draft.text.get_untracked();
-        let change = ChangePolicy { text: text.clone(), seen: Some(seen) };
-        let answer = async move {
-            let answer = api::call(&name, &change).await;
-            if answer.as_ref().is_err_and(|failed| failed.is(CHANGED))
+        let change = ChangePolicy { text, seen: Some(self.base.get_untracked()) };
+        let response = async move {
+            let response = api::call(&name, &change).await;
+            self.reviews.set(false);
+            if response.as_ref().is_err_and(|failed| failed.is(CHANGED))
                 && let Ok(now) = api::call(&name, &GetPolicy {}).await
             {
-                // Whoever saves again has seen it.
-                self.base.set((now.text.clone(), now.changed));
+                // The next review shows the differences to that version.
+                self.rebase(&now);
                 self.theirs.set(Some(now.text));
             }
-            answer
+            response
         };
-        self.sending.send(answer, Vec::new(), move |policy| {
-            self.base.set((text, policy.changed));
+        self.sending.send(response, Vec::new(), move |policy| {
+            self.rebase(&policy);
             self.theirs.set(None);
             self.saved.set(true);
             self.live.pulse.now();
         });
+    }
+
+    /// The Save button, and the dialog that shows the differences before they are saved.
+    fn save_button(self, name: PolicyName) -> AnyView {
+        let Self { draft, reviews, sending, .. } = self;
+        let idle = move || sending.works.get() || !draft.is_valid() || !draft.is_changed();
+        let review = move || {
+            let name = name.clone();
+            let inside = draft.changes();
+            let sheet =
+                Sheet { title: text::policy_review(), inside, does: text::policy_save_changes() };
+            parts::sheet(
+                sheet,
+                sending.works,
+                move || self.save(name.clone()),
+                move || reviews.set(false),
+            )
+        };
+        view! {
+            <button class="btn main" type="button" disabled=idle
+                on:click=move |_| reviews.set(true)>{text::save()}</button>
+            {parts::anew(move || reviews.get().then(&review))}
+        }
+        .into_any()
     }
 
     fn view(self, policy: &Policy, may: bool) -> AnyView {
@@ -112,27 +139,21 @@ impl Desk {
             Some(about) => parts::words(about),
             None => text::of_this_account().into_any(),
         };
-        let save = may.then(|| {
-            let name = name.clone();
-            let idle = move || {
-                self.sending.works.get()
-                    || self.draft.mistake.with(Option::is_some)
-                    || !self.is_changed()
-            };
-            view! {
-                <button class="btn main" type="button" disabled=idle
-                    on:click=move |_| self.save(name.clone())>{text::save()}</button>
-            }
-        });
+        let save = may.then(|| self.save_button(name.clone()));
         let saved = move || {
-            let shown = self.saved.get() && !self.is_changed();
+            let shown = self.saved.get() && !self.draft.is_changed();
             shown.then(|| parts::badge(Mood::Good, text::is_saved()))
         };
-        let written = if may { self.draft.view() } else { self.read_only() };
-        let beside = move || match self.theirs.get() {
-            Some(theirs) => self.theirs(theirs),
-            None => self.holders(),
+        let written = if may {
+            (GrantsForm::for_policy(self.draft), self.draft.view()).into_any()
+        } else {
+            self.read_only()
         };
+        let history = policy.about.is_none().then(|| history::card(name.clone(), self.draft, may));
+        let copy = Session::get().may::<CreatePolicy>().then(|| {
+            view! { <a class="btn" href=new::path_of_copy(&name)>{text::copy_as_new()}</a> }
+        });
+        let theirs = move || self.theirs.get().map(|theirs| self.theirs(theirs));
         let columns = move || if self.theirs.with(Option::is_some) { "pair" } else { "split" };
         view! {
             <div class="head">
@@ -142,13 +163,14 @@ impl Desk {
                 </div>
                 {parts::age(self.live)}
                 <span role="status">{parts::anew(saved)}</span>
-                {if policy.about.is_some() { self.copy() } else { self.delete(&name) }}
+                {copy}
+                {policy.about.is_none().then(|| self.delete(&name))}
                 {save}
             </div>
             {parts::alert(self.sending.failed)}
             <div class=columns>
                 <section class="card policy"><div class="in form">{written}</div></section>
-                {parts::anew(beside)}
+                <div class="iam-stack">{parts::anew(theirs)}{self.holders()}{history}</div>
             </div>
         }
         .into_any()
@@ -157,19 +179,6 @@ impl Desk {
     fn read_only(self) -> AnyView {
         let text = move || self.live.value.get().map(|policy| policy.text);
         view! { <pre class="preview" tabindex="0" data-server="">{text}</pre> }.into_any()
-    }
-
-    /// The button that begins a new policy with this text, and its form.
-    fn copy(self) -> Option<AnyView> {
-        let writes = RwSignal::new(None::<String>);
-        Session::get().may::<CreatePolicy>().then(|| {
-            let begin = move || writes.set(Some(self.draft.text.get_untracked()));
-            view! {
-                {parts::button("btn", text::copy_as_new(), begin)}
-                {parts::anew(move || writes.get().map(|text| new::sheet(text, writes)))}
-            }
-            .into_any()
-        })
     }
 
     /// The button that deletes the policy, and its question.
@@ -187,6 +196,10 @@ impl Desk {
                 let (name, go) = (name.clone(), go.clone());
                 async move {
                     api::call(&name, &DeletePolicy {}).await?;
+                    // Edits of a deleted policy are not worth a question.
+                    if let Some(text) = self.draft.text.try_get_untracked() {
+                        self.draft.saved.set(text);
+                    }
                     go(PATH, false);
                     Ok(())
                 }
@@ -226,7 +239,7 @@ impl Desk {
         let holders = move || {
             let policy = self.live.value.get()?;
             let users = policy.users.iter().map(UserName::as_str);
-            let users = users.map(|name| (name, address::to(people::PATH, &[("find", name)])));
+            let users = users.map(|name| (name, people::path_of(name)));
             let groups = policy.groups.iter().map(GroupName::as_str);
             let groups = groups.map(|name| (name, address::to(people::PATH, &[("group", name)])));
             let links = |title: String, links: Vec<(&str, String)>| {

@@ -11,7 +11,7 @@ use crate::{format, icon, parts, text};
 pub(crate) const PATH: &str = "/policies";
 
 /// The address of a policy.
-pub(super) fn path_of(policy: &PolicyName) -> String {
+pub(crate) fn path_of(policy: &PolicyName) -> String {
     format!("{PATH}/{policy}")
 }
 
@@ -20,7 +20,7 @@ pub(crate) fn table(policies: Policies) -> AnyView {
     let rows = policies.policies.into_iter().map(row);
     let columns = vec![
         ("", text::name()),
-        ("wide", text::what_for()),
+        ("wide", text::iam_description()),
         ("r", text::users()),
         ("r", text::groups()),
     ];

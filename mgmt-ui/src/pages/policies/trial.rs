@@ -40,7 +40,7 @@ pub(super) fn card() -> AnyView {
             {parts::field(action, does)}
             {parts::field(resource, to)}
             <button class="btn" type="submit" disabled=move || sending.works.get()>
-                {text::try_access()}
+                {text::simulate()}
             </button>
             <div role="status">{parts::anew(move || tried.get().map(|tried| answer(&tried)))}</div>
         </form>

@@ -1,0 +1,210 @@
+//! The form for bucket access: rows of bucket, prefix, and read, write and list.
+
+use coffer_mgmt_api::{
+    BucketGrant, GRANTS_MAX, ListBuckets, grants_from_policy, policy_from_grants,
+};
+use coffer_types::BucketName;
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use super::{Draft, Field, anew, button};
+use crate::{api, format, text};
+
+/// One grant as typed.
+#[derive(Clone, Default)]
+struct Row {
+    bucket: String,
+    prefix: String,
+    read: bool,
+    write: bool,
+    list: bool,
+}
+
+impl Row {
+    fn blank() -> Self {
+        Self { read: true, list: true, ..Self::default() }
+    }
+
+    fn of(grant: BucketGrant) -> Self {
+        let BucketGrant { bucket, prefix, read, write, list } = grant;
+        Self { bucket: bucket.to_string(), prefix, read, write, list }
+    }
+
+    fn is_blank(&self) -> bool {
+        self.bucket.trim().is_empty() && self.prefix.is_empty()
+    }
+
+    /// The grant, or the message for the user.
+    fn grant(&self) -> Result<BucketGrant, String> {
+        let Self { bucket, prefix, read, write, list } = self.clone();
+        let bucket = BucketName::parse(bucket.trim());
+        let bucket = bucket.map_err(|error| format::sentence(&error.to_string()))?;
+        let grant = BucketGrant { bucket, prefix, read, write, list };
+        if grant.is_empty() { Err(text::grant_empty(&grant.bucket)) } else { Ok(grant) }
+    }
+}
+
+/// The state of the form.
+#[derive(Clone, Copy)]
+pub(crate) struct GrantsForm {
+    rows: RwSignal<Vec<Row>>,
+    /// Redraws the rows. Typing does not trigger it, so the focus stays.
+    layout: Trigger,
+    /// A policy text that follows every valid edit.
+    policy: Option<RwSignal<String>>,
+    /// Holds the error, also one that the server reports for the field `grants`.
+    pub(crate) field: Field,
+}
+
+impl GrantsForm {
+    /// Starts with these grants, or with one blank row.
+    pub(crate) fn new(grants: Vec<BucketGrant>) -> Self {
+        let (rows, layout) = (RwSignal::new(rows_of(grants)), Trigger::new());
+        Self { rows, layout, policy: None, field: Field::new() }
+    }
+
+    /// The grants, without blank rows. `None` if a row is invalid; the form then shows why.
+    pub(crate) fn read(self) -> Option<Vec<BucketGrant>> {
+        let grants = self.grants();
+        self.field.wrong.set(grants.as_ref().err().cloned());
+        grants.ok()
+    }
+
+    fn grants(self) -> Result<Vec<BucketGrant>, String> {
+        let filled =
+            |rows: &Vec<Row>| rows.iter().filter(|it| !it.is_blank()).map(Row::grant).collect();
+        self.rows.with_untracked(filled)
+    }
+
+    fn edit(self, change: impl FnOnce(&mut Vec<Row>)) {
+        self.rows.update(change);
+        self.field.wrong.set(None);
+        if let Some(policy) = self.policy
+            && let Some(grants) = self.read()
+        {
+            policy.set(policy_from_grants(&grants));
+        }
+    }
+
+    /// The fields.
+    pub(crate) fn view(self) -> AnyView {
+        let buckets = bucket_names();
+        let options = move || {
+            let option = |name: String| view! { <option value=name></option> }.into_any();
+            buckets.get().into_iter().map(option).collect::<Vec<_>>()
+        };
+        let rows = move || {
+            self.layout.track();
+            let rows = self.rows.get_untracked().into_iter().enumerate();
+            rows.map(|(index, row)| self.row(index, row)).collect::<Vec<_>>()
+        };
+        let add = move |_| {
+            self.rows.update(|rows| rows.push(Row::blank()));
+            self.layout.notify();
+        };
+        let is_full = move || self.rows.with(Vec::len) >= GRANTS_MAX;
+        view! {
+            <fieldset class="grants">
+                <legend>{text::bucket_access()}</legend>
+                <p class="sub">{text::grants_help()}</p>
+                {anew(rows)}
+                <datalist id="grant-buckets">{anew(options)}</datalist>
+                <p class="wrong" aria-live="polite" data-server="">{anew(move || self.field.wrong.get())}</p>
+                <button class="link" type="button" disabled=is_full on:click=add>{text::grant_add()}</button>
+            </fieldset>
+        }
+        .into_any()
+    }
+
+    fn row(self, index: usize, row: Row) -> AnyView {
+        let input = |label: String,
+                     value: String,
+                     list: Option<&'static str>,
+                     set: fn(&mut Row, String)| {
+            let typed =
+                move |event| self.edit(|rows| set(&mut rows[index], event_target_value(&event)));
+            view! {
+                <label class="field"><span>{label}</span>
+                    <input type="text" list=list value=value autocomplete="off" autocapitalize="off"
+                        spellcheck="false" on:input=typed />
+                </label>
+            }
+            .into_any()
+        };
+        let checkbox = |label: String, checked: bool, set: fn(&mut Row, bool)| {
+            let ticked =
+                move |event| self.edit(|rows| set(&mut rows[index], event_target_checked(&event)));
+            view! {
+                <label class="check">
+                    <input type="checkbox" prop:checked=checked on:change=ticked />{label}
+                </label>
+            }
+            .into_any()
+        };
+        let remove = move || {
+            self.edit(|rows| drop(rows.remove(index)));
+            self.layout.notify();
+        };
+        let is_partial = move |rows: &Vec<Row>| {
+            rows.get(index).is_some_and(|row| !row.prefix.is_empty() && !row.prefix.ends_with('/'))
+        };
+        let hint = move || self.rows.with(is_partial).then(text::grant_not_a_folder);
+        view! {
+            <div class="grant" role="group" aria-label=text::grant_number(index + 1)>
+                {input(text::bucket(), row.bucket, Some("grant-buckets"), |row, it| row.bucket = it)}
+                {input(text::grant_prefix(), row.prefix, None, |row, it| row.prefix = it)}
+                <div class="row">
+                    {checkbox(text::grant_read(), row.read, |row, it| row.read = it)}
+                    {checkbox(text::grant_write(), row.write, |row, it| row.write = it)}
+                    {checkbox(text::grant_list(), row.list, |row, it| row.list = it)}
+                    {button("link bad spacer", text::grant_remove(), remove)}
+                </div>
+                <p class="sub">{anew(hint)}</p>
+            </div>
+        }
+        .into_any()
+    }
+
+    /// A form that stays in step with the text of a draft, in both directions, as long as the policy
+    /// can be expressed as grants.
+    pub(crate) fn for_policy(draft: Draft) -> AnyView {
+        let form = Self { policy: Some(draft.text), ..Self::new(Vec::new()) };
+        let grants = Memo::new(move |_| {
+            let parse = |text: &String| {
+                if text.trim().is_empty() { Some(Vec::new()) } else { grants_from_policy(text) }
+            };
+            draft.text.with(parse)
+        });
+        Effect::new(move |_| {
+            let Some(grants) = grants.get() else { return };
+            // After an edit in the form the rows are right already, and keep their order.
+            let shown = form.grants().map(|shown| policy_from_grants(&shown));
+            if shown != Ok(policy_from_grants(&grants)) {
+                form.rows.set(rows_of(grants));
+                form.field.wrong.set(None);
+                form.layout.notify();
+            }
+        });
+        let misfits = move || grants.with(Option::is_none);
+        view! {
+            <div hidden=misfits>{form.view()}</div>
+            <p class="sub" hidden=move || !misfits()>{text::policy_beyond_form()}</p>
+        }
+        .into_any()
+    }
+}
+
+fn rows_of(grants: Vec<BucketGrant>) -> Vec<Row> {
+    if grants.is_empty() { vec![Row::blank()] } else { grants.into_iter().map(Row::of).collect() }
+}
+
+/// The first page of bucket names, for suggestions. Any other name can be typed.
+pub(super) fn bucket_names() -> RwSignal<Vec<String>> {
+    let names = RwSignal::new(Vec::new());
+    spawn_local(async move {
+        if let Ok(page) = api::call(&(), &ListBuckets::default()).await {
+            names.set(page.buckets.iter().map(|bucket| bucket.name.to_string()).collect());
+        }
+    });
+    names
+}
