@@ -32,7 +32,7 @@ texts! {
     share_qr_code = "QR code of the link";
     share_private_host = "This link uses a private address";
     share_private_host_why = "It only works on this machine or network. To share with others, an \
-        administrator must set `--public-url` to the public S3 endpoint.";
+        administrator must set `s3.url` to the public S3 endpoint.";
     share_presign = "Create presigned URL instead";
     share_presign_help = "A plain S3 URL: not revocable, no password or limit, 7 days at most.";
     share_presigned = "Presigned URL (not revocable)";

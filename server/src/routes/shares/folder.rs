@@ -1,0 +1,110 @@
+//! A shared folder: its listing as a page or as JSON, and its zip archive.
+
+use std::sync::Arc;
+
+use coffer_access::share::{Archive, FolderEntry, FolderPage, Visit, VisitError};
+use coffer_http_common::yield_now;
+use coffer_http_common::zip::{self, ENTRIES_MAX, NAME_BYTES_MAX, ZipEntry, ZipError};
+use futures::{Stream, StreamExt, stream};
+use hyper::{Method, StatusCode};
+use serde_json::json;
+use tokio::sync::Semaphore;
+
+use super::download::{attachment, streamed};
+use super::link::{LinkRequest, encode, last_segment};
+use super::rejection::Rejection;
+use super::{Outcome, pages};
+use crate::http::response;
+
+/// The most pages that are listed for one archive. Hidden files also take time to list.
+const ARCHIVE_PAGES_MAX: usize = 1_000;
+
+/// Responds with one page of `folder`.
+pub(super) async fn list(request: &LinkRequest<'_>, visit: &Visit, folder: &str) -> Outcome {
+    let after = request.parameter("after");
+    let FolderPage { mut entries, next } = visit.list(folder, after.as_deref()).await?;
+    if entries.is_empty() && next.is_none() && after.is_none() && !folder.is_empty() {
+        return Err(VisitError::NotFound.into());
+    }
+    // The empty object that marks the folder itself.
+    entries.retain(|entry| !matches!(entry, FolderEntry::File { path, .. } if path == folder));
+    let next = next.map(|next| request.url(folder, &format!("after={}", encode(&next))));
+    if request.accepts_html() {
+        return Ok(pages::folder(request, visit, folder, &entries, next.as_deref()));
+    }
+    let entries = entries.iter().map(|entry| match entry {
+        FolderEntry::Folder(path) => json!({"path": path, "url": request.url(path, "")}),
+        FolderEntry::File { path, size, modified } => {
+            json!({"path": path, "url": request.url(path, ""), "size": size, "modifiedAt": modified})
+        }
+    });
+    let listing = json!({"entries": entries.collect::<Vec<_>>(), "next": next});
+    Ok(response::with_type(StatusCode::OK, "application/json", format!("{listing}\n")))
+}
+
+/// Responds with everything below `folder` as a zip archive, which counts as one download.
+pub(super) async fn archive(
+    request: &LinkRequest<'_>,
+    visit: Visit,
+    folder: String,
+    slots: &Arc<Semaphore>,
+) -> Outcome {
+    let slot = Arc::clone(slots).try_acquire_owned().map_err(|_| VisitError::Busy)?;
+    // Listing comes first, so that a folder that is too large gets an error and uses nothing up.
+    let paths = all_paths(&visit, &folder).await?;
+    let shared = last_segment(visit.share().scope.path(), "shared");
+    let name = format!("{}.zip", last_segment(&folder, shared));
+    let body = if request.method() == Method::HEAD {
+        streamed(stream::empty::<Result<_, ZipError>>())
+    } else {
+        let entries = entries(visit.begin_archive().await?, folder.len(), paths);
+        streamed(zip::archive(entries).inspect(move |_| {
+            let _held_until_the_end = &slot;
+        }))
+    };
+    Ok(attachment(&name, "application/zip", body))
+}
+
+async fn all_paths(visit: &Visit, folder: &str) -> Result<Vec<String>, Rejection> {
+    let (mut paths, mut name_bytes, mut after) = (Vec::new(), 0, None);
+    for _ in 0..ARCHIVE_PAGES_MAX {
+        let page = visit.list_recursively(folder, after.as_deref()).await?;
+        for entry in page.entries {
+            if let FolderEntry::File { path, .. } = entry {
+                name_bytes += path.len();
+                paths.push(path);
+            }
+        }
+        if paths.len() > ENTRIES_MAX || name_bytes > NAME_BYTES_MAX {
+            break;
+        }
+        after = page.next;
+        if after.is_none() {
+            return if paths.is_empty() { Err(VisitError::NotFound.into()) } else { Ok(paths) };
+        }
+        yield_now().await;
+    }
+    Err(Rejection::ArchiveTooLarge)
+}
+
+/// Opens the files one at a time. Their names in the archive lack the first `folder_len` bytes.
+fn entries(
+    archive: Archive,
+    folder_len: usize,
+    paths: Vec<String>,
+) -> impl Stream<Item = Result<ZipEntry, ZipError>> {
+    stream::try_unfold((archive, paths.into_iter()), move |(mut archive, mut paths)| async move {
+        while let Some(path) = paths.next() {
+            match archive.open(&path).await {
+                Ok(read) => {
+                    let entry = ZipEntry::new(path[folder_len..].to_owned(), read);
+                    return Ok(Some((entry, (archive, paths))));
+                }
+                // It was deleted after the listing.
+                Err(VisitError::NotFound) => {}
+                Err(error) => return Err(ZipError::Open(error.into())),
+            }
+        }
+        Ok(None)
+    })
+}

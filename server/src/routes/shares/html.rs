@@ -1,0 +1,73 @@
+//! The frame of the share pages, their content security policy, and escaping.
+
+use std::fmt::{self, Write as _};
+use std::sync::LazyLock;
+
+use aws_lc_rs::digest::{SHA256, digest};
+use hyper::header::{self, HeaderValue};
+use hyper::{Response, StatusCode};
+
+use crate::http::body::ResponseBody;
+use crate::http::response;
+
+const STYLE: &str = include_str!("page.css");
+/// The only script, which the upload form uses.
+pub(super) const UPLOAD_SCRIPT: &str = include_str!("upload.js");
+
+/// Allows the inline style and script by their hashes, and nothing else to load.
+static POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
+    let hash = |text: &str| base64_simd::STANDARD.encode_to_string(digest(&SHA256, text.as_bytes()).as_ref());
+    let policy = format!(
+        "default-src 'none'; style-src 'sha256-{}'; script-src 'sha256-{}'; connect-src 'self'; \
+         img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+        hash(STYLE),
+        hash(UPLOAD_SCRIPT),
+    );
+    policy.try_into().expect("it is ASCII")
+});
+
+/// Text for an element or a quoted attribute. Characters that are invisible or change the direction
+/// of text, and so could disguise a file's extension, are replaced.
+pub(super) struct Escaped<'a>(pub(super) &'a str);
+
+impl fmt::Display for Escaped<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.chars().try_for_each(|c| match c {
+            '&' | '<' | '>' | '"' | '\'' => write!(f, "&#{};", u32::from(c)),
+            '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
+                f.write_char(char::REPLACEMENT_CHARACTER)
+            }
+            _ if c.is_control() => f.write_char(char::REPLACEMENT_CHARACTER),
+            _ => f.write_char(c),
+        })
+    }
+}
+
+/// A page. `title` is text; `content` is HTML.
+pub(super) fn page(status: StatusCode, title: &str, content: &str) -> Response<ResponseBody> {
+    let title = Escaped(title);
+    let html = format!(
+        r#"<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>{title} · Coffer</title>
+<link rel="icon" href="data:,">
+<style>{STYLE}</style>
+</head>
+<body>
+<header><svg viewBox="0 0 20 20" aria-hidden="true"><path d="M3 8.5 5 3.5h10l2 5v8H3zM3 8.5h14"/>
+<circle cx="10" cy="11.7" r="1.5"/><path d="M10 13.2v1.3"/></svg>Coffer</header>
+<main>
+<h1>{title}</h1>
+{content}
+</main>
+</body>
+</html>
+"#
+    );
+    let mut response = response::with_type(status, "text/html; charset=utf-8", html);
+    response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, POLICY.clone());
+    response
+}
