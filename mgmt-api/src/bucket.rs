@@ -41,6 +41,9 @@ pub struct Bucket {
     /// If the caller may not list the bucket: a prefix that their policies let them list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
+    /// All such prefixes; `folder` is the first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub folders: Vec<String>,
     /// The access status; `None` without `s3:GetBucketPolicyStatus`.
     pub access: Option<BucketAccess>,
 }

@@ -32,19 +32,19 @@ pub(super) fn shown<E: Endpoint>(
             Some(Content { objects, versions, delete_markers, bytes })
         }
     };
-    let folder = content.is_none().then(|| {
-        api.access.listable_folder(
-            &asked.principal,
-            (&asked.visit.sent, asked.headers()),
-            &bucket.into(),
-        )
-    });
+    let folders = if content.is_some() {
+        Vec::new()
+    } else {
+        let from = (&asked.visit.sent, asked.headers());
+        api.access.listable_folders(&asked.principal, from, &bucket.into())
+    };
     Ok(Bucket {
         name: bucket.name.clone(),
         created: bucket.created,
         versioning: versioning_of(bucket),
         content,
-        folder: folder.flatten(),
+        folder: folders.first().cloned(),
+        folders,
         access: access_of(api, asked, bucket),
     })
 }
