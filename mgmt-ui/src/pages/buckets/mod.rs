@@ -1,146 +1,139 @@
-//! All buckets that this person can see, and making one.
+//! The bucket list: search, filters and paging on the server, with their state in the URL.
 
-use coffer_mgmt_api::{
-    Bucket, Buckets, CreateBucket, ListBuckets, Reach, SetVersioning, Versioning,
-};
+mod badge;
+pub(crate) mod controls;
+mod create;
+mod delete;
+mod table;
+
+use coffer_mgmt_api::{Buckets, CreateBucket, DeleteBucket, ListBuckets, Reach, Versioning};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
+pub(crate) use self::badge::{badges, reach, versioning_label};
+use self::controls::button_for;
+use self::table::Selected;
 use crate::address::{self, Address};
-use crate::api::{self, Failed};
-use crate::parts::{self, Field, Input, Mood, Sending, Sheet};
-use crate::session::Session;
-use crate::{browser, format, icon, live, text};
+use crate::{live, parts, text};
 
 /// The path of this page.
 pub(crate) const PATH: &str = "/buckets";
 
-/// The address of a bucket.
+const PAGE_SIZE: u16 = 100;
+/// The values of the filters in the URL.
+const VERSIONING: [(&str, Versioning); 3] =
+    [("enabled", Versioning::Enabled), ("suspended", Versioning::Suspended), ("off", Versioning::Off)];
+const ACCESS: [(&str, Reach); 3] =
+    [("public", Reach::Public), ("shared", Reach::Shared), ("private", Reach::Private)];
+
+/// The URL of a bucket's page.
 pub(crate) fn path_of(bucket: &BucketName) -> String {
     format!("{PATH}/{bucket}")
 }
 
 /// The page.
 pub(crate) fn page() -> AnyView {
-    let address = Address::get();
-    let find = move || address.value("find").unwrap_or_default();
-    let list = move || ListBuckets { prefix: find(), after: address.value("after") };
-    let live = live::follow::<ListBuckets>(move || ((), list()));
-    let creates = RwSignal::new(false);
-    address::on_new(Box::new(move || creates.set(true)));
-    let go = address::navigator();
-    let may = Session::get().may::<CreateBucket>();
-    let search = parts::search(text::find_bucket(), untrack(find), move |typed| {
-        go(&address::to(PATH, &[("find", &typed)]), true);
+    let (address, go) = (Address::get(), address::navigator());
+    let request = Memo::new(move |_| request(address));
+    let live = live::follow::<ListBuckets>(move || ((), request.get()));
+    let (creating, deleting) = (RwSignal::new(false), RwSignal::new(false));
+    address::on_new(Box::new(move || creating.set(true)));
+    let selected = Selected::default();
+    // A bucket that is no longer on the page must not be deleted unseen.
+    Effect::new(move |_| {
+        request.track();
+        selected.update(Vec::clear);
     });
-    let button =
-        may.then(|| parts::button("btn main", text::new_bucket(), move || creates.set(true)));
+    let find = untrack(|| address.value("find").unwrap_or_default());
+    let search = parts::search(text::find_bucket(), find, move |typed| {
+        go(&untrack(|| address.with("find", &typed)), true);
+    });
+    let count = Memo::new(move |_| selected.with(Vec::len));
+    let bulk_actions = move || {
+        (count.get() > 0).then(|| {
+            let label = text::buckets_delete_selected(count.get());
+            button_for::<DeleteBucket>("btn bad", label, move || deleting.set(true))
+        })
+    };
+    let listing = move |page: Buckets| {
+        let is_filtered = request.with_untracked(|request| {
+            *request != ListBuckets { limit: request.limit, ..ListBuckets::default() }
+        });
+        let pages = untrack(|| pages(address, page.next.as_deref()));
+        let rows = match (page.buckets.is_empty(), is_filtered) {
+            (true, false) => parts::nothing(text::no_buckets()),
+            (true, true) if page.next.is_some() => parts::nothing(text::buckets_no_match_yet()),
+            (true, true) => parts::nothing(text::buckets_no_match()),
+            (false, _) => table::view(page.buckets, selected),
+        };
+        (rows, pages).into_any()
+    };
+    let create =
+        button_for::<CreateBucket>("btn main", text::new_bucket(), move || creating.set(true));
+    let delete_dialog = move || untrack(|| delete::dialog(selected, move || deleting.set(false)));
     view! {
-        {parts::head(text::buckets(), String::new(), (parts::age(live), button).into_any())}
-        <section class="card">
-            <header>{search}</header>
-            {parts::loaded(live, move |buckets| table(buckets, &untrack(find)))}
+        {parts::head(text::buckets(), String::new(), (parts::age(live), create).into_any())}
+        <section class="card bucket-list">
+            <header>{search}{filters()}{parts::anew(bulk_actions)}</header>
+            {parts::loaded(live, listing)}
         </section>
-        {parts::anew(move || creates.get().then(|| create(creates)))}
+        {parts::anew(move || creating.get().then(|| untrack(|| create::dialog(creating))))}
+        {parts::anew(move || deleting.get().then(delete_dialog))}
     }
     .into_any()
 }
 
-/// The table. `find` is what the names begin with.
-pub(crate) fn table(buckets: Buckets, find: &str) -> AnyView {
-    if buckets.buckets.is_empty() {
-        let why = if find.is_empty() { text::no_buckets() } else { text::no_such_name() };
-        return parts::nothing(why);
+/// The table alone, for the gallery.
+pub(crate) fn table(buckets: Buckets) -> AnyView {
+    table::view(buckets.buckets, Selected::default())
+}
+
+fn request(address: Address) -> ListBuckets {
+    fn chosen<T: Copy>(value: Option<String>, options: &[(&str, T)]) -> Option<T> {
+        let value = value?;
+        options.iter().find(|(name, _)| *name == value).map(|(_, option)| *option)
     }
-    let next = buckets
-        .next
-        .map(|next| parts::next_page(address::to(PATH, &[("find", find), ("after", &next)])));
-    let columns = vec![
-        ("", text::name()),
-        ("r wide", text::objects()),
-        ("r", text::size()),
-        ("wide", text::old_versions()),
-        ("wider", text::created()),
-    ];
-    (parts::table(columns, buckets.buckets.into_iter().map(row).collect()), next).into_any()
-}
-
-fn row(bucket: Bucket) -> AnyView {
-    let Bucket { name, created, versioning, content, access, .. } = bucket;
-    let public = access.filter(|access| access.reach != Reach::Private).map(|it| reach(it.reach));
-    let objects = content.map_or_else(text::hidden, |content| format::count(content.objects));
-    let size = content.map_or_else(text::hidden, |content| format::bytes(content.bytes));
-    parts::row(vec![
-        parts::named(path_of(&name), icon::BUCKET, name.to_string(), public.into_any()),
-        parts::cell("r wide", objects.into_any()),
-        parts::cell("r", size.into_any()),
-        parts::cell("wide", kept(versioning)),
-        parts::cell("dim wider", format::ago(browser::now(), created).into_any()),
-    ])
-}
-
-/// The badges of a bucket for a page header.
-pub(crate) fn badges(bucket: &Bucket) -> AnyView {
-    (bucket.access.as_ref().map(|access| reach(access.reach)), kept(bucket.versioning)).into_any()
-}
-
-/// How far a bucket is open, in a word.
-pub(crate) fn reach(reach: Reach) -> AnyView {
-    match reach {
-        Reach::Private => parts::badge(Mood::Plain, text::private()),
-        Reach::Shared => parts::badge(Mood::Plain, text::shared()),
-        Reach::Public => parts::badge(Mood::Warning, text::public()),
+    ListBuckets {
+        prefix: String::new(),
+        search: address.value("find").map(|find| find.trim().to_owned()),
+        versioning: chosen(address.value("versioning"), &VERSIONING),
+        reach: chosen(address.value("access"), &ACCESS),
+        limit: Some(PAGE_SIZE),
+        after: address.value("after"),
     }
 }
 
-/// Whether old versions are kept, in a word.
-pub(crate) fn kept(versioning: Versioning) -> AnyView {
-    match versioning {
-        Versioning::Off => view! { <span class="dim">{text::not_kept()}</span> }.into_any(),
-        Versioning::Enabled => parts::badge(Mood::Good, text::kept()),
-        Versioning::Suspended => parts::badge(Mood::Plain, text::no_longer_kept()),
-    }
+fn filters() -> AnyView {
+    let filter = |name, label, options: [(&str, String); 3]| {
+        let all = [("", text::buckets_filter_all())].into_iter().chain(options);
+        parts::filter_among(name, label, all.map(|(value, label)| (value.to_owned(), label)).collect())
+    };
+    let versioning = VERSIONING.map(|(value, state)| (value, versioning_label(state)));
+    let access = ACCESS.map(|(value, reach)| (value, badge::reach_label(reach)));
+    (filter("access", text::access(), access), filter("versioning", text::bucket_versioning(), versioning))
+        .into_any()
 }
 
-/// The dialog for a new bucket.
-fn create(opened: RwSignal<bool>) -> AnyView {
-    let (name, versions) = (Field::new(), RwSignal::new(false));
-    let sending = Sending::new();
-    let go = address::navigator();
-    // The rules of names are those of the server, and are told while somebody types.
-    Effect::new(move |_| {
-        let typed = name.value.get();
-        let wrong = BucketName::parse(&typed).err().filter(|_| typed.len() > 2);
-        name.wrong.set(wrong.map(|wrong| wrong.to_string()));
+/// Links to the previous and the next page. Cursors only lead forward, so the parameter `trail`
+/// holds those of the earlier pages.
+fn pages(address: Address, next: Option<&str>) -> Option<AnyView> {
+    let after = address.value("after");
+    let trail = address.value("trail").filter(|_| after.is_some()).unwrap_or_default();
+    let link = |after: &str, trail: &str| {
+        let filters = ["find", "access", "versioning"];
+        let filters = filters.map(|name| (name, address.value(name).unwrap_or_default()));
+        let mut parameters: Vec<_> = filters.iter().map(|(name, value)| (*name, &**value)).collect();
+        parameters.extend([("after", after), ("trail", trail)]);
+        address::to(PATH, &parameters)
+    };
+    let previous = after.as_ref().map(|_| {
+        let (earlier, last) = trail.rsplit_once(',').unwrap_or(("", &trail));
+        view! { <a class="btn" href=link(last, earlier)>{text::buckets_previous_page()}</a> }
     });
-    let input = Input {
-        help: text::bucket_rules(),
-        first: true,
-        ..Input::new("bucket-name", text::name())
-    };
-    let inside = view! {
-        {parts::alert(sending.failed)}
-        {parts::field(name, input)}
-        {parts::checkbox(text::keep_versions(), versions)}
-        <p class="sub">{text::keep_versions_why()}</p>
-    };
-    let sheet =
-        Sheet { title: text::new_bucket(), inside: inside.into_any(), does: text::create() };
-    let submit = move || {
-        let Some(bucket) = name.read(BucketName::parse) else {
-            return;
-        };
-        let (go, versions) = (go.clone(), versions.get_untracked());
-        let made = async move { make(&bucket, versions).await.map(|()| bucket) };
-        sending.send(made, vec![("name", name)], move |made| go(&path_of(&made), false));
-    };
-    parts::sheet(sheet, sending.works, submit, move || opened.set(false))
-}
-
-async fn make(name: &BucketName, versions: bool) -> Result<(), Failed> {
-    api::call(&(), &CreateBucket { name: name.clone() }).await?;
-    if versions {
-        api::call(name, &SetVersioning { enabled: true }).await?;
-    }
-    Ok(())
+    let next = next.map(|next| {
+        let trail = format!("{trail},{}", after.as_deref().unwrap_or_default());
+        view! { <a class="btn" href=link(next, trail.trim_matches(','))>{text::next_page()}</a> }
+    });
+    (previous.is_some() || next.is_some())
+        .then(|| view! { <p class="pages">{previous}{next}</p> }.into_any())
 }

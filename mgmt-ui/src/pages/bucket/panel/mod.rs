@@ -1,166 +1,206 @@
-//! One object beside the listing: what it is, what is stored with it, and its versions.
+//! The object panel: actions, a preview, and tabs for details, versions, access and events.
 
+mod access;
+mod content;
+mod details;
+mod editor;
+mod events;
+mod metadata;
 mod preview;
-mod readers;
+mod table;
 mod versions;
 
-use coffer_mgmt_api::{DeleteObjects, ListVersions, Versioning};
-use gloo_net::http::Method;
+use coffer_mgmt_api::{DeleteObjects, GetObjectDetails, ObjectDetails, UpdateMetadata};
+use coffer_types::{BucketName, ObjectKey};
 use leptos::prelude::*;
-use leptos::task::spawn_local;
 
-use super::head::{Head, Version};
-use super::{Place, Shown, delete};
+use super::{Action, BucketPage, Place};
 use crate::api::Failed;
 use crate::icon::{self, icon};
-use crate::parts;
-use crate::session::Session;
-use crate::{address, browser, format, s3, text};
+use crate::live::{self, Live};
+use crate::pages::buckets::controls::{button_for, missing_permission};
+use crate::pages::shares::{self, ShareTarget};
+use crate::{format, parts, s3, text};
 
-/// The card.
-pub(super) fn view(
-    place: Memo<Place>,
-    key: &str,
+const VERSIONS: &str = "versions";
+const ACCESS: &str = "access";
+const EVENTS: &str = "events";
+
+/// One version of an object.
+#[derive(Clone)]
+struct Target {
+    bucket: BucketName,
+    key: ObjectKey,
+    /// `None` for the current version.
     version: Option<String>,
-    bucket: Shown,
-) -> AnyView {
-    let object = Version { place: place.get_untracked(), key: key.to_owned(), id: version };
-    // Changes when there is something new about it.
-    let news = RwSignal::new(0_u32);
-    let head = RwSignal::new(None::<Result<Head, Failed>>);
-    {
-        let object = object.clone();
-        Effect::new(move |_| {
-            news.track();
-            let url = object.url();
-            spawn_local(async move {
-                let checksums = [("x-amz-checksum-mode".to_owned(), "ENABLED".to_owned())];
-                let answer = s3::call(Method::HEAD, &url, &checksums, "").await;
-                head.set(Some(answer.map(|answer| Head(answer.headers().entries().collect()))));
-            });
-        });
+}
+
+impl Target {
+    /// Where the console reads its bytes.
+    fn url(&self, query: &[(&str, &str)]) -> String {
+        let version = self.version.as_deref().map(|version| ("versionId", version));
+        s3::url(&self.bucket, self.key.as_str(), &[version.as_slice(), query].concat())
     }
-    let title = format::name(object.file_name());
-    let may_list = Session::get().may::<ListVersions>();
-    let has_versions = Memo::new(move |_| {
-        may_list
-            && bucket
-                .value
-                .with(|it| it.as_ref().is_some_and(|it| it.versioning != Versioning::Off))
-    });
-    let old = {
-        let object = object.clone();
-        move || has_versions.get().then(|| versions::list(place, object.clone(), news))
-    };
-    let inside = {
-        let object = object.clone();
-        move || match head.get() {
-            None => parts::coming(),
-            Some(Ok(head)) => found(&object, &head, news, bucket),
-            Some(Err(failed)) if failed.status() == 404 => {
-                view! { <p class="sub">{text::no_such_object()}</p> }.into_any()
-            }
-            Some(Err(failed)) => {
-                view! { <p class="sub">{parts::words(&failed.words().0)}</p> }.into_any()
-            }
+
+    /// The last segment of the key.
+    fn file_name(&self) -> &str {
+        let key = self.key.as_str();
+        key.rsplit('/').find(|segment| !segment.is_empty()).unwrap_or(key)
+    }
+}
+
+/// What the parts of the panel share.
+#[derive(Clone, Copy)]
+struct Panel {
+    page: BucketPage,
+    target: StoredValue<Target>,
+    live: Live<ObjectDetails>,
+    /// `None` while loading, and when the object does not exist.
+    details: Memo<Option<ObjectDetails>>,
+    /// Whether the bucket is rewound, which makes the panel read-only.
+    rewound: bool,
+}
+
+impl Panel {
+    /// Whether the panel shows the current version, and may change it.
+    fn is_current(self) -> bool {
+        !self.rewound && self.target.with_value(|target| target.version.is_none())
+    }
+
+    /// A reactive link to the current place with a change.
+    fn link(self, change: impl Fn(&mut Place) + Send + Sync + 'static) -> Signal<String> {
+        Signal::derive(move || {
+            let mut place = self.page.place.get();
+            change(&mut place);
+            place.link()
+        })
+    }
+}
+
+/// The panel for one key and version.
+pub(super) fn view(page: BucketPage, key: &str, version: Option<String>) -> AnyView {
+    let place = page.place.get_untracked();
+    let close = move || page.place.with(|place| place.object(None).link());
+    let (title, inside) = match ObjectKey::parse(key) {
+        Ok(key) => {
+            let target = Target { bucket: place.bucket, key, version };
+            (format::name(target.file_name()), body(page, target, place.as_of.is_some()))
         }
+        Err(why) => (text::panel_invalid_key(), parts::words(&why.to_string())),
     };
-    let close = move || place.with(|place| place.object(None).link());
+    let is_full = move || page.place.with(|place| place.preview);
     let label = title.clone();
     view! {
-        <aside class="card panel" aria-label=label>
+        <aside class="card object-panel" class:full=is_full aria-label=label>
             <header>
                 <h2 data-server=""><bdi>{title}</bdi></h2>
-                <span class="spacer"></span>
                 <a class="icon" href=close aria-label=text::close()>{icon(icon::CLOSE)}</a>
             </header>
-            <div class="in">{parts::anew(inside)}{parts::anew(old)}{readers::shown(&object)}</div>
+            <div class="in">{inside}</div>
         </aside>
     }
     .into_any()
 }
 
-fn found(object: &Version, head: &Head, news: RwSignal<u32>, bucket: Shown) -> AnyView {
-    let size = head.size();
-    let exact = (size >= 1_024).then(|| {
-        view! { " "<span class="sub">{format::count(size)}" B"</span> }
+fn body(page: BucketPage, target: Target, rewound: bool) -> AnyView {
+    let request = GetObjectDetails { key: target.key.clone(), version_id: target.version.clone() };
+    let bucket = target.bucket.clone();
+    let live = live::follow::<GetObjectDetails>(move || (bucket.clone(), request.clone()));
+    // Other failures, such as a lost connection, leave the last details on the page.
+    let failure = Memo::new(move |_| {
+        let failed = live.failed.get().filter(|failed| *failed != Failed::Away)?;
+        Some(match failed.status() {
+            404 | 405 => (text::panel_not_found(), true),
+            status => (format::sentence(&failed.words().0), status == 403),
+        })
     });
-    let changed = browser::date(head.get("last-modified"));
-    let parts = head.get("etag").trim_matches('"').rsplit_once('-').map(|(_, parts)| {
-        view! { <dt>{text::parts()}</dt><dd>{parts.to_owned()}</dd> }
+    let details = Memo::new(move |_| {
+        live.value.get().filter(|_| !failure.get().is_some_and(|(_, is_gone)| is_gone))
     });
-    let sums = head.named("x-amz-checksum-").filter(|(name, _)| *name != "type");
-    let sums = sums.map(|(name, sum)| {
-        view! {
-            <dt data-server="">{name.to_uppercase()}</dt>
-            <dd class="mono" data-server="">{sum.to_owned()}</dd>
-        }
+    let panel = Panel { page, target: StoredValue::new(target), live, details, rewound };
+    let exists = Memo::new(move |_| details.with(Option::is_some));
+    let top = move || match (exists.get(), failure.get()) {
+        (true, _) => untrack(|| actions(panel)),
+        (false, Some((why, _))) => view! { <p class="sub" data-server="">{why}</p> }.into_any(),
+        (false, None) => parts::coming(),
+    };
+    // A deleted object has no details, but its versions can be restored.
+    let section = Memo::new(move |_| {
+        let chosen = page.place.with(|place| place.section.clone());
+        let is_missing = live.failed.with(|failed| failed.as_ref().map(Failed::status)) == Some(404);
+        chosen.or_else(|| is_missing.then(|| VERSIONS.to_owned()))
     });
-    let own = head.named("x-amz-meta-").map(|(name, value)| {
-        view! {
-            <dt data-server="">{format::name(name)}</dt>
-            <dd data-server=""><bdi>{format::name(value)}</bdi></dd>
-        }
-    });
-    let path = format!("s3://{}/{}", object.place.bucket, object.key);
+    let content = move || match section.get().as_deref() {
+        Some(VERSIONS) => untrack(|| versions::view(panel)),
+        Some(ACCESS) => untrack(|| access::view(panel)),
+        Some(EVENTS) => untrack(|| events::view(panel)),
+        _ => untrack(|| details::view(panel)),
+    };
+    let noncurrent = move || {
+        details.with(|details| details.as_ref().is_some_and(|details| !details.latest)).then(|| {
+            let current = panel.link(|place| {
+                *place = Place { as_of: None, version: None, compare: None, ..place.clone() };
+            });
+            let link = view! { <a href=current>{text::panel_show_current()}</a> };
+            view! { <p class="sub">{text::panel_noncurrent()}" "{link}</p> }
+        })
+    };
+    (parts::anew(noncurrent), parts::anew(top), preview::view(panel), tabs(panel, section), parts::anew(content))
+        .into_any()
+}
+
+fn tabs(panel: Panel, section: Memo<Option<String>>) -> AnyView {
+    let tab = |name: Option<&'static str>, label: String| {
+        let link = panel.link(move |place| place.section = name.map(str::to_owned));
+        let current = move || (section.get().as_deref() == name).then_some("page");
+        view! { <a href=link aria-current=current>{label}</a> }.into_any()
+    };
     view! {
-        {preview::shown(object, head, news)}
-        <dl class="facts">
-            <dt>{text::size()}</dt>
-            <dd>{format::bytes(size)}{exact}</dd>
-            <dt>{text::kind()}</dt><dd data-server="">{format::name(head.get("content-type"))}</dd>
-            <dt>{text::changed()}</dt><dd data-server="">{changed}</dd>
-            {parts}
-            {sums.collect::<Vec<_>>()}
-            {own.collect::<Vec<_>>()}
-        </dl>
-        <div class="row">
-            <a class="btn" href=object.url() download=object.file_name().to_owned()>
-                {icon(icon::DOWNLOAD)}{text::download()}
-            </a>
-            {object.id.is_none().then(|| remove(object, bucket))}
-        </div>
-        {parts::lines(text::address(), path)}
+        <nav class="tabs" aria-label=text::panel_sections()>
+            {tab(None, text::panel_details())}
+            {tab(Some(VERSIONS), text::versions())}
+            {tab(Some(ACCESS), text::access())}
+            {tab(Some(EVENTS), text::panel_events())}
+        </nav>
     }
     .into_any()
 }
 
-/// The button that deletes the object, and its question.
-fn remove(object: &Version, bucket: Shown) -> Option<AnyView> {
-    Session::get().may::<DeleteObjects>().then(|| {
-        let (asks, failed) = (RwSignal::new(false), RwSignal::new(None));
-        let (go, pulse) = (address::navigator(), bucket.pulse);
-        let (key, place) = (object.key.clone(), object.place.clone());
-        let dialog = move || {
-            let (go, key, place) = (go.clone(), key.clone(), place.clone());
-            let picked = [(false, key.clone())].into();
-            let done = move |sure| {
-                asks.set(false);
-                if sure {
-                    let (go, key, place) = (go.clone(), key.clone(), place.clone());
-                    spawn_local(async move {
-                        match delete::one(&place.bucket, &key, None).await {
-                            Ok(()) => {
-                                go(&place.object(None).link(), true);
-                                pulse.now();
-                            }
-                            Err(why) => failed.set(Some(why)),
-                        }
-                    });
-                }
-            };
-            let versioning = bucket.value.with_untracked(|it| it.as_ref().map(|it| it.versioning));
-            let restorable = versioning.map(|it| it == Versioning::Enabled);
-            asks.get().then(|| delete::ask(&picked, restorable, done))
-        };
+fn actions(panel: Panel) -> AnyView {
+    let target = panel.target.get_value();
+    let sharing = RwSignal::new(false);
+    let share_dialog = move || {
+        sharing.get().then(|| {
+            let Target { bucket, key, version } = panel.target.get_value();
+            let file = ShareTarget::File { key, version };
+            untrack(|| shares::dialog(bucket, file, move || sharing.set(false)))
+        })
+    };
+    let open = move |action| {
+        move || panel.page.open_dialog(action, panel.target.get_value().key.as_str())
+    };
+    let changes = panel.is_current().then(|| {
+        let denied = missing_permission::<DeleteObjects>();
+        let (is_denied, delete) = (denied.is_some(), open(Action::Delete));
         view! {
-            <button class="btn bad" type="button" aria-keyshortcuts="Delete"
-                    on:click=move |_| asks.set(true)>
-                {icon(icon::DELETE)}{text::delete()}
-            </button>
-            {parts::alert(failed)}
-            {parts::anew(dialog)}
+            {button_for::<UpdateMetadata>("btn", text::panel_rename(), open(Action::Rename))}
+            <button class="btn bad" type="button" aria-keyshortcuts="Delete" disabled=is_denied
+                title=denied on:click=move |_| delete()>{text::delete()}</button>
         }
-        .into_any()
-    })
+    });
+    view! {
+        <div class="row actions">
+            <a class="btn" href=target.url(&[]) download=target.file_name().to_owned()>
+                {text::panel_download()}
+            </a>
+            {parts::button("btn", text::panel_share(), move || sharing.set(true))}
+            {changes}
+        </div>
+        {parts::anew(share_dialog)}
+    }
+    .into_any()
+}
+
+fn note(text: String) -> AnyView {
+    view! { <p class="sub">{text}</p> }.into_any()
 }

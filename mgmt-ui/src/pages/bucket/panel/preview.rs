@@ -1,112 +1,183 @@
-//! What an object looks like: pictures, sound, films, and short texts, which can be edited here.
-//! Nothing that an object contains runs: HTML and SVG are shown as text.
+//! The preview of an object, or the comparison of two of its versions.
+//!
+//! Nothing in an object can run in the console: HTML and SVG are shown as text, and the server
+//! sends media and PDFs with a sandbox policy.
 
-use coffer_mgmt_api::RestoreVersion;
-use gloo_net::http::Method;
+use coffer_mgmt_api::{GetObjectDetails, ListArchive, ObjectDetails, UpdateMetadata};
 use leptos::prelude::*;
-use leptos::task::spawn_local;
 
-use crate::pages::bucket::head::{Head, Version};
-use crate::api::Failed;
-use crate::kind::{self, Kind};
-use crate::session::Session;
-use crate::{parts, s3, text};
+use super::editor::{self, Edit};
+use super::{Panel, Target, content, note, table};
+use crate::api::{self, Failed};
+use crate::encoding::Decoded;
+use crate::kind::{self, Kind, Syntax};
+use crate::pages::buckets::controls::{button_for, disabled_button, load_once};
+use crate::{browser, parts, tabular, text};
 
-/// The preview; nothing for what cannot be shown.
-pub(super) fn shown(object: &Version, head: &Head, news: RwSignal<u32>) -> Option<AnyView> {
-    let (url, name) = (object.url(), object.file_name().to_owned());
-    let view = match kind::of(head.get("content-type"), &name, head.size()) {
-        Kind::Picture => {
-            view! { <img class="preview" src=url alt=text::preview() /> }.into_any()
+type Editing = RwSignal<Option<Edit>>;
+
+/// The preview, with the link that switches between the side panel and the full width.
+pub(super) fn view(panel: Panel) -> AnyView {
+    let editing = Editing::new(None);
+    let compare = Memo::new(move |_| panel.page.place.with(|place| place.compare.clone()));
+    // The editor does not track the object, so a change by another user cannot discard an edit.
+    let inside = move || {
+        if let Some(edit) = editing.get() {
+            return Some(untrack(|| editor::view(panel, edit, move || _ = editing.try_set(None))));
         }
-        Kind::Sound => {
-            view! { <audio class="preview" src=url controls=true aria-label=text::preview()></audio> }.into_any()
-        }
-        Kind::Film => {
-            view! { <video class="preview" src=url controls=true aria-label=text::preview()></video> }.into_any()
-        }
-        Kind::Text => written(object, head, news),
-        Kind::Other => return None,
+        let (details, compare) = (panel.details.get(), compare.get());
+        untrack(|| match compare {
+            Some(other) => Some(comparison(panel, details?, other)),
+            None => of(panel, details?, editing),
+        })
     };
-    Some(view)
+    let is_full = Memo::new(move |_| panel.page.place.with(|place| place.preview));
+    let resize = panel.link(|place| {
+        place.preview = !place.preview;
+        place.compare = None;
+    });
+    let label = move || if is_full.get() { text::preview_collapse() } else { text::preview_expand() };
+    view! {
+        <section class="viewer" aria-label=text::preview_title()>
+            {parts::anew(inside)}
+            <a class="resize" href=resize>{label}</a>
+        </section>
+    }
+    .into_any()
 }
 
-/// Whether the bytes can be changed here. What is compressed would come back different.
-fn may_edit(object: &Version, head: &Head) -> bool {
-    let is_plain = head.get("content-encoding").is_empty() && object.id.is_none();
-    // Whoever may put objects may restore old ones.
-    is_plain && Session::get().may::<RestoreVersion>()
+/// The kind of the object that is open.
+pub(super) fn kind_of(target: &Target, details: &ObjectDetails) -> Kind {
+    let content_type = details.headers.get("content-type").map_or("", String::as_str);
+    kind::of(content_type, target.file_name())
 }
 
-async fn load(url: String, read: RwSignal<Option<String>>, failed: RwSignal<Option<Failed>>) {
-    match s3::call(Method::GET, &url, &[], "").await {
-        // `text()` would drop a byte order mark.
-        Ok(answer) => {
-            let bytes = answer.binary().await.ok();
-            read.set(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()));
+fn of(panel: Panel, details: ObjectDetails, editing: Editing) -> Option<AnyView> {
+    let target = panel.target.get_value();
+    Some(match kind_of(&target, &details) {
+        kind @ (Kind::Image | Kind::Audio | Kind::Video) => {
+            // The server ignores the parameter. It keeps the browser from reusing a replaced image.
+            media(kind, target.url(&[("x-etag", &details.etag)]))
         }
-        Err(why) => failed.set(Some(why)),
+        Kind::Pdf => {
+            let url = target.url(&[("response-content-type", "application/pdf")]);
+            view! { <iframe class="preview" src=url title=text::preview_title()></iframe> }.into_any()
+        }
+        Kind::Archive => {
+            let request = ListArchive { key: target.key, version_id: target.version };
+            load_once(async move { api::call(&target.bucket, &request).await }, table::archive)
+        }
+        Kind::Text(syntax) => text_preview(panel, details, syntax, editing),
+        Kind::Other if details.size == 0 => return None,
+        Kind::Other => {
+            let as_text = RwSignal::new(false);
+            parts::anew(move || {
+                if as_text.get() {
+                    return untrack(|| text_preview(panel, details.clone(), Syntax::Plain, editing));
+                }
+                let button = parts::button("link", text::preview_as_text(), move || as_text.set(true));
+                view! { <p class="sub">{text::preview_none()}" "{button}</p> }.into_any()
+            })
+        }
+    })
+}
+
+fn media(kind: Kind, url: String) -> AnyView {
+    let failed = RwSignal::new(false);
+    parts::anew(move || {
+        let (url, label, fail) = (url.clone(), text::preview_title(), move |_| failed.set(true));
+        match kind {
+            _ if failed.get() => note(text::preview_unsupported()),
+            Kind::Audio => view! {
+                <audio class="preview" src=url controls=true preload="metadata" aria-label=label
+                    on:error=fail></audio>
+            }
+            .into_any(),
+            Kind::Video => view! {
+                <video class="preview" src=url controls=true preload="metadata" aria-label=label
+                    on:error=fail></video>
+            }
+            .into_any(),
+            _ => view! { <img class="preview" src=url alt=label on:error=fail /> }.into_any(),
+        }
+    })
+}
+
+fn text_preview(panel: Panel, details: ObjectDetails, syntax: Syntax, editing: Editing) -> AnyView {
+    let request = content::read(panel.target.get_value(), details.clone());
+    load_once(request, move |decoded| {
+        let Some(Decoded { text, truncated, guessed, layout }) = decoded else {
+            return note(text::preview_binary());
+        };
+        let edit = panel.is_current().then(|| match layout {
+            None => disabled_button("link", text::preview_edit(), text::preview_read_only()),
+            Some(layout) => {
+                let edit = Edit { details: details.clone(), text: text.clone(), layout };
+                let start = move || editing.set(Some(edit.clone()));
+                button_for::<UpdateMetadata>("link", text::preview_edit(), start)
+            }
+        });
+        let source = RwSignal::new(false);
+        let toggle = (syntax != Syntax::Plain).then(|| parts::checkbox(text::preview_source(), source));
+        let shown = move || rendered(&text, if source.get() { Syntax::Plain } else { syntax }, truncated);
+        view! {
+            {parts::anew(shown)}
+            {truncated.then(|| note(text::preview_truncated()))}
+            {guessed.then(|| note(text::preview_guessed_encoding()))}
+            <div class="row">{toggle}{edit}</div>
+        }
+        .into_any()
+    })
+}
+
+fn rendered(text: &str, syntax: Syntax, truncated: bool) -> AnyView {
+    let plain = || {
+        view! { <pre class="preview" tabindex="0" data-server="">{text.to_owned()}</pre> }.into_any()
+    };
+    match syntax {
+        _ if text.trim().is_empty() => note(text::preview_empty()),
+        Syntax::Plain => plain(),
+        Syntax::Delimited => table::view(tabular::delimited(text)),
+        Syntax::Json => match tabular::json(text) {
+            Ok(table) => table::view(table),
+            // The start of a JSON document is not JSON, which says nothing about the object.
+            Err(_) if truncated => plain(),
+            Err(invalid) => (note(text::preview_invalid_json(invalid.line)), plain()).into_any(),
+        },
+        Syntax::Markdown => {
+            view! { <div class="preview framed" tabindex="0">{parts::markdown(text)}</div> }.into_any()
+        }
     }
 }
 
-fn written(object: &Version, head: &Head, news: RwSignal<u32>) -> AnyView {
-    let (read, failed) = (RwSignal::new(None::<String>), RwSignal::new(None::<Failed>));
-    let (edits, works) = (RwSignal::new(false), RwSignal::new(false));
-    let (url, headers) = (object.url(), head.kept());
-    let tag = head.get("etag").to_owned();
-    spawn_local(load(url.clone(), read, failed));
-    let may_edit = may_edit(object, head);
-    let save = move |_| {
-        let (url, mut headers) = (url.clone(), headers.clone());
-        headers.push(("if-match".to_owned(), tag.clone()));
-        spawn_local(async move {
-            works.set(true);
-            let body = read.get_untracked().unwrap_or_default();
-            match s3::call(Method::PUT, &url, &headers, &body).await {
-                // The editor stays until the object is read again: the next edit needs its new tag.
-                Ok(_) => return news.update(|news| *news += 1),
-                Err(why) if why.status() == 412 => {
-                    failed.set(Some(Failed::told(text::changed_meanwhile())));
-                }
-                Err(why) => failed.set(Some(why)),
-            }
-            works.set(false);
-        });
-    };
-    let view = move || {
-        let written = read.get_untracked().unwrap_or_default();
-        let may = may_edit && kind::is_text(&written);
-        if edits.get() {
-            let save = save.clone();
-            let crlf = written.contains('\r');
-            let typed = move |event| {
-                read.set(Some(kind::with_line_ends(&event_target_value(&event), crlf)));
-            };
-            return view! {
-                <textarea class="preview" aria-label=text::edit() spellcheck="false"
-                    prop:value=written on:input=typed></textarea>
-                <div class="row">
-                    <button class="btn main" type="button" disabled=move || works.get()
-                        on:click=save>{text::save()}</button>
-                    <button class="btn" type="button" on:click=move |_| {
-                        edits.set(false);
-                        news.update(|news| *news += 1);
-                    }>{text::cancel()}</button>
-                </div>
-            }
-            .into_any();
+/// A diff between the open version and another one, from the older to the newer.
+fn comparison(panel: Panel, details: ObjectDetails, other_version: String) -> AnyView {
+    let target = panel.target.get_value();
+    let request = async move {
+        let other = Target { version: Some(other_version), ..target.clone() };
+        let request = GetObjectDetails { key: other.key.clone(), version_id: other.version.clone() };
+        let other_details = api::call(&other.bucket, &request).await?;
+        let mut sides = [(other, other_details), (target, details)];
+        sides.sort_by_key(|(_, details)| (details.latest, details.modified_at));
+        let [old, new] = sides;
+        let title = text::version_comparison(
+            browser::local(old.1.modified_at),
+            browser::local(new.1.modified_at),
+        );
+        match (content::read(old.0, old.1).await?, content::read(new.0, new.1).await?) {
+            (Some(old), Some(new)) => Ok(Comparison { title, old, new }),
+            _ => Err(Failed::told(text::version_compare_binary())),
         }
-        view! {
-            <pre class="preview" tabindex="0" data-server="">{written}</pre>
-            {may.then(|| view! {
-                <button class="btn" type="button" on:click=move |_| edits.set(true)>
-                    {text::edit()}
-                </button>
-            })}
-        }
-        .into_any()
     };
-    let there = Memo::new(move |_| read.with(Option::is_some));
-    view! { {parts::alert(failed)}{parts::anew(move || there.get().then(|| view.clone()))} }
-        .into_any()
+    load_once(request, |Comparison { title, old, new }| {
+        let truncated = (old.truncated || new.truncated).then(|| note(text::preview_truncated()));
+        view! { <p>{title}</p>{parts::diff::view(&old.text, &new.text)}{truncated} }.into_any()
+    })
+}
+
+#[derive(Clone)]
+struct Comparison {
+    title: String,
+    old: Decoded,
+    new: Decoded,
 }

@@ -1,128 +1,284 @@
-//! The versions of an object: look at one, restore it, or delete it for good.
+//! The Versions tab: an object's history, with download, compare, restore and permanent delete.
 
-use coffer_mgmt_api::{DeleteObjects, ListVersions, RestoreVersion, Versions};
-use coffer_types::ObjectKey;
+use coffer_mgmt_api::{
+    CountObjects, DeleteObjects, Doomed, ListVersions, ObjectCount, RestoreVersion, Selection,
+    Version, Versioning, Versions,
+};
 use leptos::prelude::*;
-use leptos::task::spawn_local;
 
-use crate::pages::bucket::head::Version;
-use crate::pages::bucket::{Place, delete};
+use super::{Panel, Target, note, preview};
 use crate::api::{self, Failed};
-use crate::live;
-use crate::parts::{self, Dialog};
-use crate::session::Session;
-use crate::{browser, format, text};
+use crate::kind::Kind;
+use crate::pages::buckets::controls::{
+    self, Confirmation, DELETE_PHRASE, button_for, load_once, missing_permission,
+};
+use crate::parts::{self, Mood, Sending};
+use crate::{address, browser, format, live, text};
 
-type Row = coffer_mgmt_api::Version;
-
-/// The list. `news` changes when the object does.
-pub(super) fn list(place: Memo<Place>, object: Version, news: RwSignal<u32>) -> Option<AnyView> {
-    let key = ObjectKey::parse(object.key.as_str()).ok()?;
-    let bucket = object.place.bucket.clone();
-    let live = live::follow::<ListVersions>(move || {
-        (bucket.clone(), ListVersions { key: key.clone(), after: None })
-    });
-    let failed = RwSignal::new(None::<Failed>);
-    let doomed = RwSignal::new(None::<Row>);
-    let changed = move |done: Result<(), Failed>| {
-        failed.set(done.err());
-        news.update(|news| *news += 1);
-        live.pulse.now();
-    };
-    let rows = {
-        let object = object.clone();
-        move |versions: Versions| {
-            let more = versions.next.is_some();
-            let rows = versions.versions.into_iter();
-            let rows = rows.map(|version| row(place, &object, version, doomed, changed));
-            view! {
-                <ul class="versions">{rows.collect::<Vec<_>>()}</ul>
-                {more.then(|| view! { <p class="sub">{text::more_versions()}</p> })}
-            }
-            .into_any()
-        }
-    };
-    let dialog = move || {
-        let object = object.clone();
-        doomed.get().map(|version| {
-            let inside = view! { <p>{text::version_goes()}</p> }.into_any();
-            let dialog =
-                Dialog { title: text::delete_version(), inside, does: Some(text::delete()) };
-            parts::dialog(dialog, move |sure| {
-                doomed.set(None);
-                if sure {
-                    let (bucket, key) = (object.place.bucket.clone(), object.key.clone());
-                    let id = version.id.clone();
-                    spawn_local(async move {
-                        changed(delete::one(&bucket, &key, Some(id)).await);
-                    });
-                }
-            })
-        })
-    };
-    let view = view! {
-        <section aria-label=text::versions()>
-            <h3>{text::versions()}</h3>
-            {parts::alert(failed)}
-            {parts::loaded(live, rows)}
-            {parts::anew(dialog)}
-        </section>
-    };
-    Some(view.into_any())
+/// The state of the tab.
+#[derive(Clone, Copy)]
+struct History {
+    panel: Panel,
+    /// The cursor of the page; `None` for the newest versions.
+    after: RwSignal<Option<String>>,
+    selected: RwSignal<Vec<Version>>,
+    question: RwSignal<Option<Question>>,
+    restoring: Sending,
 }
 
-fn row(
-    place: Memo<Place>,
-    object: &Version,
-    version: Row,
-    doomed: RwSignal<Option<Row>>,
-    changed: impl Fn(Result<(), Failed>) + Copy + 'static,
-) -> AnyView {
-    let when = format::ago(browser::now(), version.modified);
-    let what = if version.delete_marker { text::deleted() } else { format::bytes(version.size) };
-    let (key, id, bucket) = (object.key.clone(), version.id.clone(), object.place.bucket.clone());
-    let link = {
-        let (key, id) = (key.clone(), id.clone());
-        move || {
-            place.with(|place| {
-                Place { version: Some(id.clone()), ..place.object(Some(&key)) }.link()
-            })
-        }
+/// A change that waits for confirmation.
+#[derive(Clone)]
+enum Question {
+    Delete(Vec<Version>),
+    /// Without versioning, a restore overwrites the `null` version.
+    Overwrite(Version),
+}
+
+pub(super) fn view(panel: Panel) -> AnyView {
+    if let Some(why) = missing_permission::<ListVersions>() {
+        return note(why);
+    }
+    let history = History {
+        panel,
+        after: RwSignal::new(None),
+        selected: RwSignal::default(),
+        question: RwSignal::new(None),
+        restoring: Sending::new(),
     };
-    let restore = (Session::get().may::<RestoreVersion>()
-        && !version.latest
-        && !version.delete_marker)
-        .then(|| {
-            let restore = move |_| {
-                let (bucket, key, version) = (bucket.clone(), key.clone(), id.clone());
-                spawn_local(async move {
-                    let Ok(key) = ObjectKey::parse(key.as_str()) else {
-                        return;
-                    };
-                    changed(api::call(&bucket, &RestoreVersion { key, version }).await.map(drop));
-                });
-            };
-            view! { <button class="link" type="button" on:click=restore>{text::restore()}</button> }
-        });
-    let current = (object.id.as_ref() == Some(&version.id)).then_some("true");
-    let is_marker = version.delete_marker;
-    let delete = Session::get().may::<DeleteObjects>().then(|| {
-        parts::act(text::delete(), text::delete_version_of(&when), true, move || {
-            doomed.set(Some(version.clone()));
-        })
+    let Target { bucket, key, .. } = panel.target.get_value();
+    let live = live::follow::<ListVersions>(move || {
+        (bucket.clone(), ListVersions { key: key.clone(), after: history.after.get() })
     });
-    let shown = if is_marker {
-        view! { <span>{when}</span> }.into_any()
-    } else {
-        view! { <a href=link aria-current=current>{when}</a> }.into_any()
+    let is_off = Memo::new(move |_| panel.page.versioning() == Some(Versioning::Off));
+    let bulk_actions = move || {
+        let selected = history.selected.get();
+        (!selected.is_empty()).then(|| {
+            let label = text::version_delete_selected(selected.len());
+            let ask = move || history.question.set(Some(Question::Delete(selected.clone())));
+            button_for::<DeleteObjects>("btn bad", label, ask)
+        })
     };
+    let dialog = move || history.question.get().map(|question| untrack(|| dialog(history, question)));
+    view! {
+        <section aria-label=text::versions()>
+            {parts::anew(move || is_off.get().then(|| note(text::version_not_enabled())))}
+            {parts::alert(history.restoring.failed)}
+            {parts::loaded(live, move |page| untrack(|| list(history, page)))}
+            {parts::anew(bulk_actions)}
+            {parts::anew(dialog)}
+        </section>
+    }
+    .into_any()
+}
+
+fn list(history: History, Versions { versions, next }: Versions) -> AnyView {
+    let is_first = history.after.with(Option::is_none);
+    let total = if is_first && next.is_none() {
+        let stored = versions.iter().filter(|version| !version.delete_marker);
+        summary(stored.clone().count() as u64, stored.map(|version| version.size).sum())
+    } else {
+        let count = count_all(history.panel.target.get_value());
+        load_once(count, |count| summary(count.versions, count.bytes))
+    };
+    let has_markers = versions.iter().any(|version| version.delete_marker);
+    let page_button = move |label, after: Option<String>| {
+        parts::button("btn", label, move || {
+            history.selected.update(Vec::clear);
+            history.after.set(after.clone());
+        })
+    };
+    let newest = (!is_first).then(|| page_button(text::version_newest(), None));
+    let older = next.map(|next| page_button(text::version_older(), Some(next)));
+    let rows: Vec<_> = versions.into_iter().map(|version| row(history, version)).collect();
+    view! {
+        {total}
+        <ul class="timeline">{rows}</ul>
+        {has_markers.then(|| note(text::version_marker_about()))}
+        <div class="row">{newest}{older}</div>
+    }
+    .into_any()
+}
+
+fn summary(versions: u64, bytes: u64) -> AnyView {
+    note(match versions {
+        1 => text::version_total_one(format::bytes(bytes)),
+        _ => text::version_total(format::count(versions), format::bytes(bytes)),
+    })
+}
+
+async fn count_all(Target { bucket, key, .. }: Target) -> Result<ObjectCount, Failed> {
+    let selection = Selection { keys: vec![key], ..Selection::default() };
+    let mut request = CountObjects { selection, all_versions: true, ..CountObjects::default() };
+    let mut total = ObjectCount::default();
+    loop {
+        let count = api::call(&bucket, &request).await?;
+        total.versions += count.versions;
+        total.bytes += count.bytes;
+        request.cursor = count.next;
+        if request.cursor.is_none() {
+            return Ok(total);
+        }
+    }
+}
+
+fn row(history: History, version: Version) -> AnyView {
+    let History { panel, selected, .. } = history;
+    let (id, time) = (version.id.clone(), browser::local(version.modified));
+    let is_open = match panel.target.get_value().version {
+        Some(open) => open == id,
+        None => version.latest,
+    };
+    let title = if version.delete_marker {
+        view! { <span data-server="">{time.clone()}</span> }.into_any()
+    } else {
+        let open = (!version.latest || panel.rewound).then(|| id.clone());
+        let link = panel.link(move |place| {
+            place.version.clone_from(&open);
+            place.section = Some(super::VERSIONS.to_owned());
+            place.compare = None;
+        });
+        let current = is_open.then_some("true");
+        view! { <a href=link aria-current=current data-server="">{time.clone()}</a> }.into_any()
+    };
+    let size = if version.delete_marker {
+        parts::badge(Mood::Warning, text::version_marker())
+    } else {
+        view! { <span class="sub">{format::bytes(version.size)}</span> }.into_any()
+    };
+    let checkbox = (!panel.rewound).then(|| {
+        let (id, version) = (id.clone(), version.clone());
+        let is_selected = move || selected.with(|all| all.iter().any(|other| other.id == id));
+        let toggle = move |event| {
+            selected.update(|all| {
+                all.retain(|other| other.id != version.id);
+                all.extend(event_target_checked(&event).then(|| version.clone()));
+            });
+        };
+        view! {
+            <input type="checkbox" aria-label=text::version_select(&time) prop:checked=is_selected
+                on:change=toggle />
+        }
+    });
     view! {
         <li>
-            <span class="grow">{shown}</span>
-            <span class="sub">{what}</span>
-            {restore}
-            {delete}
+            <div class="row">
+                {checkbox}{title}{size}
+                {version.latest.then(|| parts::badge(Mood::Plain, text::version_current()))}
+            </div>
+            <code class="sub" data-server="">{id}</code>
+            <div class="row">{actions(history, version, is_open)}</div>
         </li>
     }
     .into_any()
+}
+
+fn actions(history: History, version: Version, is_open: bool) -> Vec<AnyView> {
+    let panel = history.panel;
+    let target = Target { version: Some(version.id.clone()), ..panel.target.get_value() };
+    let mut actions = Vec::new();
+    if !version.delete_marker {
+        let (url, name) = (target.url(&[]), target.file_name().to_owned());
+        let link = view! { <a class="link" href=url download=name>{text::panel_download()}</a> };
+        actions.push(link.into_any());
+    }
+    if !version.delete_marker && !is_open {
+        actions.push(parts::anew(move || {
+            let kind = panel.details.with(|details| Some(preview::kind_of(&target, details.as_ref()?)));
+            matches!(kind, Some(Kind::Text(_) | Kind::Other)).then(|| {
+                let other = target.version.clone();
+                let link = panel.link(move |place| {
+                    place.preview = true;
+                    place.compare.clone_from(&other);
+                });
+                view! { <a class="link" href=link>{text::version_compare()}</a> }
+            })
+        }));
+    }
+    if panel.rewound {
+        return actions;
+    }
+    if !version.delete_marker && !version.latest {
+        let version = version.clone();
+        actions.push(button_for::<RestoreVersion>("link", text::restore(), move || {
+            if untrack(|| panel.page.versioning()) == Some(Versioning::Suspended) {
+                history.question.set(Some(Question::Overwrite(version.clone())));
+            } else if !history.restoring.works.get_untracked() {
+                let restored = restore(panel.target.get_value(), version.id.clone());
+                history.restoring.send(restored, Vec::new(), move |()| panel.live.pulse.now());
+            }
+        }));
+    }
+    actions.push(button_for::<DeleteObjects>("link bad", text::delete(), move || {
+        history.question.set(Some(Question::Delete(vec![version.clone()])));
+    }));
+    actions
+}
+
+async fn restore(Target { bucket, key, .. }: Target, version: String) -> Result<(), Failed> {
+    api::call(&bucket, &RestoreVersion { key, version }).await.map(drop)
+}
+
+fn dialog(history: History, question: Question) -> AnyView {
+    let (panel, close) = (history.panel, move || _ = history.question.try_set(None));
+    let target = panel.target.get_value();
+    let versions = match question {
+        Question::Delete(versions) => versions,
+        Question::Overwrite(version) => {
+            let confirmation = Confirmation {
+                title: text::version_restore_title(),
+                inside: view! { <p>{text::version_restore_suspended()}</p> }.into_any(),
+                phrase: None,
+                action: text::restore(),
+            };
+            let restore = move || restore(target.clone(), version.id.clone());
+            return controls::confirm(confirmation, restore, close);
+        }
+    };
+    let line = |version: &Version| {
+        let what =
+            if version.delete_marker { text::version_marker() } else { format::bytes(version.size) };
+        view! { <li data-server="">{text::is_now(browser::local(version.modified), what)}</li> }
+    };
+    let has_latest = versions.iter().any(|version| version.latest);
+    let inside = view! {
+        <p data-server=""><b><bdi>{format::name(target.key.as_str())}</bdi></b></p>
+        <ul tabindex="0">{versions.iter().map(line).collect::<Vec<_>>()}</ul>
+        <p>{text::bucket_cannot_undo()}" "{has_latest.then(text::version_previous_becomes_current)}</p>
+    };
+    let title = match versions.len() {
+        1 => text::version_delete_one(),
+        count => text::version_delete_many(count),
+    };
+    let phrase = (versions.len() > 1).then(|| DELETE_PHRASE.to_owned());
+    let confirmation =
+        Confirmation { title, inside: inside.into_any(), phrase, action: text::version_delete() };
+    let (go, place) = (address::navigator(), panel.page.place.get_untracked());
+    let delete = move || {
+        let (target, versions, go) = (target.clone(), versions.clone(), go.clone());
+        let mut place = place.clone();
+        async move {
+            delete(&target, &versions).await?;
+            history.selected.try_update(Vec::clear);
+            // The panel must not stay on a version that is gone.
+            let was_deleted = |id: &mut String| versions.iter().any(|version| version.id == *id);
+            let gone = [&mut place.version, &mut place.compare].map(|id| id.take_if(was_deleted));
+            if gone.iter().any(Option::is_some) {
+                go(&place.link(), true);
+            }
+            Ok(())
+        }
+    };
+    controls::confirm(confirmation, delete, close)
+}
+
+async fn delete(target: &Target, versions: &[Version]) -> Result<(), Failed> {
+    // Each item repeats the key, which can be 6 KiB as JSON, and a request body is at most 64 KiB.
+    for batch in versions.chunks(10) {
+        let item = |version: &Version| Doomed { key: target.key.clone(), version: Some(version.id.clone()) };
+        let request = DeleteObjects { objects: batch.iter().map(item).collect() };
+        if let Some(failed) = api::call(&target.bucket, &request).await?.failed.pop() {
+            return Err(Failed::told(failed.detail));
+        }
+    }
+    Ok(())
 }

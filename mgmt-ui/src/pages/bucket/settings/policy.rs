@@ -1,180 +1,124 @@
-//! Who may use a bucket besides its account: its state in a word, and its policy.
+//! The card that shows and edits the bucket policy.
 
-use coffer_mgmt_api::{BucketAccess, Reach, SetVersioning};
-use coffer_types::BucketName;
-use gloo_net::http::Method;
+use coffer_mgmt_api::BucketAccess;
 use leptos::prelude::*;
-use leptos::task::spawn_local;
 
+use super::rules::{self, StoredPolicy};
+use super::{Settings, note, section};
 use crate::api::Failed;
-use crate::live::Pulse;
-use crate::pages::buckets;
-use crate::parts::{self, Draft, Sheet};
+use crate::pages::buckets::controls::{disabled_button, load_once};
+use crate::parts::{self, Draft, Sending};
 use crate::session::Session;
-use crate::{s3, text};
+use crate::{public_read, text};
 
-/// A policy as it was read.
-#[derive(Clone, Default)]
-pub(super) struct Stored {
-    text: String,
-    /// Its entity tag; `None` if the bucket has no policy.
-    tag: Option<String>,
+/// The policy that the open editor started from.
+type Editing = RwSignal<Option<StoredPolicy>>;
+
+pub(super) fn card(settings: Settings) -> AnyView {
+    let editing = Editing::new(None);
+    // The editor does not track the bucket, so a refresh cannot discard an edit.
+    let inside = move || match editing.get() {
+        Some(before) => untrack(|| editor(settings, before, editing)),
+        None => {
+            settings.policy_saved.track();
+            let access = settings.access.get();
+            untrack(|| summary(settings, access, editing))
+        }
+    };
+    let me = Session::get().me;
+    let account = me.with_untracked(|me| me.as_ref().map(|me| me.account_number.clone()));
+    let inside = view! {
+        <p class="sub">{text::bucket_policy_about()}" "{account.map(text::account_number)}</p>
+        {parts::anew(inside)}
+    };
+    section(text::bucket_policy_title(), inside)
 }
 
-/// What is being edited: the policy as it was, and whether the bucket blocks public ones. It outlives
-/// the card, which is drawn again whenever the bucket changes.
-pub(super) type Edits = RwSignal<Option<(Stored, bool)>>;
+fn summary(settings: Settings, access: Option<BucketAccess>, editing: Editing) -> AnyView {
+    let Some(BucketAccess { has_policy, editable, warnings, .. }) = access else {
+        return note(text::bucket_requires("s3:GetBucketPolicyStatus"));
+    };
+    let read = move || rules::read_policy(settings.name.get_value(), has_policy);
+    let policy = if has_policy {
+        load_once(read(), |policy| {
+            view! { <pre class="preview" tabindex="0" data-server="">{policy.text}</pre> }.into_any()
+        })
+    } else {
+        view! { <p>{text::bucket_no_policy()}</p> }.into_any()
+    };
+    let loading = Sending::new();
+    let edit = if editable {
+        parts::button("btn", text::bucket_edit_policy(), move || {
+            loading.send(read(), Vec::new(), move |policy| editing.set(Some(policy)));
+        })
+    } else {
+        disabled_button("btn", text::bucket_edit_policy(), text::bucket_policy_requires())
+    };
+    (policy, parts::warnings(&warnings), parts::alert(loading.failed), edit).into_any()
+}
 
-/// The state, and the button that changes it.
-pub(super) fn state(
-    bucket: BucketName,
-    access: BucketAccess,
-    edits: Edits,
-    failed: RwSignal<Option<Failed>>,
-) -> AnyView {
-    let BucketAccess { reach, shared_with, blocks_public, has_policy, warnings } = access;
-    let with = (reach == Reach::Shared && !shared_with.is_empty())
-        .then(|| text::with(crate::policy::principals(shared_with)));
-    let change = move |_| {
-        let bucket = bucket.clone();
-        spawn_local(async move {
-            let policy = if has_policy { read(&bucket).await } else { Ok(Stored::default()) };
-            match policy {
-                Ok(policy) => edits.set(Some((policy, blocks_public))),
-                Err(why) => failed.set(Some(why)),
+fn editor(settings: Settings, before: StoredPolicy, editing: Editing) -> AnyView {
+    let name = settings.name.get_value();
+    let draft = Draft::new(before.text.clone(), parts::actions())
+        .checked_for(Some(name.clone()))
+        .guarded(&format!("bucket/{name}"));
+    let was_blocked = settings.access.get_untracked().is_some_and(|access| access.blocks_public);
+    let (block, sending) = (RwSignal::new(was_blocked), Sending::new());
+    // The policy that another user has saved since the editor was opened.
+    let current = RwSignal::new(None::<StoredPolicy>);
+    let close = move || {
+        draft.discard();
+        editing.set(None);
+    };
+    let add_public_read = move || match public_read::add(&draft.text.get_untracked(), name.as_str()) {
+        Ok(text) => {
+            draft.text.set(text);
+            block.set(false);
+            sending.failed.set(None);
+        }
+        Err(_) => sending.failed.set(Some(Failed::told(text::bucket_policy_invalid()))),
+    };
+    let save = move |_| {
+        let (name, text) = (settings.name.get_value(), draft.text.get_untracked());
+        let before = current.get_untracked().unwrap_or_else(|| before.clone());
+        let block = block.get_untracked();
+        let saved = async move {
+            let written = if block == was_blocked {
+                rules::write_policy(&name, &before, &text).await
+            } else {
+                rules::write_policy_and_block(&name, &before, &text, block).await
+            };
+            if written.as_ref().is_err_and(|why| why.status() == 412) {
+                current.try_set(rules::read_policy(name, true).await.ok());
+            }
+            written
+        };
+        sending.send(saved, Vec::new(), move |()| {
+            settings.policy_saved.notify();
+            settings.bucket.pulse.now();
+            if !editing.is_disposed() {
+                close();
             }
         });
     };
-    // The policy is written over S3, so no endpoint says who may. Whoever sets a bucket up does both.
-    let change = Session::get().may::<SetVersioning>().then(|| {
-        view! { <button class="link" type="button" on:click=change>{text::change()}</button> }
-    });
+    let conflict =
+        move || current.get().map(|policy| parts::meanwhile(vec![(text::policy(), policy.text)]));
     view! {
-        <dt>{text::access()}</dt>
-        <dd class="row">
-            {buckets::reach(reach)}
-            {with}
-            {change}
-            {parts::warnings(&warnings)}
-        </dd>
+        {draft.view()}
+        <div class="row">
+            {parts::button("btn", text::bucket_add_public_read(), add_public_read)}
+            {parts::checkbox(text::bucket_block_public(), block)}
+        </div>
+        {draft.changes()}
+        {parts::alert(sending.failed)}
+        {parts::anew(conflict)}
+        <div class="row">
+            <button class="btn main" type="button" on:click=save
+                disabled=move || sending.works.get() || !draft.is_valid()>
+                {text::save()}
+            </button>
+            {parts::button("btn", text::cancel(), close)}
+        </div>
     }
     .into_any()
-}
-
-/// The dialog with the policy, while it is edited.
-pub(super) fn editor(bucket: BucketName, edits: Edits) -> AnyView {
-    let sheet =
-        move || edits.get().map(|(before, blocked)| edit(bucket.clone(), before, blocked, edits));
-    parts::anew(sheet)
-}
-
-fn edit(bucket: BucketName, before: Stored, blocked: bool, edits: Edits) -> AnyView {
-    let draft = Draft::new(before.text.clone(), parts::actions()).checked_for(Some(bucket.clone()));
-    let may_be_public = RwSignal::new(!blocked);
-    // What somebody else has saved meanwhile.
-    let theirs = RwSignal::new(None::<Stored>);
-    let meanwhile =
-        move || theirs.get().map(|it| parts::meanwhile(vec![(text::policy(), it.text)]));
-    let me = Session::get().me;
-    let number = me.with_untracked(|me| me.as_ref().map(|me| me.account_number.clone()));
-    let (works, failed) = (RwSignal::new(false), RwSignal::new(None::<Failed>));
-    let pulse = expect_context::<Pulse>();
-    let example = {
-        let bucket = bucket.clone();
-        move || {
-            draft.text.set(everybody_reads(&bucket));
-            may_be_public.set(true);
-        }
-    };
-    let inside = view! {
-        {parts::alert(failed)}
-        <p class="sub">{text::policy_why()}" "{number.map(text::account_number)}</p>
-        {draft.view()}
-        {parts::anew(meanwhile)}
-        {parts::button("btn", text::let_everybody_read(), example)}
-        {parts::checkbox(text::may_be_public(), may_be_public)}
-    };
-    let sheet =
-        Sheet { title: text::who_may(&bucket), inside: inside.into_any(), does: text::save() };
-    let save = move || {
-        let (bucket, before) = (bucket.clone(), theirs.get_untracked().unwrap_or(before.clone()));
-        let after = draft.text.with_untracked(|text| text.trim().to_owned());
-        let blocks = (blocked, !may_be_public.get_untracked());
-        spawn_local(async move {
-            works.set(true);
-            match write(&bucket, (&before, &after), blocks).await {
-                Ok(()) => {
-                    edits.set(None);
-                    pulse.now();
-                }
-                Err(why) => {
-                    if why.status() == 412 {
-                        theirs.set(read(&bucket).await.ok());
-                    }
-                    failed.set(Some(why));
-                }
-            }
-            works.set(false);
-        });
-    };
-    parts::sheet(sheet, works, save, move || edits.set(None))
-}
-
-/// A policy with which everybody reads the objects of a bucket.
-fn everybody_reads(bucket: &BucketName) -> String {
-    format!(
-        r#"{{
-  "Version": "2012-10-17",
-  "Statement": {{
-    "Effect": "Allow",
-    "Principal": "*",
-    "Action": "s3:GetObject",
-    "Resource": "arn:aws:s3:::{bucket}/*"
-  }}
-}}"#
-    )
-}
-
-async fn read(bucket: &BucketName) -> Result<Stored, Failed> {
-    match s3::call(Method::GET, &s3::bucket_url(bucket, "policy"), &[], "").await {
-        Ok(answer) => {
-            let tag = answer.headers().get("etag");
-            Ok(Stored { text: answer.text().await.map_err(|_| Failed::Away)?, tag })
-        }
-        Err(why) if why.is("NoSuchBucketPolicy") => Ok(Stored::default()),
-        Err(why) => Err(why),
-    }
-}
-
-/// Writes what has changed: each pair is before and after. What is to be blocked is blocked last, so
-/// that a policy that is public can go first.
-async fn write(
-    bucket: &BucketName,
-    (before, after): (&Stored, &str),
-    (blocked, blocks): (bool, bool),
-) -> Result<(), Failed> {
-    if blocked && !blocks {
-        block(bucket, false).await?;
-    }
-    let url = s3::bucket_url(bucket, "policy");
-    let seen = match &before.tag {
-        Some(tag) => ("if-match".to_owned(), tag.clone()),
-        None => ("if-none-match".to_owned(), "*".to_owned()),
-    };
-    if before.text != after {
-        let method = if after.is_empty() { Method::DELETE } else { Method::PUT };
-        s3::call(method, &url, &[seen], after).await?;
-    }
-    if blocks && !blocked { block(bucket, true).await } else { Ok(()) }
-}
-
-/// Blocks all kinds of public access, or none.
-async fn block(bucket: &BucketName, all: bool) -> Result<(), Failed> {
-    let names =
-        ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"];
-    let each = names.map(|name| format!("<{name}>{all}</{name}>")).concat();
-    let document =
-        format!("<PublicAccessBlockConfiguration>{each}</PublicAccessBlockConfiguration>");
-    let url = s3::bucket_url(bucket, "publicAccessBlock");
-    s3::call(Method::PUT, &url, &[], &document).await.map(drop)
 }

@@ -1,0 +1,114 @@
+//! The card that empties and deletes a bucket.
+
+use coffer_mgmt_api::{Content, DeleteBucket, EmptyBucket, ListSweeps, Sweeps};
+use coffer_types::BucketName;
+use leptos::prelude::*;
+
+use super::{Settings, section};
+use crate::api::{self, Failed};
+use crate::pages::buckets::PATH;
+use crate::pages::buckets::controls::{self, Confirmation, button_for};
+use crate::parts::{self, Dialog};
+use crate::session::Session;
+use crate::{address, format, live, text};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Question {
+    Empty,
+    Delete,
+}
+
+pub(super) fn card(settings: Settings) -> AnyView {
+    let question = RwSignal::new(None::<Question>);
+    let content = Memo::new(move |_| settings.bucket.value.with(|bucket| bucket.as_ref()?.content));
+    let name = settings.name.get_value();
+    let sweeps = Session::get()
+        .may::<ListSweeps>()
+        .then(|| live::follow::<ListSweeps>(move || (name.clone(), ListSweeps {})));
+    let progress = move || sweeps?.value.get().and_then(progress);
+    let close = move || _ = question.try_set(None);
+    let dialog = move || {
+        question.get().map(|question| match question {
+            Question::Empty => untrack(|| empty_dialog(settings.name.get_value(), content, close)),
+            Question::Delete => delete_dialog(settings.name.get_value(), content, close),
+        })
+    };
+    let ask = move |asked| move || question.set(Some(asked));
+    let inside = view! {
+        <p>{move || content.get().map(controls::content_summary)}</p>
+        {parts::anew(progress)}
+        <div class="setting">
+            <p class="sub">{text::bucket_empty_about()}</p>
+            {button_for::<EmptyBucket>("btn bad", text::bucket_empty(), ask(Question::Empty))}
+        </div>
+        <div class="setting">
+            <p class="sub">{text::bucket_delete_about()}</p>
+            {button_for::<DeleteBucket>("btn bad", text::bucket_delete(), ask(Question::Delete))}
+        </div>
+        {parts::anew(dialog)}
+    };
+    section(text::bucket_empty_or_delete(), inside)
+}
+
+/// How much of the deleted data's space has been reclaimed.
+fn progress(Sweeps { sweeps, .. }: Sweeps) -> Option<AnyView> {
+    let versions: u64 = sweeps.iter().map(|sweep| sweep.swept_versions).sum();
+    let bytes: u64 = sweeps.iter().map(|sweep| sweep.swept_bytes).sum();
+    (!sweeps.is_empty()).then(|| {
+        let progress = text::bucket_reclaiming(format::count(versions), format::bytes(bytes));
+        view! { <p class="sub" role="status">{progress}</p> }.into_any()
+    })
+}
+
+fn empty_dialog(
+    name: BucketName,
+    content: Memo<Option<Content>>,
+    close: impl Fn() + 'static,
+) -> AnyView {
+    let inside = view! {
+        <p><b>{move || content.get().map(controls::content_summary)}</b></p>
+        <p>{text::bucket_empty_about()}" "{text::bucket_cannot_undo()}</p>
+    };
+    let confirmation = Confirmation {
+        title: text::bucket_empty_title(&name),
+        inside: inside.into_any(),
+        phrase: Some(name.to_string()),
+        action: text::bucket_empty(),
+    };
+    controls::confirm(confirmation, move || empty(name.clone()), close)
+}
+
+async fn empty(bucket: BucketName) -> Result<(), Failed> {
+    let Sweeps { up_to, .. } = api::call(&bucket, &ListSweeps {}).await?;
+    api::call(&bucket, &EmptyBucket { prefix: String::new(), up_to: Some(up_to) }).await.map(drop)
+}
+
+/// Tracks `content`, so that it offers the deletion as soon as an emptied bucket is swept.
+fn delete_dialog(
+    name: BucketName,
+    content: Memo<Option<Content>>,
+    close: impl Fn() + 'static,
+) -> AnyView {
+    let title = text::bucket_delete_title(&name);
+    if let Some(content) = content.get().filter(|content| *content != Content::default()) {
+        let inside = view! {
+            <p><b>{controls::content_summary(content)}</b></p>
+            <p>{text::bucket_not_empty()}</p>
+        };
+        let dialog = Dialog { title, inside: inside.into_any(), does: None };
+        return untrack(|| parts::dialog(dialog, move |_| close()));
+    }
+    let inside = view! { <p>{text::bucket_delete_about()}" "{text::bucket_cannot_undo()}</p> };
+    let confirmation = Confirmation {
+        title,
+        inside: inside.into_any(),
+        phrase: Some(name.to_string()),
+        action: text::bucket_delete(),
+    };
+    let go = address::navigator();
+    let delete = move || {
+        let (name, go) = (name.clone(), go.clone());
+        async move { api::call(&name, &DeleteBucket {}).await.map(|()| go(PATH, false)) }
+    };
+    untrack(|| controls::confirm(confirmation, delete, close))
+}

@@ -1,0 +1,47 @@
+//! The badges for a bucket's access level and versioning state.
+
+use coffer_mgmt_api::{Bucket, Reach, Versioning};
+use leptos::prelude::*;
+
+use crate::parts::{self, Mood};
+use crate::text;
+
+/// The badges for the header of a bucket's page.
+pub(crate) fn badges(bucket: &Bucket) -> AnyView {
+    let versioning = (bucket.versioning != Versioning::Off).then(|| {
+        parts::badge(Mood::Plain, text::bucket_versioning_is(versioning_label(bucket.versioning)))
+    });
+    (bucket.access.as_ref().map(|access| reach(access.reach)), " ", versioning).into_any()
+}
+
+/// The access level; red if it is public.
+pub(crate) fn reach(reach: Reach) -> AnyView {
+    parts::badge(if reach == Reach::Public { Mood::Bad } else { Mood::Plain }, reach_label(reach))
+}
+
+pub(super) fn reach_label(reach: Reach) -> String {
+    match reach {
+        Reach::Private => text::bucket_private(),
+        Reach::Shared => text::bucket_shared(),
+        Reach::Public => text::bucket_public(),
+    }
+}
+
+/// The versioning state, for a column or field that is labeled "Versioning".
+pub(super) fn versioning(versioning: Versioning) -> AnyView {
+    let label = versioning_label(versioning);
+    match versioning {
+        Versioning::Off => view! { <span class="dim">{label}</span> }.into_any(),
+        Versioning::Enabled => parts::badge(Mood::Good, label),
+        Versioning::Suspended => parts::badge(Mood::Plain, label),
+    }
+}
+
+/// The name of a versioning state.
+pub(crate) fn versioning_label(versioning: Versioning) -> String {
+    match versioning {
+        Versioning::Off => text::bucket_versioning_off(),
+        Versioning::Enabled => text::bucket_versioning_enabled(),
+        Versioning::Suspended => text::bucket_versioning_suspended(),
+    }
+}

@@ -1,0 +1,73 @@
+//! The rows of the bucket list, and their selection.
+
+use coffer_mgmt_api::{Bucket, Reach};
+use leptos::prelude::*;
+
+use super::{badge, path_of};
+use crate::{browser, format, icon, parts, text};
+
+/// The selected buckets.
+pub(super) type Selected = RwSignal<Vec<Bucket>>;
+
+/// The table.
+pub(super) fn view(buckets: Vec<Bucket>, selected: Selected) -> AnyView {
+    let rows: Vec<_> = buckets.iter().map(|bucket| row(bucket, selected)).collect();
+    let count = buckets.len();
+    let select_all = move |event| {
+        selected.set(if event_target_checked(&event) { buckets.clone() } else { Vec::new() });
+    };
+    view! {
+        <div class="scroll" tabindex="0">
+            <table class="table">
+                <thead><tr>
+                    <th class="tight">
+                        <input type="checkbox" aria-label=text::buckets_select_all()
+                            prop:checked=move || selected.with(Vec::len) == count
+                            on:change=select_all />
+                    </th>
+                    <th>{text::name()}</th>
+                    <th class="r wide">{text::objects()}</th>
+                    <th class="r">{text::size()}</th>
+                    <th class="wide">{text::bucket_versioning()}</th>
+                    <th class="wider">{text::bucket_created()}</th>
+                </tr></thead>
+                <tbody>{rows}</tbody>
+            </table>
+        </div>
+    }
+    .into_any()
+}
+
+fn row(bucket: &Bucket, selected: Selected) -> AnyView {
+    let Bucket { name, created, versioning, content, access, folder, .. } = bucket.clone();
+    let reach = access.map(|access| access.reach).filter(|reach| *reach != Reach::Private);
+    let objects = content.map_or_else(text::hidden, |content| format::count(content.objects));
+    let size = content.map_or_else(text::hidden, |content| format::bytes(content.bytes));
+    // A user who is limited to one prefix cannot list the root.
+    let folder = folder.filter(|_| bucket.folders.len() == 1).unwrap_or_default();
+    let link = crate::address::to(&path_of(&name), &[("prefix", &folder)]);
+    let created = view! {
+        <span title=browser::local(created)>{format::ago(browser::now(), created)}</span>
+    };
+    parts::row(vec![
+        parts::cell("tight", checkbox(bucket.clone(), selected)),
+        parts::named(link, icon::BUCKET, name.to_string(), reach.map(badge::reach).into_any()),
+        parts::cell("r wide", objects.into_any()),
+        parts::cell("r", size.into_any()),
+        parts::cell("wide", badge::versioning(versioning)),
+        parts::cell("dim wider", created.into_any()),
+    ])
+}
+
+fn checkbox(bucket: Bucket, selected: Selected) -> AnyView {
+    let (name, label) = (bucket.name.clone(), text::buckets_select(&bucket.name));
+    let is_selected = move || selected.with(|all| all.iter().any(|other| other.name == name));
+    let toggle = move |event| {
+        selected.update(|all| {
+            all.retain(|other| other.name != bucket.name);
+            all.extend(event_target_checked(&event).then(|| bucket.clone()));
+        });
+    };
+    view! { <input type="checkbox" aria-label=label prop:checked=is_selected on:change=toggle /> }
+        .into_any()
+}
