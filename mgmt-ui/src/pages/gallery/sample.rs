@@ -22,6 +22,7 @@ const OVERVIEW: &str = r#"{
     "start": {"milliseconds": 42, "replayed": 7},
     "drive": {
         "total": 2000398934016, "available": 1105954078720, "stored": 832581681152,
+        "usable": 1105685643264,
         "full": {"kind": "within", "days": 212}
     },
     "traffic": {"seconds": 60, "requests": 54840, "failed": 0, "p99Micros": 2400},
@@ -125,6 +126,9 @@ const MISTAKE: &str = r#"{
     "line": 7, "column": 17,
     "problem": "unknown action \"s3:ListBuckets\"; did you mean \"s3:ListBucket\"?"
 }"#;
+
+pub(super) const MARKDOWN: &str = "## Markdown\n\nWith **emphasis**, `code` and <b>HTML as text</b>.\n\n\
+    | Name | Size |\n|---|--:|\n| photos | 1.4 MiB |";
 
 const PROBLEM: &str = r#"{
     "type": "urn:coffer:problem:wrong-password", "title": "Not signed in", "status": 400,
