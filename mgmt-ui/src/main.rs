@@ -34,6 +34,7 @@ mod s3_error;
 #[cfg(target_arch = "wasm32")]
 mod session;
 mod tabular;
+mod size_input;
 mod text;
 #[cfg(target_arch = "wasm32")]
 mod unsaved;

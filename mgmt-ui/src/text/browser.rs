@@ -1,47 +1,176 @@
 //! Texts for the object browser, uploads and jobs.
 
 texts! {
-    // Buckets.
+    // The listing.
     first_page = "First page";
-    with_versions(objects, size) = "{objects}, {size}, versions are kept";
-    without_versions(objects, size) = "{objects}, {size}";
-    one_object = "1 object";
-    some_objects(count) = "{count} objects";
-
-    // Objects.
-    find_object = "Find by name or path";
+    previous_page = "Previous page";
+    parent_folder = "Parent folder";
+    go_to_path = "Go to path";
+    go_to_path_help = "An S3 URI, or a path from the root of this bucket.";
+    go_to_path_submit = "Go";
+    object_path = "Path";
+    choose_columns = "Columns";
+    column_type = "Type";
+    column_thumbnails = "Thumbnails for images up to 1 MiB";
+    type_folder = "Folder";
+    size_in_bytes(count) = "{count} bytes";
     show_deleted = "Show deleted";
-    hide_deleted = "Hide deleted";
-    selected(count) = "{count} selected";
-    select_all = "Select all";
-    select_none = "Select none";
-    select(name) = "Select {name}";
-    delete_these(count) = "Delete what is selected ({count})?";
-    can_be_restored = "Deleted objects can be restored from their versions.";
-    gone_for_good = "Deleted objects cannot be restored.";
-    folders_go_whole = "Folders go with everything in them, old versions too. That cannot be \
-        restored.";
-    nothing_here = "There is nothing here yet. Drop files on this page, or copy a folder:";
+    look_for_deleted = "Look for deleted objects to restore";
+    no_objects = "No objects";
+    how_to_upload = "Drop files or folders on this page, or upload them with the AWS CLI:";
+    needs_permission(action) = "Requires the {action} permission.";
 
+    // Search.
+    search_objects = "Search by name or paste an S3 URI";
+    search_filters = "Filters";
+    search_clear = "Clear filters";
+    match_name = "Name match";
+    match_contains = "Contains";
+    match_prefix = "Starts with";
+    match_suffix = "Ends with";
+    search_scope = "Search in";
+    search_this_folder = "This folder";
+    search_all_below = "All subfolders";
+    search_subfolders = "Search subfolders too";
+    search_min_size = "Minimum size";
+    search_max_size = "Maximum size";
+    search_invalid_size = "Enter a size such as 500, 10 KB or 1.5 GiB. Until then it is ignored.";
+    search_modified_from = "Modified from";
+    search_modified_to = "Modified until";
+    search_no_match = "No objects match your search.";
+    search_scanned(count) = "Keys scanned: {count}.";
+    search_stopped(count, key) = "Scanned {count} keys, up to {key}. There may be more matches.";
+    search_sorted_in_part(count, key) =
+        "Only the {count} keys up to {key} are sorted here. The rest follow on later pages.";
+    search_continue = "Continue search";
+
+    // Selecting and counting.
+    selection = "Selection";
+    selection_hint = "Select objects or folders to download, share, rename, copy, move or delete them.";
+    selection_clear = "Clear";
+    select_page = "Select all on this page";
+    select_row(name) = "Select {name}";
+    select_everything = "Select all under this prefix";
+    select_exactly_one = "Select exactly one object or folder.";
+    selected_rows(count) = "{count} selected";
+    selected_everything(count) = "All selected: {count}";
+    whole_bucket = "All objects in the bucket";
+    counting = "Counting…";
+    counted_so_far(count) = "{count} so far…";
+    count_failed(why) = "Count unavailable: {why}";
+    count_of_one_object(size) = "1 object, {size}";
+    count_of_objects(count, size) = "{count} objects, {size}";
+    count_of_versions(versions, markers, size) =
+        "Versions: {versions} ({size}). Delete markers: {markers}.";
+    name_and_more(name, count) = "{name} and {count} more";
+    done_of_total(done, total) = "{done} of {total} done";
+    zip_too_many(count) =
+        "{count} separate items are too many for one zip file: select fewer, or select their folder";
+
+    // New folder, rename, copy and move.
+    new_folder = "New folder";
+    new_folder_name = "Folder name";
+    new_folder_exists = "A folder with this name already exists.";
+    object_name_rules = "A name cannot be empty, . or .., and cannot contain a slash.";
+    rename_action = "Rename";
+    rename_object = "Rename object";
+    rename_folder = "Rename folder";
+    rename_new_name = "New name";
+    rename_help = "Previous versions stay under the old name.";
+    rename_unchanged = "Enter a different name.";
+    move_action = "Move";
+    move_objects = "Move objects";
+    copy_objects = "Copy objects";
+    destination_bucket = "Destination bucket";
+    destination_folder = "Destination folder";
+    destination_folder_help = "Choose a folder below or type a new one. Leave empty for the root.";
+    destination_more_folders = "There may be more folders. Type the start of a name to find one.";
+    destination_is_source = "The objects are already in this folder.";
+    on_conflict = "If an object already exists";
+    conflict_skip = "Skip it";
+    conflict_replace = "Replace it";
+
+    // Delete.
+    delete_objects = "Delete objects";
+    delete_adds_markers = "Versioning is enabled, so this only adds delete markers. To get the \
+        objects back, use Undo, Show deleted or Rewind.";
+    delete_while_suspended = "Versioning is suspended. Objects uploaded while it was off or \
+        suspended are deleted permanently. This cannot be undone.";
+    delete_is_final = "This bucket has no versioning. Deleting cannot be undone.";
+    delete_may_be_final = "Unless the bucket has versioning enabled, deleting cannot be undone.";
+    delete_all_versions = "Permanently delete all versions";
+    delete_versions_denied(reason) = "You cannot delete versions permanently. {reason}";
+    delete_versions_warning = "All versions and delete markers will be permanently deleted. This \
+        cannot be undone.";
+    delete_confirm(phrase) = "To confirm, type \"{phrase}\"";
+    delete_confirm_mismatch = "The text does not match.";
+
+    // Rewind and restore.
+    rewind = "Rewind";
+    rewind_about = "Browse this bucket as it was at an earlier time, then download or restore \
+        objects. Rewinding changes nothing.";
+    rewind_time = "Date and time (local)";
+    rewind_future = "choose a time in the past";
+    rewind_change = "Change time";
+    rewind_exit = "Exit rewind";
+    rewind_empty = "There were no objects here at that time.";
+    rewound_to(time) = "Rewound to {time}.";
+    rewound_read_only = "This view is read-only.";
+    restore_all = "Restore all";
+    restore_row(name) = "Restore {name}";
+    restore_objects = "Restore objects";
+    restore_as_of(time) = "The versions from {time} become the current versions. Objects created \
+        since then are kept.";
+    restore_deleted = "Deleted objects are restored from their most recent version. Other objects \
+        are not changed.";
+
+    // Jobs.
     jobs = "Jobs";
+    jobs_about = "Copy, move, delete and restore operations. They continue if you close the console.";
+    jobs_none = "No jobs found. Copying, moving, deleting or restoring objects starts one.";
+    jobs_any = "All";
+    jobs_view_all = "View all";
+    job_column = "Job";
+    job_progress = "Progress";
+    job_started = "Started";
+    job_delete_versions = "Permanently delete";
+    job_running = "Running";
+    job_succeeded = "Completed";
+    job_canceled = "Canceled";
+    job_interrupted = "Interrupted";
+    job_to(source, destination) = "{source} to {destination}";
+    job_as_of(source, time) = "{source} as of {time}";
+    job_done_count(count) = "{count} done";
+    job_skipped(count) = "{count} unchanged";
+    job_skipped_existing(count) = "{count} skipped (already at the destination)";
+    job_failed_count(count) = "{count} failed";
+    job_undo = "Undo";
+    job_cancel_id(id) = "Cancel job {id}";
+    job_failures = "Download failures";
+    job_failures_id(id) = "Download failures of job {id}";
+    job_repeat = "Repeat";
+    job_repeat_id(id) = "Repeat job {id}";
+    job_repeat_title = "Repeat this job?";
+    job_repeat_about = "It runs on the objects that match now, including any added since.";
 
     // Uploads.
     upload_folder = "Upload folder";
     drop_here = "Drop files and folders here";
     uploads = "Uploads";
-    uploads_done = "Uploads done";
-    pause = "Pause";
-    go_on = "Go on";
-    and_others(name, count) = "{name} and {count} more";
-    bytes_of(sent, total) = "{sent} of {total}";
-    files_of(done, total) = "{done} of {total} done";
-    speed(rate, left) = "{rate}/s, {left} left";
-    sent_again(why) = "{why} Trying again.";
-    taken(names) = "Already there: {names}. What is replaced is lost, unless versions are kept.";
-    keep_both = "Keep both";
-    replace = "Replace";
-    skip = "Skip";
-    too_large_for_proxy = "a proxy before the server refuses requests of this size: raise its limit, \
-        as client_max_body_size of nginx";
-    unreadable_file = "the file cannot be read: it was changed or removed since it was chosen";
+    uploads_finished = "Uploads finished";
+    upload_pause = "Pause";
+    upload_resume = "Resume";
+    upload_parallel(count) = "Parallel requests: {count}";
+    upload_bytes(sent, total) = "{sent} of {total}";
+    upload_speed(rate, left) = "{rate}/s, {left} left";
+    upload_retrying(why) = "{why} Retrying.";
+    upload_retry_failed = "Retry failed uploads";
+    upload_conflict(names) = "Already in the bucket: {names}. Without versioning, replaced objects \
+        cannot be restored.";
+    upload_keep_both = "Keep both";
+    upload_replace = "Replace";
+    upload_skip = "Skip";
+    too_large_for_proxy = "a proxy rejects requests of this size: raise its limit, such as \
+        client_max_body_size in nginx";
+    unreadable_file = "cannot read the file: it was changed or removed after you selected it";
 }

@@ -286,7 +286,10 @@ impl Sender<'_> {
             if self.batch.is_over() {
                 return Err(Stop::Over);
             }
-            let failed = match attempt().await {
+            let in_flight = super::InFlight::new(self.uploads);
+            let response = attempt().await;
+            drop(in_flight);
+            let failed = match response {
                 Ok(answer) => {
                     if self.batch.trouble.with_untracked(Option::is_some) {
                         self.batch.trouble.set(None);

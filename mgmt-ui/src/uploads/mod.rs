@@ -14,13 +14,15 @@ mod pick;
 mod run;
 mod tray;
 
+use std::collections::BTreeMap;
+
 use coffer_types::BucketName;
 use leptos::ev;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use web_sys::File;
 
-use batch::Batch;
+use batch::{AT_ONCE, Batch};
 pub(crate) use pick::{Item, chosen, dropped};
 pub(crate) use tray::tray;
 
@@ -37,6 +39,17 @@ pub(crate) struct Uploads {
     paused: RwSignal<bool>,
     /// Whether a proxy refused a body of the usual size.
     small: RwSignal<bool>,
+    /// The most requests in flight, as the user has set it.
+    limit: RwSignal<usize>,
+    in_flight: StoredValue<usize>,
+    /// The files of the failed uploads in the tray.
+    failures: StoredValue<Vec<Failure>, LocalStorage>,
+}
+
+/// A file that was not stored, and the key to retry it with.
+struct Failure {
+    bucket: BucketName,
+    job: Job,
 }
 
 /// A file and the key that it gets.
@@ -52,7 +65,16 @@ impl Uploads {
     /// There are none yet. A page that is left while files are sent asks first.
     pub(crate) fn new(session: Session, pulse: Pulse) -> Self {
         let (batches, small) = (RwSignal::new(Vec::new()), RwSignal::new(false));
-        let uploads = Self { session, pulse, batches, paused: RwSignal::new(false), small };
+        let uploads = Self {
+            session,
+            pulse,
+            batches,
+            paused: RwSignal::new(false),
+            small,
+            limit: RwSignal::new(AT_ONCE),
+            in_flight: StoredValue::new(0),
+            failures: StoredValue::new_local(Vec::new()),
+        };
         let _ = window_event_listener(ev::beforeunload, move |event| {
             if uploads.batches.with_untracked(|all| all.iter().any(|one| !one.is_over())) {
                 event.prevent_default();
@@ -66,13 +88,8 @@ impl Uploads {
         let Some(first) = items.first() else {
             return;
         };
-        let who = self.session.me.with_untracked(|me| me.as_ref().map(|me| me.name.clone()));
-        let batch = Batch::new(bucket, who, plan::key(prefix, &first.path), items.len());
+        let batch = self.add_batch(bucket, plan::key(prefix, &first.path), items.len());
         let prefix = prefix.to_owned();
-        self.batches.update(|all| {
-            all.retain(|one| !one.is_over() || one.has_failed());
-            all.push(batch.clone());
-        });
         spawn_local(async move {
             let jobs = batch.jobs(&prefix, items).await;
             batch.run(self, jobs).await;
@@ -80,14 +97,70 @@ impl Uploads {
         });
     }
 
-    /// Waits while everything is paused, or while somebody else is signed in or nobody.
+    /// Adds a batch to the tray, in place of those that finished without a failure.
+    fn add_batch(self, bucket: BucketName, first_key: String, files: usize) -> Batch {
+        let who = self.session.me.with_untracked(|me| me.as_ref().map(|me| me.name.clone()));
+        let batch = Batch::new(bucket, who, first_key, files);
+        self.batches.update(|all| {
+            all.retain(|one| !one.is_over() || one.has_failed());
+            all.push(batch.clone());
+        });
+        batch
+    }
+
+    /// Uploads the failed files again, in one batch per bucket.
+    fn retry(self) {
+        let failures = self.failures.try_update_value(std::mem::take).unwrap_or_default();
+        self.clear();
+        let mut by_bucket = BTreeMap::<_, Vec<_>>::new();
+        for Failure { bucket, job } in failures {
+            by_bucket.entry(bucket).or_default().push(job);
+        }
+        for (bucket, jobs) in by_bucket {
+            let batch = self.add_batch(bucket, jobs[0].key.clone(), jobs.len());
+            batch.bytes.set(jobs.iter().map(|job| job.size).sum());
+            spawn_local(async move {
+                batch.run(self, jobs).await;
+                self.pulse.now();
+            });
+        }
+    }
+
+    /// Empties the tray.
+    fn clear(self) {
+        self.batches.set(Vec::new());
+        self.failures.update_value(Vec::clear);
+    }
+
+    /// Waits while uploads are paused, the batch's user is not signed in, or the limit is reached.
     async fn may_send(self, batch: &Batch) {
         let is_theirs = || {
             let name = |me: &Option<_>| me.as_ref().map(|me: &coffer_mgmt_api::Me| me.name.clone());
             self.session.me.with_untracked(name) == batch.who
         };
-        while !batch.is_over() && (self.paused.get_untracked() || !is_theirs()) {
+        // At the maximum, each batch's own concurrency is the only limit.
+        let is_full = || {
+            let limit = self.limit.get_untracked();
+            limit < AT_ONCE && self.in_flight.get_value() >= limit
+        };
+        while !batch.is_over() && (self.paused.get_untracked() || !is_theirs() || is_full()) {
             browser::sleep(200).await;
         }
+    }
+}
+
+/// Counts a request against the limit until it is dropped.
+struct InFlight(StoredValue<usize>);
+
+impl InFlight {
+    fn new(uploads: Uploads) -> Self {
+        uploads.in_flight.update_value(|count| *count += 1);
+        Self(uploads.in_flight)
+    }
+}
+
+impl Drop for InFlight {
+    fn drop(&mut self) {
+        self.0.update_value(|count| *count -= 1);
     }
 }

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 
 use super::batch::{AT_ONCE, Batch, Choice};
 use super::file::{Sender, Stop};
-use super::{Item, Job, Uploads};
+use super::{Failure, Item, Job, Uploads};
 use crate::browser::whole;
 use crate::{browser, plan};
 
@@ -81,7 +81,11 @@ impl Batch {
             match sender.send().await {
                 Ok(()) => self.done.update(|done| *done += 1),
                 Err(Stop::Taken) => taken.borrow_mut().push(job),
-                Err(Stop::Failed(why)) => self.failed.update(|failed| failed.push((job.key, why))),
+                Err(Stop::Failed(why)) => {
+                    self.failed.update(|failed| failed.push((job.key.clone(), why)));
+                    let failure = Failure { bucket: self.bucket.clone(), job };
+                    uploads.failures.update_value(|failures| failures.push(failure));
+                }
                 Err(Stop::TooLarge | Stop::Over) => {}
             }
         };

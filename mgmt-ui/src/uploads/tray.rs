@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::batch::{Batch, Choice};
+use super::batch::{AT_ONCE, Batch, Choice};
 use super::{Uploads, browser};
 use crate::icon::{self, icon};
 use crate::parts;
@@ -23,7 +23,7 @@ fn shown(uploads: Uploads, batches: Vec<Batch>) -> AnyView {
     let pause = move || {
         let paused = uploads.paused.get();
         let (outline, label) =
-            if paused { (icon::GO_ON, text::go_on()) } else { (icon::PAUSE, text::pause()) };
+            if paused { (icon::GO_ON, text::upload_resume()) } else { (icon::PAUSE, text::upload_pause()) };
         view! {
             <button class="icon" type="button" aria-label=label
                 on:click=move |_| uploads.paused.set(!paused)>{icon(outline)}</button>
@@ -32,25 +32,46 @@ fn shown(uploads: Uploads, batches: Vec<Batch>) -> AnyView {
     let close = move || {
         view! {
             <button class="icon" type="button" aria-label=text::close()
-                on:click=move |_| uploads.batches.set(Vec::new())>{icon(icon::CLOSE)}</button>
+                on:click=move |_| uploads.clear()>{icon(icon::CLOSE)}</button>
         }
     };
     let button = move || if runs.get() { pause().into_any() } else { close().into_any() };
-    let title = move || if runs.get() { text::uploads() } else { text::uploads_done() };
+    let title = move || if runs.get() { text::uploads() } else { text::uploads_finished() };
     view! {
         <section class="tray" aria-label=text::uploads()>
             <header><h2 aria-live="polite">{title}</h2><span class="spacer"></span>{button}</header>
             <ul>{batches.into_iter().map(line).collect::<Vec<_>>()}</ul>
+            {parts::anew(move || if runs.get() { Some(limit(uploads)) } else { retry(uploads) })}
         </section>
     }
     .into_any()
+}
+
+/// The slider that limits parallel requests, to leave bandwidth for other work.
+fn limit(uploads: Uploads) -> AnyView {
+    let change = move |event| uploads.limit.set(event_target_value(&event).parse().unwrap_or(AT_ONCE));
+    view! {
+        <footer><label class="sub">
+            {move || text::upload_parallel(uploads.limit.get())}
+            <input type="range" min="1" max=AT_ONCE.to_string()
+                value=uploads.limit.get_untracked().to_string() on:input=change />
+        </label></footer>
+    }
+    .into_any()
+}
+
+fn retry(uploads: Uploads) -> Option<AnyView> {
+    uploads.failures.with_value(|failures| !failures.is_empty()).then(|| {
+        let button = parts::button("btn", text::upload_retry_failed(), move || uploads.retry());
+        view! { <footer>{button}</footer> }.into_any()
+    })
 }
 
 fn line(batch: Batch) -> AnyView {
     let (total, files) = (batch.bytes.clone(), batch.files);
     let name = match files {
         1 => format::name(&batch.first),
-        _ => text::and_others(format::name(&batch.first), files - 1),
+        _ => text::name_and_more(format::name(&batch.first), files - 1),
     };
     let (sent, done) = (batch.sent.clone(), batch.done.clone());
     let width = {
@@ -61,9 +82,9 @@ fn line(batch: Batch) -> AnyView {
         let (sent, batch) = (batch.sent.clone(), batch.clone());
         move || {
             if files == 1 && !batch.shows_over() {
-                text::bytes_of(format::bytes(sent.get()), format::bytes(total.get()))
+                text::upload_bytes(format::bytes(sent.get()), format::bytes(total.get()))
             } else {
-                text::files_of(done.get(), files)
+                text::done_of_total(format::count(done.get() as u64), format::count(files as u64))
             }
         }
     };
@@ -106,13 +127,13 @@ fn below(batch: &Batch) -> AnyView {
         move |_| batch.stop()
     };
     let said = match batch.trouble.get() {
-        Some(why) => text::sent_again(format::sentence(&why)),
+        Some(why) => text::upload_retrying(format::sentence(&why)),
         None => speed(batch),
     };
     view! {
         <div>
             <span class="sub grow">{said}</span>
-            <button class="link" type="button" on:click=stop>{text::stop()}</button>
+            <button class="link" type="button" on:click=stop>{text::cancel()}</button>
         </div>
     }
     .into_any()
@@ -126,14 +147,14 @@ fn speed(batch: &Batch) -> String {
     }
     let rate = sent * 1_000 / passed;
     let left = batch.bytes.get().saturating_sub(batch.sent.get()) * 1_000 / rate.max(1);
-    text::speed(format::bytes(rate), format::lasting(left))
+    text::upload_speed(format::bytes(rate), format::lasting(left))
 }
 
 fn question(batch: &Batch, first: String, more: usize) -> AnyView {
     let choices = [
-        (Choice::KeepBoth, text::keep_both()),
-        (Choice::Replace, text::replace()),
-        (Choice::Skip, text::skip()),
+        (Choice::KeepBoth, text::upload_keep_both()),
+        (Choice::Replace, text::upload_replace()),
+        (Choice::Skip, text::upload_skip()),
     ];
     let buttons = choices.map(|(choice, label)| {
         let chosen = batch.choice.clone();
@@ -143,7 +164,7 @@ fn question(batch: &Batch, first: String, more: usize) -> AnyView {
             </button>
         }
     });
-    let asked = text::taken(if more == 0 { first } else { text::and_others(first, more) });
+    let asked = text::upload_conflict(if more == 0 { first } else { text::name_and_more(first, more) });
     view! { <p role="alert">{asked}</p><div class="row">{buttons.into_iter().collect::<Vec<_>>()}</div> }
         .into_any()
 }

@@ -1,18 +1,40 @@
 //! What the parts of a bucket's page share.
 
+use std::collections::BTreeSet;
+
 use coffer_mgmt_api::{Bucket, Versioning};
 use leptos::prelude::*;
 
 use super::Place;
+use super::place::parent;
+use super::target::{Item, Target};
 use crate::live::Live;
 
-/// An operation that needs a dialog.
+/// An operation on selected objects that needs a dialog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Rename,
     Copy,
     Move,
     Delete,
+    Restore,
+    Share,
+}
+
+/// A dialog of the page.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum OpenDialog {
+    NewFolder,
+    Rewind,
+    Action(Action, Target),
+}
+
+/// The selected rows, on all pages of the folder.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Selected {
+    pub(super) items: BTreeSet<Item>,
+    /// If set, every key with this prefix is selected, whether or not its row has been loaded.
+    pub(super) everything_under: Option<String>,
 }
 
 /// The state of a bucket's page.
@@ -21,18 +43,41 @@ pub(super) struct BucketPage {
     pub(super) place: Memo<Place>,
     /// Fails with 403 for a user who may use only a prefix of the bucket.
     pub(super) bucket: Live<Bucket>,
-    /// The open dialog.
-    pub(super) dialog: RwSignal<Option<(Action, String)>>,
+    pub(super) dialog: RwSignal<Option<OpenDialog>>,
+    pub(super) selected: RwSignal<Selected>,
 }
 
 impl BucketPage {
     /// Opens the dialog of `action` for the current version of one object.
     pub(super) fn open_dialog(self, action: Action, key: &str) {
-        self.dialog.set(Some((action, key.to_owned())));
+        self.open_for(action, Target::one(parent(key), Item::object(key)));
+    }
+
+    /// Opens the dialog of `action` for any objects and folders.
+    pub(super) fn open_for(self, action: Action, target: Target) {
+        self.dialog.set(Some(OpenDialog::Action(action, target)));
     }
 
     /// The bucket's versioning state; `None` while it is not known.
     pub(super) fn versioning(self) -> Option<Versioning> {
         self.bucket.value.with(|bucket| bucket.as_ref().map(|bucket| bucket.versioning))
+    }
+
+    /// Whether the bucket may hold previous versions. A user who cannot find out gets the benefit
+    /// of the doubt.
+    pub(super) fn may_have_versions(self) -> bool {
+        match self.versioning() {
+            Some(versioning) => versioning != Versioning::Off,
+            None => self.bucket.failed.with(|it| it.as_ref().is_some_and(|it| it.status() == 403)),
+        }
+    }
+
+    /// The selection, as the target of an action.
+    pub(super) fn target(self) -> Target {
+        let base = self.place.with(|place| place.prefix.clone());
+        self.selected.with(|selected| match &selected.everything_under {
+            Some(prefix) => Target::one(&base, Item::folder(prefix)),
+            None => Target { base, items: selected.items.iter().cloned().collect() },
+        })
     }
 }

@@ -3,6 +3,7 @@
 use coffer_types::{BucketName, Timestamp};
 use leptos::prelude::*;
 
+use super::query::{Filters, Layout, flag};
 use crate::address::{self, Address};
 use crate::pages::buckets::{PATH, path_of};
 
@@ -21,8 +22,8 @@ pub(crate) struct Place {
     pub(crate) tab: Tab,
     /// The folder: empty, or ending in a slash.
     pub(crate) prefix: String,
-    /// A prefix of the names in the folder.
-    pub(crate) find: String,
+    pub(crate) filters: Filters,
+    pub(crate) layout: Layout,
     /// The cursor of the listing's page.
     pub(crate) after: Option<String>,
     /// Whether deleted objects are listed.
@@ -48,7 +49,8 @@ impl Place {
             bucket,
             tab: Tab::Objects,
             prefix: String::new(),
-            find: String::new(),
+            filters: Filters::default(),
+            layout: Layout::default(),
             after: None,
             deleted: false,
             as_of: None,
@@ -74,7 +76,8 @@ impl Place {
                 bucket,
                 tab: if is_settings { Tab::Settings } else { Tab::Objects },
                 prefix: address.value("prefix").unwrap_or_default(),
-                find: address.value("find").unwrap_or_default(),
+                filters: Filters::read(address),
+ layout: Layout::read(address),
                 after: address.value("after"),
                 deleted: address.value("deleted").is_some(),
                 as_of: as_of.map(Timestamp::from_millis),
@@ -89,34 +92,38 @@ impl Place {
 
     /// The URL of this place.
     pub(crate) fn link(&self) -> String {
-        let flag = |is_set| if is_set { "yes" } else { "" };
         let as_of = self.as_of.map(|time| time.as_millis().to_string());
-        address::to(
-            &path_of(&self.bucket),
-            &[
-                ("tab", if self.tab == Tab::Settings { "settings" } else { "" }),
-                ("prefix", &self.prefix),
-                ("find", &self.find),
-                ("after", self.after.as_deref().unwrap_or_default()),
-                ("deleted", flag(self.deleted)),
-                ("asOf", as_of.as_deref().unwrap_or_default()),
-                ("key", self.key.as_deref().unwrap_or_default()),
-                ("version", self.version.as_deref().unwrap_or_default()),
-                ("preview", flag(self.preview)),
-                ("compare", self.compare.as_deref().unwrap_or_default()),
-                ("section", self.section.as_deref().unwrap_or_default()),
-            ],
-        )
+        let mut parameters = vec![
+            ("tab", if self.tab == Tab::Settings { "settings" } else { "" }),
+            ("prefix", &self.prefix),
+            ("after", self.after.as_deref().unwrap_or_default()),
+            ("deleted", flag(self.deleted)),
+            ("asOf", as_of.as_deref().unwrap_or_default()),
+            ("key", self.key.as_deref().unwrap_or_default()),
+            ("version", self.version.as_deref().unwrap_or_default()),
+            ("preview", flag(self.preview)),
+            ("compare", self.compare.as_deref().unwrap_or_default()),
+            ("section", self.section.as_deref().unwrap_or_default()),
+        ];
+        parameters.extend(self.filters.parameters());
+        parameters.extend(self.layout.parameters());
+        address::to(&path_of(&self.bucket), &parameters)
     }
 
     /// The prefix of all listed keys.
     pub(super) fn listed(&self) -> String {
-        format!("{}{}", self.prefix, self.find)
+        let text = if self.filters.is_prefix() { self.filters.text.as_str() } else { "" };
+        format!("{}{text}", self.prefix)
+    }
+
+    /// The first page of the same listing, with the panel closed.
+    pub(super) fn first_page(&self) -> Self {
+        Self { after: None, ..self.object(None) }
     }
 
     /// Another folder of the same bucket.
     pub(crate) fn folder(&self, prefix: &str) -> Self {
-        Self { prefix: prefix.to_owned(), find: String::new(), after: None, ..self.object(None) }
+        Self { prefix: prefix.to_owned(), filters: Filters::default(), ..self.first_page() }
     }
 
     /// The same listing with another object in the panel, or with the panel closed.
@@ -137,19 +144,37 @@ impl Place {
         Self { tab: Tab::Settings, ..self.object(None) }
     }
 
-    /// The place for a typed prefix.
-    pub(super) fn search(&self, typed: &str) -> Self {
-        Self { find: typed.to_owned(), ..self.folder(&self.prefix) }
+    /// The place of an S3 URI, or of a path from the root of this bucket. Whatever follows the last
+    /// slash becomes a prefix search. `None` if the URI has an invalid bucket name.
+    pub(super) fn at_path(&self, path: &str) -> Option<Self> {
+        let (bucket, path) = match path.trim_start().strip_prefix("s3://") {
+            Some(uri) => {
+                let (bucket, path) = uri.split_once('/').unwrap_or((uri, ""));
+                (BucketName::parse(bucket).ok()?, path)
+            }
+            None => (self.bucket.clone(), path.strip_prefix('/').unwrap_or(path)),
+        };
+        let start = if bucket == self.bucket { self.clone() } else { Self::root(bucket) };
+        let (folder, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
+        Some(Self { filters: Filters::starting_with(name), ..start.folder(folder) })
     }
 
     /// The folders from the bucket's root down to this one, each with its name.
-    pub(crate) fn way(&self) -> Vec<(String, Self)> {
-        let mut way = vec![(self.bucket.to_string(), self.folder(""))];
+    pub(super) fn ancestors(&self) -> Vec<(String, Self)> {
+        let mut folders = vec![(self.bucket.to_string(), self.folder(""))];
         let mut end = 0;
         for name in self.prefix.split_inclusive('/') {
             end += name.len();
-            way.push((name.trim_end_matches('/').to_owned(), self.folder(&self.prefix[..end])));
+            // `a//` has a folder without a name, which still needs something to click on.
+            let name = name.strip_suffix('/').filter(|name| !name.is_empty()).unwrap_or(name);
+            folders.push((name.to_owned(), self.folder(&self.prefix[..end])));
         }
-        way
+        folders
     }
+}
+
+/// The folder that contains a key or a folder.
+pub(super) fn parent(key: &str) -> &str {
+    let name = key.strip_suffix('/').unwrap_or(key);
+    &key[..name.rfind('/').map_or(0, |slash| slash + 1)]
 }

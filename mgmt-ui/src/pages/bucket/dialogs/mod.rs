@@ -1,0 +1,116 @@
+//! The dialogs of the object browser. Those that change many objects start a job.
+
+mod delete;
+mod naming;
+mod rewind;
+mod transfer;
+
+use std::rc::Rc;
+
+use coffer_mgmt_api::{CreateJob, JobKind};
+use coffer_types::ObjectKey;
+use leptos::prelude::*;
+
+use super::target::Target;
+use super::{Action, BucketPage, OpenDialog, Selected};
+use crate::pages::jobs::{Tracker, Undo};
+use crate::pages::shares::{self, ShareTarget};
+use crate::parts::{self, Sending, Sheet};
+use crate::{address, format, text};
+
+/// How many names a dialog lists.
+const NAMES_SHOWN: usize = 5;
+
+/// The open dialog, if any.
+pub(super) fn view(page: BucketPage) -> AnyView {
+    parts::anew(move || {
+        let dialog = page.dialog.get()?;
+        untrack(|| open(Form::new(page), dialog))
+    })
+}
+
+fn open(form: Form, dialog: OpenDialog) -> Option<AnyView> {
+    Some(match dialog {
+        OpenDialog::NewFolder => naming::new_folder(form),
+        OpenDialog::Rewind => rewind::choose_time(form),
+        OpenDialog::Action(Action::Rename, target) => naming::rename(form, target.single()?.clone()),
+        OpenDialog::Action(Action::Copy, target) => transfer::view(form, target, JobKind::Copy),
+        OpenDialog::Action(Action::Move, target) => transfer::view(form, target, JobKind::Move),
+        OpenDialog::Action(Action::Delete, target) => delete::view(form, target),
+        OpenDialog::Action(Action::Restore, target) => rewind::restore(form, target),
+        OpenDialog::Action(Action::Share, target) => share(form.page, &target)?,
+    })
+}
+
+fn share(page: BucketPage, target: &Target) -> Option<AnyView> {
+    let item = target.single()?.clone();
+    let target = if item.is_folder {
+        ShareTarget::Folder { prefix: item.key }
+    } else {
+        ShareTarget::File { key: ObjectKey::parse(item.key.as_str()).ok()?, version: item.version }
+    };
+    Some(shares::dialog(page.place.get().bucket, target, move || page.dialog.set(None)))
+}
+
+/// What all dialogs need. Context is looked up once, because event handlers and futures have none.
+#[derive(Clone)]
+struct Form {
+    page: BucketPage,
+    sending: Sending,
+    tracker: Tracker,
+    go: Rc<dyn Fn(&str, bool)>,
+}
+
+impl Form {
+    fn new(page: BucketPage) -> Self {
+        let go = Rc::new(address::navigator());
+        Self { page, sending: Sending::new(), tracker: expect_context(), go }
+    }
+
+    /// Shows the dialog, with the server's error above its fields.
+    fn show(self, sheet: Sheet, submit: impl Fn(&Self) + 'static) -> AnyView {
+        let (page, sending) = (self.page, self.sending);
+        let inside = (parts::alert(sending.failed), sheet.inside).into_any();
+        let close = move || page.dialog.set(None);
+        parts::sheet(Sheet { inside, ..sheet }, sending.works, move || submit(&self), close)
+    }
+
+    /// Starts jobs on `target` and closes the dialog. The panel closes too if its object goes away.
+    fn start(&self, target: &Target, requests: Vec<CreateJob>, undo: Undo) {
+        let Self { page, sending, tracker, go } = self.clone();
+        let place = page.place.get_untracked();
+        let removes = requests.iter().any(|it| !matches!(it.kind, JobKind::Copy | JobKind::Restore));
+        let closes_panel = removes && place.key.as_ref().is_some_and(|key| target.contains(key));
+        let started = tracker.start(place.bucket.clone(), requests, undo);
+        sending.send(started, Vec::new(), move |()| {
+            if closes_panel && page.place.try_get_untracked().as_ref() == Some(&place) {
+                go(&place.object(None).link(), true);
+            }
+            page.selected.set(Selected::default());
+            page.dialog.set(None);
+        });
+    }
+}
+
+/// The requests that apply `kind` to `target`.
+fn requests(target: &Target, kind: JobKind) -> impl Iterator<Item = CreateJob> {
+    let request = move |selection| CreateJob { kind, selection, destination: None, as_of: None };
+    target.selections().into_iter().map(request)
+}
+
+/// The first names of `target`, and a line with the server's count.
+fn summary(target: &Target, count: impl Fn() -> String + Send + 'static) -> AnyView {
+    let names = target.items.iter().take(NAMES_SHOWN).map(|item| match item.key.as_str() {
+        "" => view! { <li>{text::whole_bucket()}</li> }.into_any(),
+        key => view! { <li data-server=""><bdi>{format::name(key)}</bdi></li> }.into_any(),
+    });
+    let more = target.items.len().saturating_sub(NAMES_SHOWN);
+    let more = (more > 0).then(|| view! { <li>{text::and_more(more)}</li> });
+    view! {
+        <div class="target">
+            <ul>{names.collect::<Vec<_>>()}{more}</ul>
+            <p role="status">{parts::anew(count)}</p>
+        </div>
+    }
+    .into_any()
+}

@@ -1,0 +1,153 @@
+//! The bar that says what is selected and offers what can be done with it.
+
+use coffer_mgmt_api::{CreateShare, CreateZipDownload, Endpoint, Needs};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::HtmlElement;
+
+use crate::api::{self, Failed};
+use crate::icon::{self, icon};
+use crate::pages::bucket::controls::{self, DELETE, READ, WRITE, denied};
+use crate::pages::bucket::target::{Tally, Target};
+use crate::pages::bucket::{Action, BucketPage, Place, Selected};
+use crate::{format, parts, s3, text};
+
+/// What decides which buttons are offered.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Offer {
+    is_everything: bool,
+    is_single: bool,
+    is_rewound: bool,
+    shows_deleted: bool,
+}
+
+pub(super) fn bar(page: BucketPage) -> AnyView {
+    let failed = RwSignal::new(None::<Failed>);
+    let offer = Memo::new(move |_| {
+        let (is_everything, rows) =
+            page.selected.with(|it| (it.everything_under.is_some(), it.items.len()));
+        let (is_rewound, shows_deleted) = page.place.with(|it| (it.as_of.is_some(), it.deleted));
+        let is_single = rows == 1 && !is_everything;
+        let offer = Offer { is_everything, is_single, is_rewound, shows_deleted };
+        (is_everything || rows > 0).then_some(offer)
+    });
+    // "Everything" must not outlive the filter under which it was chosen.
+    let filters = Memo::new(move |_| page.place.with(|place| place.filters.clone()));
+    Effect::new(move |_| {
+        filters.track();
+        if page.selected.with_untracked(|selected| selected.everything_under.is_some()) {
+            page.selected.set(Selected::default());
+        }
+    });
+    Effect::new(move |_| {
+        page.selected.track();
+        failed.set(None);
+    });
+    let content = move || match offer.get() {
+        None => view! { <span class="sub hint">{text::selection_hint()}</span> }.into_any(),
+        Some(offer) => untrack(|| (summary(page, offer), buttons(page, offer, failed)).into_any()),
+    };
+    view! {
+        <div class="selection" role="group" aria-label=text::selection()>
+            {parts::anew(content)}{parts::alert(failed)}
+        </div>
+    }
+    .into_any()
+}
+
+fn summary(page: BucketPage, offer: Offer) -> AnyView {
+    let tally = offer.is_everything.then(|| Tally::start(&page.place.get(), &page.target(), false));
+    let status = move || match tally {
+        Some(tally) => text::selected_everything(tally.with(Tally::objects)),
+        None => text::selected_rows(page.selected.with(|selected| selected.items.len())),
+    };
+    let select_everything = move || {
+        let prefix = page.place.with_untracked(Place::listed);
+        page.selected.update(|selected| selected.everything_under = Some(prefix));
+    };
+    let everything = move || {
+        let is_offered = !offer.is_everything && !page.place.with(|it| it.filters.is_selective());
+        is_offered.then(|| parts::button("link", text::select_everything(), select_everything))
+    };
+    let clear = move || page.selected.set(Selected::default());
+    view! {
+        <span class="state sel" role="status">{status}</span>
+        {parts::anew(everything)}
+        {parts::button("link", text::selection_clear(), clear)}
+        <span class="spacer"></span>
+    }
+    .into_any()
+}
+
+fn buttons(page: BucketPage, offer: Offer, failed: RwSignal<Option<Failed>>) -> AnyView {
+    let open = move |action| move || page.open_for(action, untrack(|| page.target()));
+    let button =
+        |action, outline, label, reason| controls::button(outline, label, reason, open(action));
+    let start_download = move || {
+        let (place, target) = untrack(|| (page.place.get(), page.target()));
+        spawn_local(async move { failed.set(download(&place, &target).await.err()) });
+    };
+    let mut buttons =
+        vec![controls::button(icon::DOWNLOAD, text::download(), denied(&[READ]), start_download)];
+    if offer.is_rewound || offer.shows_deleted {
+        buttons.push(button(Action::Restore, icon::RESTORE, text::restore(), denied(&[WRITE])));
+    }
+    if offer.is_rewound {
+        return buttons.into_any();
+    }
+    let not_single = (!offer.is_single).then(text::select_exactly_one);
+    let is_whole_folder =
+        offer.is_everything && page.place.with(|place| place.listed() == place.prefix);
+    let no_share = match CreateShare::LINE.needs {
+        Needs::Action(action) => denied(&[action]),
+        Needs::Nothing | Needs::Sender => None,
+    };
+    let no_share = no_share.or_else(|| not_single.clone().filter(|_| !is_whole_folder));
+    let (no_move, no_delete) = (denied(&[READ, WRITE, DELETE]), denied(&[DELETE]));
+    let (is_delete_disabled, delete) = (no_delete.is_some(), open(Action::Delete));
+    buttons.extend([
+        button(Action::Share, icon::SHARE, text::share_action(), no_share),
+        button(Action::Rename, icon::RENAME, text::rename_action(), no_move.clone().or(not_single)),
+        button(Action::Copy, icon::COPY, text::copy(), denied(&[READ, WRITE])),
+        button(Action::Move, icon::MOVE, text::move_action(), no_move),
+        view! {
+            <button class="btn bad" type="button" aria-keyshortcuts="Delete"
+                disabled=is_delete_disabled title=no_delete on:click=move |_| delete()>
+                {icon(icon::DELETE)}{text::delete()}
+            </button>
+        }
+        .into_any(),
+    ]);
+    buttons.into_any()
+}
+
+/// Downloads one object as it is, and anything else as a zip file.
+async fn download(place: &Place, target: &Target) -> Result<(), Failed> {
+    // A browser resolves the keys `.` and `..` in a URL, so only a zip file can deliver them. A
+    // deleted object has no content, which the zip request reports and a plain link would not.
+    let direct = target.single().filter(|item| {
+        !item.is_folder && !place.deleted && !matches!(item.key.as_str(), "." | "..")
+    });
+    if let Some(item) = direct {
+        let version = item.version.as_deref().map(|id| ("versionId", id));
+        let name = item.key.rsplit('/').next().unwrap_or_default();
+        let _ = save(&s3::url(&place.bucket, &item.key, version.as_slice()), name);
+        return Ok(());
+    }
+    let Ok([selection]) = <[_; 1]>::try_from(target.selections()) else {
+        return Err(Failed::told(text::zip_too_many(format::count(target.items.len() as u64))));
+    };
+    let zip = api::call(&place.bucket, &CreateZipDownload { selection, as_of: place.as_of }).await?;
+    let _ = save(&zip.url, &zip.file_name);
+    Ok(())
+}
+
+/// Hands a URL to the browser's download manager.
+fn save(url: &str, name: &str) -> Result<(), JsValue> {
+    let link = document().create_element("a")?;
+    link.set_attribute("href", url)?;
+    link.set_attribute("download", name)?;
+    link.unchecked_into::<HtmlElement>().click();
+    Ok(())
+}

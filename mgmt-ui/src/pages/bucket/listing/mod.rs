@@ -1,0 +1,139 @@
+//! The listing of a folder: one page of it, from a plain listing or from a search.
+
+mod actions;
+mod footer;
+mod row;
+mod table;
+mod toolbar;
+
+use coffer_mgmt_api::{Entry, ListBuckets, ListObjects, Objects, SearchObjects, SearchResults};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+pub(super) use toolbar::rewind_banner;
+
+use self::footer::Trail;
+use self::row::Row;
+use super::{BucketPage, Place, Selected, query};
+use crate::api::{self, Failed};
+use crate::live::{self, Live};
+use crate::{address, parts, text};
+
+/// One page of rows.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Listing {
+    rows: Vec<Row>,
+    next: Option<String>,
+    /// Set if the page comes from a search.
+    scan: Option<Scan>,
+}
+
+/// How far a search got.
+#[derive(Clone, Debug, PartialEq)]
+struct Scan {
+    scanned: u64,
+    is_complete: bool,
+    stopped_at: Option<String>,
+}
+
+impl Listing {
+    fn of_objects(objects: Objects, folder: &str) -> Self {
+        Self { rows: rows(objects.entries, &[], folder), next: objects.next, scan: None }
+    }
+
+    fn of_search(results: SearchResults, folder: &str) -> Self {
+        let SearchResults { entries, next, scanned, complete, stopped_at, deleted_folders } =
+            results;
+        let scan = Some(Scan { scanned, is_complete: complete, stopped_at });
+        Self { rows: rows(entries, &deleted_folders, folder), next, scan }
+    }
+}
+
+/// The rows for `entries`, without the empty object that stands for the folder itself.
+fn rows(entries: Vec<Entry>, deleted_folders: &[String], folder: &str) -> Vec<Row> {
+    let rows = entries.into_iter().map(|entry| Row::new(entry, deleted_folders));
+    rows.filter(|row| row.item.key != folder || row.size > 0).collect()
+}
+
+/// The card with the listing. `last_opened` is the key whose row gets the focus back.
+pub(super) fn view(page: BucketPage, last_opened: Memo<Option<String>>) -> AnyView {
+    let place = page.place;
+    let scope = Memo::new(move |_| place.with(|place| (place.prefix.clone(), place.as_of)));
+    Effect::new(move |_| {
+        scope.track();
+        page.selected.set(Selected::default());
+    });
+    let context = Context { page, last_opened, trail: Trail::new() };
+    let needs_search = Memo::new(move |_| place.with(query::needs_search));
+    let content = move || {
+        let needs_search = needs_search.get();
+        untrack(|| if needs_search { searched(context) } else { listed(context) })
+    };
+    view! {
+        <section class="card listing" aria-label=text::objects()>
+            {toolbar::view(page)}{actions::bar(page)}{parts::anew(content)}
+        </section>
+    }
+    .into_any()
+}
+
+/// What the table needs besides its rows.
+#[derive(Clone, Copy)]
+struct Context {
+    page: BucketPage,
+    last_opened: Memo<Option<String>>,
+    trail: Trail,
+}
+
+fn listed(context: Context) -> AnyView {
+    let live = live::follow::<ListObjects>(move || {
+        let place = context.page.place.get();
+        let request = ListObjects { prefix: place.listed(), after: place.after, deleted: false };
+        (place.bucket, request)
+    });
+    content(context, live, Listing::of_objects)
+}
+
+fn searched(context: Context) -> AnyView {
+    let live = live::follow_on_demand::<SearchObjects>(move || {
+        context.page.place.with(|place| (place.bucket.clone(), query::search(place)))
+    });
+    content(context, live, Listing::of_search)
+}
+
+fn content<T: Clone + Send + Sync>(
+    context: Context,
+    live: Live<T>,
+    convert: fn(T, &str) -> Listing,
+) -> AnyView {
+    let place = context.page.place;
+    redirect_to_allowed_folder(place, live.failed);
+    let listing = Memo::new(move |_| {
+        let folder = place.with_untracked(|place| place.prefix.clone());
+        live.value.get().map(|value| convert(value, &folder)).unwrap_or_default()
+    });
+    parts::kept(live, move || {
+        (table::view(context, listing), footer::view(context, listing)).into_any()
+    })
+}
+
+/// Sends a user who may not list the bucket's root to a folder that they may list, if any.
+fn redirect_to_allowed_folder(place: Memo<Place>, failed: RwSignal<Option<Failed>>) {
+    let go = address::navigator();
+    Effect::new(move |_| {
+        let (root, go) = (place.get_untracked(), go.clone());
+        let is_denied = failed.with(|it| it.as_ref().map(Failed::status)) == Some(403);
+        if is_denied && root.listed().is_empty() {
+            spawn_local(async move {
+                let list = ListBuckets { prefix: root.bucket.to_string(), after: None };
+                let all = api::call(&(), &list).await.map(|page| page.buckets).unwrap_or_default();
+                let folder =
+                    all.into_iter().find(|it| it.name == root.bucket).and_then(|it| it.folder);
+                let is_still_there = place.try_get_untracked().as_ref() == Some(&root);
+                if let Some(folder) = folder.filter(|_| is_still_there) {
+                    go(&root.folder(&folder).link(), true);
+                }
+            });
+        }
+    });
+}

@@ -1,0 +1,90 @@
+//! A job in words, for the tray and the Jobs page.
+
+use coffer_mgmt_api::{Job, JobKind, JobStatus};
+use leptos::prelude::*;
+
+use crate::parts::{self, Mood};
+use crate::{browser, format, text};
+
+pub(super) fn kind(kind: JobKind) -> String {
+    match kind {
+        JobKind::Delete => text::delete(),
+        JobKind::DeleteVersions => text::job_delete_versions(),
+        JobKind::Copy => text::copy(),
+        JobKind::Move => text::move_action(),
+        JobKind::Restore => text::restore(),
+    }
+}
+
+pub(super) fn status(status: JobStatus) -> String {
+    match status {
+        JobStatus::Running => text::job_running(),
+        JobStatus::Succeeded => text::job_succeeded(),
+        JobStatus::Failed => text::failed(),
+        JobStatus::Canceled => text::job_canceled(),
+        JobStatus::Interrupted => text::job_interrupted(),
+    }
+}
+
+pub(super) fn badge(job: &Job) -> AnyView {
+    let mood = match job.status {
+        JobStatus::Running | JobStatus::Canceled => Mood::Plain,
+        JobStatus::Succeeded => Mood::Good,
+        JobStatus::Interrupted => Mood::Warning,
+        JobStatus::Failed => Mood::Bad,
+    };
+    parts::badge(mood, status(job.status))
+}
+
+/// What the job works on, such as `photos/2026/ and 2 more to archive/`.
+pub(super) fn subject(job: &Job) -> String {
+    let selection = &job.request.selection;
+    let keys = selection.keys.iter().chain(selection.versions.iter().map(|it| &it.key));
+    let mut names = selection.prefixes.iter().map(String::as_str).chain(keys.map(|it| it.as_str()));
+    let first = format::name(&format!("{}/{}", job.bucket, names.next().unwrap_or_default()));
+    let source = match names.count() {
+        0 => first,
+        more => text::name_and_more(first, more),
+    };
+    match (&job.request.destination, job.request.as_of) {
+        (Some(to), _) => text::job_to(source, format::name(&format!("{}/{}", to.bucket, to.prefix))),
+        (None, Some(time)) => text::job_as_of(source, browser::local(time)),
+        (None, None) => source,
+    }
+}
+
+/// The job's counts, such as `8 of 10 done, 2 skipped`.
+pub(super) fn counts(job: &Job) -> String {
+    let done = format::count(job.done);
+    let mut counts = vec![match job.total {
+        Some(total) => text::done_of_total(done, format::count(total)),
+        None if job.status == JobStatus::Running => text::counting(),
+        None => text::job_done_count(done),
+    }];
+    if job.skipped > 0 {
+        let skipped = format::count(job.skipped);
+        let has_destination = job.request.destination.is_some();
+        counts.push(if has_destination {
+            text::job_skipped_existing(skipped)
+        } else {
+            text::job_skipped(skipped)
+        });
+    }
+    if job.failed > 0 {
+        counts.push(text::job_failed_count(format::count(job.failed)));
+    }
+    counts.join(", ")
+}
+
+/// The counts, with a progress bar while the job runs and the error that stopped it.
+pub(super) fn progress(job: &Job) -> AnyView {
+    let bar = (job.status == JobStatus::Running).then(|| {
+        let processed = job.done + job.skipped + job.failed;
+        let percent = job.total.map(|total| format::share(processed, total, 100).to_string());
+        view! { <progress max="100" value=percent aria-label=text::job_progress()></progress> }
+    });
+    let error = job.error.as_ref().map(|error| {
+        view! { <p class="job-error" data-server="">{format::sentence(error)}</p> }
+    });
+    view! { <p class="sub num">{counts(job)}</p>{bar}{error} }.into_any()
+}

@@ -1,0 +1,125 @@
+//! Starts jobs and follows them to their end, whichever page is open.
+
+use coffer_mgmt_api::{CancelJob, CreateJob, GetJob, Job, JobId, JobKind, JobStatus};
+use coffer_types::{BucketName, Timestamp};
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use crate::api::{self, Failed, Question};
+use crate::browser;
+use crate::live::Pulse;
+use crate::session::Session;
+
+/// Polling starts fast, because most jobs are short, and slows down to the second value.
+const POLL_MILLIS: (i32, i32) = (50, 1_000);
+
+/// Whether the tray offers to undo a delete job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Undo {
+    Offered,
+    Unavailable,
+}
+
+/// A job in the tray.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Tracked {
+    pub(super) job: Job,
+    pub(super) undo: Undo,
+}
+
+/// The jobs that were started in this tab.
+#[derive(Clone, Copy)]
+pub(crate) struct Tracker {
+    pub(super) jobs: RwSignal<Vec<Tracked>>,
+    /// Why the last action in the tray failed.
+    pub(super) failed: RwSignal<Option<Failed>>,
+    pulse: Pulse,
+}
+
+impl Tracker {
+    /// An empty tracker. It forgets its jobs when the user changes.
+    pub(crate) fn new(pulse: Pulse) -> Self {
+        let tracker = Self { jobs: RwSignal::new(Vec::new()), failed: RwSignal::new(None), pulse };
+        let session = Session::get();
+        let user = Memo::new(move |_| session.me.with(|me| me.as_ref().map(|me| me.name.clone())));
+        Effect::new(move |_| {
+            user.track();
+            tracker.clear();
+        });
+        tracker
+    }
+
+    /// Starts jobs. They replace the ones in the tray that have succeeded.
+    pub(crate) async fn start(
+        self,
+        bucket: BucketName,
+        requests: Vec<CreateJob>,
+        undo: Undo,
+    ) -> Result<(), Failed> {
+        self.jobs.update(|jobs| jobs.retain(|it| it.job.status != JobStatus::Succeeded));
+        for request in requests {
+            self.follow(api::call(&bucket, &request).await?, undo);
+        }
+        Ok(())
+    }
+
+    /// Restores what a delete job deleted, and nothing that had been deleted before.
+    pub(super) fn undo(self, deletion: Job) {
+        let before = Timestamp::from_millis(deletion.created_at.as_millis().saturating_sub(1));
+        let request = CreateJob { kind: JobKind::Restore, as_of: Some(before), ..deletion.request };
+        spawn_local(async move {
+            let started = api::call(&deletion.bucket, &request).await.map(|job| {
+                self.jobs.update(|jobs| jobs.retain(|it| it.job.id != deletion.id));
+                self.follow(job, Undo::Unavailable);
+            });
+            self.failed.set(started.err());
+        });
+    }
+
+    pub(super) async fn cancel(self, id: JobId) -> Result<(), Failed> {
+        api::call(&id, &CancelJob {}).await?;
+        self.pulse.now();
+        Ok(())
+    }
+
+    /// Empties the tray. Running jobs continue on the server.
+    pub(super) fn clear(self) {
+        self.jobs.set(Vec::new());
+        self.failed.set(None);
+    }
+
+    fn follow(self, job: Job, undo: Undo) {
+        let id = job.id.clone();
+        self.jobs.update(|jobs| jobs.push(Tracked { job, undo }));
+        spawn_local(async move {
+            let mut pause = POLL_MILLIS.0;
+            loop {
+                browser::sleep(pause).await;
+                pause = (pause * 2).min(POLL_MILLIS.1);
+                if !self.poll(&id).await {
+                    return self.pulse.now();
+                }
+            }
+        });
+    }
+
+    /// Updates one job, and returns whether to keep polling it.
+    async fn poll(self, id: &JobId) -> bool {
+        let response = api::poll(Question::of(id, &GetJob {}), false, None).await;
+        let job = response.and_then(|it| api::read::<GetJob>(&it.ok_or(Failed::Away)?.0));
+        let is_running = match &job {
+            Ok(job) => job.status == JobStatus::Running,
+            Err(failed) => matches!(failed.status(), 0 | 429 | 500..),
+        };
+        let shown = self.jobs.try_update(|jobs| {
+            let index = jobs.iter().position(|it| it.job.id == *id)?;
+            match job {
+                Ok(job) => jobs[index].job = job,
+                Err(_) if is_running => {}
+                Err(_) => drop(jobs.remove(index)),
+            }
+            Some(())
+        });
+        is_running && shown.flatten().is_some()
+    }
+}
