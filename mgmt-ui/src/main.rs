@@ -22,6 +22,7 @@ mod json_source;
 mod kind;
 #[cfg(target_arch = "wasm32")]
 mod live;
+mod manual;
 mod markdown;
 #[cfg(target_arch = "wasm32")]
 mod pages;
@@ -34,6 +35,8 @@ mod public_read;
 #[cfg(target_arch = "wasm32")]
 mod s3;
 mod s3_error;
+#[cfg(target_arch = "wasm32")]
+mod scroll;
 #[cfg(target_arch = "wasm32")]
 mod session;
 mod tabular;
