@@ -29,6 +29,11 @@ pub(crate) fn bucket_url(bucket: &BucketName, setting: &str) -> String {
     format!("{S3_PATH}{bucket}?{setting}=")
 }
 
+/// A header value that is sent as UTF-8. Browsers send each character of a header as one byte.
+pub(crate) fn header_value(text: &str) -> String {
+    text.bytes().map(char::from).collect()
+}
+
 /// Sends a request with a short body, or with none.
 pub(crate) async fn call(
     method: Method,

@@ -21,8 +21,11 @@ pub(crate) const PATH: &str = "/buckets";
 
 const PAGE_SIZE: u16 = 100;
 /// The values of the filters in the URL.
-const VERSIONING: [(&str, Versioning); 3] =
-    [("enabled", Versioning::Enabled), ("suspended", Versioning::Suspended), ("off", Versioning::Off)];
+const VERSIONING: [(&str, Versioning); 3] = [
+    ("enabled", Versioning::Enabled),
+    ("suspended", Versioning::Suspended),
+    ("off", Versioning::Off),
+];
 const ACCESS: [(&str, Reach); 3] =
     [("public", Reach::Public), ("shared", Reach::Shared), ("private", Reach::Private)];
 
@@ -106,11 +109,18 @@ fn request(address: Address) -> ListBuckets {
 fn filters() -> AnyView {
     let filter = |name, label, options: [(&str, String); 3]| {
         let all = [("", text::buckets_filter_all())].into_iter().chain(options);
-        parts::filter_among(name, label, all.map(|(value, label)| (value.to_owned(), label)).collect())
+        parts::filter_among(
+            name,
+            label,
+            all.map(|(value, label)| (value.to_owned(), label)).collect(),
+        )
     };
     let versioning = VERSIONING.map(|(value, state)| (value, versioning_label(state)));
     let access = ACCESS.map(|(value, reach)| (value, badge::reach_label(reach)));
-    (filter("access", text::access(), access), filter("versioning", text::bucket_versioning(), versioning))
+    (
+        filter("access", text::access(), access),
+        filter("versioning", text::bucket_versioning(), versioning),
+    )
         .into_any()
 }
 
@@ -122,7 +132,8 @@ fn pages(address: Address, next: Option<&str>) -> Option<AnyView> {
     let link = |after: &str, trail: &str| {
         let filters = ["find", "access", "versioning"];
         let filters = filters.map(|name| (name, address.value(name).unwrap_or_default()));
-        let mut parameters: Vec<_> = filters.iter().map(|(name, value)| (*name, &**value)).collect();
+        let mut parameters: Vec<_> =
+            filters.iter().map(|(name, value)| (*name, &**value)).collect();
         parameters.extend([("after", after), ("trail", trail)]);
         address::to(PATH, &parameters)
     };

@@ -15,7 +15,10 @@ const TEXT_MAX: usize = 1 << 20;
 const ENCODED_MAX: u64 = 128 << 10;
 
 /// Reads the version that `details` describes; `None` if it is binary.
-pub(super) async fn read(target: Target, details: ObjectDetails) -> Result<Option<Decoded>, Failed> {
+pub(super) async fn read(
+    target: Target,
+    details: ObjectDetails,
+) -> Result<Option<Decoded>, Failed> {
     let is_encoded = details.headers.contains_key("content-encoding");
     if is_encoded && details.size > ENCODED_MAX {
         return Err(Failed::told(text::preview_compressed()));

@@ -14,7 +14,8 @@ use crate::{browser, format, parts, text};
 pub(super) fn view(panel: Panel) -> AnyView {
     let editing = RwSignal::new(None::<ObjectDetails>);
     let properties = move || panel.details.get().map(|details| properties(&details));
-    let metadata = move || panel.details.get().map(|details| metadata_list(panel, details, editing));
+    let metadata =
+        move || panel.details.get().map(|details| metadata_list(panel, details, editing));
     let dialog = move || {
         let details = editing.get()?;
         Some(untrack(|| metadata::dialog(panel, details, move || _ = editing.try_set(None))))
@@ -91,7 +92,8 @@ fn copyable(name: String, value: String) -> AnyView {
         let Some(element) = element.get_untracked() else { return };
         spawn_local(async move { _ = copied.try_set(Some(browser::copy(&element).await)) });
     };
-    let status = move || copied.get().map(|done| if done { text::copied() } else { text::not_copied() });
+    let status =
+        move || copied.get().map(|done| if done { text::copied() } else { text::not_copied() });
     let label = text::panel_copy(&name);
     view! {
         <dt>{name}</dt>
@@ -112,7 +114,9 @@ fn metadata_list(
 ) -> AnyView {
     let headers = details.headers.iter().map(|(name, value)| (metadata::header_name(name), value));
     let custom = details.metadata.iter().map(|(name, value)| (format!("x-amz-meta-{name}"), value));
-    let facts = headers.chain(custom).map(|(name, value)| fact(format::name(&name), "", format::name(value)));
+    let facts = headers
+        .chain(custom)
+        .map(|(name, value)| fact(format::name(&name), "", format::name(value)));
     let facts: Vec<_> = facts.collect();
     let list = if facts.is_empty() {
         note(text::panel_no_metadata())

@@ -61,7 +61,8 @@ pub(super) fn view(panel: Panel, edit: Edit, close: impl Fn() + Copy + 'static) 
 
 /// The precondition, and everything that the new version keeps.
 fn headers(details: &ObjectDetails) -> Vec<(String, String)> {
-    let metadata = details.metadata.iter().map(|(name, value)| (format!("x-amz-meta-{name}"), value));
+    let metadata =
+        details.metadata.iter().map(|(name, value)| (format!("x-amz-meta-{name}"), value));
     let content = details.headers.iter().map(|(name, value)| (name.clone(), value));
     let mut headers: Vec<_> =
         content.chain(metadata).map(|(name, value)| (name, s3::header_value(value))).collect();

@@ -21,7 +21,8 @@ pub(super) fn view(panel: Panel) -> AnyView {
     let request = ListAuditEntries { target: Some(target.clone()), ..ListAuditEntries::default() };
     let show = move |AuditEntries { entries, next }| {
         // The server's filter also matches longer keys.
-        let mut entries: Vec<_> = entries.into_iter().filter(|entry| entry.target == target).collect();
+        let mut entries: Vec<_> =
+            entries.into_iter().filter(|entry| entry.target == target).collect();
         let is_partial = next.is_some() || entries.len() > EVENTS_MAX;
         entries.truncate(EVENTS_MAX);
         view! {

@@ -27,7 +27,11 @@ pub(super) fn header_name(name: &str) -> String {
 }
 
 /// The dialog. Saving fails if the object is no longer the one that `details` describes.
-pub(super) fn dialog(panel: Panel, details: ObjectDetails, close: impl Fn() + Copy + 'static) -> AnyView {
+pub(super) fn dialog(
+    panel: Panel,
+    details: ObjectDetails,
+    close: impl Fn() + Copy + 'static,
+) -> AnyView {
     let ObjectDetails { key, revision, headers, metadata, .. } = details;
     let fields = EDITABLE_HEADERS.map(|name| {
         let field = Field::new();

@@ -127,7 +127,8 @@ fn body(page: BucketPage, target: Target, rewound: bool) -> AnyView {
     // A deleted object has no details, but its versions can be restored.
     let section = Memo::new(move |_| {
         let chosen = page.place.with(|place| place.section.clone());
-        let is_missing = live.failed.with(|failed| failed.as_ref().map(Failed::status)) == Some(404);
+        let is_missing =
+            live.failed.with(|failed| failed.as_ref().map(Failed::status)) == Some(404);
         chosen.or_else(|| is_missing.then(|| VERSIONS.to_owned()))
     });
     let content = move || match section.get().as_deref() {
@@ -145,7 +146,13 @@ fn body(page: BucketPage, target: Target, rewound: bool) -> AnyView {
             view! { <p class="sub">{text::panel_noncurrent()}" "{link}</p> }
         })
     };
-    (parts::anew(noncurrent), parts::anew(top), preview::view(panel), tabs(panel, section), parts::anew(content))
+    (
+        parts::anew(noncurrent),
+        parts::anew(top),
+        preview::view(panel),
+        tabs(panel, section),
+        parts::anew(content),
+    )
         .into_any()
 }
 
@@ -176,9 +183,8 @@ fn actions(panel: Panel) -> AnyView {
             untrack(|| shares::dialog(bucket, file, move || sharing.set(false)))
         })
     };
-    let open = move |action| {
-        move || panel.page.open_dialog(action, panel.target.get_value().key.as_str())
-    };
+    let open =
+        move |action| move || panel.page.open_dialog(action, panel.target.get_value().key.as_str());
     let changes = panel.is_current().then(|| {
         let denied = missing_permission::<DeleteObjects>();
         let (is_denied, delete) = (denied.is_some(), open(Action::Delete));

@@ -36,7 +36,8 @@ pub(super) fn view(panel: Panel) -> AnyView {
         place.preview = !place.preview;
         place.compare = None;
     });
-    let label = move || if is_full.get() { text::preview_collapse() } else { text::preview_expand() };
+    let label =
+        move || if is_full.get() { text::preview_collapse() } else { text::preview_expand() };
     view! {
         <section class="viewer" aria-label=text::preview_title()>
             {parts::anew(inside)}
@@ -61,7 +62,8 @@ fn of(panel: Panel, details: ObjectDetails, editing: Editing) -> Option<AnyView>
         }
         Kind::Pdf => {
             let url = target.url(&[("response-content-type", "application/pdf")]);
-            view! { <iframe class="preview" src=url title=text::preview_title()></iframe> }.into_any()
+            view! { <iframe class="preview" src=url title=text::preview_title()></iframe> }
+                .into_any()
         }
         Kind::Archive => {
             let request = ListArchive { key: target.key, version_id: target.version };
@@ -73,9 +75,12 @@ fn of(panel: Panel, details: ObjectDetails, editing: Editing) -> Option<AnyView>
             let as_text = RwSignal::new(false);
             parts::anew(move || {
                 if as_text.get() {
-                    return untrack(|| text_preview(panel, details.clone(), Syntax::Plain, editing));
+                    return untrack(|| {
+                        text_preview(panel, details.clone(), Syntax::Plain, editing)
+                    });
                 }
-                let button = parts::button("link", text::preview_as_text(), move || as_text.set(true));
+                let button =
+                    parts::button("link", text::preview_as_text(), move || as_text.set(true));
                 view! { <p class="sub">{text::preview_none()}" "{button}</p> }.into_any()
             })
         }
@@ -118,8 +123,10 @@ fn text_preview(panel: Panel, details: ObjectDetails, syntax: Syntax, editing: E
             }
         });
         let source = RwSignal::new(false);
-        let toggle = (syntax != Syntax::Plain).then(|| parts::checkbox(text::preview_source(), source));
-        let shown = move || rendered(&text, if source.get() { Syntax::Plain } else { syntax }, truncated);
+        let toggle =
+            (syntax != Syntax::Plain).then(|| parts::checkbox(text::preview_source(), source));
+        let shown =
+            move || rendered(&text, if source.get() { Syntax::Plain } else { syntax }, truncated);
         view! {
             {parts::anew(shown)}
             {truncated.then(|| note(text::preview_truncated()))}
@@ -132,7 +139,8 @@ fn text_preview(panel: Panel, details: ObjectDetails, syntax: Syntax, editing: E
 
 fn rendered(text: &str, syntax: Syntax, truncated: bool) -> AnyView {
     let plain = || {
-        view! { <pre class="preview" tabindex="0" data-server="">{text.to_owned()}</pre> }.into_any()
+        view! { <pre class="preview" tabindex="0" data-server="">{text.to_owned()}</pre> }
+            .into_any()
     };
     match syntax {
         _ if text.trim().is_empty() => note(text::preview_empty()),
@@ -145,7 +153,8 @@ fn rendered(text: &str, syntax: Syntax, truncated: bool) -> AnyView {
             Err(invalid) => (note(text::preview_invalid_json(invalid.line)), plain()).into_any(),
         },
         Syntax::Markdown => {
-            view! { <div class="preview framed" tabindex="0">{parts::markdown(text)}</div> }.into_any()
+            view! { <div class="preview framed" tabindex="0">{parts::markdown(text)}</div> }
+                .into_any()
         }
     }
 }
@@ -155,7 +164,8 @@ fn comparison(panel: Panel, details: ObjectDetails, other_version: String) -> An
     let target = panel.target.get_value();
     let request = async move {
         let other = Target { version: Some(other_version), ..target.clone() };
-        let request = GetObjectDetails { key: other.key.clone(), version_id: other.version.clone() };
+        let request =
+            GetObjectDetails { key: other.key.clone(), version_id: other.version.clone() };
         let other_details = api::call(&other.bucket, &request).await?;
         let mut sides = [(other, other_details), (target, details)];
         sides.sort_by_key(|(_, details)| (details.latest, details.modified_at));

@@ -20,7 +20,8 @@ pub(super) fn view(table: Table) -> AnyView {
         summary.push(' ');
         summary.push_str(&text::preview_first_columns(count(header.len()), count(total_columns)));
     }
-    let preamble = preamble.into_iter().map(|line| view! { <p data-server="">{line}</p> }.into_any());
+    let preamble =
+        preamble.into_iter().map(|line| view! { <p data-server="">{line}</p> }.into_any());
     let header = header.iter().any(|name| !name.is_empty()).then(|| {
         let cell = |name| view! { <th scope="col" data-server="">{name}</th> }.into_any();
         view! { <thead>{parts::row(header.into_iter().map(cell).collect())}</thead> }
@@ -46,8 +47,11 @@ pub(super) fn archive(ArchiveListing { entries, complete }: ArchiveListing) -> A
     let summary =
         if complete { text::preview_entries(count) } else { text::preview_first_entries(count) };
     let row = |ArchiveEntry { name, size, directory }| {
-        let (icon, size) =
-            if directory { (icon::FOLDER, String::new()) } else { (icon::FILE, format::bytes(size)) };
+        let (icon, size) = if directory {
+            (icon::FOLDER, String::new())
+        } else {
+            (icon::FILE, format::bytes(size))
+        };
         parts::row(vec![parts::name(icon, format::name(&name)), parts::datum("r", size)])
     };
     let columns = vec![("", text::name()), ("r", text::size())];

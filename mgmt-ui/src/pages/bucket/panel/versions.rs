@@ -58,7 +58,8 @@ pub(super) fn view(panel: Panel) -> AnyView {
             button_for::<DeleteObjects>("btn bad", label, ask)
         })
     };
-    let dialog = move || history.question.get().map(|question| untrack(|| dialog(history, question)));
+    let dialog =
+        move || history.question.get().map(|question| untrack(|| dialog(history, question)));
     view! {
         <section aria-label=text::versions()>
             {parts::anew(move || is_off.get().then(|| note(text::version_not_enabled())))}
@@ -183,7 +184,8 @@ fn actions(history: History, version: Version, is_open: bool) -> Vec<AnyView> {
     }
     if !version.delete_marker && !is_open {
         actions.push(parts::anew(move || {
-            let kind = panel.details.with(|details| Some(preview::kind_of(&target, details.as_ref()?)));
+            let kind =
+                panel.details.with(|details| Some(preview::kind_of(&target, details.as_ref()?)));
             matches!(kind, Some(Kind::Text(_) | Kind::Other)).then(|| {
                 let other = target.version.clone();
                 let link = panel.link(move |place| {
@@ -235,8 +237,11 @@ fn dialog(history: History, question: Question) -> AnyView {
         }
     };
     let line = |version: &Version| {
-        let what =
-            if version.delete_marker { text::version_marker() } else { format::bytes(version.size) };
+        let what = if version.delete_marker {
+            text::version_marker()
+        } else {
+            format::bytes(version.size)
+        };
         view! { <li data-server="">{text::is_now(browser::local(version.modified), what)}</li> }
     };
     let has_latest = versions.iter().any(|version| version.latest);
@@ -274,7 +279,10 @@ fn dialog(history: History, question: Question) -> AnyView {
 async fn delete(target: &Target, versions: &[Version]) -> Result<(), Failed> {
     // Each item repeats the key, which can be 6 KiB as JSON, and a request body is at most 64 KiB.
     for batch in versions.chunks(10) {
-        let item = |version: &Version| Doomed { key: target.key.clone(), version: Some(version.id.clone()) };
+        let item = |version: &Version| Doomed {
+            key: target.key.clone(),
+            version: Some(version.id.clone()),
+        };
         let request = DeleteObjects { objects: batch.iter().map(item).collect() };
         if let Some(failed) = api::call(&target.bucket, &request).await?.failed.pop() {
             return Err(Failed::told(failed.detail));

@@ -41,7 +41,8 @@ fn summary(settings: Settings, access: Option<BucketAccess>, editing: Editing) -
     let read = move || rules::read_policy(settings.name.get_value(), has_policy);
     let policy = if has_policy {
         load_once(read(), |policy| {
-            view! { <pre class="preview" tabindex="0" data-server="">{policy.text}</pre> }.into_any()
+            view! { <pre class="preview" tabindex="0" data-server="">{policy.text}</pre> }
+                .into_any()
         })
     } else {
         view! { <p>{text::bucket_no_policy()}</p> }.into_any()
@@ -59,9 +60,8 @@ fn summary(settings: Settings, access: Option<BucketAccess>, editing: Editing) -
 
 fn editor(settings: Settings, before: StoredPolicy, editing: Editing) -> AnyView {
     let name = settings.name.get_value();
-    let draft = Draft::new(before.text.clone(), parts::actions())
-        .checked_for(Some(name.clone()))
-        .guarded(&format!("bucket/{name}"));
+    let draft =
+        Draft::new(before.text.clone(), parts::actions()).checked_for(Some(name.clone())).guarded();
     let was_blocked = settings.access.get_untracked().is_some_and(|access| access.blocks_public);
     let (block, sending) = (RwSignal::new(was_blocked), Sending::new());
     // The policy that another user has saved since the editor was opened.
@@ -70,7 +70,8 @@ fn editor(settings: Settings, before: StoredPolicy, editing: Editing) -> AnyView
         draft.discard();
         editing.set(None);
     };
-    let add_public_read = move || match public_read::add(&draft.text.get_untracked(), name.as_str()) {
+    let add_public_read = move || match public_read::add(&draft.text.get_untracked(), name.as_str())
+    {
         Ok(text) => {
             draft.text.set(text);
             block.set(false);

@@ -26,7 +26,8 @@ pub(super) fn card(settings: Settings) -> AnyView {
     let is_read_only = move || !holds(|access| access.editable);
     let (pending, loading) = (RwSignal::new(None::<Change>), Sending::new());
     let toggle = move |_| {
-        let (make_public, has_policy) = untrack(|| (!is_public(), holds(|access| access.has_policy)));
+        let (make_public, has_policy) =
+            untrack(|| (!is_public(), holds(|access| access.has_policy)));
         let change = plan(settings, make_public, has_policy);
         loading.send(change, Vec::new(), move |change| pending.set(Some(change)));
     };
@@ -79,7 +80,8 @@ fn dialog(settings: Settings, change: Change, pending: RwSignal<Option<Change>>)
     };
     let others = public_read::has_other_wildcards(&change.after, name.as_str())
         .then(|| view! { <p>{parts::badge(Mood::Warning, text::warning())}" "{others}</p> });
-    let inside = view! { <p>{about}</p>{others}{parts::diff::view(&change.before.text, &change.after)} };
+    let inside =
+        view! { <p>{about}</p>{others}{parts::diff::view(&change.before.text, &change.after)} };
     let apply = move || {
         let (name, Change { make_public, before, after }) = (name.clone(), change.clone());
         async move {

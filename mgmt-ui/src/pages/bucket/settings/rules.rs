@@ -53,7 +53,8 @@ pub(super) async fn write_policy(
         Some(etag) => ("if-match".to_owned(), etag.clone()),
         None => ("if-none-match".to_owned(), "*".to_owned()),
     };
-    let (method, body) = if text.trim().is_empty() { (Method::DELETE, "") } else { (Method::PUT, text) };
+    let (method, body) =
+        if text.trim().is_empty() { (Method::DELETE, "") } else { (Method::PUT, text) };
     s3::call(method, &s3::bucket_url(bucket, "policy"), &[condition], body).await.map(drop)
 }
 

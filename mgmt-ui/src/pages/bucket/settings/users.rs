@@ -26,7 +26,8 @@ pub(super) fn card(settings: Settings) -> AnyView {
 
 fn table(BucketUsers { users, more }: BucketUsers) -> AnyView {
     let columns = vec![("", text::bucket_user_or_account()), ("", text::bucket_permissions())];
-    let table = (!users.is_empty()).then(|| parts::table(columns, users.into_iter().map(row).collect()));
+    let table =
+        (!users.is_empty()).then(|| parts::table(columns, users.into_iter().map(row).collect()));
     let more = (more > 0).then(|| note(text::and_more(format::count(more))));
     (table, more, note(text::bucket_users_about())).into_any()
 }
