@@ -1,210 +1,263 @@
-// Buckets and objects: making, finding, looking at, changing and deleting them.
+// The object browser: finding, downloading, changing and restoring objects, and the Jobs page.
 
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 
-import { ANNA, becomes, call, expect, heading, look, signIn, until, walk } from "./browser.mjs";
+import {
+  ANNA, CONSOLE, PHONE, becomes, call, go, heading, look, openAs, paste, until, walk,
+} from "./browser.mjs";
+import { act, button, closeTray, completed, count, get, link, names, put, runJob } from "./listing.mjs";
 
-/** Signs in, and goes to a page. */
-async function at(open, path) {
-  const page = await open(path);
-  await signIn(page, ANNA);
-  return page;
-}
-
-const text = (name, text, mimeType = "text/plain") => ({ name, mimeType, buffer: Buffer.from(text) });
-
-/** A picture of one white dot. */
+/** A PNG of one pixel. */
 const DOT = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg==";
 
-/** Seconds of silence as a WAV file. */
-function silence(seconds) {
-  const rate = 8_000;
-  const head = Buffer.alloc(44);
-  head.write("RIFF", 0);
-  head.writeUInt32LE(36 + seconds * rate, 4);
-  head.write("WAVEfmt ", 8);
-  head.writeUInt32LE(16, 16);
-  head.writeUInt16LE(1, 20);
-  head.writeUInt16LE(1, 22);
-  head.writeUInt32LE(rate, 24);
-  head.writeUInt32LE(rate, 28);
-  head.writeUInt16LE(1, 32);
-  head.writeUInt16LE(8, 34);
-  head.write("data", 36);
-  head.writeUInt32LE(seconds * rate, 40);
-  return Buffer.concat([head, Buffer.alloc(seconds * rate, 128)]);
-}
-
-/** Chooses files with the button for them. */
-async function upload(page, ...files) {
-  await page.getByLabel("Upload", { exact: true }).setInputFiles(files);
-}
-
-walk("a bucket is made, filled, emptied and deleted", async (open) => {
-  const page = await at(open, "/buckets");
-  await heading(page, "Buckets");
-  await page.getByRole("button", { name: "New bucket" }).click();
-  const dialog = page.getByRole("dialog");
-  const name = dialog.getByRole("textbox", { name: "Name" });
-  await name.fill("A_b");
-  await dialog.locator(".wrong").waitFor();
-  await look(page, "new");
-  await name.fill("notes");
-  await dialog.getByRole("checkbox", { name: "Keep versions" }).check();
-  await dialog.getByRole("button", { name: "Create" }).click();
-  await heading(page, "notes");
-  await page.getByText("There is nothing here yet").waitFor();
-  await look(page, "empty");
-
-  await upload(page, text("today.txt", "first"), text("page.html", "<script>alert(1)</script>", "text/html"));
-  await page.getByRole("heading", { name: "Uploads done" }).waitFor();
-  await page.getByRole("link", { name: "today.txt" }).click();
-  const details = page.getByRole("complementary", { name: "today.txt" });
-  await details.getByText("first").waitFor();
-  await look(page, "object");
-
-  await details.getByRole("button", { name: "Edit" }).click();
-  const put = (key, data, type = "text/plain") => page.request.put(
-    new URL(`/s3/notes/${encodeURIComponent(key)}`, page.url()).href,
-    { data, headers: { "x-coffer-console": "1", "content-type": type } },
-  );
-  await put("today.txt", "by somebody else");
-  await details.getByRole("textbox", { name: "Edit" }).fill("lost");
-  expect(page, /status of 412 /);
-  await details.getByRole("button", { name: "Save" }).click();
-  await details.getByText("Somebody else has changed it").waitFor();
-  await details.getByRole("button", { name: "Cancel" }).click();
-  await details.getByText("by somebody else").first().waitFor();
-  await details.getByRole("button", { name: "Edit" }).click();
-  await details.getByRole("textbox", { name: "Edit" }).fill("second");
-  await details.getByRole("button", { name: "Save" }).click();
-  await details.locator("pre", { hasText: "second" }).first().waitFor();
-  const versions = details.getByRole("region", { name: "Versions" });
-  await becomes(() => versions.getByRole("listitem").count(), 3);
-  await versions.getByRole("button", { name: "Restore" }).last().click();
-  await details.locator("pre", { hasText: "first" }).first().waitFor();
-  await becomes(() => versions.getByRole("listitem").count(), 4);
-
-  // Pictures and sounds of a bucket can be part of a page, although they are sent as attachments.
-  await put("dot.png", Buffer.from(DOT, "base64"), "image/png");
-  await put("second.wav", silence(1), "audio/wav");
-  await page.getByRole("link", { name: "dot.png" }).click();
-  const width = () => page.locator("img.preview").evaluate((image) => image.naturalWidth);
-  await until("the picture", async () => (await width()) === 1);
-  await page.getByRole("link", { name: "second.wav" }).click();
-  const length = () => page.locator("audio").evaluate((audio) => audio.duration);
-  await until("the sound", async () => (await length()) === 1);
-
-  // Any key can be listed, opened and read.
-  for (const key of ["a/../b", "100%25 sure", "a+b&c=d?#é;", "\u202egnp.exe", " ", "tab\there"]) {
-    assert.equal((await put(key, `in ${key}`)).status(), 200, key);
-    const place = new URLSearchParams({ key });
-    await page.goto(new URL(`/buckets/notes?${place}`, page.url()).href);
-    const text = (await page.locator("pre.preview").innerText()).trim();
-    assert.equal(text.replaceAll(/\s/gu, " "), `in ${key}`.trim().replaceAll(/\s/gu, " "));
+/** Fills a prefix with 2^doublings objects. Copy jobs are far cheaper than a request for each. */
+async function multiply(page, bucket, prefix, doublings) {
+  await put(page, bucket, `${prefix}x`, "x");
+  for (let round = 0; round < doublings; round += 1) {
+    const selection = { base: prefix, prefixes: [prefix] };
+    const destination = { bucket, prefix: `${prefix}${round.toString(36)}` };
+    const job = await runJob(page, bucket, { kind: "copy", selection, destination });
+    assert.equal(job.done, 2 ** round);
   }
-  await page.getByRole("link", { name: "\\u{202e}gnp.exe" }).waitFor();
+}
 
-  // What an object contains is shown as text, and does not run.
-  await page.getByRole("link", { name: "page.html" }).click();
-  await page.getByRole("complementary", { name: "page.html" }).getByText("<script>").waitFor();
-  await page.getByRole("link", { name: "Close" }).click();
+/** Presses Download, and returns the path of the saved file. */
+async function download(page, ...rows) {
+  const [file] = await Promise.all([page.waitForEvent("download"), act(page, "Download", ...rows)]);
+  return file.path();
+}
 
-  const bucket = page.getByRole("region", { name: "This bucket" });
-  await bucket.getByRole("button", { name: "Empty" }).click();
-  await look(page, "ask");
-  await page.getByRole("dialog").getByRole("button", { name: "Empty" }).click();
-  await page.getByText("There is nothing here yet").waitFor();
-  await bucket.getByText("0 B", { exact: true }).waitFor();
-  // A refresh of the page may cross the deletion.
-  expect(page, /status of 404 .*\/buckets\/notes/);
-  await bucket.getByRole("button", { name: "Delete bucket" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Delete", exact: true }).click();
-  await heading(page, "Buckets");
-  await becomes(() => page.getByRole("link", { name: "notes" }).count(), 0);
+/** The entries of a zip file and their text, as an independent reader sees them. */
+async function unzip(path) {
+  const program = "import json, sys, zipfile; z = zipfile.ZipFile(sys.argv[1]); " +
+    "print(json.dumps({name: z.read(name).decode() for name in z.namelist()}))";
+  return JSON.parse(await paste(`python3 -c '${program}' '${path}'`));
+}
+
+walk("the listing is paged, sorted, searched and counted by the server", async (open) => {
+  const page = await openAs(open, ANNA);
+  await multiply(page, "backups", "many/", 9);
+  await put(page, "photos", "dot.png", Buffer.from(DOT, "base64"));
+  await page.goto(`${CONSOLE}/buckets/photos`);
+  const shows = (...expected) => becomes(() => names(page), expected);
+  await shows("2026/", "dot.png", "harbour.jpg");
+  await link(page, "Size").click();
+  await link(page, "Size").click();
+  await shows("2026/", "harbour.jpg", "dot.png");
+  assert.match(page.url(), /sort=size&desc=yes/);
+
+  // Escape closes the panel, which on a phone takes the place of the listing.
+  await page.setViewportSize(PHONE);
+  await link(page, "dot.png").click();
+  const panel = page.getByRole("complementary", { name: "dot.png" });
+  assert.ok((await panel.boundingBox()).y < PHONE.height / 2);
+  await page.keyboard.press("Escape");
+  await becomes(() => page.evaluate(() => document.activeElement.textContent), "dot.png");
+
+  await page.getByRole("searchbox").fill("RIDGE");
+  await link(page, "Search subfolders too").click();
+  await shows("2026/bridge.jpg");
+  await page.getByText("Keys scanned: 3.").waitFor();
+  await page.getByRole("searchbox").fill("");
+  await shows("2026/bridge.jpg", "harbour.jpg", "dot.png");
+  await page.getByLabel("Maximum size").fill("0.5 MB");
+  await shows("harbour.jpg", "dot.png");
+  await page.getByLabel("Modified until").fill("2001-01-01");
+  await shows();
+  await page.getByLabel("Modified until").fill("");
+  await page.getByLabel("Maximum size").fill("1 KB");
+  await shows("dot.png");
+  await button(page, "Columns").click();
+  await page.getByLabel("Thumbnails").check();
+  await becomes(() => page.locator("img.thumbnail").evaluate((image) => image.naturalWidth), 1);
+  await page.getByLabel("Select dot.png").check();
+  await look(page, "search");
+
+  await page.getByRole("searchbox").fill("s3://logs/2026-12-02");
+  await heading(page, "logs");
+  await shows("2026-12-02.txt");
+  await button(page, "Go to path").click();
+  await page.getByRole("textbox", { name: "Path" }).fill("s3://backups/many/");
+  await page.keyboard.press("Enter");
+
+  // CSS locators are used here because role queries are slow on 200 rows.
+  const turn = async (label) => {
+    const before = (await names(page))[0];
+    await page.locator(".pages a", { hasText: label }).click();
+    await until(label, async () => ![before, undefined].includes((await names(page))[0]));
+    return names(page);
+  };
+  await becomes(async () => (await names(page)).length, 200);
+  await page.locator("thead input").check();
+  const second = await turn("Next page");
+  await page.locator("tbody input").first().check();
+  assert.equal((await turn("Next page")).length, 112);
+  assert.deepEqual(await turn("Previous page"), second);
+  const bar = page.locator(".selection");
+  await bar.getByText("201 selected").waitFor();
+  await button(bar, "Select all under this prefix").click();
+  await bar.getByText("All selected: 512 objects, 512 B").waitFor();
+  await button(bar, "Delete").click();
+  const dialog = page.locator("dialog");
+  await dialog.getByText("This bucket has no versioning. Deleting cannot be undone.").waitFor();
+  await button(dialog, "Delete").click();
+  await completed(page, "512 of 512 done");
+  assert.equal((await count(page, "backups", "")).objects, 1);
 });
 
-walk("a bucket is opened to everybody, and closed again", async (open) => {
-  const page = await at(open, "/buckets/logs");
-  expect(page, /status of 400 /);
-  const bucket = page.getByRole("region", { name: "This bucket" });
-  await bucket.getByText("Private", { exact: true }).waitFor();
-  const object = `${process.env.AWS_ENDPOINT_URL}/logs/2026-12-01.txt`;
-  const status = async () => (await fetch(object)).status;
-  assert.equal(await status(), 403);
+walk("objects and folders are downloaded, renamed, copied and moved", async (open) => {
+  const page = await openAs(open, ANNA);
+  const files = { "a.txt": "one", "b.txt": "two", "docs/c.txt": "three", "docs/old/d.txt": "four" };
+  for (const [name, text] of Object.entries(files)) await put(page, "logs", `work/${name}`, text);
+  await page.goto(`${CONSOLE}/buckets/logs?prefix=work/`);
+  const shows = (...expected) => becomes(() => names(page), expected);
+  assert.equal(await readFile(await download(page, "a.txt"), "utf8"), "one");
+  assert.deepEqual(await unzip(await download(page, "b.txt", "docs/")), files);
+  await button(page, "Clear").click();
 
-  await bucket.getByRole("button", { name: "Change" }).click();
   const dialog = page.getByRole("dialog");
-  const policy = dialog.getByRole("textbox", { name: "Policy" });
-  await dialog.getByRole("button", { name: "Let everybody read" }).click();
-  const text = await policy.inputValue();
-  await policy.fill(text.replace("GetObject", "GetObjet"));
-  await dialog.getByRole("button", { name: "Save" }).click();
-  await dialog.getByText("did you mean").first().waitFor();
-  await look(page, "policy");
-  await policy.fill(text);
-  await dialog.getByRole("button", { name: "Save" }).click();
-  await bucket.getByText("Public", { exact: true }).waitFor();
-  assert.equal(await status(), 200);
+  await button(page, "New folder").click();
+  await dialog.getByLabel("Folder name").fill("..");
+  await button(dialog, "Create").click();
+  await dialog.getByText("A name cannot be").waitFor();
+  await dialog.getByLabel("Folder name").fill("inbox");
+  await button(dialog, "Create").click();
+  await shows("a.txt", "b.txt", "docs/", "inbox/");
 
-  await bucket.getByRole("button", { name: "Change" }).click();
-  await policy.fill("");
-  await dialog.getByRole("checkbox").uncheck();
-  await dialog.getByRole("button", { name: "Save" }).click();
-  await bucket.getByText("Private", { exact: true }).waitFor();
-  assert.equal(await status(), 403);
+  await act(page, "Rename", "docs/");
+  await dialog.getByLabel("New name").fill("manuals");
+  await button(dialog, "Rename").click();
+  await shows("a.txt", "b.txt", "inbox/", "manuals/");
+  assert.equal(await get(page, "logs", "work/manuals/old/d.txt"), "four");
+
+  await put(page, "logs", "work/inbox/b.txt", "already here");
+  await act(page, "Move", "a.txt", "b.txt");
+  await button(dialog, "inbox/").click();
+  await dialog.getByText("2 objects, 6 B").waitFor();
+  await look(page, "move");
+  await button(dialog, "Move").click();
+  await completed(page, "1 of 2 done, 1 skipped");
+  await shows("b.txt", "inbox/", "manuals/");
+  assert.equal(await get(page, "logs", "work/inbox/b.txt"), "already here");
+
+  await put(page, "backups", "saved/b.txt", "stale");
+  await act(page, "Copy", "b.txt");
+  await dialog.getByLabel("Destination folder").fill("saved");
+  await dialog.getByLabel("Destination bucket").fill("backups");
+  await dialog.getByLabel("If an object already exists").selectOption("Replace it");
+  await button(dialog, "Copy").click();
+  await completed(page, /^Copy/);
+  assert.equal(await get(page, "backups", "saved/b.txt"), "two");
+  await closeTray(page, "Jobs");
+
+  // Unusual names stay text, and can be reached by clicking.
+  const long = "n".repeat(1_024 - "odd/..//".length);
+  for (const name of ["<img src=x>", "tab\there", long]) await put(page, "logs", `odd/..//${name}`, name);
+  await go(page, "/buckets/logs?prefix=odd/");
+  await link(page, "../").click();
+  await link(page, "/").click();
+  await shows("<img src=x>", long, "tab\\u{9}here");
+  assert.equal(await readFile(await download(page, "<img src=x>"), "utf8"), "<img src=x>");
+  await link(page, long).click();
+  await page.getByRole("complementary", { name: long }).waitFor();
 });
 
-walk("folders, search and selection", async (open) => {
-  const page = await at(open, "/buckets/photos");
-  await page.getByRole("link", { name: "2026" }).first().click();
-  await page.getByRole("link", { name: "bridge.jpg" }).waitFor();
-  assert.match(page.url(), /prefix=2026%2F/);
-  await page.goBack();
-  await page.getByRole("link", { name: "harbour.jpg" }).waitFor();
-  await look(page, "folder");
+walk("a deleted folder comes back with Rewind or Show deleted, until it is deleted for good", async (open) => {
+  const page = await openAs(open, ANNA);
+  await call(page, "POST", "/api/v1/buckets", { name: "history" });
+  await call(page, "PUT", "/api/v1/buckets/history/versioning", { enabled: true });
+  const keys = ["trip/a.txt", "trip/b.txt", "trip/day/c.txt"];
+  for (const key of [...keys, "keep.txt"]) await put(page, "history", key, `first ${key}`);
+  const second = Math.floor(Date.now() / 1000) * 1000;
+  await page.goto(`${CONSOLE}/buckets/history`);
+  await until("the next second", () => Date.now() > second + 1000);
+  await put(page, "history", "keep.txt", "second");
+  const shows = (...expected) => becomes(() => names(page), expected);
+  const dialog = page.getByRole("dialog");
 
-  await page.keyboard.press("/");
-  await page.keyboard.type("2026/br");
-  await page.getByRole("link", { name: "2026/bridge.jpg" }).waitFor();
-  await page.getByRole("searchbox").fill("s3://logs/2026-12");
-  await heading(page, "logs");
-  await page.getByRole("link", { name: "2026-12-02.txt" }).waitFor();
-  await page.getByRole("checkbox", { name: "Select all" }).check();
-  await page.getByText("2 selected").waitFor();
-  await page.getByRole("button", { name: "Delete", exact: true }).click();
-  await page.getByText("cannot be restored").waitFor();
+  await act(page, "Delete", "trip/");
+  await dialog.getByText("3 objects").waitFor();
+  await dialog.getByText("only adds delete markers").waitFor();
+  await button(dialog, "Delete").click();
+  await shows("keep.txt");
+  const { versions, deleteMarkers } = await count(page, "history", "trip/", true);
+  assert.deepEqual({ versions, deleteMarkers }, { versions: 3, deleteMarkers: 3 });
+  await closeTray(page, "Jobs");
+
+  await button(page, "Rewind").click();
+  // The field has local time, and drops seconds that are zero.
+  const local = new Date(second - new Date(second).getTimezoneOffset() * 60_000);
+  await dialog.getByLabel("Date and time").fill(local.toISOString().slice(0, 19).replace(/:00$/, ""));
+  await button(dialog, "Rewind").click();
+  await shows("keep.txt", "trip/");
+  assert.equal(await readFile(await download(page, "keep.txt"), "utf8"), "first keep.txt");
+  assert.equal(await page.getByRole("button", { name: /Delete|New folder|Upload/ }).count(), 0);
+  await look(page, "rewind");
+  await button(page, "Restore all").click();
+  await button(dialog, "Restore").click();
+  await completed(page, "4 of 4 done");
+  for (const key of [...keys, "keep.txt"]) assert.equal(await get(page, "history", key), `first ${key}`);
+
+  await runJob(page, "history", { kind: "delete", selection: { prefixes: ["trip/"] } });
+  await link(page, "Exit rewind").click();
+  await shows("keep.txt");
+  await page.getByLabel("Show deleted").check();
+  await button(page, "Restore trip/").click();
+  await button(dialog, "Restore").click();
+  await completed(page, "3 of 3 done");
+  await button(page, "Restore trip/").waitFor({ state: "detached" });
+  assert.equal(await get(page, "history", "trip/day/c.txt"), "first trip/day/c.txt");
+
+  const before = await count(page, "history", "trip/", true);
+  await act(page, "Delete", "trip/");
+  await dialog.getByLabel("Permanently delete all versions").check();
+  await dialog.getByText(`Versions: ${before.versions} (`).waitFor();
+  await dialog.getByLabel("To confirm").fill("delete");
+  await button(dialog, "Delete").click();
+  await dialog.getByText("The text does not match.").waitFor();
   await look(page, "delete");
-  await page.getByRole("dialog").getByRole("button", { name: "Delete", exact: true }).click();
-  await page.getByText("No name begins like this.").waitFor();
+  await dialog.getByLabel("To confirm").fill("permanently delete");
+  await button(dialog, "Delete").click();
+  await shows("keep.txt");
+  assert.equal((await count(page, "history", "trip/", true)).versions, 0);
 });
 
-walk("a taken name is asked about once", async (open) => {
-  const page = await at(open, "/buckets/backups");
-  await page.getByRole("link", { name: "monday.tar" }).waitFor();
-  await upload(page, text("a.txt", "1"), text("b.txt", "1"));
-  await page.getByRole("heading", { name: "Uploads done" }).waitFor();
-  expect(page, /status of 412 /);
-  await upload(page, text("a.txt", "2"), text("b.txt", "2"), text("c.txt", "2"));
-  await page.getByText(/^Already there: \S+ and 1 more\./).waitFor();
-  await look(page, "taken");
-  await page.getByRole("button", { name: "Keep both" }).click();
-  await page.getByRole("link", { name: "a (2).txt" }).waitFor();
-  const { entries } = await call(page, "GET", "/api/v1/buckets/backups/objects");
-  const keys = entries.map(({ object }) => object.key);
-  assert.deepEqual(keys, ["a (2).txt", "a.txt", "b (2).txt", "b.txt", "c.txt", "monday.tar"]);
-});
+walk("a job is canceled and repeated, and its failures are downloaded", async (open) => {
+  const page = await openAs(open, ANNA);
+  await multiply(page, "photos", "bulk/", 11);
+  await page.goto(`${CONSOLE}/buckets/photos`);
+  const dialog = await act(page, "Delete", "bulk/");
+  await dialog.getByText("2,048 objects").waitFor();
+  // The page presses Cancel itself, because the job could end during a round trip to this script.
+  await page.evaluate(() => new MutationObserver((_, observer) => {
+    if (!document.querySelector(".tray progress")) return;
+    observer.disconnect();
+    document.querySelector(".tray li button").click();
+  }).observe(document.body, { childList: true, subtree: true }));
+  await button(dialog, "Delete").click();
+  await page.getByRole("region", { name: "Jobs" }).getByText("Canceled").waitFor();
+  const { jobs: [canceled] } = await call(page, "GET", "/api/v1/jobs?status=canceled");
+  const left = 2_048 - canceled.done;
+  assert.equal((await count(page, "photos", "bulk/")).objects, left);
 
-walk("an edit keeps line ends and the byte order mark", async (open) => {
-  const page = await open("/buckets/logs");
-  await signIn(page, ANNA);
-  await heading(page, "logs");
-  await upload(page, text("windows.txt", "\ufeffa\r\nb\r\n"));
-  await page.getByRole("link", { name: "windows.txt" }).click();
-  await page.getByRole("button", { name: "Edit" }).click();
-  await page.getByRole("textbox", { name: "Edit" }).press("Control+End");
-  await page.keyboard.type("c");
-  await page.getByRole("button", { name: "Save" }).click();
-  const stored = () => page.request.get(new URL("/s3/logs/windows.txt", page.url()).href);
-  await becomes(async () => (await (await stored()).body()).toString(), "\ufeffa\r\nb\r\nc");
+  // The destination key would be longer than 1,024 bytes.
+  const destination = { bucket: "backups", prefix: "p".repeat(1_020) };
+  const failed = await runJob(page, "photos", { kind: "copy", selection: { prefixes: ["2026/"] }, destination });
+  await link(page, "View all").click();
+  await closeTray(page, "Jobs");
+  await page.getByLabel("Status").selectOption("Failed");
+  const [file] = await Promise.all([
+    page.waitForEvent("download"), button(page, `Download failures of job ${failed.id}`).click(),
+  ]);
+  const { failures } = JSON.parse(await readFile(await file.path(), "utf8"));
+  assert.deepEqual(failures.map(({ key }) => key), ["2026/bridge.jpg"]);
+
+  await page.getByLabel("Status").selectOption("All");
+  await page.getByLabel("Type").selectOption("Delete");
+  await button(page, `Repeat job ${canceled.id}`).click();
+  await button(dialog, "Repeat").click();
+  await completed(page, `${left.toLocaleString("en-US")} done`);
+  assert.equal((await count(page, "photos", "bulk/")).objects, 0);
+  await look(page, "jobs");
 });

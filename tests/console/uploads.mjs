@@ -5,7 +5,8 @@ import { mkdir, mkdtemp, open as openFile, rm, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { ANNA, expect, heading, please, signIn, until, walk } from "./browser.mjs";
+import { ANNA, becomes, expect, heading, openAs, please, until, walk } from "./browser.mjs";
+import { button, get, names } from "./listing.mjs";
 
 const MIB = 1 << 20;
 const SIZE = 200 * MIB;
@@ -34,14 +35,13 @@ async function film(path) {
 }
 
 // Thousands of files take longer than the usual 30 s if the cores are busy.
-const done = (page) => page.getByRole("heading", { name: "Uploads done" }).waitFor({ timeout: 120_000 });
+const done = (page) => page.getByRole("heading", { name: "Uploads finished" }).waitFor({ timeout: 120_000 });
 
 walk("a killed server and a page that is loaded again cost only what was on its way", async (open) => {
   await withFolder(async (folder) => {
     const path = join(folder, "film.mov");
     await film(path);
-    const page = await open("/buckets/backups");
-    await signIn(page, ANNA);
+    const page = await openAs(open, ANNA, "/buckets/backups");
     await page.getByRole("link", { name: "monday.tar" }).waitFor();
     expect(page, /ERR_(CONNECTION_\w+|EMPTY_RESPONSE|SOCKET_NOT_CONNECTED)|ERR_FAILED/);
     expect(page, /status of (404|503) /);
@@ -89,8 +89,7 @@ walk("2,000 files of a folder keep their paths, and the page its speed", async (
         await writeFile(join(scans, half, `${file}.txt`), `${half}${file}`);
       }
     }
-    const page = await open("/buckets/logs");
-    await signIn(page, ANNA);
+    const page = await openAs(open, ANNA, "/buckets/logs");
     await heading(page, "logs");
     await page.getByRole("link", { name: "2026-12-01.txt" }).waitFor();
     // The browser needs a while itself, until it says that files were chosen.
@@ -110,9 +109,9 @@ walk("2,000 files of a folder keep their paths, and the page its speed", async (
     const seconds = (performance.now() - begun) / 1000;
     const worst = await page.evaluate(() => globalThis.worst);
     console.log(`# ${(MANY / seconds).toFixed(0)} files a second, worst frame ${worst.toFixed(0)} ms`);
-    await page.getByText(`${MANY} of ${MANY} done`).waitFor();
-    await page.getByRole("link", { name: "scans/" }).click();
-    await page.getByRole("link", { name: "b/" }).click();
+    await page.getByText("2,000 of 2,000 done").waitFor();
+    await page.getByRole("link", { name: "scans/", exact: true }).click();
+    await page.getByRole("link", { name: "b/", exact: true }).click();
     await page.getByRole("link", { name: "Next page" }).click();
     await page.getByRole("link", { name: "First page" }).waitFor();
     assert.ok((await page.getByRole("row").count()) <= 201);
@@ -127,4 +126,33 @@ walk("2,000 files of a folder keep their paths, and the page its speed", async (
     });
     console.log(`# scrolling: worst frame ${await page.evaluate(() => globalThis.worst.toFixed(0))} ms`);
   });
+});
+
+walk("conflicts are asked about once, requests can be limited, and failures retried", async (open) => {
+  const page = await openAs(open, ANNA, "/buckets/backups?prefix=notes/");
+  expect(page, /status of (400|412) /);
+  const upload = (text, ...files) => page.getByLabel("Upload", { exact: true }).setInputFiles(
+    files.map((name) => ({ name, mimeType: "text/plain", buffer: Buffer.from(text) })),
+  );
+  await page.route("**/s3/backups/notes%2Fb.txt*", (route) => route.fulfill({ status: 400 }), { times: 1 });
+  await upload("first", "a.txt", "b.txt");
+  await button(page, "Retry failed uploads").click();
+  await becomes(() => names(page), ["a.txt", "b.txt"]);
+
+  await upload("second", "a.txt", "b.txt", "c.txt");
+  await page.getByText(/^Already in the bucket: \S+ and 1 more\./).waitFor();
+  await page.getByRole("slider", { name: "Parallel requests" }).fill("1");
+  let [inFlight, most] = [0, 0];
+  await page.route("**/s3/backups/**", async (route) => {
+    inFlight += 1;
+    most = Math.max(most, inFlight);
+    const response = await route.fetch();
+    inFlight -= 1;
+    await route.fulfill({ response });
+  });
+  await button(page, "Keep both").click();
+  await becomes(() => names(page), ["a (2).txt", "a.txt", "b (2).txt", "b.txt", "c.txt"]);
+  assert.equal(most, 1);
+  assert.equal(await get(page, "backups", "notes/a.txt"), "first");
+  assert.equal(await get(page, "backups", "notes/a (2).txt"), "second");
 });

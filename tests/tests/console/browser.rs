@@ -1,1 +1,18 @@
-//! The object browser and the jobs page, in a real browser.
+//! The object browser, uploads and the Jobs page, in a real browser.
+
+use super::plays;
+
+#[test]
+fn object_browser_and_jobs() {
+    plays("buckets", 4);
+}
+
+#[test]
+fn uploads() {
+    plays("uploads", 3);
+}
+
+#[test]
+fn users_with_one_bucket_or_one_folder() {
+    plays("narrow", 2);
+}
