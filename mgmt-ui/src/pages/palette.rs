@@ -126,7 +126,7 @@ impl Palette {
             for user in api::call(&(), &ListUsers { prefix, group: None, after: None }).await?.users
             {
                 let name = user.name.as_str();
-                self.add(icon::PERSON, name, address::to(people::PATH, &[("find", name)]));
+                self.add(icon::PERSON, name, people::path_of(name));
             }
         }
         Ok(())

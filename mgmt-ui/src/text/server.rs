@@ -184,8 +184,8 @@ texts! {
     room_for(size) = "Usable free space: {size}";
     drive_away_why = "Reconnect it, or add an empty directory as a replacement.";
     lacks_room = "Not enough free space to rebuild or rebalance. Add a drive.";
-    counting = "Scanning objects.";
-    counting_why = "The figures below may be out of date.";
+    redundancy_scanning = "Scanning objects.";
+    redundancy_scanning_why = "The figures below may be out of date.";
     at_last_count = "Redundancy level";
     full_parity = "Full redundancy";
     less_parity = "Reduced redundancy";

@@ -54,8 +54,8 @@ fn protection(all: &Drives, page: Page) -> AnyView {
     if all.redundancy.is_some_and(|count| !count.counted) {
         inside.push(parts::note(
             Mood::Plain,
-            text::counting(),
-            text::counting_why().into_any(),
+            text::redundancy_scanning(),
+            text::redundancy_scanning_why().into_any(),
             ().into_any(),
         ));
     }
