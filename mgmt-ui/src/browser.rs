@@ -17,17 +17,6 @@ pub(crate) fn now() -> Timestamp {
     Timestamp::from_millis(millis)
 }
 
-/// A date of HTTP as `2026-12-24 13:57:42 UTC`; as it is if it is none.
-pub(crate) fn date(http: &str) -> String {
-    let date = js_sys::Date::new(&JsValue::from_str(http));
-    if date.get_time().is_nan() {
-        return http.to_owned();
-    }
-    let iso = String::from(date.to_iso_string());
-    let seconds = iso.split('.').next().unwrap_or(&iso);
-    format!("{} UTC", seconds.replace('T', " "))
-}
-
 /// A time as `2026-12-24 13:57:42`, in the zone of this machine.
 pub(crate) fn local(time: Timestamp) -> String {
     #[allow(clippy::cast_precision_loss)] // exact for the next 280,000 years

@@ -15,8 +15,11 @@ const VIEWS = [
   ...ROUTES.filter(([name]) => name !== "gallery").map(([, path, title]) => ({ path, title })),
   { path: "/buckets/photos", title: "photos", prepare: selectRow },
   { path: "/buckets/photos?key=harbour.jpg", title: "harbour.jpg" },
+  { path: "/buckets/photos?key=harbour.jpg&section=versions", title: "harbour.jpg" },
+  { path: "/buckets/logs?key=notes.txt", title: "notes.txt" },
   { path: "/buckets/photos?tab=settings", title: "photos" },
   { path: "/users?tab=groups", title: "Users" },
+  { path: "/users?user=reader", title: "reader" },
 ];
 
 walk("every button has a visible effect", async (open) => {
@@ -24,6 +27,8 @@ walk("every button has a visible effect", async (open) => {
   await call(page, "POST", "/api/v1/users", { name: "reader", policies: ["readonly"] });
   await call(page, "POST", "/api/v1/groups", { name: "readers", policies: ["readonly"] });
   await call(page, "POST", "/api/v1/access-keys", { user: "reader" });
+  await call(page, "PUT", "/s3/logs/notes.txt", "text");
+  await call(page, "PUT", "/api/v1/buckets/photos/versioning", { enabled: true });
   await page.addInitScript(instrument);
   // A rejected request is fine, if the page shows the error.
   expect(page, /status of 4\d\d /);
@@ -31,7 +36,7 @@ walk("every button has a visible effect", async (open) => {
   for (const view of VIEWS) await presser.pressAll(view);
   console.log(`# pressed ${presser.pressed.size} buttons in ${presser.loads} page loads`);
   assert.deepEqual(presser.dead, [], "buttons without a visible effect");
-  for (const name of ["Sign out", "Empty", "Delete bucket", "Share", "Start scrub"]) {
+  for (const name of ["Sign out", "Empty bucket", "Delete bucket", "Share", "Start scrub"]) {
     const wasPressed = [...presser.pressed].some((kind) => kind.includes(`: ${name}`));
     assert.ok(wasPressed, `no "${name}" button was found`);
   }

@@ -32,7 +32,7 @@ pub(crate) fn page() -> AnyView {
             {parts::within("card", parts::within("in", parts::markdown(sample::MARKDOWN)))}
             {parts::diff::view("one\ntwo\nthree\n", "one\n2\nthree\n")}
             {overview::view(sample::overview(), None, RwSignal::new(None))}
-            {buckets::table(sample::buckets(), "")}
+            {buckets::table(sample::buckets())}
             {sessions::table(sample::sessions(), RwSignal::new(None))}
             {access()}
             {metrics::charts(sample::metrics(), TimeRange::Hour, metrics::newest())}
