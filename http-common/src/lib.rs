@@ -4,6 +4,7 @@
 pub mod budget;
 pub mod conditions;
 mod gather;
+pub mod metadata;
 pub mod zip;
 
 pub use gather::Gathered;

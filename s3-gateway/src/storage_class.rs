@@ -5,6 +5,8 @@
 //! restored first, are refused, because a client might rely on that; the others belong to other
 //! services. ("Understanding and managing Amazon S3 storage classes" of the user guide.)
 
+pub(crate) use coffer_http_common::metadata::STORAGE_CLASSES as TAKEN;
+use coffer_http_common::metadata::storage_class as name;
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 
 use crate::xml::Document;
@@ -12,26 +14,12 @@ use crate::xml::Document;
 /// `x-amz-storage-class`.
 const HEADER: HeaderName = HeaderName::from_static("x-amz-storage-class");
 
-/// Classes that are accepted. The engine stores their positions in this list: only ever append.
-pub(crate) const TAKEN: [&str; 6] = [
-    "STANDARD",
-    "REDUCED_REDUNDANCY",
-    "STANDARD_IA",
-    "ONEZONE_IA",
-    "INTELLIGENT_TIERING",
-    "GLACIER_IR",
-];
-
 /// The class that a request names, as the engine stores it. Classes that are not accepted were
 /// refused earlier.
 pub(crate) fn of(headers: &HeaderMap) -> u8 {
     let named = headers.get(HEADER).map_or(&b""[..], HeaderValue::as_bytes);
     let place = TAKEN.iter().position(|class| class.as_bytes().eq_ignore_ascii_case(named));
     place.and_then(|place| u8::try_from(place).ok()).unwrap_or_default()
-}
-
-fn name(class: u8) -> &'static str {
-    TAKEN.get(usize::from(class)).copied().unwrap_or(TAKEN[0])
 }
 
 /// Writes the class of an object.

@@ -3,6 +3,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use coffer_http_common::metadata::{RAW_BYTES, USER_METADATA_MAX};
 use coffer_storage_engine::bucket::{BucketInfo, Versioning};
 use coffer_storage_engine::object::{ETag, StoredHeader, TagCondition, VersionId, WriteCondition};
 use coffer_types::Timestamp;
@@ -38,9 +39,6 @@ const DEFAULT_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("binary/octet
 
 /// The most bytes of a redirect location.
 const REDIRECT_LOCATION_MAX: usize = 2 << 10;
-
-/// The most bytes of user metadata: names and values together.
-const USER_METADATA_MAX: usize = 2 << 10;
 
 /// The version id to show in a response: none if versioning was never enabled for the bucket.
 pub(crate) fn shown_version(versioning: Versioning, version: VersionId) -> Option<VersionId> {
@@ -119,10 +117,6 @@ pub(crate) fn redirect_location(headers: &HeaderMap) -> Result<Option<String>, F
     check_redirect(value.as_bytes())?;
     Ok(Some(stored_text(value.as_bytes())))
 }
-
-/// Begins a stored value that was not UTF-8; each character after it stands for one byte. No header
-/// can contain this character, so a value that was UTF-8 is never mistaken for one.
-const RAW_BYTES: char = '\0';
 
 /// A header value as the text that the engine stores.
 fn stored_text(value: &[u8]) -> String {
