@@ -77,7 +77,7 @@ pub use repository::{PackageOf, Repository, RepositoryTerms};
 pub use resource::{Details, Identity, ObjectsOf, Resource, Subject};
 pub use rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 pub use secret::Secret;
-pub use store::{RepositoryReader, RepositoryWriter, Store, WriteError};
+pub use store::{OwnUpload, RepositoryReader, RepositoryWriter, Store, WriteError};
 
 /// Why accounts or keys could not be loaded or changed.
 #[derive(Debug, thiserror::Error)]

@@ -26,6 +26,7 @@ use crate::entry::{Entry, properties};
 use crate::{DocumentStore, Server, record};
 
 pub use self::repositories::{RepositoryReader, RepositoryWriter, WriteError};
+pub use self::uploads::OwnUpload;
 
 /// The engine, for callers that can prove their permission. Cheap to clone.
 #[derive(Clone)]

@@ -2,6 +2,7 @@
 
 use std::pin::Pin;
 
+use coffer_storage_engine::Engine;
 use coffer_storage_engine::multipart::{
     BeginUpload, CompleteDone, CompleteUpload, CopyPart, ListParts, ListUploads, PartDone,
     PartPage, PutPart, UploadPage, UploadRef,
@@ -15,7 +16,37 @@ use super::Store;
 use crate::action;
 use crate::authorize::Authorized;
 
+/// An upload that the server performs for a caller, and can clean up whatever the caller's
+/// permissions are by then.
+pub struct OwnUpload {
+    engine: Engine,
+    upload: UploadRef,
+}
+
+impl OwnUpload {
+    /// The upload.
+    pub fn upload(&self) -> &UploadRef {
+        &self.upload
+    }
+
+    /// Drops the upload and its parts.
+    pub async fn abort(self) -> Result<(), ObjectError> {
+        self.engine.abort_upload(self.upload).await
+    }
+}
+
 impl Store {
+    /// Begins an upload that the server performs for the caller.
+    pub async fn begin_own_upload(
+        &self,
+        begin: Authorized<action::PutObject, BeginUpload>,
+    ) -> Result<OwnUpload, ObjectError> {
+        let engine = self.changed_by(&begin);
+        let (bucket, key) = (begin.input().bucket.clone(), begin.input().key.clone());
+        let upload = engine.begin_upload(begin.into_input()).await?;
+        Ok(OwnUpload { engine, upload: UploadRef { bucket, key, upload } })
+    }
+
     /// Begins an upload in parts.
     pub async fn begin_upload(
         &self,

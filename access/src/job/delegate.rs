@@ -1,0 +1,104 @@
+//! Authorization for work that outlasts its request.
+
+use std::sync::Arc;
+
+use coffer_storage_engine::object::ObjectError;
+use coffer_types::Clock;
+
+use crate::action::Action;
+use crate::identity::Who;
+use crate::{
+    Access, ApiHeaders, Authorized, Denied, Principal, Resource, Sent, Signature, Subject,
+};
+
+/// Acts for the sender of a request, with the permissions that the sender has at each moment.
+#[derive(Clone)]
+pub struct Delegate {
+    access: Arc<Access>,
+    clock: Arc<dyn Clock>,
+    pub(super) who: Who,
+    pub(super) sent: Sent,
+    headers: ApiHeaders,
+}
+
+/// Why a delegate may not do something.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+pub enum DelegateError {
+    /// The sender can no longer authenticate.
+    #[error("the user or access key was disabled, was deleted or has expired")]
+    Revoked,
+    /// The action is not allowed.
+    #[error("access denied: {0}")]
+    Denied(#[from] Denied),
+}
+
+impl Delegate {
+    /// A delegate for an authenticated request.
+    pub fn new(
+        access: Arc<Access>,
+        clock: Arc<dyn Clock>,
+        principal: &Principal,
+        sent: Sent,
+        headers: ApiHeaders,
+    ) -> Result<Self, Denied> {
+        let who = Who::of(principal).ok_or(Denied::Anonymous)?;
+        Ok(Self { access, clock, who, sent, headers })
+    }
+
+    /// Stops the signature from aging, so that a limit on `s3:signatureAge` that the request met
+    /// does not end its work halfway.
+    #[must_use]
+    pub fn detached(mut self) -> Self {
+        self.headers.signature = Some(Signature::FRESH);
+        self
+    }
+
+    /// The delegate for a copy from this `bucket/key`, which policies can restrict.
+    #[must_use]
+    pub fn copying_from(&self, source: &str) -> Self {
+        let headers = ApiHeaders { copy_source: Some(source.into()), ..self.headers.clone() };
+        Self { headers, ..self.clone() }
+    }
+
+    /// Whether both act for the same user or access key.
+    pub fn has_same_sender(&self, other: &Self) -> bool {
+        self.who == other.who
+    }
+
+    /// See [`Access::authorize`].
+    pub fn authorize<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        action: A,
+        input: T,
+    ) -> Result<Authorized<A, T>, DelegateError> {
+        let (principal, sent) = self.now()?;
+        Ok(self.access.authorize(&principal, (&sent, &self.headers), action, input)?)
+    }
+
+    /// See [`Access::if_allowed`].
+    pub fn if_allowed<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        action: A,
+        input: T,
+    ) -> Result<Authorized<A, T>, DelegateError> {
+        let (principal, sent) = self.now()?;
+        Ok(self.access.if_allowed(&principal, (&sent, &self.headers), action, input)?)
+    }
+
+    /// See [`Access::may_reveal`].
+    pub fn may_reveal(
+        &self,
+        object: Resource<'_>,
+        error: &ObjectError,
+    ) -> Result<(), DelegateError> {
+        let (principal, sent) = self.now()?;
+        Ok(self.access.may_reveal(&principal, (&sent, &self.headers), object, error)?)
+    }
+
+    /// The sender and the request as they are now.
+    pub(super) fn now(&self) -> Result<(Principal, Sent), DelegateError> {
+        let time = self.clock.wall();
+        let principal = self.access.glance().principal(&self.who, time);
+        Ok((principal.ok_or(DelegateError::Revoked)?, Sent { time, ..self.sent.clone() }))
+    }
+}
