@@ -86,6 +86,8 @@ pub struct ObjectCount {
     pub delete_markers: u64,
     /// The size of the counted versions in bytes.
     pub bytes: u64,
+    /// The bucket's versioning state, which decides whether a delete can be undone.
+    pub versioning: Option<Versioning>,
     /// The cursor that continues the count; null if it is complete.
     pub next: Option<String>,
 }
@@ -160,6 +162,9 @@ pub struct SearchResults {
     pub entries: Vec<Entry>,
     /// The bucket's versioning state.
     pub versioning: Versioning,
+    /// With `deleted`: the listed folders that hold only deleted objects.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deleted_folders: Vec<String>,
     /// The cursor of the next page; null after the last one.
     pub next: Option<String>,
     /// How many keys or versions this request scanned.

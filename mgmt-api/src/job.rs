@@ -63,7 +63,8 @@ pub enum JobKind {
     Copy,
     /// Copies it to the destination and deletes the source. This is also how to rename.
     Move,
-    /// Copies the version that was current at `asOf` over the latest one.
+    /// Copies the version that was current at `asOf` over the latest one. Without `asOf`, brings
+    /// back the last version of each deleted object.
     Restore,
 }
 
@@ -79,7 +80,7 @@ pub struct CreateJob {
     /// Required for `copy` and `move`.
     #[serde(default)]
     pub destination: Option<JobDestination>,
-    /// Required for `restore`.
+    /// For `restore`: the time to go back to.
     #[serde(default)]
     pub as_of: Option<Timestamp>,
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use coffer_access::job::Jobs;
 use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
 use coffer_mgmt_api::{
     BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
@@ -10,6 +11,8 @@ use coffer_mgmt_api::{
 use coffer_package_registries::Registries;
 use coffer_types::Clock;
 use futures::future::BoxFuture;
+
+use crate::objects::BrowserState;
 
 /// What only the process knows. The server implements it.
 pub trait Process: Send + Sync + 'static {
@@ -36,6 +39,10 @@ pub trait Process: Send + Sync + 'static {
 pub struct Api {
     /// Buckets and their contents.
     pub store: Store,
+    /// Background jobs on objects.
+    pub jobs: Jobs,
+    /// Prepared downloads, and limits on concurrent work.
+    pub browser: BrowserState,
     /// Accounts and access keys.
     pub access: Arc<Access>,
     /// Users and sessions.

@@ -23,10 +23,12 @@ mod failure;
 mod handlers;
 mod moment;
 mod mounts;
+mod objects;
 mod route;
 
 pub use api::{Api, BackupRequestError, BackupService, Process};
 pub use handlers::drives::shown_drives;
+pub use objects::BrowserState;
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -36,7 +38,7 @@ use axum::response::Response;
 use axum::{BoxError, Extension, Router};
 use bytes::Bytes;
 use coffer_access::{Client, Link, Principal, Sent};
-use coffer_mgmt_api::{ENDPOINTS, Hidden, Line};
+use coffer_mgmt_api::{DOWNLOAD_PATH, ENDPOINTS, Hidden, Line};
 use coffer_types::{RequestId, SessionId};
 use hyper::{Request, StatusCode, Uri, header};
 use tower_service::Service;
@@ -110,12 +112,13 @@ fn router() -> (Vec<Line>, Router<Arc<Api>>) {
 
 /// The methods of the endpoints that have this path.
 fn methods_at(path: &str) -> Vec<&'static str> {
-    let is_there = |line: &&Line| {
+    let is_there = |route: &str| {
         let same = |(ours, theirs): (&str, &str)| ours.starts_with('{') || ours == theirs;
-        let (ours, theirs) = (line.path.split('/'), path.split('/'));
+        let (ours, theirs) = (route.split('/'), path.split('/'));
         ours.clone().count() == theirs.clone().count() && ours.zip(theirs).all(same)
     };
-    ENDPOINTS.iter().filter(is_there).map(|line| line.method.as_str()).collect()
+    let lines = ENDPOINTS.iter().filter(|line| is_there(line.path));
+    lines.map(|line| line.method.as_str()).chain(is_there(DOWNLOAD_PATH).then_some("GET")).collect()
 }
 
 /// The link that opens the console at this URL and signs in. Its secret stands behind the `#`,

@@ -180,7 +180,7 @@ async fn carry_out<E: Handled>(
 }
 
 /// What conditions of policies see of an authenticated request.
-fn policy_headers(headers: &HeaderMap, is_session: bool) -> ApiHeaders {
+pub(crate) fn policy_headers(headers: &HeaderMap, is_session: bool) -> ApiHeaders {
     let text = |name| text_of(headers, &HeaderName::from_static(name));
     let (signature, content_sha256) = if is_session {
         (Signature::FRESH, UNSIGNED_PAYLOAD.into())

@@ -196,9 +196,14 @@ impl Write for Buffer {
     }
 }
 
+/// Makes any text a safe file name.
+pub fn file_name(text: &str) -> String {
+    names::component(&text.replace('/', "_"))
+}
+
 /// The `Content-Disposition` of a download with this file name, which may be any text.
-pub fn content_disposition(file_name: &str) -> String {
-    let name = names::component(&file_name.replace('/', "_"));
+pub fn content_disposition(name: &str) -> String {
+    let name = file_name(name);
     let encoded = percent_encoding::utf8_percent_encode(&name, percent_encoding::NON_ALPHANUMERIC);
     let is_plain = |c: char| c.is_ascii_alphanumeric() || " .-_".contains(c);
     let plain = name.replace(|c| !is_plain(c), "_");

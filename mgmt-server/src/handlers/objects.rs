@@ -24,7 +24,11 @@ impl Handled for ListObjects {
             let page =
                 api.store.list_versions(asked.may_also(action::ListBucketVersions, list)?).await?;
             let entries = page.entries.into_iter().filter_map(newest).collect();
-            return Ok(Reply::new(Objects { entries, versioning, next: page.next.map(|(key, _)| key) }));
+            return Ok(Reply::new(Objects {
+                entries,
+                versioning,
+                next: page.next.map(|(key, _)| key),
+            }));
         }
         let list = list::ListObjects { bucket, prefix, delimiter, after, limit: PAGE };
         let page = api.store.list_objects(asked.may(action::ListBucket, list)?).await?;

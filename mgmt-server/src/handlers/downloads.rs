@@ -1,0 +1,115 @@
+//! `POST /api/v1/buckets/{bucket}/downloads` and `GET /api/v1/downloads/{download}`: zip files.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::response::Response;
+use coffer_access::job::Delegate;
+use coffer_access::{ApiHeaders, ObjectsOf, Sent, Visit, action};
+use coffer_http_common::zip;
+use coffer_mgmt_api::{CreateZipDownload, DOWNLOAD_PATH, Needs, ZipDownload};
+use futures::StreamExt;
+use hyper::StatusCode;
+use hyper::header::{self, HeaderValue};
+
+use crate::api::Api;
+use crate::failure::Failure;
+use crate::objects::client::{BucketClient, OfAnyVersion};
+use crate::objects::download::{self, Download};
+use crate::objects::lister::View;
+use crate::objects::selection::Selected;
+use crate::route::{self, Asked, Handled, Reply};
+use crate::{answer, auth};
+
+/// How long a prepared download can be started.
+const LIFETIME: Duration = Duration::from_mins(10);
+
+impl Handled for CreateZipDownload {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ZipDownload>, Failure> {
+        let client = BucketClient::new(api, &asked, &api.store.bucket(&asked.at)?)?;
+        let (Self { selection, as_of }, objects) = (&asked.what, ObjectsOf(client.bucket.clone()));
+        if as_of.is_some() || !selection.versions.is_empty() {
+            asked.may_also(OfAnyVersion(action::GetObject), objects)?;
+        } else {
+            asked.may(action::GetObject, objects)?;
+        }
+        let selected = Arc::new(Selected::new(selection, as_of.map_or(View::Current, View::AsOf))?);
+        let totals = download::check(&client, &selected).await?;
+        let (now, id) = (api.clock.wall(), format!("{:016x}", api.browser.world.rand.next_u64()));
+        let reply = ZipDownload {
+            url: DOWNLOAD_PATH.replace("{download}", &id),
+            file_name: download::file_name(&selected, &client.bucket),
+            objects: totals.objects as u64,
+            bytes: totals.bytes,
+            expires_at: now.plus(LIFETIME),
+        };
+        let (file_name, expires_at) = (reply.file_name.clone(), reply.expires_at);
+        let BucketClient { caller: creator, bucket, .. } = client;
+        let download = Download { id, creator, bucket, selected, file_name, expires_at };
+        api.browser.downloads.insert(download, now);
+        Ok(Reply::new(reply))
+    }
+}
+
+/// Streams a prepared download.
+pub(crate) async fn get(
+    State(api): State<Arc<Api>>,
+    Extension(sent): Extension<Sent>,
+    request: Request,
+) -> Response {
+    let id = sent.id;
+    match respond(&api, request, sent).await {
+        Ok(response) => answer::finished(response, id),
+        Err(failure) => failure.answer(id),
+    }
+}
+
+async fn respond(api: &Api, request: Request, sent: Sent) -> Result<Response, Failure> {
+    let id = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
+    let (request_id, caller) = (sent.id, authenticate(api, request, sent).await?);
+    let download = api.browser.downloads.find(&id, &caller, api.clock.wall()).ok_or_else(|| {
+        let detail = "the download has expired or belongs to another user: start it again";
+        Failure::new(StatusCode::NOT_FOUND, "no-such-download", "Download not found", detail)
+    })?;
+    let busy = || Failure::unavailable("too many zip downloads are in progress: try again");
+    let slot = api.browser.zip_streams.take().ok_or_else(busy)?;
+    let client = BucketClient { store: api.store.clone(), caller, bucket: download.bucket };
+    let archive = download::archive(client, download.selected).inspect(move |chunk| {
+        let _held_by_stream = &slot;
+        if let Err(error) = chunk {
+            let error: &dyn std::error::Error = error;
+            tracing::info!(%request_id, error, "a zip download was aborted");
+        }
+    });
+    let mut response = Response::new(Body::from_stream(archive));
+    let disposition = HeaderValue::try_from(zip::content_disposition(&download.file_name));
+    response.headers_mut().extend([
+        (header::CONTENT_TYPE, HeaderValue::from_static("application/zip")),
+        (header::CONTENT_DISPOSITION, disposition.expect("it is printable ASCII")),
+        (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
+    ]);
+    Ok(response)
+}
+
+/// Accepts a signature, or the session cookie alone: a link cannot send the console's header.
+async fn authenticate(api: &Api, request: Request, mut sent: Sent) -> Result<Delegate, Failure> {
+    let (head, body) = request.into_parts();
+    let cookies = route::text_of(&head.headers, &header::COOKIE);
+    let principal = if head.headers.contains_key(header::AUTHORIZATION) {
+        let (agent, headers) = (String::new(), ApiHeaders::default());
+        let visit = Visit { sent: sent.clone(), agent, cookies, headers };
+        auth::identify(api, Needs::Sender, &head, body, &visit).await?.0.principal
+    } else {
+        let is_activity = auth::check_bytes(&head.method, &head.headers)?;
+        let resumed = api.people.resume(&cookies, &sent, is_activity);
+        let (principal, session) = resumed.ok_or_else(Failure::signed_out)?;
+        sent.session = Some(session);
+        principal
+    };
+    let headers = route::policy_headers(&head.headers, sent.session.is_some());
+    let (access, clock) = (Arc::clone(&api.access), Arc::clone(&api.clock));
+    Ok(Delegate::new(access, clock, &principal, sent, headers)?.detached())
+}

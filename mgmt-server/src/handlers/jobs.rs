@@ -1,0 +1,145 @@
+//! `POST /api/v1/buckets/{bucket}/jobs` and `/api/v1/jobs`: starting, watching and canceling jobs.
+
+use std::sync::Arc;
+
+use coffer_access::job::{self, NewJob, StartError, Status};
+use coffer_mgmt_api::{
+    CancelJob, CreateJob, Endpoint, GetJob, Job, JobFailure, JobFailures, JobId, JobKind,
+    JobStatus, Jobs, ListJobFailures, ListJobs,
+};
+use futures::FutureExt;
+use hyper::StatusCode;
+
+use crate::api::Api;
+use crate::failure::Failure;
+use crate::objects::client::{BucketClient, delegate};
+use crate::objects::cursor;
+use crate::objects::job::{Plan, run};
+use crate::route::{Asked, Handled, Reply};
+
+/// The most jobs of a page.
+const PAGE: usize = 50;
+
+impl Handled for CreateJob {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Job>, Failure> {
+        let (bucket, request) = (api.store.bucket(&asked.at)?, &asked.what);
+        let plan =
+            Plan::new(api, BucketClient::new(api, &asked, &bucket)?, &bucket, request).await?;
+        let new = NewJob {
+            creator: plan.client.caller.clone(),
+            bucket: plan.client.bucket.clone(),
+            request: serde_json::to_string(request).expect("plain fields always become JSON"),
+            description: plan.description(request),
+            frees_space: matches!(request.kind, JobKind::Delete | JobKind::DeleteVersions),
+        };
+        let job = api.jobs.start(new, |job| run(plan, job).boxed()).await?;
+        shown(&job).map(Reply::new).ok_or_else(not_found)
+    }
+}
+
+impl Handled for ListJobs {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Jobs>, Failure> {
+        let Self { bucket, kind, status, cursor } = &asked.what;
+        let before = cursor.as_deref().map(|id| JobId::parse(id).ok_or_else(cursor::invalid));
+        let before = before.transpose()?;
+        let visible = api.jobs.visible_to(&delegate(api, &asked)?, asked.account()?);
+        let mut jobs: Vec<_> = visible
+            .iter()
+            .filter(|job| {
+                before.as_ref().is_none_or(|id| JobId::from(job.id()).as_str() < id.as_str())
+            })
+            .filter(|job| bucket.as_ref().is_none_or(|bucket| job.bucket() == bucket))
+            .filter(|job| status.is_none_or(|it| it == shown_status(job.progress().status)))
+            .filter_map(|job| shown(job))
+            .filter(|job| kind.is_none_or(|kind| job.request.kind == kind))
+            .take(PAGE + 1)
+            .collect();
+        let next = (jobs.len() > PAGE).then(|| jobs[PAGE - 1].id.to_string());
+        jobs.truncate(PAGE);
+        Ok(Reply::new(Jobs { jobs, next }))
+    }
+}
+
+impl Handled for GetJob {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Job>, Failure> {
+        shown(&*find(api, &asked)?).map(Reply::new).ok_or_else(not_found)
+    }
+}
+
+impl Handled for CancelJob {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Job>, Failure> {
+        let job = find(api, &asked)?;
+        api.jobs.cancel(&job, &delegate(api, &asked)?).await?;
+        shown(&job).map(Reply::new).ok_or_else(not_found)
+    }
+}
+
+impl Handled for ListJobFailures {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<JobFailures>, Failure> {
+        let job = find(api, &asked)?;
+        let failed = job.progress().failed;
+        let failures = job.failures().into_iter().map(|failure| JobFailure {
+            key: failure.key,
+            version_id: failure.version,
+            error: failure.error,
+        });
+        let failures: Vec<_> = failures.collect();
+        Ok(Reply::new(JobFailures { complete: failures.len() as u64 >= failed, failures }))
+    }
+}
+
+/// The job in the path. One that the caller may not see does not exist.
+fn find<E: Endpoint<At = JobId>>(api: &Api, asked: &Asked<E>) -> Result<Arc<job::Job>, Failure> {
+    let id = u64::from_str_radix(asked.at.as_str(), 16).map_err(|_| not_found())?;
+    let visible = api.jobs.visible_to(&delegate(api, asked)?, asked.account()?);
+    visible.into_iter().find(|job| job.id() == id).ok_or_else(not_found)
+}
+
+/// Converts a job to the API's type; `None` if a newer release stored a request unknown to this one.
+fn shown(job: &job::Job) -> Option<Job> {
+    let progress = job.progress();
+    Some(Job {
+        id: job.id().into(),
+        bucket: job.bucket().clone(),
+        request: serde_json::from_str(job.request()).ok()?,
+        created_by: job.created_by().to_owned(),
+        created_at: job.created_at(),
+        finished_at: progress.finished_at,
+        status: shown_status(progress.status),
+        total: progress.total,
+        done: progress.done,
+        skipped: progress.skipped,
+        failed: progress.failed,
+        bytes: progress.bytes,
+        error: progress.error,
+    })
+}
+
+fn shown_status(status: Status) -> JobStatus {
+    match status {
+        Status::Running => JobStatus::Running,
+        Status::Succeeded => JobStatus::Succeeded,
+        Status::Failed => JobStatus::Failed,
+        Status::Canceled => JobStatus::Canceled,
+        Status::Interrupted => JobStatus::Interrupted,
+    }
+}
+
+fn not_found() -> Failure {
+    let detail = "the job does not exist, has expired, or belongs to another user";
+    Failure::new(StatusCode::NOT_FOUND, "no-such-job", "Job not found", detail)
+}
+
+impl From<StartError> for Failure {
+    fn from(error: StartError) -> Self {
+        match error {
+            StartError::TooMany => {
+                let detail = format!("{error}: wait for one to finish, or cancel one");
+                Self::new(StatusCode::TOO_MANY_REQUESTS, "too-many-jobs", "Too many jobs", detail)
+            }
+            StartError::Stopping => Self::unavailable("the server is shutting down"),
+            StartError::Creator(error) => error.into(),
+            StartError::Store(error) => error.into(),
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Copies one object of any size, with its metadata and storage class.
+
+use coffer_access::action;
+use coffer_access::job::Delegate;
+use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::multipart::{
+    BeginUpload, CompleteUpload, CopyPart, ListedPart, UploadRef,
+};
+use coffer_storage_engine::object::copy::{CopySource, CopyTarget, NewMetadata};
+use coffer_storage_engine::object::get::ByteRange;
+use coffer_storage_engine::object::{VersionId, VersionInfo, WriteCondition};
+use coffer_types::{ObjectKey, PartNumber};
+
+use super::client::{BucketClient, OperationError, if_etag};
+
+/// The largest object that the engine copies in one call.
+const SINGLE_COPY_MAX: u64 = 5 << 30;
+/// The size of the parts of a larger copy, unless that makes too many.
+const PART_SIZE: u64 = 512 << 20;
+
+/// A copy from the bucket of a client.
+pub(crate) struct ObjectCopy<'a> {
+    /// The source as it was read. The copy fails if its bytes have changed since.
+    pub(crate) source: &'a VersionInfo,
+    /// Set only if the caller chose a version, because that requires `s3:GetObjectVersion`.
+    pub(crate) version: Option<VersionId>,
+    pub(crate) bucket: &'a BucketRef,
+    pub(crate) key: &'a ObjectKey,
+    /// `None` keeps the metadata of the source.
+    pub(crate) metadata: Option<NewMetadata>,
+    /// The condition on the destination.
+    pub(crate) condition: WriteCondition,
+}
+
+impl ObjectCopy<'_> {
+    /// Makes the copy. A multipart copy checks `should_stop` between parts.
+    pub(crate) async fn run(
+        self,
+        client: &BucketClient,
+        should_stop: &(dyn Fn() -> bool + Sync),
+    ) -> Result<(), OperationError> {
+        let source = format!("{}/{}", client.bucket.name(), self.source.key.as_str());
+        let caller = client.caller.copying_from(&source);
+        if self.source.size > SINGLE_COPY_MAX {
+            return self.in_parts(client, &caller, should_stop).await;
+        }
+        let source = caller.authorize(action::GetObject, self.source_in(client))?;
+        let target = CopyTarget {
+            bucket: self.bucket.clone(),
+            key: self.key.clone(),
+            metadata: self.metadata,
+            own_headers: Vec::new(),
+            class: self.source.class,
+            checksum: None,
+            condition: self.condition,
+        };
+        client.store.copy_object(source, caller.authorize(action::PutObject, target)?).await?;
+        Ok(())
+    }
+
+    async fn in_parts(
+        &self,
+        client: &BucketClient,
+        caller: &Delegate,
+        should_stop: &(dyn Fn() -> bool + Sync),
+    ) -> Result<(), OperationError> {
+        let NewMetadata { headers, user_metadata } =
+            self.metadata.clone().unwrap_or_else(|| NewMetadata {
+                headers: self.source.headers.clone(),
+                user_metadata: self.source.user_metadata.clone(),
+            });
+        let (bucket, key, class) = (self.bucket.clone(), self.key.clone(), self.source.class);
+        let begin = BeginUpload { bucket, key, headers, user_metadata, class, checksum: None };
+        let own =
+            client.store.begin_own_upload(caller.authorize(action::PutObject, begin)?).await?;
+        let copied = self.copy_parts(client, caller, own.upload(), should_stop).await;
+        if copied.is_err() {
+            // The first error is the one to report. The upload can also be aborted by hand.
+            own.abort().await.ok();
+        }
+        copied
+    }
+
+    async fn copy_parts(
+        &self,
+        client: &BucketClient,
+        caller: &Delegate,
+        upload: &UploadRef,
+        should_stop: &(dyn Fn() -> bool + Sync),
+    ) -> Result<(), OperationError> {
+        let size = self.source.size;
+        let part_size = PART_SIZE.max(size.div_ceil(PartNumber::MAX.into()));
+        let (mut parts, mut first) = (Vec::new(), 0);
+        for number in (1..=PartNumber::MAX).filter_map(PartNumber::new) {
+            if first == size {
+                break;
+            }
+            if should_stop() {
+                return Err(OperationError::Stopped);
+            }
+            let end = size.min(first + part_size);
+            let range = Some(ByteRange::Between(first, end - 1));
+            let source = caller.authorize(action::GetObject, self.source_in(client))?;
+            let part = CopyPart { upload: upload.clone(), number, range };
+            let part = caller.authorize(action::PutObject, part)?;
+            let done = client.store.copy_part(source, part).await?;
+            parts.push(ListedPart { number, etag: done.etag, checksums: done.checksums });
+            first = end;
+        }
+        let complete = CompleteUpload {
+            upload: upload.clone(),
+            parts,
+            size: Some(size),
+            checksum: None,
+            checksum_kind: None,
+            small_parts: false,
+            condition: self.condition.clone(),
+        };
+        client.store.complete_upload(caller.authorize(action::PutObject, complete)?).await?;
+        Ok(())
+    }
+
+    fn source_in(&self, client: &BucketClient) -> CopySource {
+        CopySource {
+            bucket: client.bucket.clone(),
+            key: self.source.key.clone(),
+            version: self.version,
+            condition: if_etag(&self.source.etag),
+        }
+    }
+}

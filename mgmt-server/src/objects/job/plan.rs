@@ -1,0 +1,183 @@
+//! Validates a job request, and rejects it at once if the caller could not process any object.
+
+use std::sync::Arc;
+
+use coffer_access::action::{self, Action};
+use coffer_access::{ObjectsOf, Properties};
+use coffer_mgmt_api::{CreateJob, JobDestination, JobKind, OnConflict};
+use coffer_storage_engine::bucket::{BucketInfo, BucketRef, Versioning};
+use coffer_types::ObjectKey;
+use hyper::StatusCode;
+
+use crate::api::Api;
+use crate::failure::Failure;
+use crate::objects::client::{BucketClient, OfAnyVersion};
+use crate::objects::lister::View;
+use crate::objects::selection::{self, Selected, Walk, WalkCursor};
+
+/// A valid job.
+pub(crate) struct Plan {
+    pub(crate) client: BucketClient,
+    pub(super) selected: Arc<Selected>,
+    pub(super) operation: Operation,
+    /// The bucket's log position at the start.
+    pub(super) position: u64,
+}
+
+/// What to do with each object.
+pub(super) enum Operation {
+    Delete,
+    DeleteVersions,
+    Copy(Destination),
+    Move(Destination),
+    Restore,
+}
+
+/// Where objects are copied to.
+pub(super) struct Destination {
+    pub(super) bucket: BucketRef,
+    prefix: String,
+    pub(super) on_conflict: OnConflict,
+}
+
+impl Destination {
+    /// The destination of a selected key or prefix.
+    pub(super) fn name_of(&self, selected: &Selected, name: &str) -> String {
+        format!("{}{}", self.prefix, name.strip_prefix(&selected.base).unwrap_or(name))
+    }
+}
+
+impl Plan {
+    pub(crate) async fn new(
+        api: &Api,
+        mut client: BucketClient,
+        bucket: &BucketInfo,
+        request: &CreateJob,
+    ) -> Result<Self, Failure> {
+        check_permissions(&client, request)?;
+        let selected = Arc::new(Selected::new(&request.selection, view(request)?)?);
+        let destination = |to| destination(api, &client, &selected, to);
+        let operation = match (request.kind, &request.destination) {
+            (JobKind::Copy, Some(to)) => Operation::Copy(destination(to)?),
+            (JobKind::Move, Some(to)) => Operation::Move(destination(to)?),
+            (JobKind::Delete, None) => Operation::Delete,
+            (JobKind::DeleteVersions, None) => Operation::DeleteVersions,
+            (JobKind::Restore, None) if bucket.versioning == Versioning::Enabled => {
+                Operation::Restore
+            }
+            (JobKind::Restore, None) => {
+                let (kind, title) = ("versioning-not-enabled", "Versioning is not enabled");
+                let detail = "a restore adds new versions: enable versioning on the bucket first";
+                return Err(Failure::new(StatusCode::CONFLICT, kind, title, detail));
+            }
+            _ => {
+                return Err(invalid(
+                    "destination",
+                    "only copy and move take a destination, and they require one",
+                ));
+            }
+        };
+        // A caller who may not list the selection gets an error instead of a failed job.
+        Walk::new(Arc::clone(&selected), WalkCursor::default()).next(&client).await?;
+        let position = api.jobs.log_position(&client.bucket)?;
+        client.caller = client.caller.detached();
+        Ok(Self { client, selected, operation, position })
+    }
+
+    /// What the audit log says about a job.
+    pub(crate) fn description(&self, request: &CreateJob) -> Properties {
+        const NAMES_MAX: usize = 3;
+        let keys = self.selected.named_keys().map(|key| key.as_str().to_owned());
+        let prefixes = self.selected.prefixes.iter().map(|prefix| format!("{prefix}*"));
+        let mut names: Vec<_> = prefixes.chain(keys).collect();
+        if names.len() > NAMES_MAX {
+            let more = names.drain(NAMES_MAX..).count();
+            names.push(format!("and {more} more"));
+        }
+        let kind = match self.operation {
+            Operation::Delete => "delete",
+            Operation::DeleteVersions => "deleteVersions",
+            Operation::Copy(_) => "copy",
+            Operation::Move(_) => "move",
+            Operation::Restore => "restore",
+        };
+        let destination = request.destination.as_ref();
+        let properties = [
+            ("kind", Some(kind.to_owned())),
+            ("selection", Some(names.join(", "))),
+            ("destination", destination.map(|to| format!("{}/{}", to.bucket, to.prefix))),
+            ("as of", request.as_of.map(|time| time.as_millis().to_string())),
+        ];
+        properties.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+    }
+}
+
+fn check_permissions(client: &BucketClient, request: &CreateJob) -> Result<(), Failure> {
+    let has_versions = !request.selection.versions.is_empty();
+    match request.kind {
+        JobKind::Delete => require(client, action::DeleteObject),
+        JobKind::DeleteVersions => require(client, OfAnyVersion(action::DeleteObject)),
+        JobKind::Copy if has_versions => require(client, OfAnyVersion(action::GetObject)),
+        JobKind::Copy => require(client, action::GetObject),
+        JobKind::Move => {
+            require(client, action::GetObject)?;
+            require(client, action::DeleteObject)
+        }
+        JobKind::Restore => {
+            require(client, OfAnyVersion(action::GetObject))?;
+            require(client, action::PutObject)
+        }
+    }
+}
+
+fn require(client: &BucketClient, action: impl Action<Of = action::Object>) -> Result<(), Failure> {
+    client.caller.authorize(action, ObjectsOf(client.bucket.clone()))?;
+    Ok(())
+}
+
+fn view(request: &CreateJob) -> Result<View, Failure> {
+    let takes_versions = matches!(request.kind, JobKind::Copy | JobKind::DeleteVersions);
+    if !takes_versions && !request.selection.versions.is_empty() {
+        let detail = "specific versions can only be copied or permanently deleted";
+        return Err(selection::invalid(detail.to_owned()));
+    }
+    match (request.kind, request.as_of) {
+        (JobKind::Restore, Some(time)) => Ok(View::AsOf(time)),
+        (JobKind::Restore, None) => Ok(View::Deleted),
+        (JobKind::DeleteVersions, None) => Ok(View::AllVersions),
+        (JobKind::Delete | JobKind::Copy | JobKind::Move, None) => Ok(View::Current),
+        _ => Err(invalid("asOf", "asOf is valid only for restore")),
+    }
+}
+
+fn destination(
+    api: &Api,
+    client: &BucketClient,
+    selected: &Selected,
+    to: &JobDestination,
+) -> Result<Destination, Failure> {
+    let bucket = BucketRef::from(&api.store.bucket(&to.bucket)?);
+    client.caller.authorize(action::PutObject, ObjectsOf(bucket.clone()))?;
+    selection::check_prefix(&to.prefix, "destination.prefix")?;
+    let to = Destination { bucket, prefix: to.prefix.clone(), on_conflict: to.on_conflict };
+    let is_same_bucket = to.bucket.name() == client.bucket.name();
+    let mut prefixes = selected.prefixes.iter();
+    let mut overlaps = prefixes.any(|prefix| selected.has_prefix_of(&to.name_of(selected, prefix)));
+    for key in selected.named_keys() {
+        let key = ObjectKey::parse(to.name_of(selected, key.as_str()));
+        let key = key.map_err(|_| invalid("destination.prefix", INVALID_DESTINATION_KEY))?;
+        overlaps |= selected.contains(&key);
+    }
+    if is_same_bucket && overlaps {
+        let detail =
+            "objects cannot be copied or moved into themselves: choose another destination";
+        return Err(invalid("destination", detail).code("DestinationInSelection"));
+    }
+    Ok(to)
+}
+
+pub(super) const INVALID_DESTINATION_KEY: &str = "the destination key must have 1 to 1,024 bytes";
+
+fn invalid(field: &str, detail: &str) -> Failure {
+    Failure::bad_request("invalid-job", "Invalid job", detail.to_owned()).in_field(field)
+}

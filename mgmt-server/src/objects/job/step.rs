@@ -1,0 +1,157 @@
+//! What a job does with one object.
+//!
+//! Every write is conditional on the state that was read, so a concurrent upload is never lost.
+
+use coffer_access::action;
+use coffer_access::job::{Job, Outcome};
+use coffer_mgmt_api::OnConflict;
+use coffer_storage_engine::bucket::Versioning;
+use coffer_storage_engine::object::delete::DeleteObject;
+use coffer_storage_engine::object::{VersionId, VersionInfo, WriteCondition};
+use coffer_types::{ObjectKey, Timestamp};
+
+use super::plan::{Destination, INVALID_DESTINATION_KEY, Operation, Plan};
+use crate::objects::client::{OperationError, if_absent, if_unchanged};
+use crate::objects::copy::ObjectCopy;
+use crate::objects::lister::Found;
+
+const SOURCE_CHANGED: &str = "the object was copied, but not deleted because it changed meanwhile";
+
+/// One object of a job.
+pub(super) struct Step<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) job: &'a Job,
+    pub(super) found: &'a Found,
+}
+
+impl Step<'_> {
+    pub(super) async fn run(&self) -> Result<Outcome, OperationError> {
+        let changed = match &self.plan.operation {
+            Operation::Delete | Operation::DeleteVersions => self.delete().await,
+            Operation::Copy(to) => self.copy(to).await,
+            Operation::Move(to) => self.move_to(to).await,
+            Operation::Restore => self.restore().await,
+        };
+        match changed {
+            Ok(true) => Ok(Outcome::Done { bytes: self.found.size }),
+            Ok(false) => Ok(Outcome::Skipped),
+            Err(error) if error.is_conflict() || error.is_no_such_key() => Ok(Outcome::Skipped),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Whether a version was written after the job started. Null versions have no position.
+    fn is_new(&self, version: Option<VersionId>, modified: Timestamp) -> bool {
+        match version {
+            Some(VersionId::Seq(seq)) => seq.0 > self.plan.position,
+            Some(VersionId::Null) | None => modified > self.job.created_at(),
+        }
+    }
+
+    async fn delete(&self) -> Result<bool, OperationError> {
+        let Found { version, is_delete_marker, size, modified, ref etag, .. } = *self.found;
+        if self.is_new(version, modified) {
+            return Ok(false);
+        }
+        let condition = match version {
+            Some(VersionId::Seq(_)) => WriteCondition::default(),
+            _ if is_delete_marker => if_absent(),
+            _ => if_unchanged(etag, modified, size),
+        };
+        self.plan.client.delete(self.deletion(condition)).await?;
+        Ok(true)
+    }
+
+    fn deletion(&self, condition: WriteCondition) -> DeleteObject {
+        let (bucket, key) = (self.plan.client.bucket.clone(), self.found.key.clone());
+        DeleteObject { bucket, key, version: self.found.version, condition }
+    }
+
+    async fn copy(&self, to: &Destination) -> Result<bool, OperationError> {
+        let source = self.plan.client.head(&self.found.key, self.found.version).await?;
+        self.copy_from(&source, to).await
+    }
+
+    async fn copy_from(
+        &self,
+        source: &VersionInfo,
+        to: &Destination,
+    ) -> Result<bool, OperationError> {
+        let Plan { client, selected, .. } = self.plan;
+        let name = to.name_of(selected, source.key.as_str());
+        if name.is_empty() && source.size == 0 {
+            // The marker of a folder whose contents go to the root of a bucket.
+            return Ok(false);
+        }
+        let key = ObjectKey::parse(name);
+        let key = key.map_err(|_| OperationError::Rejected(INVALID_DESTINATION_KEY))?;
+        if to.bucket.name() == client.bucket.name() && selected.contains(&key) {
+            return Err(OperationError::Rejected("the destination key is part of the selection"));
+        }
+        let condition = match to.on_conflict {
+            OnConflict::Skip => if_absent(),
+            OnConflict::Replace => WriteCondition::default(),
+        };
+        let (version, bucket) = (self.found.version, &to.bucket);
+        let copy = ObjectCopy { source, version, bucket, key: &key, metadata: None, condition };
+        copy.run(client, &|| self.job.should_stop()).await?;
+        Ok(true)
+    }
+
+    async fn move_to(&self, to: &Destination) -> Result<bool, OperationError> {
+        let (client, key) = (&self.plan.client, &self.found.key);
+        let source = client.head(key, None).await?;
+        if self.is_new(Some(source.version), source.modified) {
+            return Ok(false);
+        }
+        let deletion = self.deletion(if_unchanged(&source.etag, source.modified, source.size));
+        // An object that may not be deleted is not copied either.
+        client.caller.authorize(action::DeleteObject, &deletion)?;
+        if !self.copy_from(&source, to).await? {
+            return Ok(false);
+        }
+        // The condition of the delete cannot compare version IDs or metadata.
+        match client.current(key).await? {
+            None => return Ok(true),
+            Some(now) if now != source => return Err(OperationError::Rejected(SOURCE_CHANGED)),
+            Some(_) => {}
+        }
+        match client.delete(deletion).await {
+            Err(error) if error.is_conflict() => Err(OperationError::Rejected(SOURCE_CHANGED)),
+            other => other.map(|()| true),
+        }
+    }
+
+    async fn restore(&self) -> Result<bool, OperationError> {
+        let (client, Found { key, version, .. }) = (&self.plan.client, self.found);
+        if self.found.is_latest {
+            return Ok(false);
+        }
+        let source = client.head(key, *version).await?;
+        let condition = match client.current(key).await? {
+            None => if_absent(),
+            Some(now) if self.is_new(Some(now.version), now.modified) || is_same(&now, &source) => {
+                return Ok(false);
+            }
+            Some(now) => if_unchanged(&now.etag, now.modified, now.size),
+        };
+        // With versioning suspended, the copy would overwrite the null version.
+        let bucket = client.store.bucket(client.bucket.name());
+        if bucket.is_ok_and(|bucket| bucket.versioning != Versioning::Enabled) {
+            return Err(OperationError::Rejected("versioning is no longer enabled"));
+        }
+        let (source, version, bucket) = (&source, *version, &client.bucket);
+        let copy = ObjectCopy { source, version, bucket, key, metadata: None, condition };
+        copy.run(client, &|| self.job.should_stop()).await?;
+        Ok(true)
+    }
+}
+
+/// Whether two versions have the same bytes and metadata.
+fn is_same(a: &VersionInfo, b: &VersionInfo) -> bool {
+    a.etag == b.etag
+        && a.size == b.size
+        && a.class == b.class
+        && a.headers == b.headers
+        && a.user_metadata == b.user_metadata
+}
