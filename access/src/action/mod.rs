@@ -88,6 +88,8 @@ actions! {
     // Writes below the prefix of a repository, past the rules of its format. Only the policy of the
     // bucket can allow it.
     BypassRepository(Object): "coffer:BypassRepository";
+    // Needs no Allow: users may share what they may read or write, unless a statement denies this.
+    CreateShare(Object): "coffer:CreateShare";
     // Of a repository as a whole: whether anything may be done with some package in it.
     ReadPackage(Package): "coffer:ReadPackage";
     // Also needed to yank and to restore a version, and to change tags and owners.
@@ -116,6 +118,11 @@ actions! {
     RevokeSession(Service): "coffer:RevokeSession";
     // Makes a link that signs in whoever asked for it.
     CreateSignInLink(Service): "coffer:CreateSignInLink";
+    // Jobs and share links of other users; one's own need no permission.
+    ListJobs(Service): "coffer:ListJobs";
+    CancelJob(Service): "coffer:CancelJob";
+    ListShares(Service): "coffer:ListShares";
+    RevokeShare(Service): "coffer:RevokeShare";
     ListUsers(Service): "iam:ListUsers";
     GetUser(Service): "iam:GetUser";
     CreateUser(Service): "iam:CreateUser";

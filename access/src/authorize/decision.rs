@@ -1,7 +1,7 @@
 //! Decisions by policies: a request as the policy language sees it.
 
 use std::borrow::Borrow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use coffer_types::UserId;
@@ -24,7 +24,7 @@ use crate::rules::BucketRules;
 const DELETES: [&str; 2] = ["s3:DeleteObject", "s3:DeleteObjectVersion"];
 
 /// Folders that are tried for somebody who may not list a whole bucket.
-const FOLDERS_MAX: usize = 8;
+const FOLDERS_MAX: usize = 100;
 
 /// Who asks, and all policies that count.
 pub(super) struct Decision<'a> {
@@ -129,7 +129,9 @@ impl<'a> Decision<'a> {
     pub(super) fn folders(&self, name: &str, facts: &Facts<'_>) -> Vec<String> {
         let values = KeyValues { facts, directory: self.directory };
         let context = self.context(&values);
-        self.statements().flat_map(|it| it.folders(name, &context)).take(FOLDERS_MAX).collect()
+        let mut seen = BTreeSet::new();
+        let named = self.statements().flat_map(|statement| statement.folders(name, &context));
+        named.filter(|folder| seen.insert(folder.clone())).take(FOLDERS_MAX).collect()
     }
 
     /// The listing prefixes that conditions of the policies name for the caller.

@@ -89,19 +89,31 @@ impl Access {
     pub fn listable_folder(
         &self,
         principal: &Principal,
-        (sent, headers): (&Sent, &dyn Headers),
+        from: (&Sent, &dyn Headers),
         bucket: &BucketRef,
     ) -> Option<String> {
+        self.listable_folders(principal, from, bucket).into_iter().next()
+    }
+
+    /// The folders that the principal's policies name and allow listing, without duplicates.
+    pub fn listable_folders(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        bucket: &BucketRef,
+    ) -> Vec<String> {
         let (directory, resource) = (self.glance(), Resource::Bucket(bucket));
         let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
         let facts = Facts { sent, headers, details: Details::default(), version: None };
-        decision.folders(bucket.name().as_str(), &facts).into_iter().find(|folder| {
+        let mut folders = decision.folders(bucket.name().as_str(), &facts);
+        folders.retain(|folder| {
             let details =
                 Details { prefix: Some(folder), delimiter: Some("/"), ..Details::default() };
             let facts = Facts { sent, headers, details, version: None };
             let verdict = decision.verdict(action::ListBucket.name(), resource, facts);
             matches!(verdict, Some(Verdict::Allowed(_)))
-        })
+        });
+        folders
     }
 
     /// Whom the policy of one of the account's buckets lets read anything, under any condition.

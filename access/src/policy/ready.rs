@@ -14,10 +14,10 @@ pub struct Ready {
 /// All ready policies.
 pub const ALL: [Ready; 5] = [ADMINISTRATOR, READWRITE, READONLY, WRITEONLY, AUDITOR];
 
-/// Everything, people and policies included.
+/// Everything, including users and policies.
 pub const ADMINISTRATOR: Ready = Ready {
     name: "administrator",
-    about: "May do everything, also manage people, keys and policies.",
+    about: "Full access, including users, access keys and policies.",
     text: r#"{
   "Version": "2012-10-17",
   "Statement": {"Sid": "Everything", "Effect": "Allow", "Action": "*", "Resource": "*"}
@@ -27,7 +27,7 @@ pub const ADMINISTRATOR: Ready = Ready {
 /// All buckets and objects.
 pub const READWRITE: Ready = Ready {
     name: "readwrite",
-    about: "May do everything with buckets, objects and packages.",
+    about: "Full access to buckets, objects and packages.",
     text: r#"{
   "Version": "2012-10-17",
   "Statement": [{
@@ -47,7 +47,7 @@ pub const READWRITE: Ready = Ready {
 /// Listing and reading.
 pub const READONLY: Ready = Ready {
     name: "readonly",
-    about: "May list buckets, objects and packages and read them.",
+    about: "List and read buckets, objects and packages.",
     text: r#"{
   "Version": "2012-10-17",
   "Statement": [{
@@ -67,7 +67,7 @@ pub const READONLY: Ready = Ready {
 /// Uploading, without seeing what is there.
 pub const WRITEONLY: Ready = Ready {
     name: "writeonly",
-    about: "May upload objects, but neither list nor read them.",
+    about: "Upload objects, without listing or reading them.",
     text: r#"{
   "Version": "2012-10-17",
   "Statement": {
@@ -82,7 +82,7 @@ pub const WRITEONLY: Ready = Ready {
 /// Who may do what, and what happened; no object.
 pub const AUDITOR: Ready = Ready {
     name: "auditor",
-    about: "May see people, policies, settings and what happened, but no object.",
+    about: "View users, policies, settings and the audit log, but not objects.",
     text: r#"{
   "Version": "2012-10-17",
   "Statement": {

@@ -97,6 +97,8 @@ actions! {
     "coffer" on Bucket: EmptyBucket ListBucketSweeps;
     "coffer" on Object: BypassRepository;
     "coffer" on Other: AdministerRepository DeletePackage PublishPackage ReadPackage;
+    // CreateShare is here because an Allow of it opens nothing in a bucket.
+    "coffer" on Other: CancelJob CreateShare ListJobs ListShares RevokeShare;
     "coffer" on Other: AddDrive BeginScrub CancelBackupJob CancelDrain CancelScrub CreateBackup
         CreateSignInLink DrainDrive GetOverview ListAuditEntries ListBackups ListMetrics
         ListSessions ListSettings RestoreBucket RevokeSession SetBackupRemote SetPace
