@@ -23,7 +23,8 @@ const PAGE: usize = 50;
 impl Handled for CreateJob {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Job>, Failure> {
         let (bucket, request) = (api.store.bucket(&asked.at)?, &asked.what);
-        let plan = Plan::new(api, BucketClient::new(api, &asked, &bucket)?, &bucket, request).await?;
+        let plan =
+            Plan::new(api, BucketClient::new(api, &asked, &bucket)?, &bucket, request).await?;
         let new = NewJob {
             creator: plan.client.caller.clone(),
             bucket: plan.client.bucket.clone(),
@@ -44,7 +45,9 @@ impl Handled for ListJobs {
         let visible = api.jobs.visible_to(&delegate(api, &asked)?, asked.account()?);
         let mut jobs: Vec<_> = visible
             .iter()
-            .filter(|job| before.as_ref().is_none_or(|id| JobId::from(job.id()).as_str() < id.as_str()))
+            .filter(|job| {
+                before.as_ref().is_none_or(|id| JobId::from(job.id()).as_str() < id.as_str())
+            })
             .filter(|job| bucket.as_ref().is_none_or(|bucket| job.bucket() == bucket))
             .filter(|job| status.is_none_or(|it| it == shown_status(job.progress().status)))
             .filter_map(|job| shown(job))

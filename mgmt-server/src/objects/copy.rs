@@ -71,7 +71,8 @@ impl ObjectCopy<'_> {
             });
         let (bucket, key, class) = (self.bucket.clone(), self.key.clone(), self.source.class);
         let begin = BeginUpload { bucket, key, headers, user_metadata, class, checksum: None };
-        let own = client.store.begin_own_upload(caller.authorize(action::PutObject, begin)?).await?;
+        let own =
+            client.store.begin_own_upload(caller.authorize(action::PutObject, begin)?).await?;
         let copied = self.copy_parts(client, caller, own.upload(), should_stop).await;
         if copied.is_err() {
             // The first error is the one to report. The upload can also be aborted by hand.
@@ -90,7 +91,7 @@ impl ObjectCopy<'_> {
         let size = self.source.size;
         let part_size = PART_SIZE.max(size.div_ceil(PartNumber::MAX.into()));
         let (mut parts, mut first) = (Vec::new(), 0);
-        for number in (1..=PartNumber::MAX).filter_map(|number| PartNumber::new(number).ok()) {
+        for number in (1..=PartNumber::MAX).filter_map(PartNumber::new) {
             if first == size {
                 break;
             }
