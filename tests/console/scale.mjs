@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, CONSOLE, heading, please, signIn, walk } from "./browser.mjs";
+import { ANNA, CONSOLE, becomes, go, heading, openAs, please, walk } from "./browser.mjs";
 
 async function timed(what, work) {
   const begun = performance.now();
@@ -20,16 +20,26 @@ walk("a first visit on a machine that is four times slower", async (open) => {
   });
 });
 
-walk("of 5,000 buckets a page has 200, and a search finds the last", async (open) => {
+walk("5,000 buckets are paged, and a search finds the last", async (open) => {
   await please("buckets 5000");
-  const page = await open("/connect");
-  await signIn(page, ANNA);
-  await heading(page, /^Signed in as/);
+  const page = await openAs(open, ANNA, "/connect");
+  await page.locator("main h1").waitFor();
   await timed("the first rows", async () => {
-    await page.getByRole("link", { name: "Buckets" }).click();
+    await go(page, "/buckets");
     await page.getByText("many-0000").waitFor();
   });
-  assert.equal(await page.locator("tbody tr").count(), 200);
-  await page.getByRole("searchbox").fill("many-4999");
-  await page.getByRole("link", { name: "many-4999" }).waitFor();
+  const names = page.locator("tbody .name");
+  assert.equal(await names.count(), 100);
+  for (const [link, first] of [
+    ["Next page", "many-0098"], ["Next page", "many-0198"],
+    ["Previous page", "many-0098"], ["Previous page", "backups"],
+  ]) {
+    await page.locator(".pages").getByText(link).click();
+    await becomes(() => names.first().textContent(), first);
+  }
+  await timed("the search", async () => {
+    await page.getByRole("searchbox").fill("4999");
+    await becomes(() => names.allTextContents(), ["many-4999"]);
+  });
+  assert.match(page.url(), /find=4999/);
 });

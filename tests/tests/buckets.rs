@@ -232,3 +232,60 @@ fn a_policy_is_there_after_a_crash_and_goes_with_its_bucket() {
     assert_eq!(everybody(&server), 403);
     server.stop();
 }
+
+#[test]
+fn the_bucket_list_is_searched_filtered_and_paged() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (mut server, visitor) = started(folder.path());
+    for name in ["app-logs", "logs", "web-logs"] {
+        server.create_bucket(name);
+    }
+    let enabled = visitor.ask("PUT", "/api/v1/buckets/logs/versioning", r#"{"enabled":true}"#);
+    assert_eq!(enabled.status, 204);
+    let list = |query: &str| {
+        let page = visitor.ask("GET", &format!("/api/v1/buckets?{query}"), "").json();
+        let buckets = page["buckets"].as_array().expect("a list").iter();
+        json!([buckets.map(|bucket| &bucket["name"]).collect::<Vec<_>>(), page["next"]])
+    };
+    assert_eq!(list("search=LOG&limit=2"), json!([["app-logs", "logs"], "logs"]));
+    assert_eq!(list("search=LOG&limit=2&after=logs"), json!([["web-logs"], null]));
+    assert_eq!(list("versioning=enabled&limit=1"), json!([["logs"], null]));
+    assert_eq!(list("prefix=web&reach=private"), json!([["web-logs"], null]));
+    assert_eq!(list("reach=public"), json!([[], null]));
+    for limit in [0, 201] {
+        let response = visitor.ask("GET", &format!("/api/v1/buckets?limit={limit}"), "");
+        assert_problem(&response, 400, "invalid-limit");
+    }
+    server.stop();
+}
+
+#[test]
+fn a_bucket_lists_the_users_who_have_access() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (mut server, visitor) = started(folder.path());
+    for name in ["outsider", "reader", "uploader"] {
+        let user = json!({ "name": name, "password": "correct horse battery" });
+        assert_eq!(visitor.ask("POST", "/api/v1/users", &user.to_string()).status, 201);
+    }
+    let me = visitor.ask("GET", "/api/v1/me", "").json();
+    let account = me["accountNumber"].as_str().expect("an account ID");
+    let allow = |user: &str, action: &str, keys: &str| {
+        json!({
+            "Effect": "Allow", "Action": action, "Resource": format!("arn:aws:s3:::photos/{keys}"),
+            "Principal": { "AWS": format!("arn:aws:iam::{account}:user/{user}") },
+        })
+    };
+    let statements =
+        [allow("reader", "s3:GetObject", "*"), allow("uploader", "s3:PutObject", "inbox/*")];
+    let policy = json!({ "Version": "2012-10-17", "Statement": statements });
+    let saved = visitor.ask("PUT", "/s3/photos?policy", &policy.to_string());
+    assert_eq!(saved.status, 204, "{}", saved.text());
+
+    let users = json!([
+        { "name": "reader", "actions": ["s3:GetObject"] },
+        { "name": "uploader", "actions": [] },
+    ]);
+    let listed = visitor.ask("GET", "/api/v1/buckets/photos/users", "").json();
+    assert_eq!(listed, json!({ "users": users, "more": 0 }));
+    server.stop();
+}
