@@ -37,8 +37,7 @@ impl Layout {
 pub(crate) fn decode(bytes: &[u8], truncated: bool) -> Option<Decoded> {
     // The cut may have split a character, which has at most four bytes.
     let shortest = bytes.len().saturating_sub(if truncated { 3 } else { 0 });
-    let unicode =
-        (shortest..=bytes.len()).rev().find_map(|end| text_file::decode(&bytes[..end]).ok());
+    let unicode = (shortest..=bytes.len()).rev().find_map(|end| decode_unicode(&bytes[..end]));
     let guessed = unicode.is_none();
     let mut text = unicode.or_else(|| decode_windows_1252(bytes))?;
     if truncated && let Some(last) = text.rfind('\n') {
@@ -47,6 +46,15 @@ pub(crate) fn decode(bytes: &[u8], truncated: bool) -> Option<Decoded> {
     let layout = Layout { bom: bytes.starts_with(b"\xef\xbb\xbf"), crlf: bytes.contains(&b'\r') };
     let round_trips = !truncated && layout.encode(&text).as_bytes() == bytes;
     Some(Decoded { text, truncated, guessed, layout: round_trips.then_some(layout) })
+}
+
+/// Fixed-width exports and logs can contain a few NULs, which are shown as `␀`.
+fn decode_unicode(bytes: &[u8]) -> Option<String> {
+    text_file::decode(bytes).ok().or_else(|| {
+        let text = str::from_utf8(bytes).ok()?;
+        let is_mostly_text = text.matches('\0').count() * 20 <= text.len();
+        is_mostly_text.then(|| text_file::decode(text.replace('\0', "␀").as_bytes()).ok())?
+    })
 }
 
 fn decode_windows_1252(bytes: &[u8]) -> Option<String> {
@@ -81,6 +89,7 @@ mod tests {
     fn what_would_not_round_trip_is_read_only() {
         for (bytes, text, guessed) in [
             (&b"a\r\nb\n"[..], "a\nb\n", false),
+            (b"id,name\n1,padded value\0\n", "id,name\n1,padded value␀\n", false),
             (b"a\rb", "a\nb", false),
             (b"\xff\xfe\xe9\0\n\0", "é\n", false),
             (b"\xfe\xff\0\xe9\0\n", "é\n", false),

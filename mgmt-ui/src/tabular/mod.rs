@@ -5,6 +5,7 @@
 mod tests;
 
 use std::collections::BTreeMap;
+use std::io::Cursor;
 
 use crate::json_source::{self, Member};
 
@@ -57,14 +58,7 @@ fn cell(value: &str) -> String {
 pub(crate) fn delimited(text: &str) -> Table {
     let (delimiter, text) =
         declared_delimiter(text).unwrap_or_else(|| (detect_delimiter(text), text));
-    let sample: Vec<_> = records(text, delimiter).take(SAMPLE).collect();
-    // A title or comment fills only its first cell. In a table of one column, so does the header.
-    let fills_more = |record: &csv::StringRecord| {
-        !record[0].starts_with("# ") && record.iter().skip(1).any(|value| !value.trim().is_empty())
-    };
-    let is_wide = sample.iter().filter(|record| record.len() > 1).count() * 2 > sample.len();
-    let titles = sample.iter().position(fills_more).filter(|_| is_wide).unwrap_or(0);
-
+    let titles = preamble_length(&records(text, delimiter).take(SAMPLE).collect::<Vec<_>>());
     let mut records = records(text, delimiter);
     let title = |record: csv::StringRecord| {
         let separator = char::from(delimiter);
@@ -82,6 +76,19 @@ pub(crate) fn delimited(text: &str) -> Table {
         }
     }
     table.finish(&header)
+}
+
+/// How many records precede the header. Titles and export details fill at most half as many
+/// columns as a typical row.
+fn preamble_length(sample: &[csv::StringRecord]) -> usize {
+    let filled = |record: &csv::StringRecord| {
+        let last = record.iter().enumerate().filter(|(_, value)| !value.trim().is_empty()).last();
+        last.filter(|_| !record[0].starts_with("# ")).map_or(0, |(column, _)| column + 1)
+    };
+    let mut widths: Vec<_> = sample.iter().map(filled).collect();
+    widths.sort_unstable();
+    let typical = widths.get(widths.len() / 2).copied().unwrap_or_default();
+    sample.iter().position(|record| filled(record) * 2 > typical).unwrap_or_default()
 }
 
 /// The delimiter of a leading `sep=` line, and the text after that line.
@@ -110,8 +117,22 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = csv::StringRecord>
     let mut builder = csv::ReaderBuilder::new();
     builder.delimiter(delimiter).has_headers(false).flexible(true);
     // Reading cannot fail: the text is UTF-8, in memory, and records may have any length.
-    let records = builder.from_reader(text.as_bytes()).into_records().flatten();
+    let records =
+        builder.from_reader(Cursor::new(unpad_quotes(text, delimiter))).into_records().flatten();
     records.filter(|record| record.iter().any(|value| !value.trim().is_empty()))
+}
+
+/// Removes spaces between a delimiter and an opening quote. The reader would take such a quote
+/// literally, and split the field at the delimiters in it.
+fn unpad_quotes(text: &str, delimiter: u8) -> String {
+    let mut pieces: Vec<_> = text.split('"').collect();
+    for unquoted in pieces.iter_mut().step_by(2) {
+        let trimmed = unquoted.trim_end_matches(' ');
+        if trimmed.as_bytes().last() == Some(&delimiter) {
+            *unquoted = trimmed;
+        }
+    }
+    pieces.join("\"")
 }
 
 /// The text is neither JSON nor JSON Lines.

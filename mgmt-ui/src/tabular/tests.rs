@@ -22,6 +22,7 @@ fn delimiters_encodings_and_blank_rows_do_not_change_the_table() {
         "city,price\nZürich,\"1,5\"\nBern,\"2,5\"\n".as_bytes(),
         "\u{feff}city;price\r\nZürich;1,5\r\nBern;2,5".as_bytes(),
         "sep=;\ncity;price\nZürich;1,5\nBern;2,5\n".as_bytes(),
+        "city,price\nZürich, \"1,5\"\nBern, \"2,5\"\n".as_bytes(),
         "city|price\rZürich|1,5\rBern|2,5\r".as_bytes(),
         "\n;\ncity;price\n\nZürich;1,5\n;\nBern;2,5\n;\n".as_bytes(),
         b"\"city\";\"price\"\n\"Z\xfcrich\";\"1,5\"\n\"Bern\";\"2,5\"\n",
@@ -38,6 +39,9 @@ fn titles_are_shown_above_the_table() {
     let table = delimited("Sales report,\n# exported, unsorted\n\na,b\n1,2\n3,4\n");
     assert_eq!(table.preamble, ["Sales report", "# exported, unsorted"]);
     assert_eq!(lines(&table), ["a|b", "1|2", "3|4"]);
+    let table = delimited("Exported,2026-01-02\nRows,2\na,b,c,d\n1,2,3,4\n5,6,7,8\n");
+    assert_eq!(table.preamble, ["Exported,2026-01-02", "Rows,2"]);
+    assert_eq!(table.header, ["a", "b", "c", "d"]);
     assert_eq!(lines(&delimited(",a\n0,x\n")), ["|a", "0|x"]);
     assert_eq!(lines(&delimited("name\nx\ny\n")), ["name", "x", "y"]);
 }

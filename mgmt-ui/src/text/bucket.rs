@@ -109,7 +109,7 @@ texts! {
     panel_noncurrent = "This is a noncurrent version.";
     panel_show_current = "Show the current version";
     panel_sections = "Object";
-    panel_download = "Download";
+    download = "Download";
     panel_share = "Share";
     panel_rename = "Rename";
     panel_details = "Details";

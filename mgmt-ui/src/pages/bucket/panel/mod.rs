@@ -197,7 +197,7 @@ fn actions(panel: Panel) -> AnyView {
     view! {
         <div class="row actions">
             <a class="btn" href=target.url(&[]) download=target.file_name().to_owned()>
-                {text::panel_download()}
+                {text::download()}
             </a>
             {parts::button("btn", text::panel_share(), move || sharing.set(true))}
             {changes}

@@ -179,7 +179,7 @@ fn actions(history: History, version: Version, is_open: bool) -> Vec<AnyView> {
     let mut actions = Vec::new();
     if !version.delete_marker {
         let (url, name) = (target.url(&[]), target.file_name().to_owned());
-        let link = view! { <a class="link" href=url download=name>{text::panel_download()}</a> };
+        let link = view! { <a class="link" href=url download=name>{text::download()}</a> };
         actions.push(link.into_any());
     }
     if !version.delete_marker && !is_open {
