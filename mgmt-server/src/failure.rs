@@ -38,14 +38,20 @@ pub(crate) struct Failure {
     code: Option<&'static str>,
     title: &'static str,
     detail: Cow<'static, str>,
-    /// What to do, if the detail does not say it.
-    hint: Option<&'static str>,
-    /// The path of the field that is wrong.
-    field: Option<Box<str>>,
-    /// An additional header.
-    header: Option<Box<(HeaderName, HeaderValue)>>,
+    /// Boxed to keep `Result`s small.
+    extras: Box<Extras>,
     /// The cause, for the log and not for the client.
     cause: Option<BoxError>,
+}
+
+/// The optional parts of a failure's response.
+#[derive(Debug, Default)]
+struct Extras {
+    /// What to do, if the detail does not say it.
+    hint: Option<&'static str>,
+    /// The path of the invalid field.
+    field: Option<String>,
+    header: Option<(HeaderName, HeaderValue)>,
 }
 
 impl Failure {
@@ -58,8 +64,7 @@ impl Failure {
         detail: impl Into<Cow<'static, str>>,
     ) -> Self {
         let detail = detail.into();
-        let (code, hint, field, header, cause) = (None, None, None, None, None);
-        Self { status, kind, code, title, detail, hint, field, header, cause }
+        Self { status, kind, code: None, title, detail, extras: Box::default(), cause: None }
     }
 
     /// Sets a code that is more specific than the kind.
@@ -69,18 +74,19 @@ impl Failure {
 
     /// Names the request field that is invalid.
     pub(crate) fn in_field(self, field: &str) -> Self {
-        Self { field: Some(field.into()), ..self }
+        self.at(Some(field.to_owned()))
     }
 
     /// Adds a response header.
     pub(crate) fn with(mut self, name: HeaderName, value: HeaderValue) -> Self {
-        self.header = Some(Box::new((name, value)));
+        self.extras.header = Some((name, value));
         self
     }
 
     /// Adds advice that the detail does not give.
-    pub(crate) fn hinting(self, hint: &'static str) -> Self {
-        Self { hint: Some(hint), ..self }
+    pub(crate) fn hinting(mut self, hint: &'static str) -> Self {
+        self.extras.hint = Some(hint);
+        self
     }
 
     /// What is wrong, for an answer that lists several failures.
@@ -89,8 +95,9 @@ impl Failure {
     }
 
     /// Names the field that is wrong, if it is one.
-    pub(crate) fn at(self, field: Option<String>) -> Self {
-        Self { field: field.map(String::into_boxed_str), ..self }
+    pub(crate) fn at(mut self, field: Option<String>) -> Self {
+        self.extras.field = field;
+        self
     }
 
     /// A failure with status 400.
@@ -288,7 +295,8 @@ impl Failure {
 
     /// Builds the response for the client, and logs the failure if it needs an operator.
     pub(crate) fn answer(self, id: RequestId) -> Response {
-        let Self { status, kind, code, title, detail, hint, field, header, cause } = self;
+        let Self { status, kind, code, title, detail, extras, cause } = self;
+        let Extras { hint, field, header } = *extras;
         let code = code.map_or_else(|| pascal_case(kind), str::to_owned);
         if status == StatusCode::INTERNAL_SERVER_ERROR || cause.is_some() {
             tracing::error!(request_id = %id, kind, code, cause = cause.as_deref(), "{detail}");
@@ -301,10 +309,10 @@ impl Failure {
             detail: detail.into_owned(),
             request_id: id.to_string(),
             hint: hint.map(str::to_owned),
-            field: field.map(String::from),
+            field,
         };
         let mut response = answer::with_type(status, PROBLEM_TYPE, answer::json(&problem));
-        if let Some((name, value)) = header.map(|header| *header) {
+        if let Some((name, value)) = header {
             response.headers_mut().insert(name, value);
         }
         // For the access log.
@@ -321,7 +329,7 @@ impl Failure {
     /// The field that is wrong.
     #[cfg(test)]
     pub(crate) fn field(&self) -> Option<String> {
-        self.field.as_deref().map(str::to_owned)
+        self.extras.field.clone()
     }
 }
 
