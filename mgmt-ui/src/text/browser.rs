@@ -17,6 +17,7 @@ texts! {
     show_deleted = "Show deleted";
     look_for_deleted = "Look for deleted objects to restore";
     no_objects = "No objects";
+    allowed_folders = "Folders you have access to";
     how_to_upload = "Drop files or folders on this page, or upload them with the AWS CLI:";
     needs_permission(action) = "Requires the {action} permission.";
 

@@ -22,8 +22,11 @@ fn shown(uploads: Uploads, batches: Vec<Batch>) -> AnyView {
     let runs = Memo::new(move |_| all.iter().any(|batch| !batch.shows_over()));
     let pause = move || {
         let paused = uploads.paused.get();
-        let (outline, label) =
-            if paused { (icon::GO_ON, text::upload_resume()) } else { (icon::PAUSE, text::upload_pause()) };
+        let (outline, label) = if paused {
+            (icon::GO_ON, text::upload_resume())
+        } else {
+            (icon::PAUSE, text::upload_pause())
+        };
         view! {
             <button class="icon" type="button" aria-label=label
                 on:click=move |_| uploads.paused.set(!paused)>{icon(outline)}</button>
@@ -49,7 +52,8 @@ fn shown(uploads: Uploads, batches: Vec<Batch>) -> AnyView {
 
 /// The slider that limits parallel requests, to leave bandwidth for other work.
 fn limit(uploads: Uploads) -> AnyView {
-    let change = move |event| uploads.limit.set(event_target_value(&event).parse().unwrap_or(AT_ONCE));
+    let change =
+        move |event| uploads.limit.set(event_target_value(&event).parse().unwrap_or(AT_ONCE));
     view! {
         <footer><label class="sub">
             {move || text::upload_parallel(uploads.limit.get())}
@@ -164,7 +168,8 @@ fn question(batch: &Batch, first: String, more: usize) -> AnyView {
             </button>
         }
     });
-    let asked = text::upload_conflict(if more == 0 { first } else { text::name_and_more(first, more) });
+    let asked =
+        text::upload_conflict(if more == 0 { first } else { text::name_and_more(first, more) });
     view! { <p role="alert">{asked}</p><div class="row">{buttons.into_iter().collect::<Vec<_>>()}</div> }
         .into_any()
 }

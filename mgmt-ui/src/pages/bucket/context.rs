@@ -43,6 +43,8 @@ pub(super) struct BucketPage {
     pub(super) place: Memo<Place>,
     /// Fails with 403 for a user who may use only a prefix of the bucket.
     pub(super) bucket: Live<Bucket>,
+    /// What the last listing reported, which such a user does get.
+    pub(super) listed_versioning: RwSignal<Option<Versioning>>,
     pub(super) dialog: RwSignal<Option<OpenDialog>>,
     pub(super) selected: RwSignal<Selected>,
 }
@@ -60,16 +62,13 @@ impl BucketPage {
 
     /// The bucket's versioning state; `None` while it is not known.
     pub(super) fn versioning(self) -> Option<Versioning> {
-        self.bucket.value.with(|bucket| bucket.as_ref().map(|bucket| bucket.versioning))
+        let known = self.bucket.value.with(|bucket| bucket.as_ref().map(|it| it.versioning));
+        known.or_else(|| self.listed_versioning.get())
     }
 
-    /// Whether the bucket may hold previous versions. A user who cannot find out gets the benefit
-    /// of the doubt.
-    pub(super) fn may_have_versions(self) -> bool {
-        match self.versioning() {
-            Some(versioning) => versioning != Versioning::Off,
-            None => self.bucket.failed.with(|it| it.as_ref().is_some_and(|it| it.status() == 403)),
-        }
+    /// Whether the bucket is known to hold previous versions, or to have held them.
+    pub(super) fn has_versions(self) -> bool {
+        self.versioning().is_some_and(|versioning| versioning != Versioning::Off)
     }
 
     /// The selection, as the target of an action.

@@ -37,12 +37,16 @@ fn view(place: Memo<Place>) -> AnyView {
     let name = place.with(|place| place.bucket.clone());
     let title = name.to_string();
     let bucket = live::follow::<GetBucket>(move || (name.clone(), GetBucket {}));
-    let selected = RwSignal::new(Selected::default());
-    let page = BucketPage { place, bucket, dialog: RwSignal::new(None), selected };
+    let page = BucketPage {
+        place,
+        bucket,
+        listed_versioning: RwSignal::new(None),
+        dialog: RwSignal::new(None),
+        selected: RwSignal::new(Selected::default()),
+    };
     let tab = Memo::new(move |_| place.with(|place| place.tab));
-    let is_writable = Memo::new(move |_| {
-        tab.get() == Tab::Objects && place.with(|place| place.as_of.is_none())
-    });
+    let is_writable =
+        Memo::new(move |_| tab.get() == Tab::Objects && place.with(|place| place.as_of.is_none()));
     let summary = move || {
         let content = bucket.value.with(|bucket| bucket.as_ref()?.content);
         content.map(|content| target::objects_and_size(content.objects, content.bytes))

@@ -77,7 +77,7 @@ impl Place {
                 tab: if is_settings { Tab::Settings } else { Tab::Objects },
                 prefix: address.value("prefix").unwrap_or_default(),
                 filters: Filters::read(address),
- layout: Layout::read(address),
+                layout: Layout::read(address),
                 after: address.value("after"),
                 deleted: address.value("deleted").is_some(),
                 as_of: as_of.map(Timestamp::from_millis),
@@ -144,8 +144,8 @@ impl Place {
         Self { tab: Tab::Settings, ..self.object(None) }
     }
 
-    /// The place of an S3 URI, or of a path from the root of this bucket. Whatever follows the last
-    /// slash becomes a prefix search. `None` if the URI has an invalid bucket name.
+    /// The place of an S3 URI, or of a path from the root of this bucket.
+    /// `None` if the URI has an invalid bucket name.
     pub(super) fn at_path(&self, path: &str) -> Option<Self> {
         let (bucket, path) = match path.trim_start().strip_prefix("s3://") {
             Some(uri) => {
@@ -155,8 +155,13 @@ impl Place {
             None => (self.bucket.clone(), path.strip_prefix('/').unwrap_or(path)),
         };
         let start = if bucket == self.bucket { self.clone() } else { Self::root(bucket) };
-        let (folder, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
-        Some(Self { filters: Filters::starting_with(name), ..start.folder(folder) })
+        Some(start.at_prefix(path))
+    }
+
+    /// The listing of the keys that start with `prefix`, which need not be a folder.
+    pub(super) fn at_prefix(&self, prefix: &str) -> Self {
+        let (folder, name) = prefix.split_at(prefix.rfind('/').map_or(0, |slash| slash + 1));
+        Self { filters: Filters::starting_with(name), ..self.folder(folder) }
     }
 
     /// The folders from the bucket's root down to this one, each with its name.

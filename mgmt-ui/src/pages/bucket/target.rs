@@ -112,13 +112,10 @@ impl Tally {
     fn add(&mut self, response: &Result<ObjectCount, Failed>) -> bool {
         match response {
             Ok(more) => {
-                self.count = ObjectCount {
-                    objects: self.count.objects + more.objects,
-                    versions: self.count.versions + more.versions,
-                    delete_markers: self.count.delete_markers + more.delete_markers,
-                    bytes: self.count.bytes + more.bytes,
-                    ..more.clone()
-                };
+                self.count.objects += more.objects;
+                self.count.versions += more.versions;
+                self.count.delete_markers += more.delete_markers;
+                self.count.bytes += more.bytes;
             }
             Err(failed) => self.failed = Some(failed.clone()),
         }

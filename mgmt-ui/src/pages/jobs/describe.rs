@@ -47,7 +47,9 @@ pub(super) fn subject(job: &Job) -> String {
         more => text::name_and_more(first, more),
     };
     match (&job.request.destination, job.request.as_of) {
-        (Some(to), _) => text::job_to(source, format::name(&format!("{}/{}", to.bucket, to.prefix))),
+        (Some(to), _) => {
+            text::job_to(source, format::name(&format!("{}/{}", to.bucket, to.prefix)))
+        }
         (None, Some(time)) => text::job_as_of(source, browser::local(time)),
         (None, None) => source,
     }

@@ -93,7 +93,12 @@ fn confirm_repeat(page: JobsPage, job: Job) -> AnyView {
         inside: inside.into_any(),
         does: Some(text::job_repeat()),
     };
-    parts::ask(dialog, move || page.repeating.set(None), page.failed, move || {
-        page.tracker.start(job.bucket.clone(), vec![job.request.clone()], Undo::Unavailable)
-    })
+    parts::ask(
+        dialog,
+        move || page.repeating.set(None),
+        page.failed,
+        move || {
+            page.tracker.start(job.bucket.clone(), vec![job.request.clone()], Undo::Unavailable)
+        },
+    )
 }

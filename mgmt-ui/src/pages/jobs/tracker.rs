@@ -1,7 +1,7 @@
 //! Starts jobs and follows them to their end, whichever page is open.
 
 use coffer_mgmt_api::{CancelJob, CreateJob, GetJob, Job, JobId, JobKind, JobStatus};
-use coffer_types::{BucketName, Timestamp};
+use coffer_types::BucketName;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
@@ -65,8 +65,9 @@ impl Tracker {
 
     /// Restores what a delete job deleted, and nothing that had been deleted before.
     pub(super) fn undo(self, deletion: Job) {
-        let before = Timestamp::from_millis(deletion.created_at.as_millis().saturating_sub(1));
-        let request = CreateJob { kind: JobKind::Restore, as_of: Some(before), ..deletion.request };
+        // A job's delete markers are always later than its start.
+        let as_of = Some(deletion.created_at);
+        let request = CreateJob { kind: JobKind::Restore, as_of, ..deletion.request };
         spawn_local(async move {
             let started = api::call(&deletion.bucket, &request).await.map(|job| {
                 self.jobs.update(|jobs| jobs.retain(|it| it.job.id != deletion.id));

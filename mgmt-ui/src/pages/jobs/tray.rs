@@ -35,8 +35,9 @@ pub(crate) fn tray() -> AnyView {
 }
 
 fn line(tracker: Tracker, id: JobId) -> AnyView {
-    let tracked =
-        Memo::new(move |_| tracker.jobs.with(|jobs| jobs.iter().find(|it| it.job.id == id).cloned()));
+    let tracked = Memo::new(move |_| {
+        tracker.jobs.with(|jobs| jobs.iter().find(|it| it.job.id == id).cloned())
+    });
     // Buttons follow the status alone, so that progress does not replace them under the pointer.
     let status = Memo::new(move |_| tracked.with(|it| it.as_ref().map(|it| it.job.status)));
     let summary = move || {

@@ -16,9 +16,7 @@ const CONFIRMATION: &str = "permanently delete";
 pub(super) fn view(form: Form, target: Target) -> AnyView {
     let page = form.page;
     let tally = Tally::start(&page.place.get(), &target, false);
-    // A user who is limited to a prefix learns the bucket's versioning only from the count.
-    let versioning =
-        Memo::new(move |_| page.versioning().or_else(|| tally.with(|it| it.count.versioning)));
+    let versioning = Memo::new(move |_| page.versioning());
     let (is_permanent, confirmation) = (RwSignal::new(false), Field::new());
     let consequence = move || match (is_permanent.get(), versioning.get()) {
         (true, _) => text::delete_versions_warning(),

@@ -33,7 +33,9 @@ fn open(form: Form, dialog: OpenDialog) -> Option<AnyView> {
     Some(match dialog {
         OpenDialog::NewFolder => naming::new_folder(form),
         OpenDialog::Rewind => rewind::choose_time(form),
-        OpenDialog::Action(Action::Rename, target) => naming::rename(form, target.single()?.clone()),
+        OpenDialog::Action(Action::Rename, target) => {
+            naming::rename(form, target.single()?.clone())
+        }
         OpenDialog::Action(Action::Copy, target) => transfer::view(form, target, JobKind::Copy),
         OpenDialog::Action(Action::Move, target) => transfer::view(form, target, JobKind::Move),
         OpenDialog::Action(Action::Delete, target) => delete::view(form, target),
@@ -79,7 +81,8 @@ impl Form {
     fn start(&self, target: &Target, requests: Vec<CreateJob>, undo: Undo) {
         let Self { page, sending, tracker, go } = self.clone();
         let place = page.place.get_untracked();
-        let removes = requests.iter().any(|it| !matches!(it.kind, JobKind::Copy | JobKind::Restore));
+        let removes =
+            requests.iter().any(|it| !matches!(it.kind, JobKind::Copy | JobKind::Restore));
         let closes_panel = removes && place.key.as_ref().is_some_and(|key| target.contains(key));
         let started = tracker.start(place.bucket.clone(), requests, undo);
         sending.send(started, Vec::new(), move |()| {

@@ -21,8 +21,12 @@ pub(super) fn choose_time(form: Form) -> AnyView {
     };
     let initial = form.page.place.get().as_of.unwrap_or_else(|| minutes_ago(5));
     let time = RwSignal::new(field_value(initial));
-    let presets =
-        [(1, text::minutes(1)), (60, text::hours(1)), (1_440, text::one_day()), (10_080, text::days(7))];
+    let presets = [
+        (1, text::minutes(1)),
+        (60, text::hours(1)),
+        (1_440, text::one_day()),
+        (10_080, text::days(7)),
+    ];
     let presets = presets.map(|(minutes, span)| {
         parts::button("btn", text::ago(span), move || time.set(field_value(minutes_ago(minutes))))
     });
@@ -59,8 +63,11 @@ pub(super) fn restore(form: Form, target: Target) -> AnyView {
     };
     let count = move || tally.map(|tally| tally.with(Tally::objects)).unwrap_or_default();
     let inside = view! { {summary(&target, count)}<p>{about}</p> }.into_any();
-    form.show(Sheet { title: text::restore_objects(), inside, does: text::restore() }, move |form| {
-        let jobs = requests(&target, JobKind::Restore).map(|job| CreateJob { as_of, ..job });
-        form.start(&target, jobs.collect(), Undo::Unavailable);
-    })
+    form.show(
+        Sheet { title: text::restore_objects(), inside, does: text::restore() },
+        move |form| {
+            let jobs = requests(&target, JobKind::Restore).map(|job| CreateJob { as_of, ..job });
+            form.start(&target, jobs.collect(), Undo::Unavailable);
+        },
+    )
 }

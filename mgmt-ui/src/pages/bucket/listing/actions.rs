@@ -138,7 +138,8 @@ async fn download(place: &Place, target: &Target) -> Result<(), Failed> {
     let Ok([selection]) = <[_; 1]>::try_from(target.selections()) else {
         return Err(Failed::told(text::zip_too_many(format::count(target.items.len() as u64))));
     };
-    let zip = api::call(&place.bucket, &CreateZipDownload { selection, as_of: place.as_of }).await?;
+    let zip =
+        api::call(&place.bucket, &CreateZipDownload { selection, as_of: place.as_of }).await?;
     let _ = save(&zip.url, &zip.file_name);
     Ok(())
 }

@@ -1,29 +1,29 @@
 //! The listing of a folder: one page of it, from a plain listing or from a search.
 
 mod actions;
+mod allowed;
 mod footer;
 mod row;
 mod table;
 mod toolbar;
 
-use coffer_mgmt_api::{Entry, ListBuckets, ListObjects, Objects, SearchObjects, SearchResults};
+use coffer_mgmt_api::{Entry, ListObjects, Objects, SearchObjects, SearchResults, Versioning};
 use leptos::prelude::*;
-use leptos::task::spawn_local;
 
 pub(super) use toolbar::rewind_banner;
 
 use self::footer::Trail;
 use self::row::Row;
-use super::{BucketPage, Place, Selected, query};
-use crate::api::{self, Failed};
+use super::{BucketPage, Selected, query};
 use crate::live::{self, Live};
-use crate::{address, parts, text};
+use crate::{parts, text};
 
 /// One page of rows.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Listing {
     rows: Vec<Row>,
     next: Option<String>,
+    versioning: Option<Versioning>,
     /// Set if the page comes from a search.
     scan: Option<Scan>,
 }
@@ -38,14 +38,18 @@ struct Scan {
 
 impl Listing {
     fn of_objects(objects: Objects, folder: &str) -> Self {
-        Self { rows: rows(objects.entries, &[], folder), next: objects.next, scan: None }
+        let Objects { entries, next, versioning } = objects;
+        Self { rows: rows(entries, &[], folder), next, versioning: Some(versioning), scan: None }
     }
 
     fn of_search(results: SearchResults, folder: &str) -> Self {
-        let SearchResults { entries, next, scanned, complete, stopped_at, deleted_folders } =
-            results;
-        let scan = Some(Scan { scanned, is_complete: complete, stopped_at });
-        Self { rows: rows(entries, &deleted_folders, folder), next, scan }
+        let SearchResults { scanned, complete, stopped_at, .. } = results;
+        Self {
+            rows: rows(results.entries, &results.deleted_folders, folder),
+            next: results.next,
+            versioning: Some(results.versioning),
+            scan: Some(Scan { scanned, is_complete: complete, stopped_at }),
+        }
     }
 }
 
@@ -107,33 +111,19 @@ fn content<T: Clone + Send + Sync>(
     convert: fn(T, &str) -> Listing,
 ) -> AnyView {
     let place = context.page.place;
-    redirect_to_allowed_folder(place, live.failed);
     let listing = Memo::new(move |_| {
         let folder = place.with_untracked(|place| place.prefix.clone());
         live.value.get().map(|value| convert(value, &folder)).unwrap_or_default()
     });
-    parts::kept(live, move || {
-        (table::view(context, listing), footer::view(context, listing)).into_any()
-    })
-}
-
-/// Sends a user who may not list the bucket's root to a folder that they may list, if any.
-fn redirect_to_allowed_folder(place: Memo<Place>, failed: RwSignal<Option<Failed>>) {
-    let go = address::navigator();
     Effect::new(move |_| {
-        let (root, go) = (place.get_untracked(), go.clone());
-        let is_denied = failed.with(|it| it.as_ref().map(Failed::status)) == Some(403);
-        if is_denied && root.listed().is_empty() {
-            spawn_local(async move {
-                let list = ListBuckets { prefix: root.bucket.to_string(), after: None };
-                let all = api::call(&(), &list).await.map(|page| page.buckets).unwrap_or_default();
-                let folder =
-                    all.into_iter().find(|it| it.name == root.bucket).and_then(|it| it.folder);
-                let is_still_there = place.try_get_untracked().as_ref() == Some(&root);
-                if let Some(folder) = folder.filter(|_| is_still_there) {
-                    go(&root.folder(&folder).link(), true);
-                }
-            });
+        if let Some(versioning) = listing.with(|listing| listing.versioning) {
+            context.page.listed_versioning.set(Some(versioning));
         }
     });
+    let allowed = allowed::folders(place, live.failed);
+    let rows = move || (table::view(context, listing), footer::view(context, listing)).into_any();
+    parts::anew(move || match allowed.get().as_slice() {
+        [] => parts::kept(live, rows),
+        folders => allowed::view(&place.get(), folders),
+    })
 }

@@ -25,7 +25,9 @@ fn table(context: Context, listing: Memo<Listing>, layout: Layout) -> AnyView {
     let header = |class, label, sort| header(page, &layout, class, label, sort);
     let headers = (
         header("", text::name(), SortBy::Name),
-        layout.shows(Column::Type).then(|| view! { <th class="type wide">{text::column_type()}</th> }),
+        layout
+            .shows(Column::Type)
+            .then(|| view! { <th class="type wide">{text::column_type()}</th> }),
         layout.shows(Column::Size).then(|| header("size r", text::size(), SortBy::Size)),
         layout
             .shows(Column::Modified)

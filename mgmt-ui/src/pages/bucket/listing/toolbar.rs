@@ -38,7 +38,7 @@ pub(super) fn view(page: BucketPage) -> AnyView {
     };
     let offers_history = Memo::new(move |_| {
         let is_current = place.with(|place| place.as_of.is_none());
-        is_current && (page.may_have_versions() || place.with(|place| place.deleted))
+        is_current && (page.has_versions() || place.with(|place| place.deleted))
     });
     view! {
         <header>
@@ -144,9 +144,12 @@ fn columns(place: Memo<Place>) -> AnyView {
             Column::Modified => text::changed(),
             Column::Thumbnail => text::column_thumbnails(),
         };
-        toggle(place, label, move |it| it.layout.shows(column), move |it| {
-            Place { layout: it.layout.toggled(column), ..it.clone() }
-        })
+        toggle(
+            place,
+            label,
+            move |it| it.layout.shows(column),
+            move |it| Place { layout: it.layout.toggled(column), ..it.clone() },
+        )
     });
     parts::within("row options", Vec::from(boxes).into_any())
 }
@@ -173,8 +176,9 @@ fn toggle(
 fn history(page: BucketPage) -> AnyView {
     let denied = controls::denied(&[controls::LIST_VERSIONS]);
     let toggled = |place: &Place| Place { deleted: !place.deleted, ..place.first_page() };
-    let deleted =
-        denied.is_none().then(|| toggle(page.place, text::show_deleted(), |it| it.deleted, toggled));
+    let deleted = denied
+        .is_none()
+        .then(|| toggle(page.place, text::show_deleted(), |it| it.deleted, toggled));
     let open = move || page.dialog.set(Some(OpenDialog::Rewind));
     (deleted, controls::button(icon::REWIND, text::rewind(), denied, open)).into_any()
 }
