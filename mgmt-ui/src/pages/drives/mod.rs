@@ -46,11 +46,10 @@ fn protection(all: &Drives, page: Page) -> AnyView {
         Some(_) if all.parity == 0 => (Mood::Warning, text::one_copy()),
         Some(_) => (Mood::Good, text::may_be_lost(all.parity)),
     };
-    let room =
-        if all.lacks_room { text::lacks_room() } else { text::room_for(format::bytes(all.usable)) };
+    let room = if all.lacks_room { text::lacks_room().into_any() } else { usable_space(all.usable) };
     let add = page.session.may::<AddDrive>();
     let add = add.then(|| page.opener(text::add_drive(), text::add_drive(), Form::Add));
-    let mut inside = vec![parts::note(mood, what, room.into_any(), ().into_any())];
+    let mut inside = vec![parts::note(mood, what, room, ().into_any())];
     inside.extend(all.redundancy.is_some().then(|| limits(all)).into_iter().flatten());
     if all.redundancy.is_some_and(|count| !count.counted) {
         inside.push(parts::note(
@@ -62,6 +61,11 @@ fn protection(all: &Drives, page: Page) -> AnyView {
     }
     inside.extend(all.redundancy.map(levels));
     parts::card("c12", text::protection(), add.into_any(), inside.into_any())
+}
+
+/// How much more can be uploaded, as opposed to the raw free space of the drives.
+pub(crate) fn usable_space(bytes: u64) -> AnyView {
+    (text::room_for(format::bytes(bytes)), ", ", text::usable_space_why()).into_any()
 }
 
 /// What the parity alone does not say.
@@ -91,7 +95,7 @@ fn mover(all: &Drives, page: Page) -> AnyView {
             parts::datum("r", format::lasting(moved.millis)),
         ])
     });
-    let columns = vec![("", text::moved_since_start()), ("r", text::size()), ("r", text::took())];
+    let columns = vec![("fold", text::moved_since_start()), ("r", text::size()), ("r", text::took())];
     inside.extend((!all.history.is_empty()).then(|| parts::table(columns, rows.collect())));
     let change = page.session.may::<SetPace>();
     let change =
@@ -118,8 +122,9 @@ fn progress(what: String, (done, expected): (u64, u64), more: String, beside: An
 
 fn levels(count: Redundancy) -> AnyView {
     let row = |(name, mood, Tally { objects, extents, bytes }): (String, Mood, Tally)| {
+        let mood = if objects > 0 || extents > 0 { mood } else { Mood::Plain };
         parts::row(vec![
-            parts::cell("", parts::badge(if extents > 0 { mood } else { Mood::Plain }, name)),
+            parts::cell("", parts::badge(mood, name)),
             parts::datum("r", format::count(objects)),
             parts::datum("r", format::bytes(bytes)),
         ])
@@ -130,7 +135,7 @@ fn levels(count: Redundancy) -> AnyView {
         (text::last_copy(), Mood::Bad, count.last_copy),
         (text::lost(), Mood::Bad, count.unreadable),
     ];
-    let columns = vec![("", text::at_last_count()), ("r", text::objects()), ("r", text::size())];
+    let columns = vec![("fold", text::at_last_count()), ("r", text::objects()), ("r", text::size())];
     parts::table(columns, levels.into_iter().map(row).collect())
 }
 
@@ -160,7 +165,7 @@ fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
             forms::preview(path.clone(), page);
         }));
     }
-    let (title, mut facts) = (text::drive(drive.slot), vec![(text::path(), drive.path.clone())]);
+    let (title, mut facts) = (text::drive(drive.slot), vec![(text::drive_path(), drive.path.clone())]);
     let below = match &drive.why {
         Some(why) if !has_others || drive.leaving => parts::words(why),
         Some(why) => vec![parts::words(why), text::drive_away_why().into_any()].into_any(),
