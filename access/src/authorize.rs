@@ -11,6 +11,7 @@ mod headers;
 mod missing;
 mod own_keys;
 mod repositories;
+mod shares;
 
 use std::sync::Arc;
 

@@ -11,6 +11,7 @@
 //! date is within [`SKEW_MAX`] of now and matches the credential's scope; any region is accepted;
 //! signatures are compared in constant time.
 
+mod presign;
 mod signer;
 
 use std::time::Duration;
@@ -20,6 +21,7 @@ use s3s_sigv4::{AmzDate, AuthorizationV4, Payload};
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
+pub use self::presign::PresignedGet;
 pub use self::signer::{SignedHeaders, Signer, Unsigned};
 
 /// The service that a signature is made for.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use coffer_access::share::Shares;
 use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
 use coffer_mgmt_api::{
     BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
@@ -40,6 +41,8 @@ pub struct Api {
     pub access: Arc<Access>,
     /// Users and sessions.
     pub people: People,
+    /// Share links.
+    pub shares: Shares,
     /// Who did what.
     pub audit: Arc<Audit>,
     /// Says when a request was received.

@@ -9,6 +9,7 @@ mod backup;
 mod object;
 mod package;
 mod people;
+mod share;
 mod store;
 
 use std::borrow::Cow;

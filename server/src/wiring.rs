@@ -8,6 +8,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use coffer_access::share::Shares;
 use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
 use coffer_connectors::endpoint::Endpoint;
 use coffer_http_common::budget::Budget;
@@ -33,7 +34,8 @@ use crate::observability::health::{Lifecycle, Vitals};
 use crate::observability::overview::Overviews;
 use crate::observability::process::{Maintenance, ServerProcess};
 use crate::observability::traffic::Counters;
-use crate::routes::s3::Backend;
+use crate::routes::s3::{Backend, Protocol};
+use crate::routes::shares::ShareSite;
 
 /// A store that serves.
 pub(crate) struct OpenStore {
@@ -45,6 +47,8 @@ pub(crate) struct OpenStore {
     pub(crate) backups: Backups,
     /// Accounts and access keys.
     access: Arc<Access>,
+    /// Share links.
+    shares: Shares,
     /// Who did what.
     audit: Arc<Audit>,
     /// The settings as the console shows them.
@@ -79,8 +83,11 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let of_registries = registries_config(settings, &config);
     let registries =
         Registries::new(of_registries, store.clone(), Arc::clone(&access), people.clone());
+    let shares = Shares::new(engine.clone(), Arc::clone(&access), people.clone(), system_world());
+    let share_site =
+        ShareSite::new(shares.clone(), Arc::clone(&config.budget), Arc::new(SystemClock::new()));
     let s3 = S3Gateway::new(config, store, Arc::clone(&access), people.clone());
-    let gateway = Gateway { s3, registries };
+    let gateway = Gateway { s3, registries, share_site };
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
     let backups = Backups::new(engine.clone(), Arc::clone(&access), people.clone(), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
@@ -96,6 +103,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
         gateway,
         backups,
         access,
+        shares,
         audit,
         settings,
         people,
@@ -220,6 +228,7 @@ fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> Registries
 pub(crate) struct Gateway {
     s3: S3Gateway,
     pub(crate) registries: Registries,
+    share_site: ShareSite,
 }
 
 impl Backend for Gateway {
@@ -230,9 +239,14 @@ impl Backend for Gateway {
     async fn call(
         &self,
         request: Request<RequestBody>,
-        is_registry: bool,
+        protocol: Protocol,
     ) -> Response<ResponseBody> {
-        if is_registry && let Some(mount) = self.registries.mount(&request) {
+        if protocol == Protocol::Share {
+            return Box::pin(self.share_site.call(request)).await;
+        }
+        if protocol == Protocol::Registry
+            && let Some(mount) = self.registries.mount(&request)
+        {
             // In a box, so that S3 requests do not carry its size.
             let mut response = Box::pin(self.registries.call(mount, request)).await;
             if let Some(Outcome { operation, code }) = response.extensions_mut().remove() {
@@ -269,6 +283,7 @@ impl OpenStore {
             store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
             access: Arc::clone(&self.access),
             people: self.people.clone(),
+            shares: self.shares.clone(),
             audit: Arc::clone(&self.audit),
             clock,
             process,

@@ -164,10 +164,14 @@ impl<'a> Decision<'a> {
 
     /// Whether no policy of the caller rules an action out.
     pub(super) fn lets(&self, action: ActionName) -> bool {
+        self.policies.key.is_none_or(|key| key.may_allow(action)) && !self.rules_out(action)
+    }
+
+    /// Whether a policy of the caller denies an action everywhere.
+    pub(super) fn rules_out(&self, action: ActionName) -> bool {
         let Policies { identity, key, .. } = self.policies;
         let mut all = identity.iter().map(Borrow::borrow).chain(key);
-        key.is_none_or(|key| key.may_allow(action))
-            && !all.any(|policy: &Policy| policy.denies_everywhere(action))
+        all.any(|policy: &Policy| policy.denies_everywhere(action))
     }
 
     /// Whether this would delete an object that a statement may protect: emptying a bucket deletes

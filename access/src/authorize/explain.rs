@@ -65,7 +65,13 @@ impl Access {
             other => other,
         };
         let facts = || Facts { sent, headers, details, version: None };
-        let allowed = self.decide(principal, action, resource, facts()).is_ok();
+        let allowed = if action == action::CreateShare.name() {
+            let transfers = [action::GetObject.name(), action::PutObject.name()];
+            self.check_sharing(principal, (sent, headers), resource).is_ok()
+                && transfers.iter().any(|it| self.decide(principal, it, resource, facts()).is_ok())
+        } else {
+            self.decide(principal, action, resource, facts()).is_ok()
+        };
         let directory = self.glance();
         let rules = directory.rules_of(resource);
         let decision = Decision::new(&directory, principal, resource, rules);
@@ -128,6 +134,9 @@ impl Access {
 
     /// Whether somebody could be allowed an action on anything at all, so that it is worth offering.
     pub fn could(&self, principal: &Principal, action: &str) -> bool {
+        if action == action::CreateShare.name() {
+            return self.could_share(principal);
+        }
         let only_root = [
             action::GetOverview.name(),
             action::ListMetrics.name(),

@@ -27,6 +27,7 @@ mod repositories;
 mod rotation;
 mod rules;
 mod sessions;
+mod shares;
 mod sign_in;
 mod target;
 mod throttle;
@@ -55,10 +56,10 @@ pub use self::rotation::Rotation;
 pub use self::rules::{RulesError, SeenPolicy};
 pub use self::sessions::SessionInfo;
 pub use self::sign_in::{SignedIn, Visit};
+pub(crate) use self::throttle::{Throttle, network};
 pub use self::user::{CreatedUser, UserChange, UserInfo};
 
 use self::hashing::Hashing;
-use self::throttle::Throttle;
 use crate::{Access, DocumentStore};
 
 /// Signs people in, and keeps their records. Cheap to clone. A change that has begun is finished

@@ -15,12 +15,21 @@ const WINDOW: Duration = Duration::from_mins(1);
 const PAIRS_MAX: usize = 16_384;
 
 /// Counts attempts.
-#[derive(Debug, Default)]
-pub(super) struct Throttle(Mutex<HashMap<Attempt, Count>>);
+#[derive(Debug)]
+pub(crate) struct Throttle {
+    counts: Mutex<HashMap<Attempt, Count>>,
+    limit: u32,
+}
+
+impl Default for Throttle {
+    fn default() -> Self {
+        Self::with_limit(ATTEMPTS_MAX)
+    }
+}
 
 /// A name that was tried from an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Attempt {
+pub(crate) struct Attempt {
     address: IpAddr,
     /// Half of a hash of the name in lower case: names may be long, and may be passwords that were
     /// typed into the wrong field.
@@ -34,9 +43,14 @@ struct Count {
 }
 
 impl Throttle {
+    /// Allows `limit` wrong attempts a minute for each name and address.
+    pub(crate) fn with_limit(limit: u32) -> Self {
+        Self { counts: Mutex::default(), limit }
+    }
+
     /// Counts an attempt before its password is looked at, so that many at once do not slip
     /// through. `now` is monotonic. An error says after how long to try again.
-    pub(super) fn begin(
+    pub(crate) fn begin(
         &self,
         address: IpAddr,
         name: &str,
@@ -52,7 +66,7 @@ impl Throttle {
         if is_past(count, now) {
             *count = Count { attempts: 0, since: now };
         }
-        if count.attempts >= ATTEMPTS_MAX {
+        if count.attempts >= self.limit {
             return Err((count.since + WINDOW).saturating_sub(now));
         }
         count.attempts += 1;
@@ -60,7 +74,7 @@ impl Throttle {
     }
 
     /// Takes an attempt back that was not wrong.
-    pub(super) fn take_back(&self, attempt: Attempt) {
+    pub(crate) fn take_back(&self, attempt: Attempt) {
         let mut counts = self.counts();
         if let Some(count) = counts.get_mut(&attempt) {
             count.attempts = count.attempts.saturating_sub(1);
@@ -72,7 +86,7 @@ impl Throttle {
 
     /// Counts stay usable even if a thread panicked while it changed them.
     fn counts(&self) -> MutexGuard<'_, HashMap<Attempt, Count>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -91,7 +105,7 @@ fn make_room(counts: &mut HashMap<Attempt, Count>, now: Duration) {
 }
 
 /// Whoever has one address of IPv6 has at least the 2^64 with the same first half.
-pub(super) fn network(address: IpAddr) -> IpAddr {
+pub(crate) fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(address) => address.into(),
         IpAddr::V6(address) => {

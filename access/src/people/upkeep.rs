@@ -1,12 +1,12 @@
-//! Periodic work: storing when keys and users were last used, and removing expired sessions and
-//! sign-in links.
+//! Periodic work: storing when keys and users were last used, and removing expired sessions,
+//! sign-in links and share links.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use super::Inner;
 use crate::record::{self, ACCESS_KEY, USER};
-use crate::{DocumentStore, documents};
+use crate::{DocumentStore, documents, share};
 
 /// Short, so that a restart seldom turns a used key back into one that was never used. Each key and
 /// user is still written at most once a day.
@@ -37,6 +37,9 @@ impl<S: DocumentStore> Inner<S> {
             if let Err(error) = removed {
                 tracing::debug!(%error, "sessions and links that are past are removed later");
             }
+        }
+        if let Err(error) = share::remove_expired(&self.store, self.now()).await {
+            tracing::debug!(%error, "expired share links are removed later");
         }
     }
 

@@ -16,6 +16,7 @@
 //! | `bucket_rules`, the bucket's id | 1 | no |
 //! | `repository`, its name | 1 | no |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
+//! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 | yes |
 //! | `settings`, `last-start` | 1 | no |
 //! | `backup`, its target | 1 | no |
 //! | `backup_remote`, `s3` | 1 | yes |
@@ -93,7 +94,7 @@ pub(crate) const DELETED_DEFAULT: &str = "deleted-default";
 pub(crate) const PUBLIC_ACCESS: &str = "publicAccessBlock";
 
 /// The kinds that hold secrets.
-pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER, BACKUP_REMOTE];
+pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER, BACKUP_REMOTE, share::SHARE];
 
 /// The name of the document of something that has a name within its account.
 pub(crate) fn name_in(account: AccountId, name: &impl Display) -> String {

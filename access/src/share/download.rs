@@ -116,7 +116,8 @@ impl Visit {
         }
         let after = after.map(|after| format!("{root}{after}"));
         let list = list_request(&self.bucket, prefix, delimiter, after);
-        let page = self.shares.store.list_objects(self.authorize(action::ListBucket, list)?).await?;
+        let page =
+            self.shares.store.list_objects(self.authorize(action::ListBucket, list)?).await?;
         let relative = |key: &str| Some(key.strip_prefix(root)?.to_owned());
         // Leaves out what could not be downloaded, so that a Deny also hides the names.
         let entries = page.entries.into_iter().filter_map(|entry| match entry {
@@ -179,8 +180,9 @@ impl Visit {
     }
 
     async fn count_download(&self) -> Result<(), VisitError> {
-        let check =
-            |share: &Share| if share.is_used_up() { Err(VisitError::DownloadLimit) } else { Ok(()) };
+        let check = |share: &Share| {
+            if share.is_used_up() { Err(VisitError::DownloadLimit) } else { Ok(()) }
+        };
         self.shares.count_use(self.share.id(), 0, check).await
     }
 }

@@ -248,7 +248,8 @@ impl Inner {
         let _turn = self.create_lock.lock().await;
         loop {
             // Read before counting: the commit then fails if a share was added in between.
-            let revision = engine.document(SHARE_GUARD, &account)?.map_or(0, |guard| guard.revision);
+            let revision =
+                engine.document(SHARE_GUARD, &account)?.map_or(0, |guard| guard.revision);
             self.check_room_for(share)?;
             let guard = documents::write(SHARE_GUARD, &account, Zeroizing::default());
             let guard = PutDocument { expected_revision: Some(revision), ..guard };

@@ -38,7 +38,8 @@ pub(super) struct TransferKey {
 
 impl TransferKey {
     pub(super) fn new(share: ShareId, client: IpAddr, info: &VersionInfo) -> Self {
-        let object = Sha256::digest(format!("{} {} {}", info.version, info.etag, info.key.as_str()));
+        let object =
+            Sha256::digest(format!("{} {} {}", info.version, info.etag, info.key.as_str()));
         Self { share, client: network(client), object: object.into() }
     }
 }
@@ -113,7 +114,8 @@ impl Transfers {
             transfers.remove(&oldest);
         }
         let latest = Progress::new(span);
-        let transfer = Transfer { latest: Arc::clone(&latest), rewind_left: span.size, started: now };
+        let transfer =
+            Transfer { latest: Arc::clone(&latest), rewind_left: span.size, started: now };
         transfers.insert(key, transfer);
         latest
     }

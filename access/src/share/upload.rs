@@ -29,7 +29,8 @@ impl Visit {
     /// Fails unless the share accepts uploads and its creator may still write to the folder.
     pub fn check_upload_form(&self) -> Result<(), VisitError> {
         let key = ObjectKey::parse(format!("{}*", self.upload_prefix()?));
-        let put = put_request(&self.bucket, key.map_err(|_| VisitError::InvalidName)?, 0, Vec::new());
+        let put =
+            put_request(&self.bucket, key.map_err(|_| VisitError::InvalidName)?, 0, Vec::new());
         self.authorize(action::PutObject, put)?;
         check_room(&self.share, 0)
     }
@@ -52,7 +53,10 @@ impl Visit {
         let request = |name: &str| {
             let key = ObjectKey::parse(format!("{prefix}{name}"));
             let key = key.map_err(|_| VisitError::InvalidName)?;
-            self.authorize(action::PutObject, put_request(&self.bucket, key, length, headers.clone()))
+            self.authorize(
+                action::PutObject,
+                put_request(&self.bucket, key, length, headers.clone()),
+            )
         };
         let (preferred, fallback) = (request(name)?, request(&with_suffix(name, suffix.expose()))?);
         let put = if self.is_free(&preferred.input().key).await? { preferred } else { fallback };

@@ -93,7 +93,11 @@ impl Handled for PresignObject {
 }
 
 fn requester<E: Endpoint>(asked: &Asked<E>) -> Requester<'_> {
-    Requester { principal: &asked.principal, sent: &asked.visit.sent, headers: &asked.visit.headers }
+    Requester {
+        principal: &asked.principal,
+        sent: &asked.visit.sent,
+        headers: &asked.visit.headers,
+    }
 }
 
 fn scope(request: &CreateShare) -> Result<Scope, Failure> {

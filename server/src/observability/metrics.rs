@@ -53,6 +53,7 @@ pub(crate) struct Metrics {
     s3_connections: ConnectionMetrics,
     management_connections: ConnectionMetrics,
     registry_errors: Family<ErrorLabels, Counter>,
+    share_errors: Family<ErrorLabels, Counter>,
 }
 
 impl Metrics {
@@ -69,7 +70,21 @@ impl Metrics {
         let registry_errors = Family::<ErrorLabels, Counter>::default();
         let help = "Error responses of the package registries, by operation and error code";
         registry.register("registry_errors", help, registry_errors.clone());
-        Self { registry, requests, s3_connections, management_connections, registry_errors }
+        let share_errors = Family::<ErrorLabels, Counter>::default();
+        let help = "Rejected requests to share links, by operation and error code";
+        registry.register("share_errors", help, share_errors.clone());
+        Self {
+            registry,
+            requests,
+            s3_connections,
+            management_connections,
+            registry_errors,
+            share_errors,
+        }
+    }
+
+    pub(crate) fn count_share_error(&self, op: &'static str, code: &'static str) {
+        self.share_errors.get_or_create(&ErrorLabels { op, code }).inc();
     }
 
     pub(crate) fn count_registry_error(&self, op: &'static str, code: &'static str) {

@@ -25,7 +25,7 @@ appear once the store is open.
 |---|---|
 | `op` | The operation, such as `PutObject`. |
 | `status` | The HTTP status code. |
-| `code` | The error code of a registry. |
+| `code` | The error code of a registry or a share link. |
 | `slot` | The number of a drive, as `coffer drive list` shows it. |
 | `level` | Redundancy at the last background count: `full`, `reduced`, `last_copy` or `unreadable`. |
 | `le` | The upper bound of a histogram bucket, in seconds. |
@@ -67,6 +67,7 @@ async fn full_scrape() -> String {
     lifecycle.serving(vitals);
     let metrics = Metrics::new(lifecycle).counting_dropped(Counter::default());
     metrics.count_registry_error("operation", "code");
+    metrics.count_share_error("operation", "code");
     metrics.requests().count(FinishedRequest {
         operation: "PutObject",
         status: 200,

@@ -132,9 +132,9 @@ impl ActionName {
         (0..ACTIONS.len()).map(Self)
     }
 
-    /// Whether it is one of Amazon S3.
+    /// Whether its resources are all S3 ARNs.
     pub(in crate::policy) fn is_of_s3(self) -> bool {
-        self.as_str().starts_with("s3:")
+        self.as_str().starts_with("s3:") || self.as_str() == "coffer:CreateShare"
     }
 
     /// Its name, such as `s3:GetObject`.

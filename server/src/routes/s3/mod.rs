@@ -15,6 +15,7 @@ use std::sync::{Arc, OnceLock};
 
 use coffer_access::Client;
 use coffer_package_registries::is_registry_path;
+use coffer_s3_gateway::Visitor;
 use coffer_types::RequestId;
 use futures::FutureExt;
 use hyper::body::Incoming;
@@ -26,14 +27,23 @@ use crate::http::connections::RunningRequest;
 use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Handler;
 use crate::http::response::{self, REQUEST_ID_HEADER, RequestIds, S3Error};
-use crate::observability::access_log::Exchange;
+use crate::observability::access_log::{Exchange, Operation};
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
+use crate::routes::shares::{self, ShareErrorCode};
 
 /// The body of a response; that of a probe leaves no line in the log.
 pub(crate) type Counted = CountedBody<Option<Exchange>>;
 
-/// What answers the requests of S3 and of package tools.
+/// The protocols of the S3 port.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Protocol {
+    S3,
+    Registry,
+    Share,
+}
+
+/// Handles the requests of all protocols.
 pub(crate) trait Backend: Send + Sync + 'static {
     /// Whether the path or the host name of a request is that of a registry.
     fn has_registry_for<B>(&self, request: &Request<B>) -> bool;
@@ -42,7 +52,7 @@ pub(crate) trait Backend: Send + Sync + 'static {
     fn call(
         &self,
         request: Request<RequestBody>,
-        is_registry: bool,
+        protocol: Protocol,
     ) -> impl Future<Output = Response<ResponseBody>> + Send;
 }
 
@@ -86,6 +96,26 @@ impl<F: Backend> S3Handler<F> {
         assert!(self.backend.set(backend).is_ok(), "the handler opens once");
     }
 
+    /// On the host name of a bucket or a repository, every path belongs to it.
+    fn protocol<B>(&self, request: &Request<B>) -> Protocol {
+        let path = request.uri().path();
+        // The host names of repositories are not known while the store starts.
+        let is_registry = match self.backend.get() {
+            Some(backend) => backend.has_registry_for(request),
+            None => is_registry_path(path),
+        };
+        // The console's requests below `/s3/` also arrive here.
+        let is_share =
+            shares::matches_path(path) && request.extensions().get::<Visitor>().is_none();
+        if !(is_registry || is_share) || names_bucket(request, &self.config.domains) {
+            Protocol::S3
+        } else if is_registry {
+            Protocol::Registry
+        } else {
+            Protocol::Share
+        }
+    }
+
     async fn respond(
         &self,
         request: Request<Incoming>,
@@ -93,12 +123,8 @@ impl<F: Backend> S3Handler<F> {
         progress: &Arc<Progress>,
     ) -> Response<ResponseBody> {
         let backend = self.backend.get();
-        // The host names of repositories are not known while the store starts.
-        let by_path = || is_registry_path(request.uri().path());
-        let is_registry = backend
-            .map_or_else(by_path, |backend| backend.has_registry_for(&request))
-            && !names_bucket(&request, &self.config.domains);
-        let refuse = |error: S3Error| error.into_response(id, is_registry);
+        let protocol = self.protocol(&request);
+        let refuse = |error: S3Error| error.into_response(id, protocol == Protocol::Registry);
         if head_bytes(&request) > self.config.header_bytes {
             return refuse(S3Error::HEADERS_TOO_LARGE);
         }
@@ -108,7 +134,7 @@ impl<F: Backend> S3Handler<F> {
             request.map(|body| RequestBody::new(body, body_limits, Arc::clone(progress)));
         request.extensions_mut().insert(id);
         // In a box, because it is large: otherwise each connection would hold and copy its bytes.
-        let answer = Box::pin(backend.call(request, is_registry));
+        let answer = Box::pin(backend.call(request, protocol));
         // A panic ends this request only. An index that was damaged while it is open is one cause.
         let Ok(response) = AssertUnwindSafe(answer).catch_unwind().await else {
             self.lifecycle.note_panic();
@@ -139,6 +165,10 @@ impl<F: Backend> S3Handler<F> {
         let mut response = self.respond(request, id, exchange.progress()).await;
         if !response.headers().contains_key(REQUEST_ID_HEADER) {
             response.headers_mut().insert(REQUEST_ID_HEADER, response::id_value(id));
+        }
+        if let Some(ShareErrorCode(code)) = response.extensions().get() {
+            let op = response.extensions().get::<Operation>().map_or("none", |op| op.0);
+            self.metrics.count_share_error(op, code);
         }
         exchange.record_response(&response);
         response.map(|body| CountedBody::new(body, Some(exchange)))

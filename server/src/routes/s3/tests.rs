@@ -43,7 +43,7 @@ impl Backend for Dummy {
         false
     }
 
-    async fn call(&self, request: Request<RequestBody>, _: bool) -> Response<ResponseBody> {
+    async fn call(&self, request: Request<RequestBody>, _: Protocol) -> Response<ResponseBody> {
         let path = request.uri().path().to_owned();
         let mut response = match path.as_str() {
             "/refuse" => status(StatusCode::FORBIDDEN, "no"),

@@ -16,7 +16,9 @@ pub(super) const UPLOAD_SCRIPT: &str = include_str!("upload.js");
 
 /// Allows the inline style and script by their hashes, and nothing else to load.
 static POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
-    let hash = |text: &str| base64_simd::STANDARD.encode_to_string(digest(&SHA256, text.as_bytes()).as_ref());
+    let hash = |text: &str| {
+        base64_simd::STANDARD.encode_to_string(digest(&SHA256, text.as_bytes()).as_ref())
+    };
     let policy = format!(
         "default-src 'none'; style-src 'sha256-{}'; script-src 'sha256-{}'; connect-src 'self'; \
          img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",

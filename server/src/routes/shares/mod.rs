@@ -27,14 +27,13 @@ use coffer_access::{ApiHeaders, Client, Sent};
 use coffer_http_common::budget::Budget;
 use coffer_types::{Clock, RequestId};
 use hyper::header::{self, HeaderName, HeaderValue};
-use hyper::{Method, Request, Response, StatusCode};
+use hyper::{Method, Request, Response};
 use tokio::sync::Semaphore;
 
 use self::link::LinkRequest;
 use self::rejection::Rejection;
 pub(crate) use self::rejection::ShareErrorCode;
 use crate::http::body::{RequestBody, ResponseBody};
-use crate::http::response;
 use crate::observability::access_log::Operation;
 
 /// What the paths of share links start with.
@@ -58,11 +57,6 @@ type Outcome = Result<Response<ResponseBody>, Rejection>;
 /// Whether a path is that of a share link.
 pub(crate) fn matches_path(path: &str) -> bool {
     path.starts_with(PATH)
-}
-
-/// The response for errors that occur before a request reaches [`ShareSite`].
-pub(crate) fn plain_error(status: StatusCode, message: &'static str) -> Response<ResponseBody> {
-    secured(response::text(status, message))
 }
 
 /// Serves share links.

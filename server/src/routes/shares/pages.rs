@@ -25,13 +25,15 @@ pub(super) fn error(status: StatusCode, message: &str) -> Response<ResponseBody>
         StatusCode::NOT_FOUND => "Not found",
         _ => "Request failed",
     };
-    let advice = if status.is_client_error() { "Contact the person who sent you the link." } else { "" };
+    let advice =
+        if status.is_client_error() { "Contact the person who sent you the link." } else { "" };
     page(status, title, &format!(r#"<p>{}</p><p class="sub">{advice}</p>"#, Escaped(message)))
 }
 
 /// The password form, with the reason if the last attempt failed.
 pub(super) fn password(status: StatusCode, failure: Option<&str>) -> Response<ResponseBody> {
-    let alert = failure.map(|text| format!(r#"<p class="alert" role="alert">{}</p>"#, Escaped(text)));
+    let alert =
+        failure.map(|text| format!(r#"<p class="alert" role="alert">{}</p>"#, Escaped(text)));
     let content = format!(
         r#"<p class="sub">Enter the password that you received for this link.</p>
 {}

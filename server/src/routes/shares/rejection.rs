@@ -5,7 +5,7 @@ use std::error::Error;
 use coffer_access::share::VisitError;
 use coffer_http_common::zip::ENTRIES_MAX;
 use coffer_s3_gateway::ErrorName;
-use coffer_storage_engine::error::ErrorKind;
+use coffer_storage_engine::ErrorKind;
 use coffer_storage_engine::object::ObjectError;
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{Response, StatusCode};
