@@ -8,12 +8,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use coffer_access::job::Jobs;
 use coffer_access::share::Shares;
 use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
 use coffer_connectors::endpoint::Endpoint;
 use coffer_http_common::budget::Budget;
 use coffer_mgmt_api::{Place, Setting};
-use coffer_mgmt_server::{Api, ManagementApi};
+use coffer_mgmt_server::{Api, BrowserState, ManagementApi};
 use coffer_package_registries::{Outcome, Registries, RegistriesConfig};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
@@ -45,6 +46,8 @@ pub(crate) struct OpenStore {
     pub(crate) gateway: Gateway,
     /// Makes and reads backups.
     pub(crate) backups: Backups,
+    /// Background jobs on objects.
+    pub(crate) jobs: Jobs,
     /// Accounts and access keys.
     access: Arc<Access>,
     /// Share links.
@@ -91,6 +94,8 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
     let backups = Backups::new(engine.clone(), Arc::clone(&access), people.clone(), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
+    let jobs = Jobs::load(engine.clone(), Arc::clone(&access), system_world());
+    let jobs = jobs.map_err(|error| Failure::from_error(&error))?;
     let settings = settings.shown.clone();
     let set = settings.iter().filter(|setting| setting.source.is_some());
     let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
@@ -102,6 +107,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
         engine,
         gateway,
         backups,
+        jobs,
         access,
         shares,
         audit,
@@ -281,6 +287,8 @@ impl OpenStore {
             Maintenance::begin(Arc::clone(&process), Arc::clone(&self.audit), self.engine.clone());
         let api = ManagementApi::new(Api {
             store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
+            jobs: self.jobs.clone(),
+            browser: BrowserState::new(system_world()),
             access: Arc::clone(&self.access),
             people: self.people.clone(),
             shares: self.shares.clone(),
@@ -302,9 +310,10 @@ impl OpenStore {
     /// What health and metrics read.
     pub(crate) fn vitals(&self) -> Vitals {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
-        let backups = self.backups.clone();
+        let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
         Vitals {
             backup: Box::new(move || backups.health()),
+            jobs: Box::new(move || jobs.stats()),
             failure: Box::new(move || failing.failure()),
             status: Box::new(move || Ok(engine.status()?)),
             report: self.report.clone(),

@@ -60,6 +60,22 @@ pub(crate) async fn search(
     Ok(Page { entries, next: next.or(scan.stop), scanned: scan.scanned, stopped_at })
 }
 
+/// The folders among `entries` that hold no current object.
+pub(crate) async fn deleted_folders(
+    client: &BucketClient,
+    entries: &[Entry],
+) -> Result<Vec<String>, OperationError> {
+    let mut deleted = Vec::new();
+    for entry in entries {
+        let Entry::Folder(folder) = entry else { continue };
+        let mut probe = Lister::new(folder, Depth::Recursive, View::Current, Position::default());
+        if probe.is_allowed(client) && probe.next(client).await?.is_none() {
+            deleted.push(folder.clone());
+        }
+    }
+    Ok(deleted)
+}
+
 async fn in_index_order(
     scan: &mut Scan<'_>,
 ) -> Result<(Vec<Entry>, Option<SearchCursor>), OperationError> {
@@ -190,6 +206,10 @@ impl<'a> Scan<'a> {
         let resumed = Some(&self.probe).filter(|probe| probe.key.starts_with(folder));
         let position = resumed.cloned().unwrap_or_default();
         let mut probe = Lister::new(folder, Depth::Recursive, self.view, position);
+        // A folder that the caller may not open is listed, as it is without a time.
+        if !probe.is_allowed(self.client) {
+            return Ok(true);
+        }
         while self.scanned < SCAN_MAX {
             match probe.next(self.client).await? {
                 None => return Ok(false),
@@ -204,7 +224,8 @@ impl<'a> Scan<'a> {
 
     fn matches_folder(&self, folder: &str) -> bool {
         let SearchObjects { min_size, max_size, modified_after, modified_before, .. } = *self.query;
-        let has_range = min_size.or(max_size).is_some() || modified_after.or(modified_before).is_some();
+        let has_range =
+            min_size.or(max_size).is_some() || modified_after.or(modified_before).is_some();
         !has_range && self.suffix.is_none() && self.matches_name(folder)
     }
 
