@@ -49,7 +49,10 @@ mod tests {
         let JobRecord { id, origin, progress, failures } = decode_job(&golden).expect("version 1");
         assert_eq!((id, &*origin.created_by, origin.bucket.as_str()), (42, "me", "abc"));
         assert_eq!((progress.status, progress.total), (Status::Canceled, Some(8)));
-        assert_eq!([progress.done, progress.skipped, progress.failed, progress.bytes], [4, 2, 1, 7]);
+        assert_eq!(
+            [progress.done, progress.skipped, progress.failed, progress.bytes],
+            [4, 2, 1, 7]
+        );
         assert_eq!((&*failures[0].key, &*failures[0].error), ("k", "e"));
         assert_eq!(*encode_job(id, &origin, &progress, &failures), golden);
     }

@@ -3,7 +3,6 @@
 use std::collections::VecDeque;
 
 use coffer_access::action;
-use coffer_access::job::DelegateError;
 use coffer_storage_engine::object::list::{ListEntry, ListObjects, ListVersions, ObjectSummary};
 use coffer_storage_engine::object::{ETag, VersionId, VersionInfo};
 use coffer_types::{ObjectKey, Timestamp};
@@ -24,6 +23,8 @@ pub(crate) enum View {
     Latest,
     /// The version that was current at this time, unless the object was deleted then.
     AsOf(Timestamp),
+    /// The last version with data of each deleted object.
+    Deleted,
     /// All versions and delete markers, newest first.
     AllVersions,
 }
@@ -109,6 +110,15 @@ impl Lister {
         }
     }
 
+    /// Whether the caller may list this. Unlike a denied listing, asking is not audited.
+    pub(crate) fn is_allowed(&self, client: &BucketClient) -> bool {
+        if self.view == View::Current {
+            client.caller.if_allowed(action::ListBucket, self.objects(client)).is_ok()
+        } else {
+            client.caller.if_allowed(action::ListBucketVersions, self.versions(client)).is_ok()
+        }
+    }
+
     pub(crate) fn position(&self) -> &Position {
         &self.position
     }
@@ -136,6 +146,8 @@ impl Lister {
         let (is_last_of_key, is_shown) = match self.view {
             View::Current | View::Latest => (true, true),
             View::AllVersions => (false, true),
+            View::Deleted if found.is_delete_marker => (false, false),
+            View::Deleted => (true, !found.is_latest),
             View::AsOf(time) if found.modified > time => (false, false),
             View::AsOf(_) => (true, !found.is_delete_marker),
         };
@@ -173,22 +185,13 @@ impl Lister {
     }
 
     async fn fetch_objects(&mut self, client: &BucketClient) -> Result<(), OperationError> {
-        let list = ListObjects {
-            bucket: client.bucket.clone(),
-            prefix: self.prefix.clone(),
-            delimiter: self.delimiter(),
-            after: self.after(),
-            limit: self.page_size,
-        };
-        let list = match ObjectKey::parse(self.prefix.as_str()) {
-            Ok(key) if self.depth == Depth::Exact => {
-                match client.caller.if_allowed(action::ListBucket, list) {
-                    Err(DelegateError::Denied(_)) => return self.look_up(client, &key).await,
-                    other => other?,
-                }
-            }
-            _ => client.caller.authorize(action::ListBucket, list)?,
-        };
+        if self.depth == Depth::Exact
+            && !self.is_allowed(client)
+            && let Ok(key) = ObjectKey::parse(self.prefix.as_str())
+        {
+            return self.look_up(client, &key).await;
+        }
+        let list = client.caller.authorize(action::ListBucket, self.objects(client))?;
         let page = client.store.list_objects(list).await?;
         self.rows.extend(page.entries.into_iter().map(converted));
         self.next_page = page.next.map(|key| Position { key, version: None });
@@ -209,21 +212,34 @@ impl Lister {
     }
 
     async fn fetch_versions(&mut self, client: &BucketClient) -> Result<(), OperationError> {
-        let version = self.position.version.as_ref().and_then(|version| version.parse().ok());
-        let list = ListVersions {
-            bucket: client.bucket.clone(),
-            prefix: self.prefix.clone(),
-            delimiter: self.delimiter(),
-            after: self.after().map(|key| (key, version)),
-            limit: self.page_size,
-        };
-        let list = client.caller.authorize(action::ListBucketVersions, list)?;
+        let list = client.caller.authorize(action::ListBucketVersions, self.versions(client))?;
         let page = client.store.list_versions(list).await?;
         self.rows.extend(page.entries.into_iter().map(converted));
         self.next_page = page
             .next
             .map(|(key, version)| Position { key, version: version.map(|id| id.to_string()) });
         Ok(())
+    }
+
+    fn objects(&self, client: &BucketClient) -> ListObjects {
+        ListObjects {
+            bucket: client.bucket.clone(),
+            prefix: self.prefix.clone(),
+            delimiter: self.delimiter(),
+            after: self.after(),
+            limit: self.page_size,
+        }
+    }
+
+    fn versions(&self, client: &BucketClient) -> ListVersions {
+        let version = self.position.version.as_ref().and_then(|version| version.parse().ok());
+        ListVersions {
+            bucket: client.bucket.clone(),
+            prefix: self.prefix.clone(),
+            delimiter: self.delimiter(),
+            after: self.after().map(|key| (key, version)),
+            limit: self.page_size,
+        }
     }
 
     fn delimiter(&self) -> String {

@@ -187,7 +187,8 @@ async fn serve(
     let (handlers, maintenance) = opened.management(&endpoints, &lifecycle, requests);
     api.open(handlers);
     let vitals = opened.vitals();
-    let OpenStore { engine, gateway, backups, people, root, root_key, report, took, .. } = opened;
+    let OpenStore { engine, gateway, backups, jobs, people, root, root_key, report, took, .. } =
+        opened;
     let key = RootKeySource::of(settings, is_ephemeral.then_some(&root_key));
     let (own, is_configured) = (engine.clone(), settings.root.is_some());
     let files = DriveFiles { engine: own, endpoints: endpoints.clone(), root_key, is_configured };
@@ -219,6 +220,7 @@ async fn serve(
     schedule.abort();
     expiry.abort();
     backups.stop();
+    jobs.stop().await;
     drain(&stop_s3, s3, limits.shutdown_grace).await;
     drop(s3_handler);
     maintenance.finish().await;

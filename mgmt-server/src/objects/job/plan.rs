@@ -70,7 +70,12 @@ impl Plan {
                 let detail = "a restore adds new versions: enable versioning on the bucket first";
                 return Err(Failure::new(StatusCode::CONFLICT, kind, title, detail));
             }
-            _ => return Err(invalid("destination", "only copy and move have a destination, and require one")),
+            _ => {
+                return Err(invalid(
+                    "destination",
+                    "only copy and move take a destination, and they require one",
+                ));
+            }
         };
         // A caller who may not list the selection gets an error instead of a failed job.
         Walk::new(Arc::clone(&selected), WalkCursor::default()).next(&client).await?;
@@ -138,9 +143,10 @@ fn view(request: &CreateJob) -> Result<View, Failure> {
     }
     match (request.kind, request.as_of) {
         (JobKind::Restore, Some(time)) => Ok(View::AsOf(time)),
+        (JobKind::Restore, None) => Ok(View::Deleted),
         (JobKind::DeleteVersions, None) => Ok(View::AllVersions),
         (JobKind::Delete | JobKind::Copy | JobKind::Move, None) => Ok(View::Current),
-        _ => Err(invalid("asOf", "only restore has asOf, and requires it")),
+        _ => Err(invalid("asOf", "asOf is valid only for restore")),
     }
 }
 
@@ -163,7 +169,8 @@ fn destination(
         overlaps |= selected.contains(&key);
     }
     if is_same_bucket && overlaps {
-        let detail = "objects cannot be copied or moved into themselves: choose another destination";
+        let detail =
+            "objects cannot be copied or moved into themselves: choose another destination";
         return Err(invalid("destination", detail).code("DestinationInSelection"));
     }
     Ok(to)
