@@ -39,6 +39,7 @@ use crate::http::listener::Listener;
 use crate::http::tls::Certificate;
 use crate::observability::health::Lifecycle;
 use crate::observability::metrics::Metrics;
+use crate::observability::traffic::Counters;
 use crate::observability::{logging, supervisor};
 use crate::routes::console_assets;
 use crate::routes::management::{ManagementConfig, ManagementHandler};
@@ -143,6 +144,48 @@ struct Ports {
     management_address: SocketAddr,
 }
 
+/// Both ports while they accept connections.
+struct Listening {
+    endpoints: Endpoints,
+    requests: Arc<Counters>,
+    s3_handler: Arc<S3Handler<Gateway>>,
+    api: Arc<ManagementHandler<Gateway>>,
+    s3: PortTask,
+    management: PortTask,
+}
+
+/// The task that serves a port, and the means to stop it.
+struct PortTask {
+    stop: ShutdownControl,
+    task: JoinHandle<()>,
+}
+
+/// Binds both ports and starts serving probes on them.
+async fn listen(
+    settings: &Settings,
+    shares: Shares,
+    lifecycle: &Arc<Lifecycle>,
+    log: &StreamWriter,
+) -> Result<Listening, Failure> {
+    let (stop_s3, stopping_s3) = stages();
+    let (stop_management, stopping_management) = stages();
+    let tls = tls(settings, &stopping_s3)?;
+    let ports = bind(settings, shares, tls.as_ref()).await?;
+
+    let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
+    let metrics = Arc::new(Metrics::new(Arc::clone(lifecycle)).counting_dropped(log.dropped()));
+    let requests = Arc::clone(metrics.requests());
+    let (s3_handler, api) = port_handlers(settings, &endpoints, lifecycle, &metrics);
+    let connections = metrics.management_connections();
+    let management =
+        tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
+    let connections = metrics.s3_connections();
+    let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&s3_handler), connections, stopping_s3));
+    let s3 = PortTask { stop: stop_s3, task: s3 };
+    let management = PortTask { stop: stop_management, task: management };
+    Ok(Listening { endpoints, requests, s3_handler, api, s3, management })
+}
+
 fn install_signal_handlers(
     settings: &Settings,
     ephemeral: Option<Weak<EphemeralDrive>>,
@@ -165,21 +208,9 @@ async fn serve(
 ) -> Result<(), Failure> {
     let (limits, is_ephemeral) = (settings.limits, ephemeral.is_some());
     let mut stop = install_signal_handlers(settings, ephemeral, log)?;
-    let (stop_s3, stopping_s3) = stages();
-    let (stop_management, stopping_management) = stages();
-    let tls = tls(settings, &stopping_s3)?;
-    let ports = bind(settings, shares, tls.as_ref()).await?;
-
-    let endpoints = Endpoints::of(settings, ports.s3_address, ports.management_address);
     let lifecycle = Arc::new(Lifecycle::begin().ephemeral(is_ephemeral));
-    let metrics = Arc::new(Metrics::new(Arc::clone(&lifecycle)).counting_dropped(log.dropped()));
-    let requests = Arc::clone(metrics.requests());
-    let (s3_handler, api) = port_handlers(settings, &endpoints, &lifecycle, &metrics);
-    let connections = metrics.management_connections();
-    let management =
-        tokio::spawn(ports.management.serve(Arc::clone(&api), connections, stopping_management));
-    let connections = metrics.s3_connections();
-    let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&s3_handler), connections, stopping_s3));
+    let Listening { endpoints, requests, s3_handler, api, s3, management } =
+        listen(settings, shares, &lifecycle, log).await?;
 
     let opened = wiring::open(settings).await?;
     let drives = &opened.engine.drive_folders();
@@ -219,13 +250,13 @@ async fn serve(
     schedule.abort();
     expiry.abort();
     backups.stop();
-    drain(&stop_s3, s3, limits.shutdown_grace).await;
+    drain(s3, limits.shutdown_grace).await;
     drop(s3_handler);
     maintenance.finish().await;
     // While the drives are still locked: later, they could be the files of the next server.
     remove_files.await;
     let closed = engine.close().await;
-    drain(&stop_management, management, CUT_GRACE).await;
+    drain(management, CUT_GRACE).await;
     closed.map_err(|error| Failure::from_error(&error))?;
     if let Some(out) = out {
         out.flush(EXIT_FLUSH_TIMEOUT);
@@ -384,11 +415,12 @@ async fn bind_port(
 }
 
 /// Stops a port: running requests may finish within the grace, then they are cut.
-async fn drain(stop: &ShutdownControl, mut port: JoinHandle<()>, grace: Duration) {
+async fn drain(port: PortTask, grace: Duration) {
+    let PortTask { stop, mut task } = port;
     stop.advance(Stage::Draining);
-    if tokio::time::timeout(grace, &mut port).await.is_err() {
+    if tokio::time::timeout(grace, &mut task).await.is_err() {
         stop.advance(Stage::Cut);
-        if tokio::time::timeout(CUT_GRACE, port).await.is_err() {
+        if tokio::time::timeout(CUT_GRACE, task).await.is_err() {
             tracing::warn!("a connection did not close in time");
         }
     }
