@@ -5,8 +5,14 @@ use super::Failure;
 impl From<coffer_package_registries::Failure> for Failure {
     fn from(error: coffer_package_registries::Failure) -> Self {
         let (status, kind) = error.kind.parts();
-        let title = status.canonical_reason().unwrap_or_default();
-        let failure = error.denied.map_or_else(|| Self::new(status, kind, title, ""), Self::from);
+        let failure = Self::new(status, kind, status.canonical_reason().unwrap_or_default(), "");
+        let failure = match (error.denied, kind) {
+            (Some(denied), _) => denied.into(),
+            (None, "invalid") => failure.specifically("InvalidParameter", "Invalid parameter"),
+            (None, "exists") => failure.specifically("AlreadyExists", "Already exists"),
+            (None, "internal") => failure.specifically("InternalError", "Internal error"),
+            (None, _) => failure,
+        };
         Self { detail: error.message, cause: error.cause, ..failure }
     }
 }

@@ -24,7 +24,7 @@ impl Handled for ListAuditEntries {
 }
 
 fn cursor(text: &str) -> Result<AuditCursor, Failure> {
-    let why = "after has to be the value of next on the previous page";
+    let why = "after must be the value of next on the previous page";
     AuditCursor::parse(text)
         .ok_or_else(|| Failure::malformed_query(&why).at(Some("after".to_owned())))
 }
