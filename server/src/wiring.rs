@@ -8,11 +8,12 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use coffer_access::job::Jobs;
 use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
 use coffer_connectors::endpoint::Endpoint;
 use coffer_http_common::budget::Budget;
 use coffer_mgmt_api::{Place, Setting};
-use coffer_mgmt_server::{Api, ManagementApi};
+use coffer_mgmt_server::{Api, BrowserState, ManagementApi};
 use coffer_package_registries::{Outcome, Registries, RegistriesConfig};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
@@ -43,6 +44,8 @@ pub(crate) struct OpenStore {
     pub(crate) gateway: Gateway,
     /// Makes and reads backups.
     pub(crate) backups: Backups,
+    /// Background jobs on objects.
+    pub(crate) jobs: Jobs,
     /// Accounts and access keys.
     access: Arc<Access>,
     /// Who did what.
@@ -84,6 +87,8 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
     let backups = Backups::new(engine.clone(), Arc::clone(&access), people.clone(), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
+    let jobs = Jobs::load(engine.clone(), Arc::clone(&access), system_world());
+    let jobs = jobs.map_err(|error| Failure::from_error(&error))?;
     let settings = settings.shown.clone();
     let set = settings.iter().filter(|setting| setting.source.is_some());
     let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
@@ -95,6 +100,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
         engine,
         gateway,
         backups,
+        jobs,
         access,
         audit,
         settings,
@@ -267,6 +273,8 @@ impl OpenStore {
             Maintenance::begin(Arc::clone(&process), Arc::clone(&self.audit), self.engine.clone());
         let api = ManagementApi::new(Api {
             store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
+            jobs: self.jobs.clone(),
+            browser: BrowserState::new(system_world()),
             access: Arc::clone(&self.access),
             people: self.people.clone(),
             audit: Arc::clone(&self.audit),
@@ -287,9 +295,10 @@ impl OpenStore {
     /// What health and metrics read.
     pub(crate) fn vitals(&self) -> Vitals {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
-        let backups = self.backups.clone();
+        let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
         Vitals {
             backup: Box::new(move || backups.health()),
+            jobs: Box::new(move || jobs.stats()),
             failure: Box::new(move || failing.failure()),
             status: Box::new(move || Ok(engine.status()?)),
             report: self.report.clone(),

@@ -56,6 +56,7 @@ fn writes_end_when_the_folder_is_moved_and_go_on_after_a_start() {
     let acknowledged = until_refused(&server);
     let health = plain_get(server.management, "/healthz").expect("an answer").text();
     assert!(health.contains("moved, deleted or unmounted"), "{health}");
+    assert!(health.contains(r#""failing_checks":["drives","writes"]"#), "{health}");
     assert_eq!(get(&server, "first"), b"first", "reads go on");
     assert!(!drive.exists(), "nothing is made where it was");
 

@@ -22,7 +22,9 @@ impl Handled for SearchObjects {
         }
         let client = BucketClient::new(api, &asked, &bucket)?;
         let page = search::search(&client, query, cursor::decode(query.cursor.as_deref())?).await?;
+        let listed = if query.deleted { &page.entries[..] } else { &[] };
         Ok(Reply::new(SearchResults {
+            deleted_folders: search::deleted_folders(&client, listed).await?,
             entries: page.entries,
             versioning: versioning(bucket.versioning),
             next: page.next.as_ref().map(cursor::encode),
@@ -35,7 +37,8 @@ impl Handled for SearchObjects {
 
 impl Handled for CountObjects {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ObjectCount>, Failure> {
-        let client = BucketClient::new(api, &asked, &api.store.bucket(&asked.at)?)?;
+        let bucket = api.store.bucket(&asked.at)?;
+        let client = BucketClient::new(api, &asked, &bucket)?;
         let view = match (asked.what.all_versions, asked.what.as_of) {
             (false, None) => View::Current,
             (false, Some(time)) => View::AsOf(time),
@@ -44,7 +47,8 @@ impl Handled for CountObjects {
         };
         let selected = Arc::new(Selected::new(&asked.what.selection, view)?);
         let mut walk = Walk::new(selected, cursor::decode(asked.what.cursor.as_deref())?);
-        let mut count = ObjectCount::default();
+        let versioning = Some(versioning(bucket.versioning));
+        let mut count = ObjectCount { versioning, ..ObjectCount::default() };
         for _ in 0..SCAN_MAX {
             match walk.next(&client).await? {
                 None => return Ok(Reply::new(count)),

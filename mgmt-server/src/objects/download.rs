@@ -86,14 +86,21 @@ pub(crate) async fn check(
     while let Some(row) = walk.next(client).await? {
         scanned += 1;
         if let Row::Object(found) = row {
-            client.caller.authorize(action::GetObject, client.read_of(&found.key, found.version))?;
+            client
+                .caller
+                .authorize(action::GetObject, client.read_of(&found.key, found.version))?;
             totals.objects += 1;
             totals.bytes += found.size;
             name_bytes += entry_name(selected, &found).len();
         }
         if totals.objects > ENTRIES_MAX || name_bytes > NAME_BYTES_MAX || scanned > SCAN_MAX {
             let detail = format!("{}: select fewer objects", ZipError::TooLarge);
-            return Err(Failure::new(StatusCode::BAD_REQUEST, "zip-too-large", "Too many objects", detail));
+            return Err(Failure::new(
+                StatusCode::BAD_REQUEST,
+                "zip-too-large",
+                "Too many objects",
+                detail,
+            ));
         }
         // A decision can take a millisecond if the policies are long.
         if scanned % 16 == 0 {
@@ -130,7 +137,8 @@ impl Source {
                 }
                 // It was deleted after it was listed, so it is no longer in its folder.
                 Err(error)
-                    if error.is_no_such_key() && self.selected.has_prefix_of(found.key.as_str()) => {}
+                    if error.is_no_such_key()
+                        && self.selected.has_prefix_of(found.key.as_str()) => {}
                 Err(error) => return Err(error),
             }
         }

@@ -66,7 +66,9 @@ impl Selected {
 
     /// Whether any version of this key is selected.
     pub(crate) fn contains(&self, key: &ObjectKey) -> bool {
-        self.has_prefix_of(key.as_str()) || self.keys.contains(key) || self.versions.contains_key(key)
+        self.has_prefix_of(key.as_str())
+            || self.keys.contains(key)
+            || self.versions.contains_key(key)
     }
 
     /// The keys that are selected by name.
@@ -84,7 +86,9 @@ impl Selected {
 fn validate(Selection { base, keys, prefixes, versions }: &Selection) -> Result<(), Failure> {
     let count = keys.len() + prefixes.len() + versions.len();
     if !(1..=SELECTION_ITEMS_MAX).contains(&count) {
-        return Err(invalid(format!("select 1 to {SELECTION_ITEMS_MAX} keys, prefixes or versions")));
+        return Err(invalid(format!(
+            "select 1 to {SELECTION_ITEMS_MAX} keys, prefixes or versions"
+        )));
     }
     prefixes.iter().try_for_each(|prefix| check_prefix(prefix, "selection.prefixes"))?;
     let keys = keys.iter().chain(versions.iter().map(|version| &version.key));

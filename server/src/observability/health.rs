@@ -23,6 +23,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use coffer_access::job::JobStats;
 use coffer_mgmt_api::Drives;
 use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
@@ -51,6 +52,8 @@ pub(crate) struct Vitals {
     pub(crate) failure: ReadFailure,
     /// How backups stand.
     pub(crate) backup: Box<dyn Fn() -> BackupHealth + Send + Sync>,
+    /// Totals of the jobs on objects.
+    pub(crate) jobs: Box<dyn Fn() -> JobStats + Send + Sync>,
     /// What the start found.
     pub(crate) report: StartReport,
     /// How long the start took.
@@ -262,6 +265,11 @@ impl Lifecycle {
         self.vitals.get().map(|vitals| (vitals.backup)())
     }
 
+    /// Totals of the jobs on objects, once the engine is open.
+    pub(crate) fn jobs(&self) -> Option<JobStats> {
+        self.vitals.get().map(|vitals| (vitals.jobs)())
+    }
+
     /// Collects everything.
     pub(crate) fn health(&self) -> Health {
         let vitals = self.vitals.get();
@@ -389,6 +397,7 @@ pub(crate) mod tests {
             status: Box::new(move || Ok(status.clone())),
             failure: Box::new(|| None),
             backup: Box::new(BackupHealth::default),
+            jobs: Box::new(JobStats::default),
             report: StartReport { replayed_commands: 42, damage, ..StartReport::default() },
             start_took: Duration::from_millis(7),
         }
