@@ -1,71 +1,137 @@
-// Somebody who may use one folder of one bucket: the console shows that and nothing else, and
-// everything that it offers works.
+// Users who may use one bucket or one folder: the console shows only that, and what it offers works.
 
 import assert from "node:assert/strict";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 
-import { ANNA, becomes, call, expect, heading, look, signIn, until, walk } from "./browser.mjs";
+import {
+  ANNA, CONSOLE, becomes, call, expect, go, heading, look, openAs, secretField, signIn, walk,
+} from "./browser.mjs";
+import { act, button, closeTray, completed, get, link, names } from "./listing.mjs";
 
-const BERT = { name: "bert", password: "four blue lamps tonight" };
+const PASSWORD = "four blue lamps tonight";
 
-walk("somebody with one folder lands there, and works there", async (open) => {
-  const admin = await open("/policies");
-  await signIn(admin, ANNA);
-  // The policy that the console proposes.
-  await admin.getByRole("button", { name: "New policy" }).click();
-  const dialog = admin.getByRole("dialog", { name: "New policy" });
-  await dialog.getByRole("textbox", { name: "Name" }).fill("own-folder");
-  await dialog.getByRole("button", { name: "Create" }).click();
-  await heading(admin, "own-folder");
-  await call(admin, "POST", "/api/v1/users", { ...BERT, policies: ["own-folder"] });
+/** Uploads a folder `report` with two files, through the folder picker. */
+async function uploadFolder(page) {
+  const parent = await mkdtemp(join(tmpdir(), "coffer-narrow-"));
+  try {
+    await mkdir(join(parent, "report/data"), { recursive: true });
+    await writeFile(join(parent, "report/summary.txt"), "summary");
+    await writeFile(join(parent, "report/data/figures.csv"), "1,2");
+    await page.getByLabel("Upload folder").setInputFiles(join(parent, "report"));
+    await heading(page, "Uploads finished");
+  } finally {
+    await rm(parent, { recursive: true });
+  }
+}
+
+walk("a new user of one bucket uploads a folder, shares a file, deletes the folder and gets it back", async (open) => {
+  const admin = await openAs(open, ANNA, "/buckets");
+  const form = admin.getByRole("dialog");
+  await button(admin, "Create bucket").click();
+  await form.getByRole("textbox", { name: "Name" }).fill("team");
+  await form.getByRole("checkbox", { name: "Enable versioning" }).check();
+  await form.getByRole("button", { name: /^Create/ }).click();
+  await heading(admin, "team");
+  await link(admin, "Users").click();
+  await button(admin, "Create user").click();
+  await form.getByRole("textbox", { name: "Username" }).fill("editor");
+  await secretField(form, "Password").fill(PASSWORD);
+  await form.getByRole("combobox", { name: "Bucket" }).fill("team");
+  await form.getByRole("checkbox", { name: "Write", exact: true }).check();
+  await button(form, "Create").click();
+  await admin.getByRole("row", { name: /editor/ }).waitFor();
 
   const page = await open("/");
-  // The bucket as a whole is refused once; then the folder opens.
-  expect(page, /status of 403 .*\/api\/v1\/buckets\/photos(\/objects\?.*)?$/);
-  await signIn(page, BERT);
-  await heading(page, "photos");
-  await page.getByText("There is nothing here yet").waitFor();
-  assert.match(page.url(), /\/buckets\/photos\?prefix=bert%2F$/);
-  const links = page.getByRole("complementary", { name: "Sections" }).getByRole("link");
-  assert.deepEqual(await links.allInnerTexts(), ["Buckets", "Connect"]);
-  await look(page, "empty");
+  await signIn(page, { name: "editor", password: PASSWORD });
+  await heading(page, "team");
+  await uploadFolder(page);
+  await closeTray(page, "Uploads");
+  await link(page, "report/").click();
+  const dialog = await act(page, "Share", "summary.txt");
+  await button(dialog, "Create link").click();
+  const shared = await dialog.locator("pre").innerText();
+  await button(dialog, "Close").click();
+  const recipient = await open(shared);
+  const [file] = await Promise.all([
+    recipient.waitForEvent("download"), recipient.getByRole("link", { name: /Download/ }).click(),
+  ]);
+  assert.equal(await readFile(await file.path(), "utf8"), "summary");
 
-  // A file in parts is first looked for: its uploads may not be listed, and the object is missing.
+  await link(page, "Parent folder").click();
+  await act(page, "Delete", "report/");
+  await dialog.getByText("2 objects").waitFor();
+  await dialog.getByText("You cannot delete versions permanently.").waitFor();
+  await button(dialog, "Delete").click();
+  await page.getByText("No objects", { exact: true }).waitFor();
+  await button(page, "Undo").waitFor();
+  await look(page, "undo");
+  await button(page, "Undo").click();
+  await completed(page, /^Restore.*2 of 2 done/);
+  await becomes(() => names(page), ["report/"]);
+  assert.equal(await get(page, "team", "report/data/figures.csv"), "1,2");
+});
+
+walk("a user with one folder lands there, and works there", async (open) => {
+  const admin = await openAs(open, ANNA, "/policies");
+  // The policy that the console proposes.
+  await button(admin, "Create policy").click();
+  const form = admin.getByRole("dialog");
+  await form.getByRole("textbox", { name: "Name" }).fill("own-folder");
+  await button(form, "Create").click();
+  await heading(admin, "own-folder");
+  const user = { name: "intern", password: PASSWORD };
+  await call(admin, "POST", "/api/v1/users", { ...user, policies: ["own-folder"] });
+
+  const page = await openAs(open, user);
+  // The bucket as a whole is denied; then the folder opens.
+  expect(page, /status of 403 .*\/api\/v1\/buckets\/photos(\/objects\?.*)?$/);
+  await page.goto(CONSOLE);
+  await heading(page, "photos");
+  await page.getByText("No objects", { exact: true }).waitFor();
+  assert.match(page.url(), /\/buckets\/photos\?prefix=intern%2F$/);
+  const sections = page.getByRole("complementary", { name: "Sections" }).getByRole("link");
+  assert.deepEqual(await sections.allInnerTexts(), ["Buckets", "Shares", "Jobs", "Connect", "Access keys", "Help"]);
+
+  // A multipart upload first looks for an earlier attempt and for an existing object.
   expect(page, /status of 403 .*\/uploads\?.*$/);
-  expect(page, /status of 404 .*\/s3\/photos\/bert%2Ffilm.mov$/);
+  expect(page, /status of 404 .*\/s3\/photos\/intern%2Ffilm.mov$/);
   const file = { name: "notes.txt", mimeType: "text/plain", buffer: Buffer.from("first") };
   const film = { name: "film.mov", mimeType: "video/quicktime", buffer: Buffer.alloc(9 << 20, 7) };
   await page.getByLabel("Upload", { exact: true }).setInputFiles([file, film]);
-  await page.getByRole("heading", { name: "Uploads done" }).waitFor();
-  await page.getByRole("link", { name: "film.mov" }).waitFor();
-  await page.getByRole("link", { name: "notes.txt" }).click();
-  const details = page.getByRole("complementary", { name: "notes.txt" });
-  await details.getByText("first").waitFor();
+  await heading(page, "Uploads finished");
+  await closeTray(page, "Uploads");
+  await link(page, "notes.txt").click();
+  const panel = page.getByRole("complementary", { name: "notes.txt" });
+  await panel.getByText("first").waitFor();
   await look(page, "object");
-  await details.getByRole("button", { name: "Edit" }).click();
-  await details.getByRole("textbox", { name: "Edit" }).fill("second");
-  await details.getByRole("button", { name: "Save" }).click();
-  await details.locator("pre", { hasText: "second" }).first().waitFor();
+  await button(panel, "Edit").first().click();
+  await panel.locator("textarea").fill("second");
+  await button(panel, "Save").click();
+  await panel.locator("pre", { hasText: "second" }).first().waitFor();
 
-  // All that is offered beside that. The two without a text of their own choose files.
-  const main = page.getByRole("main");
-  // The preview is read again after saving, and has no button meanwhile.
-  await becomes(
-    async () => (await main.getByRole("button").allInnerTexts()).map((name) => name.trim()).sort(),
-    ["", "", "Copy", "Delete", "Edit"],
-  );
-  await details.getByRole("button", { name: "Delete" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
-  await page.getByRole("link", { name: "notes.txt" }).waitFor({ state: "detached" });
-  await page.getByRole("checkbox", { name: "Select film.mov" }).check();
-  await main.getByRole("button", { name: "Delete" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
-  await page.getByText("There is nothing here yet").waitFor();
+  const dialog = page.getByRole("dialog");
+  await button(panel, "Rename").click();
+  await dialog.getByLabel("New name").fill("minutes.txt");
+  await button(dialog, "Rename").click();
+  await panel.waitFor({ state: "detached" });
+  await becomes(() => names(page), ["film.mov", "minutes.txt"]);
+  await page.getByRole("searchbox").fill("nutes");
+  await becomes(() => names(page), ["minutes.txt"]);
+  await page.getByRole("searchbox").fill("");
+  await act(page, "Delete", "film.mov", "minutes.txt");
+  await dialog.getByText("This bucket has no versioning.").waitFor();
+  await button(dialog, "Delete").click();
+  await page.getByText("No objects", { exact: true }).waitFor();
+  assert.equal(await button(page, "Undo").count(), 0);
+  await link(page, "View all").click();
+  await becomes(() => page.locator(".jobs tbody tr").count(), 2);
 
-  await page.getByRole("link", { name: "Buckets" }).first().click();
+  await go(page, "/buckets");
   await heading(page, "Buckets");
-  const buckets = page.getByRole("table").getByRole("link");
-  await until("one bucket", async () => (await buckets.count()) === 1);
-  assert.equal(await page.getByRole("button", { name: "New bucket" }).count(), 0);
+  await becomes(() => page.locator("tbody tr").count(), 1);
+  assert.equal(await page.getByRole("button", { name: "Create bucket", disabled: false }).count(), 0);
   for (const path of ["/api/v1/users", "/api/v1/overview", "/s3/photos/harbour.jpg"]) {
     const headers = { "x-coffer-console": "1" };
     const answer = await page.request.get(new URL(path, page.url()).href, { headers });

@@ -122,7 +122,7 @@ fn folder_picker(bucket: Field, folder: Field) -> AnyView {
         (!prefix.is_empty()).then(|| choice(icon::SORT_UP, text::parent_folder(), above))
     };
     let folders = move || {
-        let Objects { entries, next } = listing.get()?;
+        let Objects { entries, next, .. } = listing.get()?;
         let folders = entries.into_iter().filter_map(|entry| match entry {
             Entry::Folder(prefix) => {
                 Some(choice(icon::FOLDER, format::name(&prefix[parent(&prefix).len()..]), prefix))

@@ -22,7 +22,7 @@ pub(super) fn folders(place: Memo<Place>, failed: RwSignal<Option<Failed>>) -> M
         }
         let (denied, go) = (place.get_untracked(), go.clone());
         spawn_local(async move {
-            let request = ListBuckets { prefix: denied.bucket.to_string(), after: None };
+            let request = ListBuckets { prefix: denied.bucket.to_string(), ..Default::default() };
             let buckets = api::call(&(), &request).await.map(|it| it.buckets).unwrap_or_default();
             let bucket = buckets.into_iter().find(|bucket| bucket.name == denied.bucket);
             let folders = bucket.map(|bucket| bucket.folders).unwrap_or_default();
