@@ -1,6 +1,7 @@
 //! A job in words, for the tray and the Jobs page.
 
 use coffer_mgmt_api::{Job, JobKind, JobStatus};
+use coffer_types::ObjectKey;
 use leptos::prelude::*;
 
 use crate::parts::{self, Mood};
@@ -40,7 +41,8 @@ pub(super) fn badge(job: &Job) -> AnyView {
 pub(super) fn subject(job: &Job) -> String {
     let selection = &job.request.selection;
     let keys = selection.keys.iter().chain(selection.versions.iter().map(|it| &it.key));
-    let mut names = selection.prefixes.iter().map(String::as_str).chain(keys.map(|it| it.as_str()));
+    let mut names =
+        selection.prefixes.iter().map(String::as_str).chain(keys.map(ObjectKey::as_str));
     let first = format::name(&format!("{}/{}", job.bucket, names.next().unwrap_or_default()));
     let source = match names.count() {
         0 => first,

@@ -21,6 +21,9 @@ use crate::{address, format, text};
 /// How many names a dialog lists.
 const NAMES_SHOWN: usize = 5;
 
+/// The function that [`address::navigator`] returns.
+type Navigate = Rc<dyn Fn(&str, bool)>;
+
 /// The open dialog, if any.
 pub(super) fn view(page: BucketPage) -> AnyView {
     parts::anew(move || {
@@ -60,7 +63,7 @@ struct Form {
     page: BucketPage,
     sending: Sending,
     tracker: Tracker,
-    go: Rc<dyn Fn(&str, bool)>,
+    go: Navigate,
 }
 
 impl Form {

@@ -64,7 +64,7 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
         (text::copy_objects(), text::copy())
     };
     form.show(Sheet { title, inside: inside.into_any(), does }, move |form| {
-        let Some(bucket) = bucket.read(|name| BucketName::parse(name)) else { return };
+        let Some(bucket) = bucket.read(BucketName::parse) else { return };
         let mut prefix = folder.value.get_untracked();
         if prefix == "/" {
             prefix.clear();

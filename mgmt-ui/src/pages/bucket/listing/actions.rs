@@ -13,11 +13,18 @@ use crate::pages::bucket::target::{Tally, Target};
 use crate::pages::bucket::{Action, BucketPage, Place, Selected};
 use crate::{format, parts, s3, text};
 
+/// How much is selected.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    One,
+    Several,
+    Everything,
+}
+
 /// What decides which buttons are offered.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Offer {
-    is_everything: bool,
-    is_single: bool,
+    extent: Extent,
     is_rewound: bool,
     shows_deleted: bool,
 }
@@ -25,12 +32,14 @@ struct Offer {
 pub(super) fn bar(page: BucketPage) -> AnyView {
     let failed = RwSignal::new(None::<Failed>);
     let offer = Memo::new(move |_| {
-        let (is_everything, rows) =
-            page.selected.with(|it| (it.everything_under.is_some(), it.items.len()));
+        let extent = page.selected.with(|selected| match selected.items.len() {
+            _ if selected.everything_under.is_some() => Some(Extent::Everything),
+            0 => None,
+            1 => Some(Extent::One),
+            _ => Some(Extent::Several),
+        })?;
         let (is_rewound, shows_deleted) = page.place.with(|it| (it.as_of.is_some(), it.deleted));
-        let is_single = rows == 1 && !is_everything;
-        let offer = Offer { is_everything, is_single, is_rewound, shows_deleted };
-        (is_everything || rows > 0).then_some(offer)
+        Some(Offer { extent, is_rewound, shows_deleted })
     });
     // "Everything" must not outlive the filter under which it was chosen.
     let filters = Memo::new(move |_| page.place.with(|place| place.filters.clone()));
@@ -57,7 +66,8 @@ pub(super) fn bar(page: BucketPage) -> AnyView {
 }
 
 fn summary(page: BucketPage, offer: Offer) -> AnyView {
-    let tally = offer.is_everything.then(|| Tally::start(&page.place.get(), &page.target(), false));
+    let is_everything = offer.extent == Extent::Everything;
+    let tally = is_everything.then(|| Tally::start(&page.place.get(), &page.target(), false));
     let status = move || match tally {
         Some(tally) => text::selected_everything(tally.with(Tally::objects)),
         None => text::selected_rows(page.selected.with(|selected| selected.items.len())),
@@ -67,7 +77,7 @@ fn summary(page: BucketPage, offer: Offer) -> AnyView {
         page.selected.update(|selected| selected.everything_under = Some(prefix));
     };
     let everything = move || {
-        let is_offered = !offer.is_everything && !page.place.with(|it| it.filters.is_selective());
+        let is_offered = !is_everything && !page.place.with(|it| it.filters.is_selective());
         is_offered.then(|| parts::button("link", text::select_everything(), select_everything))
     };
     let clear = move || page.selected.set(Selected::default());
@@ -96,9 +106,9 @@ fn buttons(page: BucketPage, offer: Offer, failed: RwSignal<Option<Failed>>) -> 
     if offer.is_rewound {
         return buttons.into_any();
     }
-    let not_single = (!offer.is_single).then(text::select_exactly_one);
-    let is_whole_folder =
-        offer.is_everything && page.place.with(|place| place.listed() == place.prefix);
+    let not_single = (offer.extent != Extent::One).then(text::select_exactly_one);
+    let is_whole_folder = offer.extent == Extent::Everything
+        && page.place.with(|place| place.listed() == place.prefix);
     let no_share = match CreateShare::LINE.needs {
         Needs::Action(action) => denied(&[action]),
         Needs::Nothing | Needs::Sender => None,
