@@ -92,7 +92,7 @@ walk("a user with one folder lands there, and works there", async (open) => {
   await page.getByText("No objects", { exact: true }).waitFor();
   assert.match(page.url(), /\/buckets\/photos\?prefix=intern%2F$/);
   const sections = page.getByRole("complementary", { name: "Sections" }).getByRole("link");
-  assert.deepEqual(await sections.allInnerTexts(), ["Buckets", "Shares", "Jobs", "Connect", "Access keys", "Help"]);
+  assert.deepEqual(await sections.allInnerTexts(), ["Buckets", "Shared links", "Jobs", "Connect", "Access keys", "Manual"]);
 
   // A multipart upload first looks for an earlier attempt and for an existing object.
   expect(page, /status of 403 .*\/uploads\?.*$/);
