@@ -64,7 +64,7 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
         (text::copy_objects(), text::copy())
     };
     form.show(Sheet { title, inside: inside.into_any(), does }, move |form| {
-        let Some(bucket) = bucket.read(|name| BucketName::parse(name)) else { return };
+        let Some(bucket) = bucket.read(BucketName::parse) else { return };
         let mut prefix = folder.value.get_untracked();
         if prefix == "/" {
             prefix.clear();
@@ -122,7 +122,7 @@ fn folder_picker(bucket: Field, folder: Field) -> AnyView {
         (!prefix.is_empty()).then(|| choice(icon::SORT_UP, text::parent_folder(), above))
     };
     let folders = move || {
-        let Objects { entries, next } = listing.get()?;
+        let Objects { entries, next, .. } = listing.get()?;
         let folders = entries.into_iter().filter_map(|entry| match entry {
             Entry::Folder(prefix) => {
                 Some(choice(icon::FOLDER, format::name(&prefix[parent(&prefix).len()..]), prefix))
