@@ -188,7 +188,11 @@ impl<R: Read> Read for Headers<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let count = self.inner.by_ref().take(self.left).read(out)?;
         self.left -= count as u64;
-        if count == 0 && !out.is_empty() { Err(io::ErrorKind::UnexpectedEof.into()) } else { Ok(count) }
+        if count == 0 && !out.is_empty() {
+            Err(io::ErrorKind::UnexpectedEof.into())
+        } else {
+            Ok(count)
+        }
     }
 }
 
