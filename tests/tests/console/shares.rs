@@ -1,1 +1,6 @@
-//! Share links, in a real browser.
+//! Share links in the console, and their pages as recipients see them.
+
+#[test]
+fn links_are_created_used_and_revoked() {
+    super::plays("shares", 1);
+}

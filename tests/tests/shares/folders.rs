@@ -1,0 +1,118 @@
+//! Folder shares: listings, the boundary of the prefix, and zip archives.
+
+use memchr::memmem;
+use serde_json::{Value, json};
+
+use super::{BROWSER, Fixture, Link, REPORT, assert_rejected, statement};
+
+fn docs() -> Value {
+    json!({"kind": "folder", "key": "docs/"})
+}
+
+fn paths(listing: &Value) -> Vec<&str> {
+    let entries = listing["entries"].as_array().expect("entries");
+    entries.iter().map(|entry| entry["path"].as_str().expect("a path")).collect()
+}
+
+fn contains(archive: &[u8], text: &str) -> bool {
+    memmem::find(archive, text.as_bytes()).is_some()
+}
+
+#[test]
+fn a_folder_link_cannot_leave_its_prefix() {
+    let fixture = Fixture::start();
+    fixture.put("docs/2026/plan.txt", b"the plan");
+    for outside in ["secret.txt", "docs-private/secret.txt", "docs"] {
+        fixture.put(outside, b"confidential");
+    }
+    let link = fixture.share(&docs());
+    assert_eq!(paths(&fixture.get(&link.path, &[]).json()), ["2026/", "report.txt"]);
+    assert_eq!(paths(&fixture.get(&link.at("/2026/"), &[]).json()), ["2026/plan.txt"]);
+    assert_eq!(fixture.get(&link.at("/report.txt"), &[]).text(), REPORT);
+    let too_long = format!("/{}", "a".repeat(1_100));
+    for escape in [
+        "/../secret.txt",
+        "/%2e%2e%2fsecret.txt",
+        "//secret.txt",
+        "/../",
+        "/../?zip",
+        "?path=../secret.txt",
+        "?path=-private/secret.txt",
+        "/%ff",
+        "/%00",
+        &too_long,
+    ] {
+        assert_eq!(fixture.status(&link.at(escape)), 404, "{escape}");
+    }
+    assert!(paths(&fixture.get(&link.at("/?after=zzz"), &[]).json()).is_empty());
+    assert_eq!(fixture.send("PUT", &link.at("/report.txt"), &[], b"x").status, 403);
+
+    let archive = fixture.get(&link.at("?zip"), &[]);
+    assert!(archive.header("content-disposition").expect("a name").contains("docs.zip"));
+    for (text, is_inside) in
+        [("2026/plan.txt", true), (REPORT, true), ("docs/", false), ("confidential", false)]
+    {
+        assert_eq!(contains(&archive.body, text), is_inside, "{text}");
+    }
+}
+
+#[test]
+fn a_listing_is_paged_and_odd_names_stay_text() {
+    let fixture = Fixture::start();
+    fixture.put("docs/%3Cscript%3E%22%26%E2%80%AE.txt", b"markup");
+    fixture.put("docs/../up.txt", b"dots");
+    for number in 0..200 {
+        fixture.put(&format!("docs/file-{number:03}"), b"");
+    }
+    let link = fixture.share(&docs());
+    let page = fixture.get(&link.path, &[BROWSER]).text();
+    assert!(page.contains("&#60;script&#62;&#34;&#38;\u{fffd}.txt") && !page.contains("<script"));
+    assert!(page.contains("Next page"));
+
+    let follow = |url: &Value| fixture.get(url.as_str().expect("a URL"), &[]);
+    let first = fixture.get(&link.path, &[]).json();
+    let second = follow(&first["next"]).json();
+    assert_eq!((paths(&first).len(), &second["next"]), (200, &Value::Null));
+    assert_eq!(paths(&second), ["file-198", "file-199", "report.txt"]);
+    assert_eq!(follow(&first["entries"][1]["url"]).text(), "markup");
+    // A browser would resolve `..` in a path, so it is passed in the query.
+    assert_eq!(first["entries"][0]["url"], link.at("/?path=../"));
+    assert_eq!(
+        follow(&follow(&first["entries"][0]["url"]).json()["entries"][0]["url"]).text(),
+        "dots"
+    );
+}
+
+#[test]
+fn each_file_and_each_archive_counts_as_one_download() {
+    let fixture = Fixture::start();
+    fixture.put("docs/plan.txt", b"the plan");
+    let link = fixture.share(&json!({"kind": "folder", "key": "docs/", "maxDownloads": 2}));
+    assert_eq!(fixture.status(&link.path), 200);
+    assert_eq!(fixture.status(&link.at("/missing.txt")), 404);
+    assert_eq!(fixture.send("HEAD", &link.at("?zip"), &[], b"").status, 200);
+    assert_eq!(fixture.status(&link.at("/plan.txt")), 200);
+    assert!(contains(&fixture.get(&link.at("?zip"), &[]).body, REPORT));
+    for rest in ["", "?zip", "/plan.txt", "/missing.txt"] {
+        assert_rejected(&fixture.get(&link.at(rest), &[]), 410, "download limit");
+    }
+}
+
+#[test]
+fn what_the_creator_may_not_read_or_share_is_left_out() {
+    let fixture = Fixture::start();
+    fixture.put("docs/salaries.csv", b"confidential");
+    fixture.put("docs/legal/contract.txt", b"confidential");
+    let member = fixture.member(&json!([
+        statement("Allow", "s3:*", "*"),
+        statement("Deny", "s3:GetObject", "files/docs/salaries.csv"),
+        statement("Deny", "coffer:CreateShare", "files/docs/legal/*"),
+    ]));
+    let link = Link::from_response(&fixture.try_share(&member, &docs()));
+    assert_eq!(paths(&fixture.get(&link.path, &[]).json()), ["report.txt"]);
+    for hidden in ["/salaries.csv", "/legal/", "/legal/?zip", "/legal/contract.txt"] {
+        assert_eq!(fixture.status(&link.at(hidden)), 403, "{hidden}");
+    }
+    let archive = fixture.get(&link.at("?zip"), &[]).body;
+    assert!(contains(&archive, REPORT) && !contains(&archive, "confidential"));
+}
