@@ -89,3 +89,45 @@ fn remove(stored: &Stored) -> PutDocument {
     let put = documents::remove(SHARE, stored.share.id());
     PutDocument { expected_revision: Some(stored.revision), ..put }
 }
+
+#[cfg(test)]
+mod tests {
+    use coffer_types::{AccessKeyId, AccountId, BucketId, BucketName};
+
+    use super::*;
+    use crate::ensure::tests::Memory;
+    use crate::identity::Who;
+    use crate::share::{Creator, Limits, Scope, Usage};
+
+    fn expiring_at(millis: u8) -> Share {
+        let account = AccountId::from_bytes([1; 32]);
+        let who = Who::Key(AccessKeyId::parse("CFKEY").expect("valid"));
+        Share {
+            link_hash: [millis; 32],
+            creator: Creator {
+                who,
+                name: String::new(),
+                account,
+                user: None,
+                key_fingerprint: None,
+            },
+            bucket: BucketName::parse("photos").expect("valid"),
+            bucket_id: BucketId::from_bytes([0; 12]),
+            bucket_owner: account,
+            scope: Scope::Folder { prefix: String::new() },
+            created_at: Timestamp::default(),
+            expires_at: Timestamp::from_millis(millis.into()),
+            password_hash: None,
+            limits: Limits::default(),
+            usage: Usage::default(),
+        }
+    }
+
+    #[tokio::test]
+    async fn shares_are_removed_a_day_after_they_expire() {
+        let (store, old, recent) = (Memory::default(), expiring_at(1), expiring_at(2));
+        store.put_documents(vec![write(&old, 0), write(&recent, 0)]).await.expect("stored");
+        remove_expired(&store, old.expires_at.plus(KEEP_EXPIRED)).await.expect("removed");
+        assert_eq!(store.names(SHARE), [recent.id().to_string()]);
+    }
+}
