@@ -105,7 +105,10 @@ impl Build<'_> {
         let head_end = format!("<meta name=\"manual\" content=\"/assets/{name}\">\n</head>");
         let index = include(directory, INDEX_FILE, index.replace("</head>", &head_end).as_bytes())?;
         let manual = write_asset(directory, &Packed::new(name, bundle.as_bytes(), self.mode)?)?;
-        Ok(format!("Packed {{\n    index: {index},\n    assets: &[\n{}{manual}    ],\n}}", app.table))
+        Ok(format!(
+            "Packed {{\n    index: {index},\n    assets: &[\n{}{manual}    ],\n}}",
+            app.table
+        ))
     }
 }
 

@@ -37,7 +37,8 @@ impl Layout {
 pub(crate) fn decode(bytes: &[u8], truncated: bool) -> Option<Decoded> {
     // The cut may have split a character, which has at most four bytes.
     let shortest = bytes.len().saturating_sub(if truncated { 3 } else { 0 });
-    let unicode = (shortest..=bytes.len()).rev().find_map(|end| text_file::decode(&bytes[..end]).ok());
+    let unicode =
+        (shortest..=bytes.len()).rev().find_map(|end| text_file::decode(&bytes[..end]).ok());
     let guessed = unicode.is_none();
     let mut text = unicode.or_else(|| decode_windows_1252(bytes))?;
     if truncated && let Some(last) = text.rfind('\n') {
@@ -53,7 +54,8 @@ fn decode_windows_1252(bytes: &[u8]) -> Option<String> {
         return None;
     }
     let character = |byte: &u8| {
-        let special = byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.chars().nth(index.into()));
+        let special =
+            byte.checked_sub(0x80).and_then(|index| WINDOWS_1252.chars().nth(index.into()));
         special.unwrap_or(char::from(*byte))
     };
     text_file::decode(bytes.iter().map(character).collect::<String>().as_bytes()).ok()
@@ -84,7 +86,8 @@ mod tests {
             (b"\xfe\xff\0\xe9\0\n", "é\n", false),
             (b"caf\xe9 \x80\x9f", "café €Ÿ", true),
         ] {
-            let expected = Decoded { text: text.to_owned(), truncated: false, guessed, layout: None };
+            let expected =
+                Decoded { text: text.to_owned(), truncated: false, guessed, layout: None };
             assert_eq!(whole(bytes), expected);
         }
         assert_eq!(decode(b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR", false), None);

@@ -54,7 +54,8 @@ mod tests {
     #[test]
     fn parts_keep_their_order_and_spelling() {
         let array = r#" [1.10, "a,]" ,{"b": [2]},null,123456789012345678901234567890] "#;
-        let expected = ["1.10", r#""a,]""#, r#"{"b": [2]}"#, "null", "123456789012345678901234567890"];
+        let expected =
+            ["1.10", r#""a,]""#, r#"{"b": [2]}"#, "null", "123456789012345678901234567890"];
         assert_eq!(items(array).expect("an array"), expected);
         let members = members(r#"{"z" : 1, "\u00e9":[ ]}"#).expect("an object");
         let pairs: Vec<_> = members.iter().map(|member| (&*member.key, member.value)).collect();

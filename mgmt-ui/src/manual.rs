@@ -75,8 +75,8 @@ impl Manual {
             match segment {
                 "" | "." => {}
                 ".." => {
- segments.pop()?;
- }
+                    segments.pop()?;
+                }
                 name => segments.push(name),
             }
         }

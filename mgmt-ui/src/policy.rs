@@ -3,8 +3,6 @@
 use coffer_mgmt_api::{BucketGrant, PolicyPlace, TriedAccess, policy_from_grants};
 use coffer_types::BucketName;
 
-use serde::de::IgnoredAny;
-
 use crate::{format, text};
 
 /// A policy to start from. It fits the grants form.
@@ -29,50 +27,6 @@ pub(crate) fn summary(grants: &[BucketGrant]) -> String {
         format!("{}/{} ({})", grant.bucket, format::name(&grant.prefix), access(grant))
     };
     grants.iter().map(one).collect::<Vec<_>>().join("; ")
-}
-
-/// `policy` with one more statement; the rest of its text stays as it was written. An empty text
-/// becomes a new policy. `None` if the text is not a JSON object with a `Statement`.
-pub(crate) fn add_statement(policy: &str, statement: &str) -> Option<String> {
-    let added = statement.trim().replace('\n', "\n    ");
-    if policy.trim().is_empty() {
-        let empty = "{\n  \"Version\": \"2012-10-17\",\n  \"Statement\": []\n}";
-        return add_statement(empty, statement);
-    }
-    let span = statement_span(policy)?;
-    let old = &policy[span.clone()];
-    let new = match old.strip_suffix(']').map(str::trim_end) {
-        Some("[") => format!("[\n    {added}\n  ]"),
-        Some(list) => format!("{list},\n    {added}\n  ]"),
-        None if old.starts_with('{') => format!("[{old},\n    {added}\n  ]"),
-        None => return None,
-    };
-    Some(format!("{}{new}{}", &policy[..span.start], &policy[span.end..]))
-}
-
-/// Where the value of the top-level element `Statement` is.
-fn statement_span(policy: &str) -> Option<std::ops::Range<usize>> {
-    serde_json::from_str::<IgnoredAny>(policy).ok()?;
-    let after = |at: usize, sign: char| {
-        let rest = policy[at..].trim_start().strip_prefix(sign)?.trim_start();
-        Some(policy.len() - rest.len())
-    };
-    let end_of_value = |at: usize| {
-        let mut values =
-            serde_json::Deserializer::from_str(&policy[at..]).into_iter::<IgnoredAny>();
-        values.next()?.ok()?;
-        Some(at + values.byte_offset())
-    };
-    let mut name = after(0, '{')?;
-    loop {
-        let name_end = end_of_value(name)?;
-        let value = after(name_end, ':')?;
-        let value_end = end_of_value(value)?;
-        if &policy[name..name_end] == "\"Statement\"" {
-            return Some(value..value_end);
-        }
-        name = after(value_end, ',')?;
-    }
 }
 
 /// A decision as a sentence, with the statement that it is due to.
@@ -112,24 +66,6 @@ mod tests {
     fn the_example_fits_the_form() {
         let grants = coffer_mgmt_api::grants_from_policy(&example()).expect("generated");
         assert_eq!(summary(&grants), "my-bucket/ (Read, Write, List)");
-    }
-
-    #[test]
-    fn adding_a_statement_keeps_the_rest_of_the_text() {
-        let add = |policy: &str| add_statement(policy, r#"{"Sid":"B"}"#);
-        let list = add(r#"{"Id": "\"Statement\": ]", "Statement": [ {"Sid":"A"} ], "Z":1}"#);
-        let expected = "{\"Id\": \"\\\"Statement\\\": ]\", \"Statement\": [ {\"Sid\":\"A\"},\n    \
-                        {\"Sid\":\"B\"}\n  ], \"Z\":1}";
-        assert_eq!(list.as_deref(), Some(expected));
-        let count = |policy: &str| {
-            let policy: serde_json::Value = serde_json::from_str(&add(policy)?).ok()?;
-            policy["Statement"].as_array().map(Vec::len)
-        };
-        assert_eq!(count(r#"{"Statement": {"Sid":"A"}}"#), Some(2));
-        assert_eq!(count(" "), Some(1));
-        for broken in ["{", "{}", "[]", r#"{"Statement": 1}"#] {
-            assert_eq!(add(broken), None, "{broken}");
-        }
     }
 
     #[test]

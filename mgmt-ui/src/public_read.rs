@@ -23,7 +23,8 @@ pub(crate) fn add(policy: &str, bucket: &str) -> Result<String, InvalidPolicy> {
         return Ok(policy.to_owned());
     }
     // Statement IDs must be unique, and are optional.
-    let sid = if policy.contains(SID) { String::new() } else { format!("\"Sid\": \"{SID}\",\n      ") };
+    let sid =
+        if policy.contains(SID) { String::new() } else { format!("\"Sid\": \"{SID}\",\n      ") };
     let added = format!(
         "{{\n      {sid}\"Effect\": \"Allow\",\n      \"Principal\": \"*\",\n      \
          \"Action\": \"s3:GetObject\",\n      \"Resource\": \"arn:aws:s3:::{bucket}/*\"\n    }}"

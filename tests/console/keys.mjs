@@ -4,19 +4,18 @@
 import assert from "node:assert/strict";
 
 import {
-  ANNA, ROOT, look, paste, please, session, signIn, walk,
+  ANNA, ROOT, look, paste, please, session, openAs, walk,
 } from "./browser.mjs";
 
 walk("a key for one folder reads and lists there, and nothing else", async (open) => {
-  const page = await open("/connect");
-  await signIn(page, ANNA);
-  await page.getByRole("link", { name: "New access key" }).click();
-  const dialog = page.getByRole("dialog", { name: "New access key" });
-  await dialog.getByRole("textbox", { name: "What for" }).fill("the slide show");
-  await dialog.getByRole("combobox", { name: "May do" }).selectOption({ index: 1 });
-  await dialog.getByRole("combobox", { name: "Bucket" }).fill("photos");
-  await dialog.getByRole("textbox", { name: "Only below" }).fill("2026/");
-  await dialog.getByRole("combobox", { name: "Ends" }).selectOption("in 30 days");
+  const page = await openAs(open, ANNA, "/connect");
+  await page.getByRole("link", { name: "Create access key" }).click();
+  const dialog = page.getByRole("dialog", { name: "Create access key" });
+  await dialog.getByRole("textbox", { name: "Description" }).fill("the slide show");
+  await dialog.getByRole("combobox", { name: "Permissions" }).selectOption({ index: 1 });
+  await dialog.getByRole("combobox", { name: "Bucket", exact: true }).fill("photos");
+  await dialog.getByRole("textbox", { name: "Prefix" }).fill("2026/");
+  await dialog.getByRole("combobox", { name: "Expires" }).selectOption("in 30 days");
   await look(page, "new");
   await dialog.getByRole("button", { name: "Create" }).click();
 
@@ -29,7 +28,7 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   await made.getByRole("button", { name: "I saved it" }).click();
   const row = page.getByRole("row", { name: new RegExp(id) });
   await row.getByText("the slide show").waitFor();
-  await row.getByText("Active, limited").waitFor();
+  await row.getByText("photos/2026/ (Read, List)").waitFor();
   await row.getByText("in 29 days").waitFor();
   await page.reload();
   await row.waitFor();
@@ -44,23 +43,35 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   assert.equal(await ask("PUT", "/s3/photos/2026%2Fnew.txt", "new"), 403);
   assert.equal(await ask("GET", "/api/v1/buckets/photos/objects?prefix="), 403);
 
-  await row.getByRole("button", { name: `Lock ${id}` }).click();
-  await row.getByText("Locked").waitFor();
+  await row.getByRole("button", { name: `Deactivate ${id}` }).click();
+  await row.getByText("Inactive").waitFor();
   const [locked] = await session(open, key);
   assert.ok([401, 403].includes(locked), `a locked key signs in: ${locked}`);
-  await row.getByRole("button", { name: `Unlock ${id}` }).click();
-  await row.getByText("Active").waitFor();
+  await row.getByRole("button", { name: `Activate ${id}` }).click();
+  await row.getByText("Active", { exact: true }).waitFor();
 
-  await row.getByRole("button", { name: `Change ${id}` }).click();
-  const change = page.getByRole("dialog", { name: `Change ${id}` });
+  await row.getByRole("button", { name: `Edit ${id}` }).click();
+  const change = page.getByRole("dialog", { name: `Edit ${id}` });
   const policy = change.getByRole("textbox", { name: "Policy" });
   await policy.fill((await policy.inputValue()).replace("GetObject", "GetObjet"));
   await change.getByText(/^Line \d+, column \d+:/).waitFor();
+  assert.ok(await change.getByRole("button", { name: "Save" }).isDisabled());
   await policy.fill("");
   await change.getByText(/^Line \d+, column \d+:/).waitFor({ state: "detached" });
   await look(page, "change");
   await change.getByRole("button", { name: "Save" }).click();
-  await row.getByText("Active", { exact: true }).waitFor();
+  await row.getByText("Same as owner").waitFor();
+
+  await row.getByRole("button", { name: `Rotate ${id}` }).click();
+  await page.getByRole("combobox", { name: "Old key expires" }).selectOption("in 1 h");
+  await page.getByRole("dialog").getByRole("button", { name: "Rotate" }).click();
+  const rotated = await made.locator("pre").innerText();
+  const [name, password] = [...rotated.matchAll(/_(?:ID|KEY)=(\S+)/g)].map((found) => found[1]);
+  await made.getByRole("button", { name: "I saved it" }).click();
+  await row.getByText(/in (\d+ min|1 h)/).waitFor();
+  await page.getByRole("row", { name: new RegExp(`${name}.*Never`) }).waitFor();
+  await look(page, "list");
+  for (const both of [key, { name, password }]) assert.equal((await session(open, both))[0], 200);
 
   await row.getByRole("button", { name: `Delete ${id}` }).click();
   await page.getByRole("dialog").getByText("the slide show").waitFor();
@@ -69,9 +80,8 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
 });
 
 walk("a key of the first start says so, and offers nothing", async (open) => {
-  const page = await open("/keys");
-  await signIn(page, ANNA);
+  const page = await openAs(open, ANNA, "/keys");
   const row = page.getByRole("row", { name: new RegExp(ROOT.name) });
-  await row.getByText("From the first start").waitFor();
+  await row.getByText("Root key").waitFor();
   assert.equal(await row.getByRole("button").count(), 0);
 });

@@ -3,25 +3,85 @@
 import assert from "node:assert/strict";
 
 import {
-  ANNA, becomes, call, expect, heading, look, secretField, session, signIn, until, walk,
+  ANNA, becomes, call, expect, go, heading, look, openAs, paste, secretField, session, until, walk,
 } from "./browser.mjs";
 
 const FIRST = "four blue lamps tonight";
 const SECOND = "seven green boats at dawn";
 
-/** Signs somebody in, and goes to a page. */
-async function at(open, path, who = ANNA) {
-  const page = await open(path);
-  await signIn(page, who);
-  return page;
+/** Opens a page as a signed-in user. */
+function at(open, path, who = ANNA) {
+  return openAs(open, who, path);
 }
 
+walk("a user gets folders in one dialog, and the grants are edited later", async (open) => {
+  const page = await at(open, "/users");
+  await page.getByRole("button", { name: "Create user" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByRole("textbox", { name: "Username" }).fill("editor");
+  await secretField(dialog, "Password").fill(FIRST);
+  await dialog.getByRole("checkbox", { name: "Create an access key" }).check();
+  for (const [number, prefix] of [[1, "2026/"], [2, "drafts/"]]) {
+    if (number > 1) await dialog.getByRole("button", { name: "Add bucket" }).click();
+    const grant = dialog.getByRole("group", { name: `Grant ${number}` });
+    await grant.getByRole("combobox", { name: "Bucket" }).fill("photos");
+    await grant.getByRole("textbox", { name: "Prefix" }).fill(prefix);
+    await grant.getByRole("checkbox", { name: "Write" }).check();
+  }
+  await look(page, "new");
+  await dialog.getByRole("button", { name: "Create", exact: true }).click();
+  const key = page.getByRole("region", { name: "Your access key" });
+  assert.match(await paste(await key.locator("pre").innerText()), / hello\.txt$/m);
+  await key.getByRole("button", { name: "I saved it" }).click();
+
+  // Both folders can be reached, although the bucket itself cannot be listed.
+  const editor = await at(open, "/buckets", { name: "editor", password: FIRST });
+  expect(editor, /status of 403/);
+  await editor.getByRole("link", { name: "photos" }).click();
+  await editor.getByRole("link", { name: "drafts" }).waitFor();
+  await editor.getByRole("link", { name: "2026" }).click();
+  await editor.getByRole("link", { name: "bridge.jpg" }).waitFor();
+  await go(editor, "/keys");
+  await editor.getByRole("link", { name: "Create access key" }).click();
+  await editor.getByRole("dialog").getByRole("button", { name: "Create" }).click();
+  await editor.getByRole("button", { name: "I saved it" }).waitFor();
+  await editor.close();
+
+  await page.getByRole("link", { name: "editor", exact: true }).click();
+  await page.getByRole("button", { name: "Edit editor" }).click();
+  await dialog.getByRole("checkbox", { name: "Write" }).first().uncheck();
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await page.getByRole("row", { name: "photos 2026/ Read, List" }).waitFor();
+  await look(page, "user");
+  const [, ask] = await session(open, { name: "editor", password: FIRST });
+  assert.equal(await ask("PUT", "/s3/photos/2026%2Fnew.txt", "new"), 403);
+  assert.equal(await ask("PUT", "/s3/photos/drafts%2Fnew.txt", "new"), 200);
+  await page.getByRole("button", { name: "Disable" }).click();
+  await dialog.getByRole("button", { name: "Disable" }).click();
+  await page.getByText("Disabled").waitFor();
+  assert.ok([401, 403].includes(await ask("GET", "/s3/photos/drafts%2Fnew.txt")));
+
+  // An export brings a deleted user back, with the grants and still disabled.
+  await page.getByRole("link", { name: "All users" }).click();
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Export" }).click();
+  const file = await (await download).path();
+  const before = await call(page, "GET", "/api/v1/iam-export");
+  await call(page, "DELETE", "/api/v1/users/editor");
+  await page.getByRole("button", { name: "Import" }).click();
+  await dialog.getByLabel("Export file").setInputFiles(file);
+  await dialog.getByText("users: 1, groups: 0, policies: 1").waitFor();
+  await dialog.getByRole("button", { name: "Import" }).click();
+  await dialog.waitFor({ state: "detached" });
+  assert.deepEqual(await call(page, "GET", "/api/v1/iam-export"), before);
+});
+
 walk("a user gets policies from a group, is changed by two, locked and deleted", async (open) => {
-  const page = await at(open, "/people");
-  await heading(page, "People");
+  const page = await at(open, "/users");
+  await heading(page, "Users");
   await page.getByRole("link", { name: "Groups" }).click();
-  await page.getByText("There is no group yet.").waitFor();
-  await page.getByRole("button", { name: "New group" }).click();
+  await page.getByText("No groups yet.").waitFor();
+  await page.getByRole("button", { name: "Create group" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("textbox", { name: "Name" }).fill("devs");
   await dialog.getByRole("checkbox", { name: /^readonly/ }).check();
@@ -29,98 +89,104 @@ walk("a user gets policies from a group, is changed by two, locked and deleted",
   await page.getByRole("row", { name: /devs.*readonly/ }).waitFor();
   await look(page, "groups");
 
-  await page.getByRole("link", { name: "Users" }).click();
-  await page.getByRole("button", { name: "New user" }).click();
-  const name = dialog.getByRole("textbox", { name: "Name" });
-  await name.fill("bert smith");
+  await go(page, "/users");
+  await page.getByRole("button", { name: "Create user" }).click();
+  const name = dialog.getByRole("textbox", { name: "Username" });
+  await name.fill("team member");
   await secretField(dialog, "Password").fill(FIRST);
   await dialog.getByRole("checkbox", { name: "devs" }).check();
   await dialog.getByRole("button", { name: "Create" }).click();
   await dialog.locator(".wrong", { hasText: "user name" }).waitFor();
-  await name.fill("bert");
-  await look(page, "new");
+  await name.fill("member");
   await dialog.getByRole("button", { name: "Create" }).click();
-  const bert = page.getByRole("row", { name: /^bert/ });
-  await bert.getByText("readonly from group devs").waitFor();
-  await bert.getByText("Active").waitFor();
+  const member = page.getByRole("row", { name: /member/ });
+  await member.getByText("readonly via group devs").waitFor();
+  await member.getByText("Active").waitFor();
 
-  // Somebody else locks him while this form is open. What was chosen here stays.
-  await bert.getByRole("button", { name: "Change bert" }).click();
+  // Another administrator disables the user while this form is open. What was chosen here stays.
+  await member.getByRole("button", { name: "Edit member" }).click();
   await dialog.getByRole("checkbox", { name: /^auditor/ }).check();
-  await call(page, "PUT", "/api/v1/users/bert", { active: false, groups: ["devs"], policies: [] });
-  expect(page, /status of 409 .*\/users\/bert$/);
+  await call(page, "PUT", "/api/v1/users/member", { active: false, groups: ["devs"], policies: [] });
+  expect(page, /status of 409 .*\/users\/member$/);
   await dialog.getByRole("button", { name: "Save" }).click();
-  const now = dialog.getByRole("region", { name: "What it is now" });
-  await now.getByText("Locked").waitFor();
+  const now = dialog.getByRole("region", { name: "Current version" });
+  await now.getByText("Disabled").waitFor();
   await look(page, "meanwhile");
   assert.ok(await dialog.getByRole("checkbox", { name: /^auditor/ }).isChecked());
   await dialog.getByRole("checkbox", { name: /^Active/ }).uncheck();
   await dialog.getByRole("button", { name: "Save" }).click();
-  await bert.getByText("Locked").waitFor();
-  await bert.getByText("auditor").waitFor();
+  await member.getByText("Disabled").waitFor();
+  await member.getByText("auditor").waitFor();
 
-  const [locked] = await session(open, { name: "bert", password: FIRST });
+  const [locked] = await session(open, { name: "member", password: FIRST });
   assert.ok([401, 403].includes(locked), `somebody who is locked out signs in: ${locked}`);
 
-  await bert.getByRole("button", { name: "Delete bert" }).click();
-  const question = page.getByRole("dialog", { name: "Delete bert?" });
+  await member.getByRole("button", { name: "Delete member" }).click();
+  const question = page.getByRole("dialog", { name: "Delete member?" });
   const cancel = question.getByRole("button", { name: "Cancel" });
   await cancel.waitFor();
   assert.ok(await cancel.evaluate((button) => button === document.activeElement), "Cancel is safe");
   await question.getByRole("button", { name: "Delete" }).click();
-  await bert.waitFor({ state: "detached" });
+  await member.waitFor({ state: "detached" });
 });
 
 walk("somebody gets a password, and then chooses another", async (open) => {
   const page = await at(open, "/buckets");
   await heading(page, "Buckets");
-  const body = { name: "carl", password: FIRST, policies: ["readonly"] };
+  const body = { name: "reader", password: FIRST, policies: ["readonly"] };
   await call(page, "POST", "/api/v1/users", body);
-  await page.getByRole("link", { name: "People" }).click();
-  await page.getByRole("button", { name: "Set password of carl" }).click();
-  const set = page.getByRole("dialog", { name: "Set password of carl" });
+  await page.getByRole("link", { name: "Users" }).click();
+  await page.getByRole("button", { name: "Set password of reader" }).click();
+  const set = page.getByRole("dialog", { name: "Set password of reader" });
   await secretField(set, "New password").fill(SECOND);
   await set.getByRole("button", { name: "Save" }).click();
   await set.waitFor({ state: "detached" });
 
-  const carl = await at(open, "/buckets", { name: "carl", password: SECOND });
-  await heading(carl, "Buckets");
-  await carl.getByRole("button", { name: "Account" }).click();
-  await carl.keyboard.press("ArrowDown");
-  await carl.keyboard.press("ArrowUp");
-  await carl.keyboard.press("Enter");
-  const own = carl.getByRole("dialog", { name: "Change password" });
-  expect(carl, /status of 40[03] .*\/me\/password$/);
+  const reader = await at(open, "/buckets", { name: "reader", password: SECOND });
+  await heading(reader, "Buckets");
+  await reader.getByRole("button", { name: "Account" }).click();
+  await reader.keyboard.press("ArrowDown");
+  await reader.keyboard.press("ArrowUp");
+  await reader.keyboard.press("Enter");
+  const own = reader.getByRole("dialog", { name: "Change password" });
+  expect(reader, /status of 40[03] .*\/me\/password$/);
   await secretField(own, "Current password").fill(FIRST);
   await secretField(own, "New password").fill(FIRST);
   await own.getByRole("button", { name: "Save" }).click();
   await own.locator(".wrong", { hasText: "current password is wrong" }).waitFor();
-  await look(carl, "own-password");
+  await look(reader, "own-password");
   await secretField(own, "Current password").fill(SECOND);
   await own.getByRole("button", { name: "Save" }).click();
-  await carl.getByRole("dialog", { name: "Your password is changed" }).waitFor();
+  await reader.getByRole("dialog", { name: "Password changed" }).waitFor();
 
-  assert.equal((await session(open, { name: "carl", password: FIRST }))[0], 200);
-  assert.equal((await session(open, { name: "carl", password: SECOND }))[0], 401);
+  assert.equal((await session(open, { name: "reader", password: FIRST }))[0], 200);
+  assert.equal((await session(open, { name: "reader", password: SECOND }))[0], 401);
 });
 
 walk("users are found by how their names begin, and by their group", async (open) => {
-  const page = await at(open, "/people");
-  await heading(page, "People");
+  const page = await at(open, "/users");
+  await heading(page, "Users");
   await call(page, "POST", "/api/v1/groups", { name: "artists", policies: [] });
-  for (const [name, groups] of [["dora", ["artists"]], ["dirk", []], ["emil", ["artists"]]]) {
+  const users = { designer: ["artists"], developer: [], painter: ["artists"] };
+  for (const [name, groups] of Object.entries(users)) {
     await call(page, "POST", "/api/v1/users", { name, groups, policies: [] });
   }
   const rows = page.getByRole("table").getByRole("row");
-  await page.getByRole("searchbox", { name: "Find a user" }).fill("d");
+  await page.getByRole("searchbox", { name: "Search users" }).fill("d");
   // The first row has the names of the columns.
-  await until("dora and dirk alone", async () => (await rows.count()) === 3);
+  await until("designer and developer alone", async () => (await rows.count()) === 3);
   assert.match(page.url(), /find=d/);
   await page.getByRole("link", { name: "Groups" }).click();
   await page.getByRole("link", { name: "Members of artists: 2" }).click();
-  await page.getByText("In the group artists").waitFor();
-  await page.getByRole("row", { name: /^emil/ }).waitFor();
+  await page.getByText("Members of artists").waitFor();
+  await page.getByRole("row", { name: /painter/ }).waitFor();
   await becomes(() => rows.count(), 3);
   await page.getByRole("link", { name: "Show all" }).click();
-  await page.getByRole("row", { name: /^dirk/ }).waitFor();
+  await page.getByRole("row", { name: /developer/ }).waitFor();
+
+  for (const name of ["developer", "designer"]) await page.getByLabel(`Select ${name}`).check();
+  await page.getByRole("button", { name: "Add to group" }).click();
+  await page.getByRole("dialog").getByRole("combobox", { name: "Group" }).selectOption("artists");
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByRole("row", { name: /developer.*artists/ }).waitFor();
 });

@@ -2,25 +2,23 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, TENANT, expect, heading, look, signIn, until, walk } from "./browser.mjs";
+import { ANNA, TENANT, expect, heading, look, openAs, signIn, until, walk } from "./browser.mjs";
 
 const FIREFOX = "Mozilla/5.0 (X11; Linux x86_64; rv:146.0) Gecko/20100101 Firefox/146.0";
-const END = "End session: Firefox on Linux, 127.0.0.1";
+const END = "Revoke session: Firefox on Linux, 127.0.0.1";
 
 walk("a session that is ended elsewhere shows the sign-in page within 6 seconds", async (open) => {
-  const lost = await open("/sessions", { userAgent: FIREFOX });
-  await signIn(lost, ANNA);
+  const lost = await openAs(open, ANNA, "/sessions", { userAgent: FIREFOX });
   await heading(lost, "Sessions");
 
-  const page = await open("/sessions");
-  await signIn(page, ANNA);
+  const page = await openAs(open, ANNA, "/sessions");
   await heading(page, "Sessions");
   const end = page.getByRole("button", { name: END });
   await end.waitFor();
   await look(page, "list");
 
   await end.click();
-  const dialog = page.getByRole("dialog", { name: "End this session?" });
+  const dialog = page.getByRole("dialog", { name: "Revoke this session?" });
   const cancel = dialog.getByRole("button", { name: "Cancel" });
   await cancel.waitFor();
   assert.ok(await cancel.evaluate((button) => button === document.activeElement), "Cancel is safe");
@@ -31,7 +29,7 @@ walk("a session that is ended elsewhere shows the sign-in page within 6 seconds"
 
   expect(lost, /status of 401/);
   await end.click();
-  await dialog.getByRole("button", { name: "End session" }).click();
+  await dialog.getByRole("button", { name: "Revoke session" }).click();
   const signedOut = lost.getByRole("heading", { name: "Sign in" });
   const took = await until("the sign-in page", () => signedOut.isVisible());
   console.log(`# out after ${(took / 1000).toFixed(1)} s`);
@@ -46,8 +44,7 @@ walk("accounts do not see the sessions of others", async (open) => {
   const anna = await open("/sessions", { userAgent: FIREFOX });
   await signIn(anna, ANNA);
   await heading(anna, "Sessions");
-  const page = await open("/sessions");
-  await signIn(page, TENANT);
+  const page = await openAs(open, TENANT, "/sessions");
   await heading(page, "Sessions");
   const rows = page.getByRole("table").getByRole("row");
   await rows.nth(1).waitFor();

@@ -1,5 +1,6 @@
 //! `GET /api/v1/me`: who is asking, and what they may do. Whoever signs in gets the same answer.
 
+use coffer_access::action::{self, Action};
 use coffer_access::{Principal, SignedIn};
 use coffer_mgmt_api::signature::Refused;
 use coffer_mgmt_api::{ENDPOINTS, GetMe, Me, Needs, PersonKind};
@@ -30,6 +31,8 @@ fn me(api: &Api, principal: &Principal, session: Option<SessionId>) -> Result<Me
         Needs::Action(action) => Some(action),
         Needs::Nothing | Needs::Sender => None,
     });
+    // No endpoint needs it unconditionally, but the console offers permanent deletion by it.
+    let actions = actions.chain([action::DeleteObject.name_of_version()]);
     let may = actions.filter(|action| api.access.could(principal, action)).map(str::to_owned);
     Ok(Me {
         name,

@@ -6,7 +6,8 @@ use coffer_mgmt_api::{
 };
 
 use super::{
-    audit, backups, buckets, connect, drives, jobs, keys, metrics, packages, people, policies, settings, shares,
+    audit, backups, buckets, connect, drives, jobs, keys, metrics, packages, people, policies,
+    settings, shares,
 };
 use crate::session::Session;
 use crate::{icon, manual, text};

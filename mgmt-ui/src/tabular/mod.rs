@@ -55,7 +55,8 @@ fn cell(value: &str) -> String {
 
 /// Reads delimited text. The delimiter is detected, unless Excel's `sep=;` line names it.
 pub(crate) fn delimited(text: &str) -> Table {
-    let (delimiter, text) = declared_delimiter(text).unwrap_or_else(|| (detect_delimiter(text), text));
+    let (delimiter, text) =
+        declared_delimiter(text).unwrap_or_else(|| (detect_delimiter(text), text));
     let sample: Vec<_> = records(text, delimiter).take(SAMPLE).collect();
     // A title or comment fills only its first cell. In a table of one column, so does the header.
     let fills_more = |record: &csv::StringRecord| {
@@ -159,13 +160,16 @@ fn json_rows(values: &[&str]) -> Table {
     let mut table = Table { total_rows: values.len(), ..Table::default() };
     let mut columns = BTreeMap::<String, usize>::new();
     for value in values.iter().take(ROWS_MAX) {
-        let members = json_source::members(value).unwrap_or_else(|| match json_source::items(value) {
-            Some(items) => {
-                let numbered = items.into_iter().enumerate();
-                numbered.map(|(index, value)| Member { key: format!("[{index}]"), value }).collect()
-            }
-            None => vec![Member { key: String::new(), value }],
-        });
+        let members =
+            json_source::members(value).unwrap_or_else(|| match json_source::items(value) {
+                Some(items) => {
+                    let numbered = items.into_iter().enumerate();
+                    numbered
+                        .map(|(index, value)| Member { key: format!("[{index}]"), value })
+                        .collect()
+                }
+                None => vec![Member { key: String::new(), value }],
+            });
         let mut row = Vec::new();
         for Member { key, value } in members {
             let next = columns.len();

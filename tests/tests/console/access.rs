@@ -1,1 +1,23 @@
-//! Granting access, in a real browser.
+//! Users, access keys, policies and sessions in the console.
+
+use super::plays;
+
+#[test]
+fn users() {
+    plays("people", 4);
+}
+
+#[test]
+fn access_keys() {
+    plays("keys", 2);
+}
+
+#[test]
+fn policies() {
+    plays("policies", 3);
+}
+
+#[test]
+fn sessions() {
+    plays("sessions", 2);
+}

@@ -46,7 +46,8 @@ fn protection(all: &Drives, page: Page) -> AnyView {
         Some(_) if all.parity == 0 => (Mood::Warning, text::one_copy()),
         Some(_) => (Mood::Good, text::may_be_lost(all.parity)),
     };
-    let room = if all.lacks_room { text::lacks_room().into_any() } else { usable_space(all.usable) };
+    let room =
+        if all.lacks_room { text::lacks_room().into_any() } else { usable_space(all.usable) };
     let add = page.session.may::<AddDrive>();
     let add = add.then(|| page.opener(text::add_drive(), text::add_drive(), Form::Add));
     let mut inside = vec![parts::note(mood, what, room, ().into_any())];
@@ -95,7 +96,8 @@ fn mover(all: &Drives, page: Page) -> AnyView {
             parts::datum("r", format::lasting(moved.millis)),
         ])
     });
-    let columns = vec![("fold", text::moved_since_start()), ("r", text::size()), ("r", text::took())];
+    let columns =
+        vec![("fold", text::moved_since_start()), ("r", text::size()), ("r", text::took())];
     inside.extend((!all.history.is_empty()).then(|| parts::table(columns, rows.collect())));
     let change = page.session.may::<SetPace>();
     let change =
@@ -135,7 +137,8 @@ fn levels(count: Redundancy) -> AnyView {
         (text::last_copy(), Mood::Bad, count.last_copy),
         (text::lost(), Mood::Bad, count.unreadable),
     ];
-    let columns = vec![("fold", text::at_last_count()), ("r", text::objects()), ("r", text::size())];
+    let columns =
+        vec![("fold", text::at_last_count()), ("r", text::objects()), ("r", text::size())];
     parts::table(columns, levels.into_iter().map(row).collect())
 }
 
@@ -165,7 +168,8 @@ fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
             forms::preview(path.clone(), page);
         }));
     }
-    let (title, mut facts) = (text::drive(drive.slot), vec![(text::drive_path(), drive.path.clone())]);
+    let (title, mut facts) =
+        (text::drive(drive.slot), vec![(text::drive_path(), drive.path.clone())]);
     let below = match &drive.why {
         Some(why) if !has_others || drive.leaving => parts::words(why),
         Some(why) => vec![parts::words(why), text::drive_away_why().into_any()].into_any(),

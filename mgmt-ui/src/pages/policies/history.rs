@@ -43,5 +43,5 @@ pub(super) fn card(name: PolicyName, draft: Draft, editable: bool) -> AnyView {
 }
 
 fn saved_at(version: &PolicyVersion) -> String {
-    browser::local(version.created_at).replace('T', " ")
+    browser::local(version.created_at)
 }

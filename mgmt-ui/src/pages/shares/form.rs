@@ -67,13 +67,20 @@ impl Form {
         let path = match target {
             ShareTarget::File { key, version } => {
                 if version.is_some() {
-                    inside.push(view! { <p class="sub">{text::share_version_about()}</p> }.into_any());
+                    inside.push(
+                        view! { <p class="sub">{text::share_version_about()}</p> }.into_any(),
+                    );
                 }
                 key.as_str()
             }
             ShareTarget::Folder { prefix } => {
                 let choices = vec![text::share_access_download(), text::share_access_upload()];
-                inside.push(parts::choose("share-access", text::share_access(), choices, self.access));
+                inside.push(parts::choose(
+                    "share-access",
+                    text::share_access(),
+                    choices,
+                    self.access,
+                ));
                 prefix
             }
         };
@@ -165,9 +172,13 @@ impl Form {
             ("maxFiles", self.max_files),
             ("maxBytes", self.max_mebibytes),
         ];
-        self.sending.send(async move { api::call(&bucket, &request).await }, fields, move |share| {
-            self.created.set(Some(Created::Share(Box::new(share))));
-        });
+        self.sending.send(
+            async move { api::call(&bucket, &request).await },
+            fields,
+            move |share| {
+                self.created.set(Some(Created::Share(Box::new(share))));
+            },
+        );
     }
 
     /// `None` if a field is invalid; that field then shows why.
@@ -191,7 +202,8 @@ impl Form {
         }
         if request.kind == ShareKind::Upload {
             request.max_files = self.max_files.read(parse_limit)?;
-            request.max_bytes = self.max_mebibytes.read(parse_limit)?.map(|mib| u64::from(mib) << 20);
+            request.max_bytes =
+                self.max_mebibytes.read(parse_limit)?.map(|mib| u64::from(mib) << 20);
         } else {
             request.max_downloads = self.max_downloads.read(parse_limit)?;
         }

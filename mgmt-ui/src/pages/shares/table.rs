@@ -48,9 +48,10 @@ fn row(share: Share, revoking: RwSignal<Option<Share>>) -> AnyView {
         ShareStatus::Unavailable => parts::badge(Mood::Warning, text::share_unavailable()),
     };
     let creator = share.created_by.clone();
-    let revoke = parts::act(text::share_revoke(), text::share_revoke_named(&name), true, move || {
-        revoking.set(Some(share.clone()));
-    });
+    let revoke =
+        parts::act(text::share_revoke(), text::share_revoke_named(&name), true, move || {
+            revoking.set(Some(share.clone()));
+        });
     parts::row(vec![
         parts::cell("wrap", parts::data("", vec![name.into_any(), summary].into_any())),
         parts::cell("dim wide", kind.into_any()),

@@ -6,9 +6,9 @@ use gloo_net::http::Method;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use crate::pages::bucket::head::{Head, Version};
 use crate::api::Failed;
 use crate::kind::{self, Kind};
+use crate::pages::bucket::head::{Head, Version};
 use crate::session::Session;
 use crate::{parts, s3, text};
 

@@ -5,10 +5,10 @@ use coffer_types::ObjectKey;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use crate::pages::bucket::head::Version;
-use crate::pages::bucket::{Place, delete};
 use crate::api::{self, Failed};
 use crate::live;
+use crate::pages::bucket::head::Version;
+use crate::pages::bucket::{Place, delete};
 use crate::parts::{self, Dialog};
 use crate::session::Session;
 use crate::{browser, format, text};
