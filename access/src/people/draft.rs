@@ -154,7 +154,7 @@ impl<S: DocumentStore> Inner<S> {
         entry.before = target.state(&self.access.snapshot(), entry.owner).unwrap_or_default();
         entry.after = target.state(&directory, entry.owner).unwrap_or_default();
         // Policies know a key by its user.
-        if let Target::Key(id, _) | Target::Rotation { new: id, .. } = target {
+        if let Target::Key(id, _) | Target::Rotation { new: &id, .. } = target {
             entry.target = format!("key/{id}");
         }
         self.store.asked_by(proof.asker()).commit(puts, &entry).await?;

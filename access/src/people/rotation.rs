@@ -62,7 +62,7 @@ impl<S: DocumentStore> Inner<S> {
         if !old.works(now) {
             draft.end_sessions(&Who::Key(old.id), None);
         }
-        self.commit(&rotate, draft, Target::Rotation { new: new.id, old: old.id }).await?;
+        self.commit(&rotate, draft, Target::Rotation { new: &new.id, old: &old.id }).await?;
         Ok(Rotation { new, old_expires_at })
     }
 }

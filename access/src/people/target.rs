@@ -60,7 +60,7 @@ impl Target<'_> {
                 state
             }
             Self::Rotation { new, old } => {
-                let mut state = Target::Key(new, &[old]).state(directory, account)?;
+                let mut state = Target::Key(*new, &[*old]).state(directory, account)?;
                 let old_ends = directory.keys.get(old.as_str())?.terms.ends;
                 state.extend(properties([("oldKeyExpiresAt", listed(old_ends.map(date)))]));
                 state

@@ -88,7 +88,10 @@ impl From<PeopleError> for Failure {
             }
             PeopleError::Expired => conflict("access-key-expired", "Access key expired"),
             PeopleError::SharedBucketAccess(_) => conflict("policy-in-use", "Policy in use"),
-            PeopleError::History(ref cause) => Self::internal(&format!("{error}: {cause}")),
+            PeopleError::History(cause) => {
+                tracing::error!(%cause, "the history of a policy cannot be read");
+                Self::internal("the history of the policy cannot be read")
+            }
             PeopleError::Policy(refused) => refused.into(),
             PeopleError::Denied(denied) => denied.into(),
             PeopleError::Password(refused) => refused.into(),

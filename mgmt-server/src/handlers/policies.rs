@@ -111,7 +111,7 @@ pub(super) fn compile_grants(
             return Err(invalid_grants(format!("choose read, write or list for bucket {bucket}")));
         }
         if !prefix.is_empty()
-            && let Err(error) = ObjectKey::parse(prefix)
+            && let Err(error) = ObjectKey::parse(prefix.as_str())
         {
             return Err(invalid_grants(format!("invalid prefix for bucket {bucket}: {error}")));
         }
