@@ -16,8 +16,8 @@ pub(super) enum Target<'a> {
     Key(AccessKeyId, &'a [AccessKeyId]),
     /// An access key, and the one that it was rotated from.
     Rotation {
-        new: AccessKeyId,
-        old: AccessKeyId,
+        new: &'a AccessKeyId,
+        old: &'a AccessKeyId,
     },
     /// A group, and the users whose membership changes.
     Members(&'a GroupName, &'a [UserName]),
