@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use coffer_types::{ObjectKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::Entry;
+use crate::{Entry, Versioning};
 
 /// The most keys, prefixes and versions of one [`Selection`], together.
 pub const SELECTION_ITEMS_MAX: usize = 1_000;
@@ -86,6 +86,8 @@ pub struct ObjectCount {
     pub delete_markers: u64,
     /// The size of the counted versions in bytes.
     pub bytes: u64,
+    /// The bucket's versioning state, which decides whether a delete can be undone.
+    pub versioning: Option<Versioning>,
     /// The cursor that continues the count; null if it is complete.
     pub next: Option<String>,
 }
@@ -158,6 +160,11 @@ pub enum SortBy {
 pub struct SearchResults {
     /// At most 200 folders and objects. A page can be empty and still have a `next`.
     pub entries: Vec<Entry>,
+    /// The bucket's versioning state.
+    pub versioning: Versioning,
+    /// With `deleted`: the listed folders that hold only deleted objects.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deleted_folders: Vec<String>,
     /// The cursor of the next page; null after the last one.
     pub next: Option<String>,
     /// How many keys or versions this request scanned.

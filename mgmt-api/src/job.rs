@@ -63,11 +63,12 @@ pub enum JobKind {
     Copy,
     /// Copies it to the destination and deletes the source. This is also how to rename.
     Move,
-    /// Copies the version that was current at `asOf` over the latest one.
+    /// Copies the version that was current at `asOf` over the latest one. Without `asOf`, brings
+    /// back the last version of each deleted object.
     Restore,
 }
 
-/// Starts a job. Objects written after it starts are left alone.
+/// Starts a job. Unless it only copies, it skips objects that are written after it starts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -79,7 +80,7 @@ pub struct CreateJob {
     /// Required for `copy` and `move`.
     #[serde(default)]
     pub destination: Option<JobDestination>,
-    /// Required for `restore`.
+    /// For `restore`: the time to go back to.
     #[serde(default)]
     pub as_of: Option<Timestamp>,
 }
@@ -152,7 +153,8 @@ pub struct Job {
     pub total: Option<u64>,
     /// How many were processed successfully.
     pub done: u64,
-    /// How many needed no change: the destination exists, or the version is already current.
+    /// How many were left alone: the destination exists, the version is already current, or the
+    /// object changed after the job started.
     pub skipped: u64,
     /// How many failed. `total - done - skipped - failed` have not been touched.
     pub failed: u64,

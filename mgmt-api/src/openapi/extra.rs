@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::{Builder, PATH, response_headers};
-use crate::{JSON_TYPE, Method};
+use super::{Builder, PATH, path_parameter, response_headers};
+use crate::{DOWNLOAD_PATH, JSON_TYPE, Method};
 
 pub(super) fn describe(builder: &mut Builder) {
     let operation = json!({
@@ -18,4 +18,23 @@ pub(super) fn describe(builder: &mut Builder) {
         } },
     });
     builder.insert(Method::Get, PATH, operation);
+
+    let operation = json!({
+        "operationId": "DownloadZip",
+        "summary": "Download a prepared selection of objects as a zip archive",
+        "tags": ["Objects"],
+        "security": [{ "sigV4": [] }, { "sessionCookie": [] }],
+        "parameters": [path_parameter(DOWNLOAD_PATH)],
+        "responses": {
+            "200": {
+                "description": "The archive, streamed.",
+                "headers": response_headers(),
+                "content": { "application/zip": {
+                    "schema": { "type": "string", "format": "binary" },
+                } },
+            },
+            "default": { "$ref": "#/components/responses/Problem" },
+        },
+    });
+    builder.insert(Method::Get, DOWNLOAD_PATH, operation);
 }
