@@ -127,7 +127,8 @@ mod tests {
             let kind = format!("urn:coffer:problem:{kind}");
             let (title, detail) = (String::new(), "a sentence".to_owned());
             let (request_id, hint, field) = ("7".to_owned(), None, None);
-            let problem = Problem { kind, title, status, detail, request_id, hint, field };
+            let code = String::new();
+            let problem = Problem { kind, code, title, status, detail, request_id, hint, field };
             CallError::Problem(Box::new(problem))
         };
         for passes in [
