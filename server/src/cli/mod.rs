@@ -6,6 +6,7 @@ mod offline;
 mod output;
 mod remote;
 mod serve;
+mod terminal;
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

@@ -9,7 +9,7 @@ use coffer_mgmt_api::{
     VerifyBackups,
 };
 
-use super::job::{JobArgs, LONG_RETRY};
+use super::backup_job::{JobArgs, LONG_RETRY};
 use super::passphrase;
 use crate::backup::{BRIEF_RETRY, messages};
 use crate::cli::output::{json, print};

@@ -6,8 +6,8 @@ use std::thread;
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{AddDrive, CancelDrain, Drain, DrainDrive, ListDrives, SetPace};
 
+use super::backup_job::{POLL_INTERVAL, ProgressLine};
 use super::drive_facts::{PAUSED, facts, progress};
-use super::job::{POLL_INTERVAL, ProgressLine};
 use super::status::{StatusArgs, table};
 use crate::cli::output::{json, print};
 use crate::failure::Failure;

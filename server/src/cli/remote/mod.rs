@@ -9,14 +9,15 @@
 mod api;
 mod audit;
 mod backup;
+mod backup_job;
 mod call_error;
 mod client;
 mod drive;
 mod drive_facts;
 mod empty;
 mod health;
-mod job;
-mod keys;
+
+mod credentials;
 mod passphrase;
 mod registry;
 mod restore;
@@ -80,7 +81,8 @@ impl RemoteArgs {
     }
 
     fn client(&self) -> Result<Client, Failure> {
-        let key = || keys::find(self.credentials.as_deref(), |name| std::env::var(name).ok());
+        let key =
+            || credentials::find(self.credentials.as_deref(), |name| std::env::var(name).ok());
         let ca = self.ca.as_deref();
         // Inside a container, commands have the environment of the server.
         if self.endpoint.is_none()

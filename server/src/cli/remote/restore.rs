@@ -16,7 +16,7 @@ use coffer_types::{BucketName, Timestamp};
 use zeroize::Zeroizing;
 
 use super::audit::time;
-use super::job::JobArgs;
+use super::backup_job::JobArgs;
 use super::passphrase;
 use crate::backup::messages::{self, JobOutcome, SETTING};
 use crate::config::{Flags, Location, Settings};

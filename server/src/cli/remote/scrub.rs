@@ -6,7 +6,7 @@ use clap::Args;
 use coffer_mgmt_api::{BeginScrub, CancelScrub, GetScrub};
 use coffer_storage_engine::backup::Stage;
 
-use super::job::{POLL_INTERVAL, ProgressLine};
+use super::backup_job::{POLL_INTERVAL, ProgressLine};
 use super::status::{StatusArgs, status};
 use crate::backup::messages::{ProgressSample, RateMeter};
 use crate::failure::Failure;

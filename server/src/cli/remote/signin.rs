@@ -10,7 +10,7 @@ use std::path::Path;
 use coffer_mgmt_api::CreateSignInLink;
 
 use super::call_error::CallError;
-use super::{keys, local_client, runtime};
+use super::{credentials, local_client, runtime};
 use crate::cli::output::print;
 use crate::config::Settings;
 use crate::failure::Failure;
@@ -19,7 +19,8 @@ use crate::host::shell::quoted;
 /// Runs the command. Only the link goes to standard output, so that
 /// `xdg-open "$(coffer signin)"` opens it.
 pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Result<(), Failure> {
-    let key = keys::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok())?;
+    let key =
+        credentials::of_drive(settings.root.as_ref(), drive, |name| std::env::var(name).ok())?;
     let client = local_client(settings, drive, key, ca)?;
     let asked = runtime()?.block_on(client.call(&(), &CreateSignInLink {}));
     let link = asked.map_err(|error| match error {

@@ -2,7 +2,6 @@
 
 mod packages;
 mod repositories;
-mod terminal;
 mod token;
 
 use clap::{Args, Subcommand};
@@ -10,10 +9,10 @@ use coffer_mgmt_api::{CreateRepository, Endpoint};
 use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName};
 use serde::Serialize;
 
-use self::terminal::{escape_json, one_line};
 use self::token::TokenArgs;
 use super::{RemoteArgs, runtime};
 use crate::cli::output;
+use crate::cli::terminal::{escape_json, one_line};
 use crate::failure::Failure;
 
 #[derive(Args)]

@@ -11,7 +11,7 @@ use coffer_types::RepositoryName;
 use coffer_types::package::Checked;
 
 use super::{RegistryArgs, RepositoryOptions, one_line, printable};
-use crate::cli::remote::job::ProgressLine;
+use crate::cli::remote::backup_job::ProgressLine;
 use crate::cli::remote::runtime;
 use crate::failure::Failure;
 use crate::units::bytes;

@@ -9,13 +9,13 @@ fn is_unsafe(c: char) -> bool {
 }
 
 /// The text with a space in place of each such character.
-pub(super) fn one_line(text: &str) -> String {
+pub(crate) fn one_line(text: &str) -> String {
     text.replace(is_unsafe, " ")
 }
 
 /// A line of JSON with the same value, in which such characters are escaped. JSON itself requires
 /// that only below U+0020.
-pub(super) fn escape_json(line: &str) -> String {
+pub(crate) fn escape_json(line: &str) -> String {
     let mut escaped = String::with_capacity(line.len());
     for c in line.chars() {
         if c > ' ' && is_unsafe(c) {
