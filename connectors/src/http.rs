@@ -4,14 +4,19 @@
 
 use std::error::Error;
 use std::io::{self, ErrorKind};
+use std::time::Duration;
 
 use bytes::Bytes;
-use reqwest::header::{CONTENT_TYPE, HOST, HeaderValue};
+use futures::Stream;
+use reqwest::header::{CONTENT_TYPE, HOST, HeaderMap, HeaderValue};
 use reqwest::redirect::Policy;
 use rustls::{CertificateError, InvalidMessage};
 
 use crate::endpoint::Endpoint;
 use crate::tls::Trust;
+
+/// Shorter than servers and proxies keep an idle connection, so that none is reused as it closes.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Why a request got no complete response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -20,7 +25,7 @@ pub enum HttpError {
     #[error("cannot connect: {0}")]
     Unreachable(String),
     /// The connection was made, and then failed.
-    #[error("the connection broke off: {0}")]
+    #[error("the connection was lost: {0}")]
     Broken(String),
     /// The response is not HTTP.
     #[error("the server does not speak plain HTTP")]
@@ -106,7 +111,7 @@ impl From<reqwest::Error> for HttpError {
     }
 }
 
-/// Sends requests to one server, each on a new connection.
+/// Sends requests to one server.
 pub struct HttpClient {
     endpoint: Endpoint,
     address: Endpoint,
@@ -115,7 +120,7 @@ pub struct HttpClient {
 
 impl HttpClient {
     /// Connects to `address`, but expects the certificate of `endpoint` and names it as the host.
-    /// Without `trust`, only plain HTTP works.
+    /// Without `trust`, only plain HTTP works. Each request uses a new connection.
     pub fn new(
         endpoint: Endpoint,
         address: Endpoint,
@@ -124,6 +129,14 @@ impl HttpClient {
         let trust = trust.unwrap_or_else(Trust::nobody).for_host(&endpoint.host);
         let client = builder(trust).no_proxy().pool_max_idle_per_host(0).build()?;
         Ok(Self { endpoint, address, client })
+    }
+
+    /// A client that reuses its connections, for many requests in a row. The runtime must keep
+    /// running between requests, or it does not notice that a connection was closed.
+    pub fn pooled(endpoint: Endpoint, trust: Option<Trust>) -> Result<Self, HttpError> {
+        let trust = trust.unwrap_or_else(Trust::nobody).for_host(&endpoint.host);
+        let client = builder(trust).no_proxy().pool_idle_timeout(IDLE_TIMEOUT).build()?;
+        Ok(Self { address: endpoint.clone(), endpoint, client })
     }
 
     /// The name of the server.
@@ -138,6 +151,19 @@ impl HttpClient {
 
     /// Sends a request whose URI is a path with its query. The caller sets a timeout.
     pub async fn send(&self, request: hyper::Request<Bytes>) -> Result<Response, HttpError> {
+        self.execute(request.map(reqwest::Body::from)).await
+    }
+
+    /// Sends a request with a streamed body. An error in the stream closes the connection, so the
+    /// server sees an incomplete request.
+    pub async fn send_stream(
+        &self,
+        request: hyper::Request<impl Stream<Item = io::Result<Bytes>> + Send + 'static>,
+    ) -> Result<Response, HttpError> {
+        self.execute(request.map(reqwest::Body::wrap_stream)).await
+    }
+
+    async fn execute(&self, request: hyper::Request<reqwest::Body>) -> Result<Response, HttpError> {
         let (mut head, body) = request.into_parts();
         if is_rewritten(head.uri.path()) {
             let why = "its path has a backslash, or a segment `.` or `..`";
@@ -178,6 +204,16 @@ impl Response {
     /// Its content type; empty if it has none.
     pub fn content_type(&self) -> &[u8] {
         self.0.headers().get(CONTENT_TYPE).map_or(&[], HeaderValue::as_bytes)
+    }
+
+    /// Its headers.
+    pub fn headers(&self) -> &HeaderMap {
+        self.0.headers()
+    }
+
+    /// The next piece of the body; `None` at its end.
+    pub async fn chunk(&mut self) -> Result<Option<Bytes>, HttpError> {
+        Ok(self.0.chunk().await?)
     }
 
     /// Reads a body of at most `max` bytes.

@@ -32,6 +32,16 @@ pub(crate) fn utc(time: coffer_types::Timestamp) -> jiff::Timestamp {
     jiff::Timestamp::from_second(seconds).unwrap_or(jiff::Timestamp::MAX)
 }
 
+/// A time to the second, as tables show it.
+pub(crate) fn date_time(time: coffer_types::Timestamp) -> String {
+    utc(time).strftime("%Y-%m-%d %H:%M:%S UTC").to_string()
+}
+
+/// A number with its noun: `1 object`, `2 objects`.
+pub(crate) fn count(number: u64, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -11,7 +11,7 @@ use crate::units::{bytes, span, utc};
 
 /// Problems and keys that a message names.
 const NAMED: usize = 10;
-const LACKS: &str = "It lacks objects that the store could not read";
+const LACKS: &str = "Incomplete: the store could not read some objects";
 
 /// What the notes of a backup about settings begin with; the others are about users.
 pub(crate) const SETTING: &str = "setting ";
@@ -68,7 +68,7 @@ impl RateMeter {
 
 fn progress_line(stage: Stage, done: u64, expected: u64, rate: u64) -> String {
     let mut parts = vec![match stage {
-        Stage::Preparing => return "Looking at the target".to_owned(),
+        Stage::Preparing => return "Checking the target".to_owned(),
         Stage::Pruning => return "Removing old backups".to_owned(),
         Stage::Rows => format!("Metadata: {}", bytes(done)),
         Stage::Bytes => format!("Data: {}", bytes(done)),
@@ -93,18 +93,18 @@ pub(super) fn made(made: &Made) -> JobOutcome {
     let Made { number, summary, has_key, not_pruned, unavailable, protected, is_versioned } = made;
     let (backup, copied) = (holds(*number, summary), bytes(summary.written));
     let with = if *has_key { "with" } else { "without" };
-    let mut text = vec![format!("{backup} is made, {with} the store key; {copied} were copied.")];
+    let mut text = vec![format!("{backup} was created {with} the store key; {copied} copied.")];
     // Damage is reported once the drives are back: only then is it known which objects it concerns.
     if *unavailable > 0 {
         text.push(
-            "It lacks objects that cannot be read while drives are offline: bring back the drives \
-             that `coffer status` names, then back up again."
+            "It is missing objects that cannot be read while drives are offline: reconnect the \
+             drives that `coffer status` lists, then back up again."
                 .to_owned(),
         );
     } else if summary.lacking > 0 {
         text.push(
-            "It lacks objects that were damaged in the store: the console or `coffer check` names \
-             them; delete or replace them."
+            "It is missing objects that are corrupt in the store: find them in the console or \
+             with `coffer check`, and delete or replace them."
                 .to_owned(),
         );
     }
@@ -132,11 +132,12 @@ pub(crate) fn verified(verified: &Verified) -> JobOutcome {
         let (count, read) = (whole.len(), bytes(verified.bytes));
         return JobOutcome::new(
             JobState::Done,
-            format!("All backups are whole ({count}); {read} were read."),
+            format!("All backups are intact ({count}); {read} verified."),
         );
     }
     let text = format!(
-        "Damaged backups: {:?}; whole: {:?}. Make a new one: it copies again what is damaged. \
+        "Corrupt backups: {:?}; intact: {:?}. Create a new backup, which copies the corrupt data \
+         again. \
          Problems ({}): {}.",
         Vec::from_iter(damaged),
         Vec::from_iter(whole),
@@ -154,26 +155,28 @@ pub(super) fn restored(
 ) -> JobOutcome {
     let RestoredObjects { restored, same, left_out, newer, damaged, damaged_keys } = done;
     let from = format!("backup {number} of {}", utc(summary.time));
-    let mut text = vec![format!("From {from}. Keys restored: {restored}.")];
-    text.extend((*same > 0).then(|| format!("There already: {same}.")));
-    text.extend((*newer > 0).then(|| format!("Changed since, and left as they are: {newer}.")));
-    text.extend((*left_out > 0).then(|| format!("Versions that did not come back: {left_out}.")));
+    let mut text = vec![format!("From {from}. Objects restored: {restored}.")];
+    text.extend((*same > 0).then(|| format!("Already present: {same}.")));
+    text.extend((*newer > 0).then(|| format!("Skipped because they changed since: {newer}.")));
+    text.extend((*left_out > 0).then(|| format!("Versions not restored: {left_out}.")));
     if newer + left_out > 0 {
-        text.push("A restore under a new name brings everything.".to_owned());
+        text.push("To get everything, restore into a new bucket.".to_owned());
     }
     text.extend(has_policy.map(|has| {
-        let how = if has { "in effect" } else { "not in effect: check who may use the bucket" };
+        let how = if has { "in effect" } else { "not in effect: check who can access the bucket" };
         format!("The bucket policy of the backup is {how}.")
     }));
     if restored + same + newer + damaged == 0 {
-        text.push("It has no such keys: check the prefix, or choose an older backup.".to_owned());
+        text.push("No objects match: check the prefix, or choose an older backup.".to_owned());
     }
     if *damaged == 0 {
         return JobOutcome::new(JobState::Done, text.join(" "));
     }
     let keys: Vec<_> =
         damaged_keys.iter().take(NAMED).map(coffer_types::ObjectKey::as_str).collect();
-    text.push(format!("Damaged in the backup: {damaged}, among them {keys:?}; try an older one."));
+    text.push(format!(
+        "Corrupt in the backup: {damaged}, including {keys:?}; try an older backup."
+    ));
     JobOutcome::new(JobState::Damaged, text.join(" "))
 }
 

@@ -2,9 +2,10 @@
 //! definition of the command line.
 
 use std::fs;
+use std::io;
 use std::path::Path;
 
-use clap::Command;
+use clap::{Arg, Command};
 use clap_complete::Shell;
 
 use crate::failure::Failure;
@@ -20,11 +21,34 @@ pub(super) fn completions(mut command: Command, shell: Shell) -> String {
 
 /// Writes `coffer.1`, and a page such as `coffer-drive-add.1` for each subcommand.
 pub(super) fn man_pages(command: Command, directory: &Path) -> Result<(), Failure> {
-    let written =
-        fs::create_dir_all(directory).and_then(|()| clap_mangen::generate_to(command, directory));
+    let mut command = command.disable_help_subcommand(true);
+    command.build();
+    let written = fs::create_dir_all(directory).and_then(|()| write_pages(&command, directory));
     written.map_err(|error| {
         Failure::failed(format!("cannot write man pages to {}: {error}", directory.display()))
     })
+}
+
+fn write_pages(command: &Command, directory: &Path) -> io::Result<()> {
+    for subcommand in command.get_subcommands() {
+        write_pages(subcommand, directory)?;
+    }
+    let page = clap_mangen::Man::new(command.clone().override_usage(synopsis(command)));
+    page.generate_to(directory).map(drop)
+}
+
+/// The library's own synopsis omits the values of options.
+fn synopsis(command: &Command) -> String {
+    let name = command.get_bin_name().unwrap_or(command.get_name()).to_owned();
+    let options = command.get_arguments().filter(|argument| !argument.is_positional());
+    let options = options.map(|option| {
+        if option.is_required_set() { option.to_string() } else { format!("[{option}]") }
+    });
+    let subcommand = if command.is_subcommand_required_set() { "<COMMAND>" } else { "[COMMAND]" };
+    let mut words = vec![name];
+    words.extend(options.chain(command.get_positionals().map(Arg::to_string)));
+    words.extend(command.has_subcommands().then(|| subcommand.to_owned()));
+    words.join(" ")
 }
 
 #[cfg(test)]
@@ -57,6 +81,7 @@ mod tests {
         }
         let drain = page("coffer-drive-drain.1");
         assert!(drain.contains("preview") && drain.contains("COFFER_ENDPOINT"), "{drain}");
+        assert!(drain.contains(r"[\-\-endpoint <URL>]") && drain.contains("<PATH>"), "{drain}");
         assert!(!directory.join("coffer-help.1").exists());
     }
 

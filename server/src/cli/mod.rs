@@ -4,9 +4,13 @@ mod banner;
 mod generate;
 mod offline;
 mod output;
+mod progress;
+mod prompt;
 mod remote;
 mod serve;
+mod table;
 mod terminal;
+mod values;
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -18,7 +22,9 @@ use coffer_mgmt_api::Setting;
 
 use self::output::print;
 use self::remote::{
-    ApiArgs, AuditArgs, BackupArgs, DriveCommand, EmptyArgs, RestoreArgs, ScrubArgs, StatusArgs,
+    ApiArgs, AuditArgs, BackupArgs, BucketCommand, CommandGroup, DriveCommand, EmptyArgs,
+    GroupCommand, JobCommand, KeyCommand, ObjectCommand, PolicyCommand, RestoreArgs, ScrubArgs,
+    ShareCommand, StatusArgs, UserCommand,
 };
 use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
 use crate::failure::Failure;
@@ -37,7 +43,29 @@ struct Cli {
 #[derive(Subcommand)]
 enum Command {
     /// Start the server on one or more drives
-    Serve(Box<ServeArgs>),
+    Serve {
+        #[command(flatten)]
+        args: Box<ServeArgs>,
+        /// Serve from a new temporary directory that is deleted at exit; for tests
+        #[arg(long, conflicts_with = "drives")]
+        ephemeral: bool,
+    },
+    /// Create, configure, export and import buckets
+    Bucket(Box<CommandGroup<BucketCommand>>),
+    /// List, upload, download, copy, move, delete and restore objects
+    Object(Box<CommandGroup<ObjectCommand>>),
+    /// Create, list and revoke share links
+    Share(Box<CommandGroup<ShareCommand>>),
+    /// List, follow and cancel jobs that copy, move, delete or restore objects
+    Job(Box<CommandGroup<JobCommand>>),
+    /// Manage users and their bucket access
+    User(Box<CommandGroup<UserCommand>>),
+    /// Manage groups and their members
+    Group(Box<CommandGroup<GroupCommand>>),
+    /// Manage, attach, validate and simulate IAM policies
+    Policy(Box<CommandGroup<PolicyCommand>>),
+    /// Create, rotate and delete access keys
+    Key(Box<CommandGroup<KeyCommand>>),
     /// Permanently delete all objects, versions and multipart uploads in a bucket, or under a
     /// prefix
     Empty(Box<EmptyArgs>),
@@ -165,6 +193,9 @@ struct ServeArgs {
     /// info,access=debug [default: info]
     #[arg(long, value_name = "LEVEL")]
     log_level: Option<String>,
+    /// Log one line per request to the S3 and management APIs
+    #[arg(long)]
+    access_log: bool,
     /// File with the root access key, as ACCESS-KEY-ID:SECRET [default: generated at first start]
     #[arg(long, value_name = "FILE")]
     root_key_file: Option<String>,
@@ -209,6 +240,7 @@ impl ServeArgs {
             one("tls.key", self.tls_key),
             one("log.format", self.log_format),
             one("log.level", self.log_level),
+            one("log.access", self.access_log.then(|| "true".to_owned())),
         ];
         Flags { config: self.config, values: values.into_iter().flatten().collect() }
     }
@@ -238,13 +270,13 @@ pub(crate) fn run() -> ExitCode {
     };
     // A server has to exit even if its log is not read; other commands wait until it is.
     let timeout = match command {
-        Command::Serve(_) => EXIT_FLUSH_TIMEOUT,
+        Command::Serve { .. } => EXIT_FLUSH_TIMEOUT,
         _ => Duration::MAX,
     };
     let code = match dispatch(command, &log) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            log.push(format!("coffer: {failure}\n"));
+            log.push(terminal::lines(&format!("coffer: {failure}\n")));
             failure.code()
         }
     };
@@ -255,11 +287,20 @@ pub(crate) fn run() -> ExitCode {
 fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
     open_files::raise_limits();
     match command {
-        Command::Serve(args) => {
+        Command::Serve { args, ephemeral: true } => serve::run_ephemeral(&args.flags(), log),
+        Command::Serve { args, ephemeral: false } => {
             let loaded = load(&args.flags())?;
             begin_log(&loaded, log)?;
             serve::run(&loaded.settings, log)
         }
+        Command::Bucket(group) => group.run(),
+        Command::Object(group) => group.run(),
+        Command::Share(group) => group.run(),
+        Command::Job(group) => group.run(),
+        Command::User(group) => group.run(),
+        Command::Group(group) => group.run(),
+        Command::Policy(group) => group.run(),
+        Command::Key(group) => group.run(),
         Command::Empty(args) => remote::empty(&args),
         Command::Backup(args) => remote::backup(*args),
         Command::Restore(args) => args.run(|flags| {
@@ -321,7 +362,7 @@ fn load_for_drive(flags: &Flags, log: &StreamWriter) -> Result<(Loaded, PathBuf)
     if drives.is_empty() && Path::new(DEFAULT_DRIVE).is_dir() {
         drives.push(DEFAULT_DRIVE.into());
     }
-    let unnamed = || Failure::usage("name the folder of the store, for example ./data");
+    let unnamed = || Failure::usage("specify the data directory, for example ./data");
     let drive = crate::host::drive_files::best(drives).ok_or_else(unnamed)?.to_owned();
     Ok((loaded, drive))
 }
@@ -343,13 +384,10 @@ fn config_check(flags: &Flags) -> Result<(), Failure> {
             .map_err(|error| Failure::found(Failure::from_error(&error).to_string()))?;
     }
     let mut lines = vec![match &loaded.file {
-        Some(file) => format!(
-            "{} is valid. The settings in effect, and where they come from:",
-            file.display()
-        ),
-        None => "There is no configuration file. The settings in effect, and where they come from:"
-            .to_owned(),
+        Some(file) => format!("{} is valid. Effective settings:", file.display()),
+        None => "No configuration file. Effective settings:".to_owned(),
     }];
+    lines.push(format!("  {:<24} {:<28} SOURCE", "SETTING", "VALUE"));
     lines.extend(loaded.settings.shown.iter().map(|Setting { key, value, source, .. }| {
         let origin = source.as_deref().unwrap_or("default");
         let value = if value.is_empty() { "(not set)" } else { value };
@@ -381,16 +419,18 @@ mod tests {
         for setting in SETTINGS {
             let Some(flag) = setting.flag else { continue };
             let value = match setting.key {
-                "accept_loss" | "accept_degraded" => "true",
+                "accept_loss" | "accept_degraded" | "log.access" => "true",
                 _ => "value",
             };
             let line = match flag {
                 "DRIVE" => vec!["coffer", "serve", value],
-                "--accept-loss" | "--accept-degraded" => vec!["coffer", "serve", flag],
+                "--accept-loss" | "--accept-degraded" | "--access-log" => {
+                    vec!["coffer", "serve", flag]
+                }
                 _ => vec!["coffer", "serve", flag, value],
             };
             let cli = Cli::try_parse_from(&line).expect(flag);
-            let Command::Serve(args) = cli.command else { panic!("not serve: {line:?}") };
+            let Command::Serve { args, .. } = cli.command else { panic!("not serve: {line:?}") };
             assert_eq!(args.flags().values, [(setting.key, vec![value.to_owned()])]);
         }
     }
@@ -405,7 +445,10 @@ mod tests {
             };
             let flag = format!("--{long}");
             let known = SETTINGS.iter().any(|setting| setting.flag == Some(&flag));
-            assert!(known || ["--config", "--help"].contains(&flag.as_str()), "{flag}");
+            assert!(
+                known || ["--config", "--ephemeral", "--help"].contains(&flag.as_str()),
+                "{flag}"
+            );
         }
     }
 }

@@ -7,9 +7,11 @@ use coffer_access::Forgotten;
 
 use crate::cli::output::print;
 use crate::cli::serve;
+use crate::cli::terminal::one_line;
 use crate::config::Settings;
 use crate::failure::Failure;
 use crate::host::owner;
+use crate::units::count;
 use crate::wiring::{self, CheckReport};
 
 /// Checks everything on the drive.
@@ -19,8 +21,7 @@ pub(crate) fn check(settings: &Settings, json: bool) -> Result<(), Failure> {
     print(&render_report(&report, json)?)?;
     match report.problems.len() {
         0 => Ok(()),
-        1 => Err(Failure::found("1 problem was found")),
-        many => Err(Failure::found(format!("{many} problems were found"))),
+        found => Err(Failure::found(format!("{} found", count(found as u64, "problem")))),
     }
 }
 
@@ -29,7 +30,8 @@ pub(crate) fn rebuild_index(settings: &Settings) -> Result<(), Failure> {
     settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
     let rebuilt = block_on(wiring::rebuild_index(settings))??;
     let drive = crate::host::drive_files::names(&settings.drives);
-    let first = format!("The index of {drive} was rebuilt from its dumps and its log.\n");
+    let first =
+        format!("Rebuilt the index of {drive} from its index snapshots and write-ahead log.\n");
     print(&rebuilt.iter().fold(first, |text, line| text + "  " + line + "\n"))
 }
 
@@ -38,19 +40,20 @@ pub(crate) fn reset_store_key(settings: &Settings, yes: bool) -> Result<(), Fail
     if !yes {
         return Err(Failure::usage(
             "this deletes all users and access keys, even if the old key is found later; buckets, \
-             objects, groups and policies stay. Add --yes if the store key is lost for good",
+             objects, groups and policies are kept. Add --yes if the store key is permanently lost",
         ));
     }
     settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
     let Some(Forgotten { access_keys, users }) = block_on(wiring::reset_store_key(settings))??
     else {
-        return Err(Failure::failed("the key of this store is not lost; nothing was deleted"));
+        return Err(Failure::failed("the store key is not lost; nothing was deleted"));
     };
     print(&format!(
-        "The store has a new key: keep a copy of it apart from the data.\nUsers deleted: {users}; \
-         `coffer audit --topic identity` has those that were changed while it was kept.\n\
+        "Created a new store key. Keep a copy of it separate from the data.\nUsers deleted: \
+         {users} \
+         (`coffer audit --topic identity` shows those that changed recently).\n\
          Access keys deleted: {}\n\
-         The next start makes a new root key, unless one is configured.\n",
+         The next start generates a new root key, unless one is configured.\n",
         access_keys.join(", ")
     ))
 }
@@ -61,8 +64,9 @@ fn render_report(report: &CheckReport, json: bool) -> Result<String, Failure> {
         return text.map(|text| text + "\n").map_err(|error| Failure::from_error(&error));
     }
     let examined = report.examined.iter().map(|(what, number)| format!("  {number:>12} {what}\n"));
-    let problems = report.problems.iter().map(|problem| format!("WRONG: {problem}\n"));
-    let clean = report.problems.is_empty().then(|| "Nothing is wrong.\n".to_owned());
+    let problems =
+        report.problems.iter().map(|problem| format!("Problem: {}\n", one_line(problem)));
+    let clean = report.problems.is_empty().then(|| "No problems found.\n".to_owned());
     let notes = report.notes.iter().map(|note| format!("Note: {note}\n"));
     Ok(examined.chain(problems).chain(clean).chain(notes).collect())
 }
@@ -87,13 +91,14 @@ mod tests {
             notes: vec!["it can only be read".to_owned()],
         };
         let words = render_report(&report, false).expect("told");
-        for line in ["12 records\n", "WRONG: bucket/key: block 3", "Note: it can only be read\n"] {
+        for line in ["12 records\n", "Problem: bucket/key: block 3", "Note: it can only be read\n"]
+        {
             assert!(words.contains(line), "{words}");
         }
         let json = render_report(&report, true).expect("told");
         let value: serde_json::Value = serde_json::from_str(&json).expect("JSON");
         assert_eq!(value["problems"][0], "bucket/key: block 3 is rotten");
         let clean = render_report(&CheckReport::default(), false).expect("told");
-        assert_eq!(clean, "Nothing is wrong.\n");
+        assert_eq!(clean, "No problems found.\n");
     }
 }

@@ -1,19 +1,52 @@
-//! The results of commands, on standard output. Log lines and failures go through
-//! [`crate::host::stdio`].
+//! Command results on standard output, and notes on standard error. Log lines and failures go
+//! through [`crate::host::stdio`].
 
-use std::io::{self, Write};
+use std::io::{self, ErrorKind, Write};
+use std::ops::ControlFlow;
 
+use super::terminal::{escape_json, one_line};
 use crate::failure::Failure;
 
-/// Writes the result of a command to standard output.
+/// Writes a result. If the reader has exited, as `head` does, the command goes on and keeps its own
+/// exit code.
 pub(crate) fn print(text: &str) -> Result<(), Failure> {
-    let mut out = io::stdout().lock();
-    out.write_all(text.as_bytes())
-        .and_then(|()| out.flush())
-        .map_err(|error| Failure::failed(format!("cannot write to standard output: {error}")))
+    print_page(text).map(|_| ())
 }
 
-/// A value as one line of JSON.
+/// Writes part of a long result. Breaks if the reader has exited, so the rest need not be fetched.
+pub(crate) fn print_page(text: &str) -> Result<ControlFlow<()>, Failure> {
+    match write(text) {
+        Ok(()) => Ok(ControlFlow::Continue(())),
+        Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(ControlFlow::Break(())),
+        Err(error) => Err(Failure::failed(format!("cannot write to standard output: {error}"))),
+    }
+}
+
+/// Writes a result that cannot be retrieved again, so a closed pipe is an error. `subject` names
+/// what was created.
+pub(crate) fn print_secret(text: &str, subject: &str) -> Result<(), Failure> {
+    write(text).map_err(|error| {
+        Failure::failed(format!("{subject} was created, but cannot be printed: {error}"))
+    })
+}
+
+fn write(text: &str) -> io::Result<()> {
+    let mut out = io::stdout().lock();
+    out.write_all(text.as_bytes())?;
+    out.flush()
+}
+
+/// Writes one line to standard error. A closed stream does not fail the command.
+pub(crate) fn note(text: &str) {
+    let _ = writeln!(io::stderr(), "{}", one_line(text));
+}
+
+/// Writes one warning to standard error.
+pub(crate) fn warn(text: &str) {
+    note(&format!("warning: {text}"));
+}
+
+/// A value as one line of JSON that is safe to show on a terminal.
 pub(crate) fn json(value: &impl serde::Serialize) -> String {
-    serde_json::to_string(value).expect("plain fields always become JSON") + "\n"
+    escape_json(&serde_json::to_string(value).expect("plain fields always become JSON")) + "\n"
 }

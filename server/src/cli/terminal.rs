@@ -1,4 +1,4 @@
-//! Makes text that publishers wrote safe to print: it must not add lines, reorder them, or send
+//! Makes text that users wrote safe to print: it must not add lines, reorder them, or send
 //! escape sequences to the terminal.
 
 use std::fmt::Write;
@@ -11,6 +11,24 @@ fn is_unsafe(c: char) -> bool {
 /// The text with a space in place of each such character.
 pub(crate) fn one_line(text: &str) -> String {
     text.replace(is_unsafe, " ")
+}
+
+/// [`one_line`] for each line of a document, keeping line breaks and tabs.
+pub(crate) fn lines(text: &str) -> String {
+    text.replace(|c| is_unsafe(c) && c != '\n' && c != '\t', " ")
+}
+
+/// The text with such characters written as `\n` or `\u{1b}`, for names that must stay distinct.
+pub(crate) fn escape(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for c in text.chars() {
+        if is_unsafe(c) {
+            escaped.extend(c.escape_default());
+        } else {
+            escaped.push(c);
+        }
+    }
+    escaped
 }
 
 /// A line of JSON with the same value, in which such characters are escaped. JSON itself requires

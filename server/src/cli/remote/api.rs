@@ -5,8 +5,7 @@
 //! programs, and in a sentence on standard error, for users. Warnings about policies are repeated
 //! there too.
 
-use std::fmt::Write as _;
-use std::io::{self, Read, Write as _};
+use std::io::{self, Read};
 
 use clap::Args;
 use coffer_mgmt_api::{BODY_MAX, ENDPOINTS, Line, Needs};
@@ -15,7 +14,9 @@ use serde_json::Value;
 
 use super::call_error::CallError;
 use super::{RemoteArgs, runtime};
-use crate::cli::output::print;
+use crate::cli::output::{json, print, warn};
+use crate::cli::table;
+use crate::cli::terminal::escape_json;
 use crate::failure::Failure;
 
 /// The methods that endpoints may have.
@@ -52,17 +53,15 @@ pub(crate) fn api(args: &ApiArgs) -> Result<(), Failure> {
     match runtime()?.block_on(client.send(method, path, body)) {
         Ok(answer) if answer.is_empty() => Ok(()),
         Ok(answer) => {
-            print(&format!("{}\n", String::from_utf8_lossy(&answer)))?;
+            print(&(escape_json(&String::from_utf8_lossy(&answer)) + "\n"))?;
             for warning in warnings(&serde_json::from_slice(&answer).unwrap_or_default(), None) {
-                // The request succeeded, so a closed standard error must not fail the command.
-                let _ = writeln!(io::stderr(), "warning: {warning}");
+                warn(&warning);
             }
             Ok(())
         }
         Err(error) => {
             if let CallError::Problem(problem) = &error {
-                let json = serde_json::to_string(problem);
-                print(&(json.expect("plain fields always become JSON") + "\n"))?;
+                print(&json(problem))?;
             }
             Err(error.into())
         }
@@ -89,7 +88,9 @@ fn warnings(value: &Value, subject: Option<&str>) -> Vec<String> {
 
 fn method_of(text: &str) -> Result<&'static str, Failure> {
     let found = METHODS.into_iter().find(|method| method.eq_ignore_ascii_case(text));
-    found.ok_or_else(|| Failure::usage(format!("the method is one of {}", METHODS.join(", "))))
+    found.ok_or_else(|| {
+        Failure::usage(format!("invalid method {text:?}: expected one of {}", METHODS.join(", ")))
+    })
 }
 
 /// Rejects what cannot be the target of a request, before a key is looked for.
@@ -98,8 +99,8 @@ fn check_path(path: &str) -> Result<(), Failure> {
         return Ok(());
     }
     Err(Failure::usage(format!(
-        "{path:?} is not a path: write it as in `coffer api GET /api/v1/me`, with spaces and other \
-         special characters encoded"
+        "invalid path {path:?}: expected a path such as /api/v1/me, with special characters \
+         percent-encoded"
     )))
 }
 
@@ -119,23 +120,17 @@ fn table_as_json() -> String {
 }
 
 fn table(lines: &[Line]) -> String {
-    let longest = |text: fn(&Line) -> &str| lines.iter().map(|line| text(line).len()).max();
-    let path = longest(|line| line.path).unwrap_or_default();
-    let needs = longest(|line| required_permission(line.needs)).unwrap_or_default();
-    let mut table = String::new();
-    for line in lines {
-        let (method, who) = (line.method.as_str(), required_permission(line.needs));
-        let about = line.about;
-        writeln!(table, "{method:<6}  {:<path$}  {who:<needs$}  {about}", line.path)
-            .expect("a string takes every text");
-    }
-    table
+    let row = |line: &Line| {
+        [line.method.as_str(), line.path, required_permission(line.needs), line.about]
+            .map(str::to_owned)
+    };
+    table::table(["METHOD", "PATH", "PERMISSION", "DESCRIPTION"], lines.iter().map(row))
 }
 
 fn required_permission(needs: Needs) -> &'static str {
     match needs {
-        Needs::Nothing => "anybody",
-        Needs::Sender => "whoever is signed in",
+        Needs::Nothing => "(public)",
+        Needs::Sender => "(authenticated)",
         Needs::Action(action) => action,
     }
 }
@@ -188,7 +183,7 @@ mod tests {
     #[test]
     fn the_table_has_a_line_for_each_endpoint() {
         let table = table(ENDPOINTS);
-        assert_eq!(table.lines().count(), ENDPOINTS.len());
+        assert_eq!(table.lines().count(), 1 + ENDPOINTS.len());
         let line = table.lines().find(|line| line.contains("iam:CreateUser")).expect("there");
         let words: Vec<_> = line.split_whitespace().take(3).collect();
         assert_eq!(words, ["POST", "/api/v1/users", "iam:CreateUser"]);

@@ -7,9 +7,11 @@ use coffer_mgmt_api::{AuditEntry, ListAuditEntries};
 use coffer_types::{AuditTopic, Timestamp};
 
 use super::{RemoteArgs, runtime};
-use crate::cli::output::{self, print};
+use crate::cli::output::{self, print_page};
+use crate::cli::terminal::one_line;
+use crate::cli::values::time;
 use crate::failure::Failure;
-use crate::units::utc;
+use crate::units::date_time;
 
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
@@ -53,49 +55,44 @@ pub(crate) fn audit(args: AuditArgs) -> Result<(), Failure> {
         ListAuditEntries { topic, who, action, target, address, since, until, after: None };
     let (client, runtime) = (remote.client()?, runtime()?);
     let mut left = limit.unwrap_or(usize::MAX);
+    let mut header =
+        (!json).then(|| columns(["TIME", "USER", "ADDRESS", "ACTION", "RESOURCE"]) + "\n");
     loop {
         let page = runtime.block_on(client.call(&(), &list))?;
         let lines = page.entries.iter().take(left).map(if json { output::json } else { as_text });
-        print(&lines.collect::<String>())?;
+        let printed = print_page(&header.take().into_iter().chain(lines).collect::<String>())?;
         left = left.saturating_sub(page.entries.len());
         list.after = page.next;
-        if list.after.is_none() || left == 0 {
+        if list.after.is_none() || left == 0 || printed.is_break() {
             return Ok(());
         }
     }
 }
 
+/// Fixed widths, because pages are printed as they arrive.
+fn columns([time, user, address, action, resource]: [&str; 5]) -> String {
+    format!("{time:<23}  {user:<20}  {address:<15}  {action:<24}  {resource}")
+}
+
 fn as_text(entry: &AuditEntry) -> String {
-    let time = utc(entry.time);
+    let time = date_time(entry.time);
     let nobody = if entry.request_id.is_some() { "(anonymous)" } else { "(server)" };
     let who = entry.user.as_deref().or(entry.access_key.as_deref()).unwrap_or(nobody);
     let address = entry.address.as_deref().unwrap_or("-");
-    // A stranger chooses the key of an object, and must not write to the terminal with it.
-    let (action, target) = (&entry.action, entry.target.escape_debug());
-    let mut line = format!("{time}  {who:<20}  {address:<15}  {action:<24}  {target}");
+    // Anonymous clients choose object keys, and must not control the terminal with them.
+    let resource = entry.target.escape_debug().to_string();
+    let mut line = columns([&time, who, address, &entry.action, &resource]);
     if entry.count > 1 {
         write!(line, "  {} times", entry.count).expect("a string takes every text");
     }
-    line.extend(entry.refused.iter().flat_map(|why| ["  refused: ", why]));
-    line + "\n"
+    line.extend(entry.refused.iter().flat_map(|why| ["  denied: ", why]));
+    one_line(&line) + "\n"
 }
 
-/// Why the value of a filter is rejected.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum FilterError {
-    #[error("the topics are {}", AuditTopic::ALL.map(AuditTopic::as_str).join(", "))]
-    Topic,
-    #[error("write it as in 2026-12-24 or 2026-12-24T18:00+01:00")]
-    Time,
-}
+#[error("expected one of {}", AuditTopic::ALL.map(AuditTopic::as_str).join(", "))]
+struct InvalidTopic;
 
-fn topic(text: &str) -> Result<AuditTopic, FilterError> {
-    AuditTopic::named(text).ok_or(FilterError::Topic)
-}
-
-pub(super) fn time(text: &str) -> Result<Timestamp, FilterError> {
-    let in_utc = |_| jiff::tz::Offset::UTC.to_timestamp(text.parse()?);
-    let time = text.parse::<jiff::Timestamp>().or_else(in_utc);
-    let time = time.map_err(|_| FilterError::Time)?;
-    Ok(Timestamp::from_millis(time.as_millisecond().try_into().unwrap_or(0)))
+fn topic(text: &str) -> Result<AuditTopic, InvalidTopic> {
+    AuditTopic::named(text).ok_or(InvalidTopic)
 }

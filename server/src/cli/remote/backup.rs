@@ -5,17 +5,18 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{
-    Backup, BackupState, CancelBackupJob, CreateBackup, GetBackupState, Hidden, ListBackups,
-    VerifyBackups,
+    Backup, BackupState, CancelBackupJob, CreateBackup, GetBackupState, Hidden, JobState,
+    ListBackups, VerifyBackups,
 };
 
 use super::backup_job::{JobArgs, LONG_RETRY};
 use super::passphrase;
 use crate::backup::{BRIEF_RETRY, messages};
 use crate::cli::output::{json, print};
+use crate::cli::table::{details, optional, table};
 use crate::config::Location;
 use crate::failure::Failure;
-use crate::units::{bytes, utc};
+use crate::units::{bytes, date_time};
 
 #[derive(Args)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -69,9 +70,7 @@ pub(crate) fn backup(args: BackupArgs) -> Result<(), Failure> {
             if let Some(word) =
                 commands.iter().find(|it| Location::from_argument(it).ok() == args.on.target)
             {
-                return Err(Failure::usage(format!(
-                    "write the flags after `coffer backup {word}`"
-                )));
+                return Err(Failure::usage(format!("put the flags after `coffer backup {word}`")));
             }
             let passphrase = args.passphrase_file.as_deref().map(passphrase::read).transpose()?;
             let passphrase = passphrase.map(|text| Hidden::new(text.as_str()));
@@ -107,24 +106,23 @@ fn list(on: &TargetArgs) -> Result<(), Failure> {
         return print(&json(&listed));
     }
     if listed.backups.is_empty() {
-        return Err(Failure::failed("there are no backups: check the target, or make one"));
+        return Err(Failure::failed("no backups found: check the target, or create a backup"));
     }
-    let head = "number  time                       objects        size      copied\n".to_owned();
-    print(
-        &listed
-            .backups
-            .into_iter()
-            .fold(head, |text, backup| text + line(backup).trim_end() + "\n"),
-    )
+    let header = ["NUMBER", "CREATED", "OBJECTS", "SIZE", "COPIED", "STATUS"];
+    print(&table(header, listed.backups.into_iter().map(row)))
 }
 
-fn line(backup: Backup) -> String {
-    let Backup { number, objects, .. } = backup;
-    let figures = backup.time.map(|time| {
-        let (size, copied) = (bytes(backup.bytes), bytes(backup.written));
-        format!("{}  {objects:>12}  {size:>10}  {copied:>10}  ", utc(time))
-    });
-    format!("{number:>6}  {}{}", figures.unwrap_or_default(), backup.problem.unwrap_or_default())
+fn row(backup: Backup) -> [String; 6] {
+    // A backup whose manifest cannot be read has no figures.
+    let figure = |text: String| optional(backup.time.map(|_| text));
+    [
+        backup.number.to_string(),
+        optional(backup.time.map(date_time)),
+        figure(backup.objects.to_string()),
+        figure(bytes(backup.bytes)),
+        figure(bytes(backup.written)),
+        backup.problem.unwrap_or_else(|| "Complete".to_owned()),
+    ]
 }
 
 fn verify(on: &TargetArgs) -> Result<(), Failure> {
@@ -140,15 +138,21 @@ fn verify(on: &TargetArgs) -> Result<(), Failure> {
 }
 
 fn status(BackupState { target, next, remote, jobs }: BackupState) -> String {
-    let facts = [
-        ("Target", target),
-        ("Next backup", next.map(|it| utc(it).to_string())),
-        ("S3 endpoint", remote),
-    ];
-    let facts =
-        facts.map(|(name, value)| format!("{name:<13}{}\n", value.as_deref().unwrap_or("none")));
-    let jobs = jobs.iter().map(|job| {
-        format!("{}  {:?}  {}: {}\n", utc(job.began), job.state, job.title, job.message)
+    let fields =
+        [("Target", target), ("Next backup", next.map(date_time)), ("S3 endpoint", remote)];
+    let text =
+        details(fields.map(|(label, value)| (label, value.unwrap_or_else(|| "None".to_owned()))));
+    if jobs.is_empty() {
+        return text;
+    }
+    let rows = jobs.into_iter().map(|job| {
+        let status = match job.state {
+            JobState::Running => "Running",
+            JobState::Done => "Succeeded",
+            JobState::Damaged => "Problems found",
+            JobState::Failed => "Failed",
+        };
+        [date_time(job.began), status.to_owned(), job.title, job.message]
     });
-    facts.into_iter().chain(jobs).collect()
+    text + "\n" + &table(["STARTED", "STATUS", "JOB", "RESULT"], rows)
 }

@@ -1,9 +1,8 @@
 //! What `coffer backup` and `coffer restore` share: the flags for S3, and showing a job.
 
-use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::Args;
 use coffer_access::Remote;
@@ -17,15 +16,13 @@ use crate::backup::messages::{JobOutcome, ProgressSample, RateMeter};
 use crate::backup::{S3Access, TargetKey};
 use crate::cli::offline;
 use crate::cli::output::print;
+use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
 use crate::config::Location;
 use crate::failure::Failure;
 use crate::host::address_file::DEFAULT_REGION;
 
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a verification without a server retries a request to S3.
 pub(super) const LONG_RETRY: Duration = Duration::from_mins(10);
-/// How often progress is written if it does not go to a terminal.
-const LOG_EVERY: Duration = Duration::from_secs(10);
 
 /// How the server and the target are reached, and how the result is shown.
 #[derive(Args)]
@@ -84,8 +81,8 @@ impl JobArgs {
         match state.remote.filter(|_| !replaces) {
             Some(known) if known == url.trim_end_matches('/') => Ok(()),
             Some(known) => Err(Failure::usage(format!(
-                "the server has one endpoint for s3://, {known}: leave --s3-url out, or change it \
-                 in the console"
+                "the server already uses {known} for s3:// targets: omit --s3-url, or change the \
+                 endpoint in the console"
             ))),
             None => {
                 let (secret, access_key) = (Hidden::new(key.secret.expose()), key.access_key);
@@ -165,38 +162,10 @@ async fn follow(client: &Client, mut job: BackupJob) -> Result<JobOutcome, Failu
         tokio::time::sleep(POLL_INTERVAL).await;
         let jobs = client.call(&(), &GetBackupState {}).await?.jobs;
         job = jobs.into_iter().find(|other| other.began == job.began).ok_or_else(|| {
-            Failure::failed(
-                "the server was restarted meanwhile: run this again, it goes on from there",
-            )
+            Failure::failed("the server was restarted: run the command again to resume")
         })?;
     }
     Ok(JobOutcome::new(job.state, job.message))
-}
-
-/// Progress on standard error. Nobody may be reading it.
-pub(super) struct ProgressLine {
-    logged: Instant,
-}
-
-impl ProgressLine {
-    pub(super) fn new() -> Self {
-        Self { logged: Instant::now() }
-    }
-
-    pub(super) fn show(&mut self, text: &str) {
-        if io::stderr().is_terminal() {
-            let _ = write!(io::stderr(), "\r{text}\x1b[K");
-        } else if self.logged.elapsed() >= LOG_EVERY && !text.is_empty() {
-            self.logged = Instant::now();
-            let _ = writeln!(io::stderr(), "{text}");
-        }
-    }
-}
-
-impl Drop for ProgressLine {
-    fn drop(&mut self) {
-        self.show("");
-    }
 }
 
 impl From<BackupError> for Failure {

@@ -4,6 +4,7 @@ use coffer_connectors::http::{Distrust, HttpClient, HttpError};
 use coffer_connectors::tls::TrustError;
 use coffer_mgmt_api::Problem;
 
+use crate::cli::terminal::one_line;
 use crate::failure::Failure;
 
 /// A call that failed.
@@ -11,41 +12,38 @@ use crate::failure::Failure;
 pub(crate) enum CallError {
     /// No server listens there, or the host name does not resolve.
     #[error(
-        "no server answers at {0} ({1}): start it, or name the URL of its management port with \
-         --endpoint"
+        "cannot connect to {0} ({1}): start the server, or set its management URL with --endpoint"
     )]
     Unreachable(String, String),
     /// No response within the time.
-    #[error(
-        "{0} did not answer within {1} s: see whether the server is overloaded, then try again"
-    )]
+    #[error("the request to {0} timed out after {1} s: check whether the server is overloaded")]
     TimedOut(String, u64),
     /// The response is not HTTP.
-    #[error("{0} does not speak plain HTTP: if it speaks TLS, write https://, and check the port")]
+    #[error("{0} did not respond with plain HTTP: check the port, and use https:// if it has TLS")]
     NotHttp(String),
     /// The response is not TLS.
-    #[error("{0} does not speak TLS: if the server has no certificate, write http://")]
+    #[error("{0} did not respond with TLS: use http:// if the server has no certificate")]
     NotTls(String),
     /// The certificate is not trusted.
     #[error("the certificate of {0} is not trusted: {1}")]
     Untrusted(String, &'static str),
     /// A response, but not from the management API.
     #[error(
-        "{0} answered with status {1}, but is not the management port of Coffer: name that port \
-         with --endpoint; it is 9001 unless configured otherwise"
+        "{0} returned status {1}, but is not the management port of a compatible Coffer server: \
+         check --endpoint (port 9001 by default)"
     )]
     NotManagementApi(String, u16),
     /// The connection broke off.
-    #[error("the connection to {0} broke off ({1}): try again, and see the server's log")]
+    #[error("the connection to {0} was lost ({1}): try again, and check the server log")]
     Broken(String, String),
     /// The key cannot be sent in a header.
     #[error(
-        "the access key has characters that cannot be sent in a request: check the file or the \
-         variables that it comes from"
+        "the access key contains invalid characters: check the credentials file or the \
+         environment variables"
     )]
     Key,
     /// The request cannot be sent as it is.
-    #[error("the request cannot be sent ({0}): check the names in the command")]
+    #[error("cannot send the request ({0}): check the names in the command")]
     Unsendable(String),
     /// The server rejected the request.
     #[error("{}", describe_problem(.0))]
@@ -86,25 +84,25 @@ impl CallError {
 fn describe_problem(problem: &Problem) -> String {
     let Problem { detail, hint, request_id, .. } = problem;
     let hint = hint.as_ref().map(|hint| format!(": {hint}")).unwrap_or_default();
-    format!("{detail}{hint} (request {request_id})")
+    one_line(&format!("{detail}{hint} (request {request_id})"))
 }
 
 /// What is wrong with a certificate, and what to do.
 fn distrust(why: Distrust) -> &'static str {
     match why {
-        Distrust::OtherName => "it is for another name; use a name or address that it contains",
-        Distrust::Expired => "it has expired; give the server a new one, or set the clock right",
-        Distrust::NotYetValid => "it is not valid yet; set the clock right",
-        Distrust::UnknownIssuer => "name the certificate of its issuer with --ca",
+        Distrust::OtherName => "it is for another name; use a host name or address that it lists",
+        Distrust::Expired => "it has expired; renew it, or check the system clock",
+        Distrust::NotYetValid => "it is not valid yet; check the system clock",
+        Distrust::UnknownIssuer => "its issuer is unknown; pass the CA certificate with --ca",
     }
 }
 
 impl From<TrustError> for Failure {
     fn from(error: TrustError) -> Self {
         match error {
-            TrustError::File { .. } => Self::usage(format!("{error}: name a PEM file as --ca")),
+            TrustError::File { .. } => Self::usage(format!("{error}: --ca must be a PEM file")),
             TrustError::NoneInstalled => {
-                Self::failed(format!("{error}: name those of the server with --ca"))
+                Self::failed(format!("{error}: pass the server's CA certificate with --ca"))
             }
         }
     }
@@ -166,7 +164,7 @@ mod tests {
         let endpoint = crate::cli::remote::management_url("https://127.0.0.1:9001").expect("valid");
         let client = HttpClient::new(endpoint.clone(), endpoint, None).expect("a client");
         let describe_problem = |error| CallError::of_http(&client, error).to_string();
-        assert!(describe_problem(HttpError::NotTls).contains("write http://"));
+        assert!(describe_problem(HttpError::NotTls).contains("use http://"));
         assert!(describe_problem(Distrust::UnknownIssuer.into()).contains("--ca"));
         assert!(describe_problem(Distrust::OtherName.into()).contains("another name"));
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use coffer_access::Credentials;
 use coffer_connectors::http::{HttpClient, Response};
+use coffer_connectors::tls::Trust;
 use coffer_mgmt_api::signature::{
     BODY_HEADER, DATE_HEADER, REGION, SERVICE, Signer, Unsigned, hash,
 };
@@ -29,13 +30,27 @@ const RESPONSE_MAX: usize = 4 << 20;
 /// Calls one server with one access key.
 pub(super) struct Client {
     http: HttpClient,
+    /// The certificates that `http` trusts; `None` without TLS.
+    trust: Option<Trust>,
     key: Credentials,
     timeout: Duration,
 }
 
 impl Client {
-    pub(super) fn new(http: HttpClient, key: Credentials) -> Self {
-        Self { http, key, timeout: TIMEOUT }
+    pub(super) fn new(http: HttpClient, trust: Option<Trust>, key: Credentials) -> Self {
+        Self { http, trust, key, timeout: TIMEOUT }
+    }
+
+    pub(super) fn http(&self) -> &HttpClient {
+        &self.http
+    }
+
+    pub(super) fn trust(&self) -> Option<&Trust> {
+        self.trust.as_ref()
+    }
+
+    pub(super) fn signer(&self, region: &str, service: &'static str) -> Signer {
+        Signer::new(&self.key.access_key, self.key.secret.expose(), region, service)
     }
 
     /// For calls that take longer than [`TIMEOUT`].
@@ -83,7 +98,7 @@ impl Client {
     ) -> Result<Request<Bytes>, CallError> {
         let host = &self.http.endpoint().authority;
         let unsigned = Unsigned { method, target: path, host, headers: &[], body: &hash(&body) };
-        let signer = Signer::new(&self.key.access_key, self.key.secret.expose(), REGION, SERVICE);
+        let signer = self.signer(REGION, SERVICE);
         let signed = signer.sign(unsigned, SystemClock::new().wall()).ok_or(CallError::Key)?;
         let mut authorization =
             HeaderValue::try_from(signed.authorization).map_err(|_| CallError::Key)?;

@@ -42,8 +42,8 @@ pub(super) fn find(
     }
     of_server()?.ok_or_else(|| {
         Failure::usage(format!(
-            "there is no access key: name its file, as in --credentials ./data/credentials, or \
-             set {ACCESS_VARIABLE} and {SECRET_VARIABLE}"
+            "no credentials found: use --credentials ./data/credentials, or set {ACCESS_VARIABLE} \
+             and {SECRET_VARIABLE}"
         ))
     })
 }
@@ -63,7 +63,7 @@ pub(super) fn of_drive(
     found.ok_or_else(|| {
         let drive = drive.display();
         Failure::failed(format!(
-            "there is no credentials file in {drive}: name the folder of a store that has been \
+            "no credentials file in {drive}: specify the data directory of a store that has been \
              started, as in coffer signin ./data, or set COFFER_ROOT_KEY_FILE, or \
              {ACCESS_VARIABLE} and {SECRET_VARIABLE}"
         ))
@@ -88,7 +88,7 @@ fn in_variables(variable: impl Fn(&str) -> Option<String>) -> Result<Option<Cred
 }
 
 fn half(set: &str, missing: &str) -> Failure {
-    Failure::usage(format!("{set} is set, but {missing} is not: set both, or none of them"))
+    Failure::usage(format!("{set} is set, but {missing} is not: set both or neither"))
 }
 
 #[cfg(test)]

@@ -6,16 +6,17 @@ use std::thread;
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{AddDrive, CancelDrain, Drain, DrainDrive, ListDrives, SetPace};
 
-use super::backup_job::{POLL_INTERVAL, ProgressLine};
-use super::drive_facts::{PAUSED, facts, progress};
-use super::status::{StatusArgs, table};
+use super::drive_facts::{PAUSED, drive_table, facts, progress};
+use super::status::StatusArgs;
 use crate::cli::output::{json, print};
+use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
+use crate::cli::table::details;
 use crate::failure::Failure;
 use crate::observability::overview;
 use crate::units::bytes;
 
-const NAME_ALL_DRIVES: &str = "list every drive in the server's settings, so that a start finds \
-                               the store whichever disk is lost";
+const NAME_ALL_DRIVES: &str =
+    "list every drive in the server's settings, so that it can start after any disk fails";
 
 #[derive(Subcommand)]
 pub(crate) enum DriveCommand {
@@ -83,7 +84,8 @@ impl DriveCommand {
         if matches!(self, Self::Add { .. }) {
             facts.push(("Next", NAME_ALL_DRIVES.to_owned()));
         }
-        print(&table(&facts))
+        let facts = if facts.is_empty() { String::new() } else { format!("\n{}", details(facts)) };
+        print(&(drive_table(&drives) + &facts))
     }
 }
 
@@ -91,16 +93,7 @@ impl DrainArgs {
     fn run(&self) -> Result<(), Failure> {
         let (StatusArgs { server, json: is_json }, path) = (&self.args, absolute(&self.path)?);
         let drain = server.call(&DrainDrive { path: path.clone(), preview: self.preview })?;
-        let Drain { bytes: stored, parity_before, parity_after, gains } = &drain;
-        let gains =
-            gains.iter().map(|it| format!("  {} gets about {}\n", it.path, bytes(it.bytes)));
-        let told = format!(
-            "{path} has about {}. Drives that may be lost: {parity_before} with it, {parity_after} \
-             without.\n{}",
-            bytes(*stored),
-            gains.collect::<String>()
-        );
-        print(&if *is_json { json(&drain) } else { told })?;
+        print(&if *is_json { json(&drain) } else { describe(&path, &drain) })?;
         if self.preview || self.no_wait {
             return Ok(());
         }
@@ -109,18 +102,22 @@ impl DrainArgs {
             let all = server.call(&ListDrives {})?;
             let Some(drive) = all.drives.iter().rfind(|drive| drive.path == path) else { break };
             if !drive.leaving {
-                return Err(Failure::failed("the drain was cancelled"));
+                return Err(Failure::failed("the drain was canceled"));
             }
             if all
                 .redundancy
                 .is_some_and(|it| it.counted && (all.lacks_room || it.unreadable.extents > 0))
             {
                 return Err(Failure::found(
-                    "not everything can be moved yet, so keep the drive: see `coffer status`",
+                    "some data cannot be moved yet, so keep the drive connected: see `coffer \
+                     status`",
                 ));
             }
-            let waits =
-                if all.pace == 0 { PAUSED } else { "waiting for counts, dumps and backups" };
+            let waits = if all.pace == 0 {
+                PAUSED
+            } else {
+                "waiting for index snapshots, backups and the redundancy count"
+            };
             line.show(&all.moving.map_or_else(|| waits.to_owned(), progress));
             thread::sleep(POLL_INTERVAL);
         }
@@ -128,9 +125,27 @@ impl DrainArgs {
         if *is_json {
             Ok(())
         } else {
-            print("It has left the store: delete it, and take it out of the server's settings.\n")
+            print(
+                "The drive was drained. Remove it from the server's settings, and delete its \
+                 directory.\n",
+            )
         }
     }
+}
+
+fn describe(path: &str, drain: &Drain) -> String {
+    let Drain { bytes: stored, parity_before, parity_after, gains, .. } = drain;
+    // If the parity drops, the other drives may receive almost nothing.
+    let added = gains.iter().map(|gain| gain.bytes).sum();
+    let mut fields = vec![
+        ("Drive", format!("{path}, which holds about {}", bytes(*stored))),
+        ("Parity", format!("{parity_before} before the drain, {parity_after} after")),
+        ("Added to other drives", format!("about {}", bytes(added))),
+    ];
+    fields.extend(
+        gains.iter().map(|gain| (gain.path.as_str(), format!("about {}", bytes(gain.bytes)))),
+    );
+    details(fields)
 }
 
 fn absolute(path: &Path) -> Result<String, Failure> {

@@ -1,31 +1,36 @@
-//! The drives in words, for `coffer status` and `coffer drive`.
+//! The drives and their redundancy as text, for `coffer status` and `coffer drive`.
 
 use coffer_mgmt_api::{DriveInfo, DriveState, Drives, Moving, Redundancy};
 
-use crate::units::{bytes, span};
+use crate::cli::table::{optional, table};
+use crate::units::{bytes, count, span};
 
-pub(super) const PAUSED: &str = "paused, except for last copies: `coffer drive pace 33` goes on";
+pub(super) const PAUSED: &str =
+    "paused, except for data without redundancy; resume with `coffer drive pace 33`";
 
-/// The lines of `coffer status` about drives.
+/// Labels and values about all drives together.
 pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
-    let mut facts: Vec<_> = all.drives.iter().map(|it| ("Drive", drive(it))).collect();
-    if let Some(count) = all.redundancy {
-        let (parity, when) = (all.parity, if all.safe { "" } else { " once all is well, not now" });
-        facts.push((
-            "Parity",
-            format!(
-                "any {parity} of them may be lost without data loss{when}; usable space: {}",
-                bytes(all.usable)
-            ),
-        ));
+    let mut facts = Vec::new();
+    if let Some(redundancy) = all.redundancy {
+        facts.push(("Free space", format!("{} usable after parity", bytes(all.usable))));
+        facts.push(("Parity", parity(all)));
         facts.push(("Writes", write_tolerance(all)));
-        facts.extend(all.withheld_parity.map(|usual| ("Note", withheld_parity(parity, usual))));
-        facts.push(("At risk", at_risk(count)));
-        facts.push(("Pace", if all.pace == 0 { PAUSED.into() } else { format!("{} %", all.pace) }));
+        facts.extend(all.withheld_parity.map(|usual| ("Note", withheld_parity(all.parity, usual))));
+        facts.push(("At risk", at_risk(redundancy)));
+        let limit = if all.pace == 0 { PAUSED.into() } else { format!("{} %", all.pace) };
+        facts.push(("Rebuild limit", limit));
     }
-    facts.extend(all.unchecked.then(|| ("Index", "still being checked after the start".into())));
-    facts.extend(all.moving.map(|moving| ("Moving", progress(moving))));
+    facts.extend(all.unchecked.then(|| ("Index", "still being verified after startup".into())));
+    facts.extend(all.moving.map(|moving| ("Moving data", progress(moving))));
     facts
+}
+
+fn parity(all: &Drives) -> String {
+    if all.safe {
+        format!("{} can fail without data loss", count(all.parity.into(), "drive"))
+    } else {
+        format!("degraded, below the target of {}", all.parity)
+    }
 }
 
 fn write_tolerance(all: &Drives) -> String {
@@ -44,37 +49,51 @@ fn withheld_parity(parity: u8, usual: u8) -> String {
     )
 }
 
-fn drive(drive: &DriveInfo) -> String {
-    let DriveInfo { slot, path, damaged, latency_micros, .. } = drive;
-    let state = match drive.state {
-        DriveState::InService => "in service",
-        DriveState::CatchingUp => "catching up",
-        DriveState::Missing => "missing",
-        DriveState::ReadOnly => "read-only",
-        DriveState::Hung => "hung",
-        DriveState::Failed => "failed",
-    };
-    let [stored, free, total] = [drive.stored, drive.available, drive.total].map(bytes);
-    let figures = format!(
-        "{stored} stored, {free} free of {total}, flush {latency_micros} us, damaged: {damaged}"
-    );
-    let leaving = if drive.leaving { ", leaving" } else { "" };
-    let slow = if drive.slow { ", slow" } else { "" };
-    format!("{slot} {path} ({state}{leaving}{slow}): {}", drive.why.as_ref().unwrap_or(&figures))
+/// One row per drive. Sizes are raw, and so include parity.
+pub(super) fn drive_table(all: &Drives) -> String {
+    let header = ["SLOT", "DRIVE", "USED", "FREE", "CAPACITY", "LATENCY", "ERRORS", "STATUS"];
+    table(header, all.drives.iter().map(row))
 }
 
-fn at_risk(count: Redundancy) -> String {
+fn row(drive: &DriveInfo) -> [String; 8] {
+    let state = match drive.state {
+        DriveState::InService => "Online",
+        DriveState::CatchingUp => "Catching up",
+        DriveState::Missing => "Missing",
+        DriveState::ReadOnly => "Read-only",
+        DriveState::Hung => "Not responding",
+        DriveState::Failed => "Failed",
+    };
+    let draining = if drive.leaving { ", draining" } else { "" };
+    let slow = if drive.slow { ", slow" } else { "" };
+    let reason = optional(drive.why.as_ref().map(|why| format!(": {why}")));
+    // The figures of a drive that is out of service are stale.
+    let figure = |text: String| optional(drive.why.is_none().then_some(text));
+    let micros = drive.latency_micros;
+    [
+        drive.slot.to_string(),
+        drive.path.clone(),
+        figure(bytes(drive.stored)),
+        figure(bytes(drive.available)),
+        figure(bytes(drive.total)),
+        figure(format!("{}.{:02} ms", micros / 1_000, micros % 1_000 / 10)),
+        figure(drive.damaged.to_string()),
+        format!("{state}{draining}{slow}{reason}"),
+    ]
+}
+
+fn at_risk(redundancy: Redundancy) -> String {
     let levels = [
-        ("unreadable", count.unreadable),
-        ("last copy", count.last_copy),
-        ("reduced", count.reduced),
+        ("unreadable", redundancy.unreadable),
+        ("no redundancy", redundancy.last_copy),
+        ("reduced redundancy", redundancy.reduced),
     ];
-    let levels = levels.iter().filter(|(_, tally)| tally.extents > 0);
-    let levels =
-        levels.map(|(level, it)| format!("{level}: {} (objects: {})", bytes(it.bytes), it.objects));
-    let told: Vec<_> =
-        levels.chain((!count.counted).then(|| "the count is not complete".to_owned())).collect();
-    if told.is_empty() { "no object".to_owned() } else { told.join("; ") }
+    let levels = levels.iter().filter(|(_, tally)| tally.extents > 0).map(|(level, tally)| {
+        format!("{level}: {} ({})", bytes(tally.bytes), count(tally.objects, "object"))
+    });
+    let parts: Vec<_> =
+        levels.chain((!redundancy.counted).then(|| "still counting".to_owned())).collect();
+    if parts.is_empty() { "None".to_owned() } else { parts.join("; ") }
 }
 
 pub(super) fn progress(

@@ -4,7 +4,6 @@
 //! Once the server has answered, the deletion is permanent. Nothing that happens to this command
 //! afterwards changes that, and its messages say so.
 
-use std::io::{self, BufRead, IsTerminal, Write};
 use std::time::{Duration, Instant};
 
 use clap::Args;
@@ -15,6 +14,8 @@ use serde::Serialize;
 use super::client::Client;
 use super::{RemoteArgs, runtime};
 use crate::cli::output::print;
+use crate::cli::progress::ProgressLine;
+use crate::cli::prompt::Confirmation;
 use crate::failure::Failure;
 use crate::units;
 
@@ -32,9 +33,8 @@ pub(crate) struct EmptyArgs {
     /// Delete only keys with this prefix [default: all keys]
     #[arg(long, value_name = "PREFIX", allow_hyphen_values = true)]
     prefix: Option<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
+    #[command(flatten)]
+    confirmation: Confirmation,
     /// Do not wait until the space is reclaimed
     #[arg(long)]
     no_wait: bool,
@@ -68,23 +68,21 @@ pub(crate) fn empty(args: &EmptyArgs) -> Result<(), Failure> {
     let target = Target::parse(args)?;
     let client = args.remote.client()?;
     let runtime = runtime()?;
-    if !args.yes && !io::stdin().is_terminal() {
-        return Err(Failure::usage(
-            "standard input is not a terminal, so the command cannot ask for confirmation: add \
-             --yes to delete without it",
-        ));
-    }
+    args.confirmation.check_possible()?;
     // Everything that is written after this call is kept. A wrong key or a missing bucket also
     // shows here, before the user is asked for confirmation.
     let Sweeps { up_to, .. } = runtime.block_on(client.call(&target.bucket, &ListSweeps {}))?;
-    if !args.yes {
-        confirm(&target)?;
-    }
+    let warning = format!(
+        "This permanently deletes {}, with all versions and incomplete multipart uploads. Objects \
+         written from now on are kept.",
+        target.describe()
+    );
+    args.confirmation.ask_for_name(&warning, target.bucket.as_str())?;
     let begun = Instant::now();
     let ask = EmptyBucket { prefix: target.prefix.clone(), up_to: Some(up_to) };
     let emptied = runtime.block_on(client.call(&target.bucket, &ask))?;
     if !args.json {
-        print(&format!("{} was deleted.\n", target.describe()))?;
+        print(&format!("Deleted {}.\n", target.describe()))?;
     }
     let left = if args.no_wait {
         emptied.sweeps
@@ -102,7 +100,7 @@ impl Target {
             // Most likely a shell variable that was not set.
             Some("") => {
                 return Err(Failure::usage(
-                    "the prefix is empty: leave --prefix out if the whole bucket is meant",
+                    "the prefix is empty: omit --prefix to empty the whole bucket",
                 ));
             }
             prefix => prefix.unwrap_or_default().to_owned(),
@@ -113,9 +111,9 @@ impl Target {
     fn describe(&self) -> String {
         let Self { bucket, prefix } = self;
         if prefix.is_empty() {
-            format!("Everything in the bucket {bucket}")
+            format!("all objects in bucket {bucket}")
         } else {
-            format!("Everything in the bucket {bucket} that begins with {prefix:?}")
+            format!("all objects in bucket {bucket} with prefix {prefix:?}")
         }
     }
 
@@ -125,33 +123,16 @@ impl Target {
     }
 }
 
-fn confirm(target: &Target) -> Result<(), Failure> {
-    let describe = target.describe();
-    let ask = format!(
-        "{describe} will be deleted for good: objects, all their versions, open uploads. Anything \
-         written from now on is kept.\nTo continue, type the name of the bucket: "
-    );
-    let mut line = String::new();
-    let mut out = io::stderr().lock();
-    let asked = out.write_all(ask.as_bytes()).and_then(|()| out.flush());
-    let answered = asked.and_then(|()| io::stdin().lock().read_line(&mut line));
-    match answered {
-        Ok(_) if line.trim() == target.bucket.as_str() => Ok(()),
-        Ok(_) => Err(Failure::failed("the name does not match: nothing was deleted")),
-        Err(error) => Err(Failure::failed(format!("could not ask for confirmation: {error}"))),
-    }
-}
-
 /// Polls the server until the target's sweep is over. Returns the bucket's other unfinished sweeps.
 async fn follow(
     client: &Client,
     target: &Target,
     mut sweeps: Vec<Sweep>,
 ) -> Result<Vec<Sweep>, Failure> {
-    let mut progress = Progress::begin();
+    let mut progress = ProgressLine::new();
     let mut last_response = Instant::now();
     while let Some(sweep) = target.sweep(&sweeps) {
-        progress.show(sweep);
+        progress.show(&line(sweep));
         tokio::time::sleep(POLL_INTERVAL).await;
         match client.call(&target.bucket, &ListSweeps {}).await {
             Ok(answer) => {
@@ -163,8 +144,8 @@ async fn follow(
             Err(error) if error.is_transient() && last_response.elapsed() < RECONNECT_TIMEOUT => {}
             Err(error) => {
                 return Err(Failure::failed(format!(
-                    "everything was deleted and the server is freeing the space, but the progress \
-                     cannot be shown: {error}"
+                    "the objects were deleted and the server is reclaiming their space, but its \
+                     progress is unavailable: {error}"
                 )));
             }
         }
@@ -186,45 +167,18 @@ fn print_report(
         return print(&(text + "\n"));
     }
     print(&if swept {
-        format!("The space was freed within {:.1} s.\n", took.as_secs_f64())
+        format!("Space reclaimed in {:.1} s.\n", took.as_secs_f64())
     } else {
-        "The server is freeing the space in the background.\n".to_owned()
+        "The server is reclaiming the space in the background.\n".to_owned()
     })
-}
-
-/// A progress line that is updated in place. Nothing is shown if standard error is not a terminal.
-struct Progress {
-    shown: bool,
-    terminal: bool,
-}
-
-impl Progress {
-    fn begin() -> Self {
-        Self { shown: false, terminal: io::stderr().is_terminal() }
-    }
-
-    fn show(&mut self, sweep: &Sweep) {
-        if self.terminal {
-            self.shown = true;
-            let _ = write!(io::stderr(), "\r\u{1b}[K{}", line(sweep));
-        }
-    }
-}
-
-impl Drop for Progress {
-    fn drop(&mut self) {
-        if self.shown {
-            let _ = write!(io::stderr(), "\r\u{1b}[K");
-        }
-    }
 }
 
 fn line(sweep: &Sweep) -> String {
     let Sweep { swept_versions, swept_delete_markers, swept_bytes, .. } = sweep;
     let bytes = units::bytes(*swept_bytes);
-    let what = if sweep.versions_done { ", now the open uploads" } else { "" };
+    let what = if sweep.versions_done { "; removing incomplete uploads" } else { "" };
     let rows = swept_versions + swept_delete_markers;
-    format!("removed so far: {rows} versions, {bytes}{what}")
+    format!("Removed {rows} versions, {bytes}{what}")
 }
 
 #[cfg(test)]
@@ -247,15 +201,15 @@ mod tests {
     #[test]
     fn the_target_is_told_in_words() {
         let all = target(&["photos"]).expect("valid");
-        assert_eq!(all.describe(), "Everything in the bucket photos");
+        assert_eq!(all.describe(), "all objects in bucket photos");
         let some = target(&["photos", "--prefix", "-a\n"]).expect("valid");
-        assert_eq!(some.describe(), "Everything in the bucket photos that begins with \"-a\\n\"");
+        assert_eq!(some.describe(), "all objects in bucket photos with prefix \"-a\\n\"");
     }
 
     #[test]
     fn a_forgotten_prefix_or_a_wrong_name_empties_nothing() {
         let forgotten = target(&["photos", "--prefix", ""]).err().expect("refused").to_string();
-        assert!(forgotten.contains("leave --prefix out"), "{forgotten}");
+        assert!(forgotten.contains("omit --prefix"), "{forgotten}");
         assert!(target(&["Photos"]).err().expect("refused").to_string().contains("Photos"));
     }
 
@@ -268,6 +222,6 @@ mod tests {
             swept_bytes: 2_048,
             versions_done: true,
         };
-        assert_eq!(line(&sweep), "removed so far: 13 versions, 2.0 KiB, now the open uploads");
+        assert_eq!(line(&sweep), "Removed 13 versions, 2.0 KiB; removing incomplete uploads");
     }
 }

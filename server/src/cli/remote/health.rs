@@ -25,6 +25,8 @@ struct Health {
     state: String,
     write_refusal: Option<String>,
     damaged: u64,
+    #[serde(default)]
+    failing_checks: Vec<String>,
 }
 
 /// Runs the command; the drive `is_named` on its line, or only by the settings.
@@ -45,17 +47,23 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
     let (is_ready, body) = match asked {
         Ok(Err(CallError::Unreachable(_, why))) => {
             return Err(Failure::failed(format!(
-                "no server answers at {url} ({why}): start it, or name the folder of its drive"
+                "cannot connect to {url} ({why}): start the server, or specify its data directory"
             )));
         }
         Ok(answer) => answer?,
         Err(_) => return Err(CallError::TimedOut(url.to_owned(), TIMEOUT.as_secs()).into()),
     };
-    let Health { state, write_refusal, damaged } = serde_json::from_slice(&body).map_err(|_| {
-        Failure::failed(format!("{url} is not Coffer: name the folder of the server's drive"))
-    })?;
-    let damage = (damaged > 0).then(|| format!("reports of damage: {damaged}, see the console"));
-    let words = [state].into_iter().chain(write_refusal).chain(damage);
+    let Health { state, write_refusal, damaged, failing_checks } = serde_json::from_slice(&body)
+        .map_err(|_| {
+            Failure::failed(format!(
+                "{url} is not a Coffer server: specify the server's data directory"
+            ))
+        })?;
+    let damage =
+        (damaged > 0).then(|| format!("corruption reports: {damaged}, see `coffer status`"));
+    let failing = (!failing_checks.is_empty())
+        .then(|| format!("failing checks: {}", failing_checks.join(", ")));
+    let words = [state].into_iter().chain(write_refusal).chain(damage).chain(failing);
     let words = words.collect::<Vec<_>>().join("; ");
     if json {
         print(&format!("{}\n", String::from_utf8_lossy(&body)))?;

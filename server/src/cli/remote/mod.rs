@@ -2,14 +2,16 @@
 //!
 //! ```text
 //! arguments ─► endpoint, access key, trust ─► Client ─► mgmt-api: sign ─► the management port
-//!                                               └─► answer, or one sentence that says what to do
+//!                                               └─► response, or an error that says what to do
 //! ```
 //! Secrets come from a file or the environment, never from the command line, which others can read.
 
 mod api;
+mod archive;
 mod audit;
 mod backup;
 mod backup_job;
+mod bucket;
 mod call_error;
 mod client;
 mod drive;
@@ -18,12 +20,20 @@ mod empty;
 mod health;
 
 mod credentials;
+mod iam;
+mod job;
+mod new_file;
+mod object;
 mod passphrase;
 mod registry;
 mod restore;
+mod s3;
 mod scrub;
+mod session;
+mod share;
 mod signin;
 mod status;
+mod transfer;
 
 use std::path::{Path, PathBuf};
 
@@ -37,12 +47,18 @@ use tokio::runtime::{Builder, Runtime};
 pub(crate) use self::api::{ApiArgs, api};
 pub(crate) use self::audit::{AuditArgs, audit};
 pub(crate) use self::backup::{BackupArgs, backup};
+pub(crate) use self::bucket::BucketCommand;
 pub(crate) use self::drive::DriveCommand;
 pub(crate) use self::empty::{EmptyArgs, empty};
 pub(crate) use self::health::health;
+pub(crate) use self::iam::{GroupCommand, KeyCommand, PolicyCommand, UserCommand};
+pub(crate) use self::job::JobCommand;
+pub(crate) use self::object::ObjectCommand;
 pub(crate) use self::registry::RegistryArgs;
 pub(crate) use self::restore::RestoreArgs;
 pub(crate) use self::scrub::{ScrubArgs, scrub};
+pub(crate) use self::session::CommandGroup;
+pub(crate) use self::share::ShareCommand;
 pub(crate) use self::signin::signin;
 pub(crate) use self::status::{StatusArgs, status};
 
@@ -56,7 +72,7 @@ const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:9001";
 /// The variable of the setting `drives`.
 const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
 
-/// Which server, and who asks.
+/// The server to call, and the access key to sign with.
 #[derive(Args)]
 struct RemoteArgs {
     /// URL of the management port [default: the server running on COFFER_DRIVES, else
@@ -95,7 +111,7 @@ impl RemoteArgs {
         }
         let endpoint = management_url(self.endpoint.as_deref().unwrap_or(DEFAULT_ENDPOINT))?;
         let (key, tls) = (key()?, endpoint.tls.then(|| trust(ca)).transpose()?);
-        Ok(Client::new(connect(endpoint.clone(), endpoint, tls)?, key))
+        Ok(Client::new(connect(endpoint.clone(), endpoint, tls.clone())?, tls, key))
     }
 }
 
@@ -113,14 +129,13 @@ fn local_client(
     let own = settings.tls.as_ref().filter(|own| ca.is_none_or(|ca| ca == own.cert));
     let own = own.and_then(|own| Trust::pinned(&own.cert).ok());
     let tls = address.tls.then(|| own.map_or_else(|| trust(ca), Ok)).transpose()?;
-    Ok(Client::new(connect(endpoint, address, tls)?, key))
+    Ok(Client::new(connect(endpoint, address, tls.clone())?, tls, key))
 }
 
 fn management_url(text: &str) -> Result<Endpoint, Failure> {
     Endpoint::read(text).ok_or_else(|| {
         Failure::usage(format!(
-            "{text:?} is not the URL of a management port: write it as http://127.0.0.1:9001, or \
-             with https://"
+            "invalid endpoint {text:?}: expected a URL such as http://127.0.0.1:9001"
         ))
     })
 }
@@ -141,5 +156,5 @@ fn connect(
 /// One thread is enough for one request at a time.
 fn runtime() -> Result<Runtime, Failure> {
     let runtime = Builder::new_current_thread().enable_all().build();
-    runtime.map_err(|error| Failure::failed(format!("timers cannot be started: {error}")))
+    runtime.map_err(|error| Failure::failed(format!("cannot start the async runtime: {error}")))
 }

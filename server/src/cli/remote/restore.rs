@@ -15,10 +15,10 @@ use coffer_storage_engine::{Engine, EngineConfig};
 use coffer_types::{BucketName, Timestamp};
 use zeroize::Zeroizing;
 
-use super::audit::time;
 use super::backup_job::JobArgs;
 use super::passphrase;
 use crate::backup::messages::{self, JobOutcome, SETTING};
+use crate::cli::values::time;
 use crate::config::{Flags, Location, Settings};
 use crate::failure::Failure;
 use crate::host::owner;
@@ -139,16 +139,12 @@ fn ask_for_key(was_given: bool, is_in_backup: bool) -> Failure {
     let what = if was_given {
         "this is not the store key of the backup"
     } else {
-        "the store key is needed"
+        "the store key is required"
     };
-    let or = if is_in_backup {
-        ", or the passphrase under which it went along with --passphrase-file"
-    } else {
-        ""
-    };
+    let or = if is_in_backup { ", or the backup's passphrase with --passphrase-file" } else { "" };
     Failure::usage(format!(
-        "{what}: name your copy of store.key with --store-key-file{or}. If it is lost, \
-         --without-store-key restores all but users and access keys; nothing was changed"
+        "{what}: pass your copy of store.key with --store-key-file{or}. If it is lost, \
+         --without-store-key restores everything except users and access keys. Nothing was changed"
     ))
 }
 
@@ -160,7 +156,7 @@ fn describe_restore(
 ) -> JobOutcome {
     let drives: Vec<_> = drives.iter().map(|drive| quoted(&drive.to_string_lossy())).collect();
     let (summary, drive) = (backup.summary(), drives.join(" "));
-    let mut lines = vec![format!("{} is restored.", messages::holds(backup.number, summary))];
+    let mut lines = vec![format!("{} was restored.", messages::holds(backup.number, summary))];
     let mut list = |head: &str, of_settings: bool| {
         let notes = summary.notes.iter().filter(|note| note.starts_with(SETTING) == of_settings);
         lines.push(head.to_owned());
@@ -168,22 +164,23 @@ fn describe_restore(
             format!("  {}", note.trim_start_matches(SETTING).replace(char::is_control, " "))
         }));
     };
-    list("The settings of its server were:", true);
+    list("Settings of the original server:", true);
     if !has_secrets {
         list(
-            "It has a new store key, and its start makes a new root key. To be made again:",
+            "The store has a new store key, and gets a new root key at its first start. Create \
+             these again:",
             false,
         );
     }
-    lines.push(format!("Start it with: coffer serve {drive}"));
+    lines.push(format!("Start the server with: coffer serve {drive}"));
     lines.push(
-        "If it replaces the old store, `coffer backup --take-over` goes on with its backups."
+        "If it replaces the original store, run `coffer backup --take-over` to continue its \
+         backups."
             .to_owned(),
     );
     if lacking == 0 {
         return JobOutcome::new(JobState::Done, lines.join("\n"));
     }
-    lines
-        .push(format!("The bytes of some objects are missing: `coffer check {drive}` names them."));
+    lines.push(format!("The data of some objects is missing: `coffer check {drive}` lists them."));
     JobOutcome::new(JobState::Damaged, lines.join("\n"))
 }

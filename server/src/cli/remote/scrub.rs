@@ -6,9 +6,9 @@ use clap::Args;
 use coffer_mgmt_api::{BeginScrub, CancelScrub, GetScrub};
 use coffer_storage_engine::backup::Stage;
 
-use super::backup_job::{POLL_INTERVAL, ProgressLine};
 use super::status::{StatusArgs, status};
 use crate::backup::messages::{ProgressSample, RateMeter};
+use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
 use crate::failure::Failure;
 
 #[derive(Args)]
@@ -46,11 +46,14 @@ pub(crate) fn scrub(args: &ScrubArgs) -> Result<(), Failure> {
     }
     drop(line);
     let Some(pass) = scrub.last.filter(|_| scrub.last != before) else {
-        return Err(Failure::failed("the scrub was stopped before its end: see `coffer status`"));
+        return Err(Failure::failed(
+            "the scrub was stopped before it finished: see `coffer status`",
+        ));
     };
     status(&args.status)?;
     if pass.damaged > 0 {
-        let text = "the scrub found damage in what was deleted or mended since: check the drive";
+        let text = "the scrub found corruption in data that has since been repaired or deleted: \
+             check the drive";
         return Err(Failure::found(text));
     }
     Ok(())

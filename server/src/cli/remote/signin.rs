@@ -26,12 +26,12 @@ pub(crate) fn signin(settings: &Settings, drive: &Path, ca: Option<&Path>) -> Re
     let link = asked.map_err(|error| match error {
         // Its own advice is for commands that can be given the URL.
         CallError::Unreachable(url, why) => Failure::failed(format!(
-            "no server answers at {url} ({why}): start it with `coffer serve {}`, then try again",
+            "cannot connect to {url} ({why}): start the server with `coffer serve {}`",
             quoted(&drive.to_string_lossy())
         )),
         other => other.into(),
     })?;
     // If nobody can read it, the link is still worth printing.
-    let _ = writeln!(io::stderr(), "This link signs you in once, within 15 minutes:");
+    let _ = writeln!(io::stderr(), "One-time sign-in link, valid for 15 minutes:");
     print(&format!("{}\n", link.url.expose()))
 }

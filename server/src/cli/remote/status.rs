@@ -8,9 +8,11 @@ use coffer_types::Timestamp;
 use serde::Serialize;
 
 use super::RemoteArgs;
+use super::drive_facts::{drive_table, facts};
 use crate::cli::output::{json, print};
+use crate::cli::table::details;
 use crate::failure::Failure;
-use crate::units::{bytes, utc};
+use crate::units::{bytes, count, date_time};
 
 #[derive(Args)]
 pub(crate) struct StatusArgs {
@@ -48,42 +50,48 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
 }
 
 fn text(status: Status) -> String {
-    let never = || "never".to_owned();
-    let mut facts = vec![("State", format!("{:?}", status.state).to_lowercase())];
-    facts.extend(status.drives.iter().flat_map(super::drive_facts::facts));
-    facts.extend(status.stored.map(|Stored { buckets, objects, bytes: all, .. }| {
-        ("Stored", format!("{} (buckets: {buckets}, objects: {objects})", bytes(all)))
+    let never = || "Never".to_owned();
+    let health = if status.healthy { "Healthy" } else { "Not healthy" };
+    let mut fields = vec![("Status", format!("{health} ({:?})", status.state))];
+    fields.extend(status.stored.map(|Stored { buckets, objects, bytes: size, .. }| {
+        (
+            "Stored",
+            format!("{} ({}, {})", bytes(size), count(buckets, "bucket"), count(objects, "object")),
+        )
     }));
-    facts.push(("Last backup", status.backup.map_or_else(never, |then| utc(then).to_string())));
+    fields.extend(status.drives.iter().flat_map(facts));
+    fields.push(("Last backup", status.backup.map_or_else(never, date_time)));
     if let Some(Scrub { last, running }) = status.scrub {
-        facts.push(("Last scrub", last.map_or_else(never, pass)));
-        facts.extend(running.map(|running| ("Scrubbing", pass(running))));
+        fields.push(("Last scrub", last.map_or_else(never, pass)));
+        fields.extend(running.map(|running| ("Scrubbing", pass(running))));
     }
-    facts.extend(status.needs.into_iter().map(|it| ("Needs you", need(it))));
-    table(&facts)
-}
-
-pub(super) fn table(facts: &[(&str, String)]) -> String {
-    let lines: Vec<_> = facts.iter().map(|(name, value)| format!("{name:<13}{value}\n")).collect();
-    lines.concat()
+    fields.extend(status.needs.into_iter().flat_map(alerts).map(|alert| ("Alert", alert)));
+    let drives = status.drives.map(|drives| format!("\n{}", drive_table(&drives)));
+    details(fields) + &drives.unwrap_or_default()
 }
 
 fn pass(ScrubPass { began, done, expected, damaged }: ScrubPass) -> String {
-    format!("{}: {} of {}, damaged extents: {damaged}", utc(began), bytes(done), bytes(expected))
+    let (began, done, expected) = (date_time(began), bytes(done), bytes(expected));
+    format!("{began}, {done} of {expected} verified, corrupt extents: {damaged}")
 }
 
-fn need(need: Need) -> String {
-    match need {
+fn alerts(need: Need) -> Vec<String> {
+    let alert = match need {
         Need::WritesRefused { why } | Need::Drives { why } | Need::Backup { why } => why,
-        Need::Damaged { mut found, count } => {
-            if count > found.len() as u64 {
-                found.push("and more: `coffer check` names all".to_owned());
-            }
-            format!("damage: check the drive, and see docs/durability.md\n  {}", found.join("\n  "))
+        Need::Damaged { found, count } => {
+            let mut lines =
+                vec!["corruption found: check the drive, and see docs/durability.md".to_owned()];
+            let is_partial = count > found.len() as u64;
+            lines.extend(found);
+            lines.extend(is_partial.then(|| "and more: `coffer check` lists all".to_owned()));
+            return lines;
         }
-        Need::DriveFull { percent } => format!("the drive is {percent} % full"),
+        Need::DriveFull { percent } => format!("storage is {percent} % full"),
         Need::NotEncrypted => "this connection is not encrypted: set up TLS".to_owned(),
-        Need::OneCopy => "there is one drive and no backup: run `coffer backup TARGET`".to_owned(),
-        Need::KeysUnused { keys } => format!("access keys unused for 90 days: {}", keys.len()),
-    }
+        Need::OneCopy => "one drive and no backup: run `coffer backup TARGET`".to_owned(),
+        Need::KeysUnused { keys } => {
+            format!("{} unused for 90 days", count(keys.len() as u64, "access key"))
+        }
+    };
+    vec![alert]
 }

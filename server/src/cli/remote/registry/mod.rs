@@ -12,7 +12,7 @@ use serde::Serialize;
 use self::token::TokenArgs;
 use super::{RemoteArgs, runtime};
 use crate::cli::output;
-use crate::cli::terminal::{escape_json, one_line};
+use crate::cli::terminal::one_line;
 use crate::failure::Failure;
 
 #[derive(Args)]
@@ -170,11 +170,6 @@ fn repository(name: &str) -> Result<RepositoryName, InvalidText> {
     RepositoryName::parse(name)
 }
 
-/// The server's errors may quote the name of a file.
-fn printable(error: impl Into<Failure>) -> Failure {
-    Failure::failed(one_line(&error.into().to_string()))
-}
-
 impl RegistryArgs {
     /// Runs the command.
     pub(crate) fn run(&self) -> Result<(), Failure> {
@@ -208,14 +203,14 @@ impl RegistryArgs {
     }
 
     fn call<E: Endpoint>(&self, at: &E::At, request: &E) -> Result<E::Answer, Failure> {
-        runtime()?.block_on(self.server.client()?.call(at, request)).map_err(printable)
+        Ok(runtime()?.block_on(self.server.client()?.call(at, request))?)
     }
 
     /// Prints a response. `text` must pass whatever a publisher wrote through [`one_line`]; this
     /// only makes sure that no other control character than its own line breaks is left.
     fn print(&self, answer: &impl Serialize, text: impl FnOnce() -> String) -> Result<(), Failure> {
         if self.json {
-            return output::print(&escape_json(&output::json(answer)));
+            return output::print(&output::json(answer));
         }
         output::print(&text().split('\n').map(one_line).collect::<Vec<_>>().join("\n"))
     }

@@ -5,9 +5,10 @@ use coffer_types::RepositoryName;
 use coffer_types::package::{Package, PackageLine};
 
 use super::{RegistryArgs, VersionArgs, one_line};
+use crate::cli::table::table;
 use crate::failure::Failure;
 
-use crate::units::{bytes, utc};
+use crate::units::{bytes, date_time};
 
 impl RegistryArgs {
     pub(super) fn search(
@@ -16,15 +17,16 @@ impl RegistryArgs {
         repository: Option<RepositoryName>,
     ) -> Result<(), Failure> {
         let found = self.call(&(), &ListPackages { text: text.to_owned(), repository })?;
-        let line = |PackageLine { repository, name, latest, description }: &PackageLine| {
-            one_line(&format!("{repository}  {name}  {latest}  {description}")) + "\n"
+        let row = |PackageLine { repository, name, latest, description }: &PackageLine| {
+            [repository.as_str(), name, latest, description].map(one_line)
         };
+        let header = ["REPOSITORY", "NAME", "LATEST", "DESCRIPTION"];
         let end = match (found.more, found.packages.is_empty()) {
-            (true, _) => "There are more: search for a longer part of the name.\n",
-            (false, true) => "No package was found.\n",
+            (true, _) => "More packages match: narrow the search.\n",
+            (false, true) => "No packages found.\n",
             (false, false) => "",
         };
-        self.print(&found, || found.packages.iter().map(line).collect::<String>() + end)
+        self.print(&found, || table(header, found.packages.iter().map(row)) + end)
     }
 
     pub(super) fn package(&self, repository: &RepositoryName, name: &str) -> Result<(), Failure> {
@@ -33,7 +35,7 @@ impl RegistryArgs {
     }
 
     pub(super) fn yank(&self, args: &VersionArgs, reason: Option<String>) -> Result<(), Failure> {
-        let state = if reason.is_some() { "yanked" } else { "not yanked any more" };
+        let state = if reason.is_some() { "yanked" } else { "no longer yanked" };
         let (name, version) = (args.package.clone(), args.version.clone());
         self.call(&args.name, &YankPackage { name, version, reason })?;
         self.is(args, state)
@@ -42,7 +44,7 @@ impl RegistryArgs {
     pub(super) fn remove(&self, args: &VersionArgs) -> Result<(), Failure> {
         let (name, version) = (args.package.clone(), args.version.clone());
         self.call(&args.name, &DeletePackage { name, version })?;
-        self.is(args, "deleted; for a while, coffer registry restore brings it back")
+        self.is(args, "deleted; `coffer registry restore` can undo this for a limited time")
     }
 
     pub(super) fn restore(
@@ -68,18 +70,18 @@ fn shown(package: &Package) -> String {
     }
     for version in &package.versions {
         let state = match (version.kept_until, &version.yanked) {
-            (Some(until), _) => format!("  deleted, kept until {}", utc(until)),
+            (Some(until), _) => format!("  deleted, kept until {}", date_time(until)),
             (None, Some(reason)) => format!("  yanked {reason}"),
             (None, None) => String::new(),
         };
-        let (published, by) = (utc(version.published), &version.by);
+        let (published, by) = (date_time(version.published), &version.by);
         lines.extend([String::new(), format!("{}  {published}  by {by}{state}", version.version)]);
         for file in &version.files {
             lines.push(format!("  {}  {}  {}", file.digest, bytes(file.size), file.path));
         }
     }
     if package.more > 0 {
-        lines.extend([String::new(), format!("{} older ones are left out.", package.more)]);
+        lines.extend([String::new(), format!("{} older versions are not shown.", package.more)]);
     }
     lines.iter().map(|line| one_line(line) + "\n").collect()
 }

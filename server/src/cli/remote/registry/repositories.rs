@@ -10,11 +10,12 @@ use coffer_mgmt_api::{
 use coffer_types::RepositoryName;
 use coffer_types::package::Checked;
 
-use super::{RegistryArgs, RepositoryOptions, one_line, printable};
-use crate::cli::remote::backup_job::ProgressLine;
+use super::{RegistryArgs, RepositoryOptions, one_line};
+use crate::cli::progress::ProgressLine;
 use crate::cli::remote::runtime;
+use crate::cli::table::table;
 use crate::failure::Failure;
-use crate::units::bytes;
+use crate::units::{bytes, count};
 
 /// Time for a step of verifying, which reads at least one whole package or layer.
 const STEP_TIMEOUT: Duration = Duration::from_hours(6);
@@ -39,22 +40,19 @@ impl RegistryArgs {
 
     pub(super) fn list(&self) -> Result<(), Failure> {
         let all = self.call(&(), &ListRepositories {})?;
-        let width = all.repositories.iter().map(|it| it.name.as_str().len()).max();
-        let Some(width) = width else {
-            let none = "There is no repository yet: coffer registry create NAME --format FORMAT\n";
-            return self.print(&all, || none.to_owned());
+        let row = |repository: &Repository| {
+            let Repository { name, format, url, .. } = repository;
+            [name.as_str(), format.as_str(), readers(repository), url].map(str::to_owned)
         };
-        let line = |it: &Repository| {
-            let (name, format) = (it.name.as_str(), it.format.as_str());
-            format!("{name:width$}  {format:5}  {:7}  {}\n", readers(it), it.url)
-        };
-        self.print(&all, || all.repositories.iter().map(line).collect())
+        let header = ["NAME", "FORMAT", "VISIBILITY", "URL"];
+        self.print(&all, || table(header, all.repositories.iter().map(row)))
     }
 
     pub(super) fn find(&self, name: &RepositoryName) -> Result<Repository, Failure> {
         let all = self.call(&(), &ListRepositories {})?.repositories;
-        let none =
-            || Failure::failed(format!("there is no repository {name}: see coffer registry list"));
+        let none = || {
+            Failure::failed(format!("repository {name} does not exist: see `coffer registry list`"))
+        };
         all.into_iter().find(|it| it.name == *name).ok_or_else(none)
     }
 
@@ -63,7 +61,10 @@ impl RegistryArgs {
         let Some(client) = client else { return self.print(found, || with_setup(found)) };
         let setup = found.setup.iter().find(|it| it.client == client).ok_or_else(|| {
             let clients: Vec<_> = found.setup.iter().map(|it| &*it.client).collect();
-            Failure::usage(format!("the clients of {name} are {}", clients.join(", ")))
+            Failure::usage(format!(
+                "unknown client {client:?}: expected one of {}",
+                clients.join(", ")
+            ))
         })?;
         self.print(setup, || format!("{}\n", setup.lines))
     }
@@ -84,7 +85,7 @@ impl RegistryArgs {
     ) -> Result<(), Failure> {
         let left = |word| if word == "keep" { LeftObjects::Keep } else { LeftObjects::Delete };
         self.call(name, &DeleteRepository { objects: objects.map(left) })?;
-        self.done(&format!("The repository {name} is deleted."))
+        self.done(&format!("Deleted repository {name}."))
     }
 
     pub(super) fn verify(&self, name: &RepositoryName) -> Result<(), Failure> {
@@ -97,12 +98,11 @@ impl RegistryArgs {
 
     pub(super) fn purge(&self, name: &RepositoryName) -> Result<(), Failure> {
         let describe = |sum: &Checked| match (&sum.next, sum.problems.len()) {
-            (Some(_), _) => "Removing what was deleted".to_owned(),
-            (None, 0) => {
-                "All that was deleted is gone; its space returns in the background.".to_owned()
-            }
+            (Some(_), _) => "Purging deleted packages".to_owned(),
+            (None, 0) => "Purged all deleted packages. Their space is reclaimed in the background."
+                .to_owned(),
             (None, _) => {
-                "Some of what was deleted is still there: try again in a minute.".to_owned()
+                "Some deleted packages could not be purged: try again in a minute.".to_owned()
             }
         };
         self.walk(name, describe, |after| PurgeRepository { after })
@@ -118,8 +118,7 @@ impl RegistryArgs {
         let (runtime, client) = (runtime()?, self.server.client()?.with_timeout(STEP_TIMEOUT));
         let (mut sum, mut line) = (Checked::default(), ProgressLine::new());
         loop {
-            let done =
-                runtime.block_on(client.call(name, &step(sum.next.take()))).map_err(printable)?;
+            let done = runtime.block_on(client.call(name, &step(sum.next.take())))?;
             (sum.packages, sum.objects) =
                 (sum.packages + done.packages, sum.objects + done.objects);
             (sum.bytes, sum.next) = (sum.bytes + done.bytes, done.next);
@@ -134,7 +133,10 @@ impl RegistryArgs {
         self.print(&sum, || problems.collect::<String>() + &describe(&sum) + "\n")?;
         match sum.problems.len() {
             0 => Ok(()),
-            count => Err(Failure::found(format!("problems in the repository {name}: {count}"))),
+            found => Err(Failure::found(format!(
+                "{} found in repository {name}",
+                count(found as u64, "problem")
+            ))),
         }
     }
 }
@@ -150,7 +152,7 @@ fn readers(repository: &Repository) -> &'static str {
 /// As comments of a shell, so that all can be pasted.
 fn facts(it: &Repository) -> String {
     let Repository { name, format, url, bucket, prefix, .. } = it;
-    let replace = if it.replace { "may be replaced" } else { "never change" };
+    let replace = if it.replace { "can be overwritten" } else { "are immutable" };
     let mut text = format!("# {name}: {format}, {}, at {url}\n", readers(it));
     for host in &it.hosts {
         let _ = writeln!(text, "# also at the root of {host}");
@@ -165,7 +167,7 @@ fn facts(it: &Repository) -> String {
 
 fn with_setup(repository: &Repository) -> String {
     let mut text = facts(repository);
-    text += "# The lines expect your access key in the shell, as after: eval \"$(coffer env)\"\n";
+    text += "# These commands read your access key from the environment; to set it, run: eval \"$(coffer env)\"\n";
     for setup in &repository.setup {
         let _ = write!(text, "\n# {}\n{}\n", setup.client, setup.lines);
     }

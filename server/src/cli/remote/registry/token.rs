@@ -48,7 +48,7 @@ impl RegistryArgs {
         };
         let policy = serde_json::from_str::<Value>(&policy).ok();
         let mut policy = policy.filter(|it| it["Statement"][0].is_object()).ok_or_else(|| {
-            Failure::failed("the server is too old to make this kind of token: upgrade it")
+            Failure::failed("the server is too old to create this kind of token: upgrade it")
         })?;
         let (verb, action) = if *read_only { ("Reads", READ) } else { ("Publishes", PUBLISH) };
         if *read_only {
@@ -59,7 +59,7 @@ impl RegistryArgs {
             about: format!("{verb} {subject}").chars().take(ABOUT_MAX).collect(),
             ends: Some(SystemClock::new().wall().plus(Duration::from_hours(24 * u64::from(*days)))),
             policy: Some(format!("{policy:#}")),
-            replaces: Vec::new(),
+            ..CreateAccessKey::default()
         };
         let key = self.call(&(), &create)?;
         // A key is never allowed more than its user. Not everybody may ask, so this is only a hint.

@@ -1,0 +1,215 @@
+//! `coffer bucket import`. A file is verified as a whole before anything is written. A pipe can be
+//! read only once, so there each object is verified before it becomes visible.
+
+use std::fs::File;
+use std::io::{self, BufReader, IsTerminal, Read, Seek};
+use std::os::fd::AsFd;
+use std::path::PathBuf;
+
+use clap::Args;
+use coffer_mgmt_api::{CreateBucket, GetBucket, SetVersioning};
+use coffer_types::BucketName;
+use hyper::Method;
+use serde::Serialize;
+
+use super::reader::{ArchiveError, ArchiveReader, CHUNK_MAX};
+use super::{Header, Manifest, ObjectRecord};
+use crate::cli::output::warn;
+use crate::cli::prompt::{input_name, is_standard_stream};
+use crate::cli::remote::s3::{S3Client, S3Request};
+use crate::cli::remote::session::{S3Args, Session};
+use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Totals, Transfer};
+use crate::failure::Failure;
+use crate::units::{bytes, count};
+
+#[derive(Args)]
+pub(crate) struct ImportArgs {
+    /// Destination bucket; created if it does not exist
+    #[arg(value_parser = BucketName::parse)]
+    bucket: BucketName,
+    /// Archive from `coffer bucket export`; - reads standard input
+    file: PathBuf,
+    /// Only verify the archive
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    conflicts: ConflictArgs,
+    #[command(flatten)]
+    s3: S3Args,
+}
+
+/// The `--json` output.
+#[derive(Serialize)]
+struct ImportReport<'a> {
+    bucket: &'a BucketName,
+    #[serde(flatten)]
+    totals: Totals,
+    sha256: String,
+}
+
+impl From<ArchiveError> for NotTransferred {
+    fn from(error: ArchiveError) -> Self {
+        Self::Fatal(error.into())
+    }
+}
+
+impl ImportArgs {
+    pub(crate) fn run(&self, session: &Session) -> Result<(), Failure> {
+        let mut input = self.open()?;
+        if self.dry_run {
+            let manifest = verify(&input)?;
+            let Manifest { objects, bytes: size, sha256 } = &manifest;
+            let (objects, size) = (count(*objects, "object"), bytes(*size));
+            return session.print(&manifest, || {
+                format!(
+                    "The archive is valid: {objects} ({size}).\nSHA-256 of the contents: {sha256}\n"
+                )
+            });
+        }
+        let s3 = session.s3(&self.s3)?;
+        if input.metadata().is_ok_and(|metadata| metadata.is_file()) {
+            verify(&input)
+                .map_err(|failure| Failure::failed(format!("{failure}; nothing was imported")))?;
+            input.rewind().map_err(ArchiveError::from)?;
+        }
+        let (mut reader, header) = ArchiveReader::open(BufReader::new(input))?;
+        self.create_bucket_if_missing(session, &header)?;
+
+        let transfer = Transfer::new("Imported", self.conflicts);
+        let importer = Importer { s3: &s3, bucket: &self.bucket, transfer: &transfer };
+        let result = importer.import_all(&mut reader);
+        let totals = transfer.finish(result)?;
+        let sha256 = reader.manifest().sha256;
+        let text = format!("{}.\nSHA-256 of the contents: {sha256}\n", totals.summary("Imported"));
+        session.print(&ImportReport { bucket: &self.bucket, totals, sha256 }, || text)?;
+        totals.check()
+    }
+
+    fn open(&self) -> Result<File, Failure> {
+        let opened = if is_standard_stream(&self.file) {
+            io::stdin().as_fd().try_clone_to_owned().map(File::from)
+        } else {
+            File::open(&self.file)
+        };
+        let name = input_name(&self.file);
+        let file =
+            opened.map_err(|error| Failure::usage(format!("cannot read {name}: {error}")))?;
+        if file.is_terminal() {
+            return Err(Failure::usage("cannot read an archive from a terminal: name a file"));
+        }
+        Ok(file)
+    }
+
+    fn create_bucket_if_missing(&self, session: &Session, header: &Header) -> Result<(), Failure> {
+        // A user who may not describe the bucket may still write to it.
+        match session.call(&self.bucket, &GetBucket {}) {
+            Err(error) if error.no_bucket() => {}
+            _ => return Ok(()),
+        }
+        session.call(&(), &CreateBucket { name: self.bucket.clone() })?;
+        if header.versioning_enabled
+            && let Err(error) = session.call(&self.bucket, &SetVersioning { enabled: true })
+        {
+            warn(&format!("cannot enable versioning, which the exported bucket had: {error}"));
+        }
+        Ok(())
+    }
+}
+
+fn verify(input: &File) -> Result<Manifest, Failure> {
+    let (mut reader, _) = ArchiveReader::open(BufReader::new(input))?;
+    let progress = Transfer::new("Verified", ConflictArgs::default());
+    while let Some(record) = reader.next_object()? {
+        while let length @ 1.. = reader.read_data(CHUNK_MAX)?.len() {
+            progress.advance(length);
+        }
+        progress.record(record.key.as_str(), Ok(record.attributes.size))?;
+    }
+    Ok(reader.manifest())
+}
+
+struct Importer<'a> {
+    s3: &'a S3Client,
+    bucket: &'a BucketName,
+    transfer: &'a Transfer,
+}
+
+impl Importer<'_> {
+    fn import_all(&self, reader: &mut ArchiveReader<impl Read>) -> Result<(), Failure> {
+        while let Some(record) = reader.next_object()? {
+            let result = self.import(&record, reader);
+            if !matches!(result, Err(NotTransferred::Fatal(_))) {
+                // A corrupt archive is the better explanation for a rejected upload.
+                reader.skip_data()?;
+            }
+            self.transfer.record(record.key.as_str(), result)?;
+        }
+        Ok(())
+    }
+
+    fn import(
+        &self,
+        record: &ObjectRecord,
+        reader: &mut ArchiveReader<impl Read>,
+    ) -> Result<u64, NotTransferred> {
+        let ObjectRecord { key, attributes, parts } = record;
+        let overwrite = self.transfer.overwrites();
+        match self.s3.head(self.bucket, key) {
+            // This is what lets an interrupted import be run again.
+            Ok(Some(found))
+                if found.etag == attributes.etag && found.headers == attributes.headers =>
+            {
+                return Err(NotTransferred::Unchanged);
+            }
+            Ok(Some(_)) if !overwrite => return Err(NotTransferred::Exists),
+            // The write is conditional, so it is safe without this check.
+            _ => {}
+        }
+
+        let headers = attributes.upload_headers().expect("the reader has validated them");
+        let etag = if parts.is_empty() {
+            let request = S3Request::object(Method::PUT, self.bucket, key)
+                .headers(headers)
+                .headers(attributes.checksums.headers()?)
+                .overwriting(overwrite);
+            self.send(&request, attributes.size, reader)?
+        } else {
+            let mut upload =
+                self.s3.create_upload(self.bucket, key, headers, &attributes.checksums)?;
+            for part in parts {
+                let request = upload.part_request(part.number).headers(part.checksums.headers()?);
+                let etag = self.send(&request, part.size, reader)?;
+                upload.add_part(part.number, &etag, &part.checksums);
+            }
+            upload.complete(overwrite)?
+        };
+        if etag != attributes.etag {
+            let expected = &attributes.etag;
+            return Err(NotTransferred::Failed(format!("stored with ETag {etag}, not {expected}")));
+        }
+        Ok(attributes.size)
+    }
+
+    /// Sends the next `size` bytes of the archive as the body of a request, and returns its ETag.
+    fn send(
+        &self,
+        request: &S3Request,
+        size: u64,
+        reader: &mut ArchiveReader<impl Read>,
+    ) -> Result<String, NotTransferred> {
+        if size <= CHUNK_MAX {
+            let body = reader.read_data(size)?;
+            self.transfer.advance(body.len());
+            return Ok(self.s3.send(request, &body)?.etag()?);
+        }
+        let upload = self.s3.stream(request, size)?;
+        let mut remaining = size;
+        while remaining > 0 {
+            let chunk = reader.read_data(remaining)?;
+            remaining -= chunk.len() as u64;
+            self.transfer.advance(chunk.len());
+            upload.write(chunk)?;
+        }
+        Ok(upload.finish()?.etag()?)
+    }
+}

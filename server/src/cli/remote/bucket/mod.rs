@@ -1,0 +1,164 @@
+//! `coffer bucket`.
+
+mod create;
+mod policy;
+
+use clap::{Args, Subcommand, ValueEnum};
+use coffer_mgmt_api::{
+    Bucket, Content, DeleteBucket, GetBucket, ListBuckets, Reach, SetVersioning, Versioning,
+    grants_from_policy,
+};
+use coffer_types::BucketName;
+use serde_json::json;
+
+use self::create::CreateArgs;
+use self::policy::PolicyArgs;
+use super::archive::{ExportArgs, ImportArgs};
+use super::iam::key::all_keys;
+use super::session::{Run, Session, warn_all};
+use crate::cli::output::warn;
+use crate::cli::prompt::Confirmation;
+use crate::cli::table::{details, joined, optional, table, yes_or_no};
+use crate::failure::Failure;
+use crate::units::{bytes, date_time};
+
+#[derive(Subcommand)]
+pub(crate) enum BucketCommand {
+    /// List the buckets that you can access
+    #[command(visible_alias = "ls")]
+    List,
+    /// Show a bucket's size, versioning and access
+    Show(BucketArg),
+    /// Create a bucket, optionally with an access key that is limited to it
+    Create(CreateArgs),
+    /// Delete an empty bucket; `coffer empty` deletes its contents
+    Delete {
+        #[command(flatten)]
+        bucket: BucketArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Enable or suspend versioning
+    Versioning {
+        /// What to do
+        action: VersioningAction,
+        #[command(flatten)]
+        bucket: BucketArg,
+    },
+    /// Show, set or delete a bucket policy
+    Policy(PolicyArgs),
+    /// Write the current objects to a tar archive, with metadata and SHA-256 checksums
+    Export(ExportArgs),
+    /// Verify an exported archive and upload its objects, with their original ETags
+    Import(ImportArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct BucketArg {
+    /// Bucket name
+    #[arg(value_name = "BUCKET", value_parser = BucketName::parse)]
+    name: BucketName,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum VersioningAction {
+    Enable,
+    Suspend,
+}
+
+impl Run for BucketCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List => list(session),
+            Self::Show(BucketArg { name }) => show(session, &name),
+            Self::Create(args) => args.run(session),
+            Self::Delete { bucket: BucketArg { name }, confirmation } => {
+                confirmation.ask(&format!("Delete bucket {name}?"))?;
+                session.call(&name, &DeleteBucket {})?;
+                warn_about_keys(session, &name);
+                session.report_deleted("bucket", name.as_str())
+            }
+            Self::Versioning { action, bucket: BucketArg { name } } => {
+                let enabled = action == VersioningAction::Enable;
+                session.call(&name, &SetVersioning { enabled })?;
+                let state = if enabled { Versioning::Enabled } else { Versioning::Suspended };
+                let sentence = format!("{} versioning for bucket {name}.", versioning(state));
+                session.report(&json!({ "name": name, "versioning": state }), &sentence)
+            }
+            Self::Policy(args) => args.run(session),
+            Self::Export(args) => args.run(session),
+            Self::Import(args) => args.run(session),
+        }
+    }
+}
+
+fn list(session: &Session) -> Result<(), Failure> {
+    let buckets = session.all_pages(&(), ListBuckets::default(), |request, page| {
+        (page.buckets, page.next.map(|after| ListBuckets { after: Some(after), ..request }))
+    })?;
+    let row = |bucket: &Bucket| {
+        [
+            bucket.name.to_string(),
+            optional(bucket.content.map(|content| content.objects)),
+            optional(bucket.content.map(|content| bytes(content.bytes))),
+            versioning(bucket.versioning).to_owned(),
+            access(bucket),
+            date_time(bucket.created),
+        ]
+    };
+    let header = ["NAME", "OBJECTS", "SIZE", "VERSIONING", "ACCESS", "CREATED"];
+    session.print(&json!({ "buckets": buckets }), || table(header, buckets.iter().map(row)))
+}
+
+fn show(session: &Session, name: &BucketName) -> Result<(), Failure> {
+    let bucket = session.call(name, &GetBucket {})?;
+    let mut fields = vec![
+        ("Name", name.to_string()),
+        ("Created", date_time(bucket.created)),
+        ("Versioning", versioning(bucket.versioning).to_owned()),
+    ];
+    if let Some(Content { objects, versions, delete_markers, bytes: size }) = bucket.content {
+        fields.extend([
+            ("Objects", objects.to_string()),
+            ("Versions", versions.to_string()),
+            ("Delete markers", delete_markers.to_string()),
+            ("Total size", bytes(size)),
+        ]);
+    }
+    if let Some(status) = &bucket.access {
+        warn_all(&status.warnings);
+        fields.extend([
+            ("Access", access(&bucket)),
+            ("Shared with", joined(&status.shared_with)),
+            ("Bucket policy", yes_or_no(status.has_policy)),
+            ("Block public access", yes_or_no(status.blocks_public)),
+        ]);
+    }
+    session.print(&bucket, || details(fields))
+}
+
+fn versioning(state: Versioning) -> &'static str {
+    match state {
+        Versioning::Off => "Disabled",
+        Versioning::Enabled => "Enabled",
+        Versioning::Suspended => "Suspended",
+    }
+}
+
+fn access(bucket: &Bucket) -> String {
+    optional(bucket.access.as_ref().map(|access| match access.reach {
+        Reach::Private => "Private",
+        Reach::Shared => "Shared",
+        Reach::Public => "Public",
+    }))
+}
+
+/// Policies name buckets, so a scoped key would also open a new bucket with the same name.
+fn warn_about_keys(session: &Session, name: &BucketName) {
+    for key in all_keys(session, None).unwrap_or_default() {
+        let grants = key.policy.as_deref().and_then(grants_from_policy).unwrap_or_default();
+        if grants.iter().any(|grant| grant.bucket == *name) {
+            warn(&format!("access key {} still has access to any bucket named {name}", key.id));
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! `--read` and `--write`: access to buckets and folders without a policy document.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use coffer_mgmt_api::{BucketGrant, policy_from_grants};
+
+use crate::cli::prompt::read_input;
+use crate::cli::table::joined;
+use crate::cli::values::ObjectPath;
+use crate::failure::Failure;
+
+#[derive(Args)]
+pub(crate) struct GrantArgs {
+    /// Allow listing and downloading in this bucket or folder; repeatable
+    #[arg(long, value_name = "BUCKET[/PREFIX]")]
+    read: Vec<ObjectPath>,
+    /// Allow listing, downloading, uploading, deleting and sharing there; repeatable
+    #[arg(long, value_name = "BUCKET[/PREFIX]")]
+    write: Vec<ObjectPath>,
+}
+
+impl GrantArgs {
+    /// A prefix is always a folder: `photos/2026` must not include `photos/2026-private/`.
+    pub(super) fn grants(&self) -> Result<Vec<BucketGrant>, Failure> {
+        if let Some(path) = self.read.iter().chain(&self.write).find(|path| path.key.contains('*'))
+        {
+            return Err(Failure::usage(format!(
+                "{path}: wildcards are not supported; a grant covers everything in its folder"
+            )));
+        }
+        let grant = |make: fn(_, _) -> BucketGrant| {
+            move |path: &ObjectPath| make(path.bucket.clone(), path.as_folder().key)
+        };
+        let read = self.read.iter().map(grant(BucketGrant::read_only));
+        Ok(read.chain(self.write.iter().map(grant(BucketGrant::read_write))).collect())
+    }
+
+    /// The policy document in a file, or else that of the grants; `None` without either.
+    pub(super) fn document_or(&self, file: Option<&PathBuf>) -> Result<Option<String>, Failure> {
+        if let Some(file) = file {
+            return Ok(Some(read_input(file)?.to_string()));
+        }
+        let grants = self.grants()?;
+        Ok((!grants.is_empty()).then(|| policy_from_grants(&grants)))
+    }
+}
+
+/// As in `photos/2026/ (read, write)`.
+pub(super) fn describe(grants: &[BucketGrant]) -> String {
+    joined(grants.iter().map(|grant| {
+        let BucketGrant { bucket, prefix, read, write, list } = grant;
+        let rights = [(*read, "read"), (*write, "write"), (*list && !read, "list")];
+        let rights = rights.into_iter().filter_map(|(granted, name)| granted.then_some(name));
+        let slash = if prefix.is_empty() { "" } else { "/" };
+        format!("{bucket}{slash}{prefix} ({})", joined(rights))
+    }))
+}

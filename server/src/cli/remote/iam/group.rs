@@ -1,0 +1,125 @@
+//! `coffer group`.
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    AddGroupMembers, CreateGroup, DeleteGroup, Group, ListGroups, RemoveGroupMembers,
+};
+use coffer_types::{GroupName, PolicyName, UserName};
+use serde::Serialize;
+
+use super::user::all_users;
+use crate::cli::prompt::Confirmation;
+use crate::cli::remote::session::{Run, Session};
+use crate::cli::table::{details, joined, table};
+use crate::failure::Failure;
+use crate::units::count;
+
+#[derive(Subcommand)]
+pub(crate) enum GroupCommand {
+    /// List groups
+    #[command(visible_alias = "ls")]
+    List,
+    /// Show a group's policies and members
+    Show(GroupArg),
+    /// Create a group
+    Create {
+        #[command(flatten)]
+        group: GroupArg,
+        /// Attach this policy; repeatable
+        #[arg(long, value_parser = PolicyName::parse)]
+        policy: Vec<PolicyName>,
+    },
+    /// Delete a group; its members lose its policies
+    Delete {
+        #[command(flatten)]
+        group: GroupArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Add users to a group
+    AddUser(MemberArgs),
+    /// Remove users from a group
+    RemoveUser(MemberArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct GroupArg {
+    /// Group name
+    #[arg(value_name = "GROUP", value_parser = GroupName::parse)]
+    name: GroupName,
+}
+
+#[derive(Args)]
+pub(crate) struct MemberArgs {
+    #[command(flatten)]
+    group: GroupArg,
+    /// User names
+    #[arg(value_name = "USER", required = true, value_parser = UserName::parse)]
+    users: Vec<UserName>,
+}
+
+/// The `--json` output of `show`.
+#[derive(Serialize)]
+struct GroupDetails {
+    #[serde(flatten)]
+    group: Group,
+    users: Vec<UserName>,
+}
+
+impl Run for GroupCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List => {
+                let all = session.call(&(), &ListGroups {})?;
+                let row = |group: &Group| {
+                    [group.name.to_string(), group.members.to_string(), joined(&group.policies)]
+                };
+                session.print(&all, || {
+                    table(["NAME", "MEMBERS", "POLICIES"], all.groups.iter().map(row))
+                })
+            }
+            Self::Show(GroupArg { name }) => show(session, &name),
+            Self::Create { group: GroupArg { name }, policy } => {
+                let group = session.call(&(), &CreateGroup { name, policies: policy })?;
+                session.report(&group, &format!("Created group {}.", group.name))
+            }
+            Self::Delete { group: GroupArg { name }, confirmation } => {
+                if confirmation.is_needed() {
+                    let members = count(find(session, &name)?.members, "member");
+                    confirmation.ask(&format!("Delete group {name}, which has {members}?"))?;
+                }
+                session.call(&name, &DeleteGroup {})?;
+                session.report_deleted("group", name.as_str())
+            }
+            Self::AddUser(MemberArgs { group, users }) => {
+                report_members(session, &session.call(&group.name, &AddGroupMembers { users })?)
+            }
+            Self::RemoveUser(MemberArgs { group, users }) => {
+                report_members(session, &session.call(&group.name, &RemoveGroupMembers { users })?)
+            }
+        }
+    }
+}
+
+pub(super) fn find(session: &Session, name: &GroupName) -> Result<Group, Failure> {
+    let mut groups = session.call(&(), &ListGroups {})?.groups.into_iter();
+    let found = groups.find(|group| group.name == *name);
+    found.ok_or_else(|| Failure::failed(format!("group {name} does not exist")))
+}
+
+fn show(session: &Session, name: &GroupName) -> Result<(), Failure> {
+    let group = find(session, name)?;
+    let users: Vec<_> =
+        all_users(session, Some(name.clone()))?.into_iter().map(|user| user.name).collect();
+    let text = details([
+        ("Name", name.to_string()),
+        ("Policies", joined(&group.policies)),
+        ("Members", joined(&users)),
+    ]);
+    session.print(&GroupDetails { group, users }, || text)
+}
+
+fn report_members(session: &Session, group: &Group) -> Result<(), Failure> {
+    session
+        .report(group, &format!("Group {} now has {}.", group.name, count(group.members, "member")))
+}

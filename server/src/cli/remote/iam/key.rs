@@ -1,0 +1,212 @@
+//! `coffer key`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    AccessKey, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, ListAccessKeys, RotateAccessKey,
+    grants_from_policy,
+};
+use coffer_types::quantity::parse_duration;
+use coffer_types::{AccessKeyId, Timestamp, UserName};
+use serde_json::json;
+
+use super::grants::{GrantArgs, describe};
+use super::new_key::KeyPrinter;
+use super::{enabled_or_disabled, last_used};
+use crate::cli::prompt::Confirmation;
+use crate::cli::remote::call_error::CallError;
+use crate::cli::remote::session::{Run, Session, warn_all};
+use crate::cli::table::{details, optional, table};
+use crate::cli::terminal::lines;
+use crate::cli::values::{expiry, now};
+use crate::failure::Failure;
+use crate::units::date_time;
+
+#[derive(Subcommand)]
+pub(crate) enum KeyCommand {
+    /// List access keys
+    #[command(visible_alias = "ls")]
+    List {
+        /// Only the keys of this user
+        #[arg(long, value_parser = UserName::parse)]
+        user: Option<UserName>,
+    },
+    /// Show an access key, without its secret
+    Show(KeyArg),
+    /// Create an access key and print it as shell variables; --read, --write and --policy-file
+    /// restrict it to part of its owner's permissions
+    Create {
+        /// Owner of the key [default: the caller]
+        #[arg(long, value_parser = UserName::parse)]
+        user: Option<UserName>,
+        #[command(flatten)]
+        options: KeyOptions,
+    },
+    /// Change the description or expiry of an access key, or replace its restrictions
+    Update {
+        #[command(flatten)]
+        key: KeyArg,
+        #[command(flatten)]
+        options: KeyOptions,
+        /// Remove the expiry
+        #[arg(long, conflicts_with = "expires")]
+        never_expires: bool,
+    },
+    /// Replace an access key with a new one that has the same owner and permissions
+    Rotate {
+        #[command(flatten)]
+        key: KeyArg,
+        /// How long the old key keeps working, at most 90d; 0s ends it now
+        #[arg(long, value_name = "DURATION", default_value = "24h", value_parser = parse_duration)]
+        overlap: std::time::Duration,
+    },
+    /// Enable an access key
+    Enable(KeyArg),
+    /// Disable an access key
+    Disable(KeyArg),
+    /// Delete an access key
+    Delete {
+        #[command(flatten)]
+        key: KeyArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+}
+
+#[derive(Args)]
+pub(crate) struct KeyArg {
+    /// Access key ID
+    #[arg(value_name = "ID", value_parser = AccessKeyId::parse)]
+    id: AccessKeyId,
+}
+
+#[derive(Args)]
+pub(crate) struct KeyOptions {
+    /// What the key is used for
+    #[arg(long, value_name = "TEXT")]
+    description: Option<String>,
+    /// When the key expires: a duration such as 90d, or a time such as 2027-06-30 (UTC)
+    #[arg(long, value_name = "WHEN", value_parser = expiry)]
+    expires: Option<Timestamp>,
+    #[command(flatten)]
+    grants: GrantArgs,
+    /// JSON file with a policy that restricts the key; - reads standard input
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["read", "write"])]
+    policy_file: Option<PathBuf>,
+}
+
+impl KeyOptions {
+    fn policy(&self) -> Result<Option<String>, Failure> {
+        self.grants.document_or(self.policy_file.as_ref())
+    }
+}
+
+impl Run for KeyCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List { user } => list(session, user),
+            Self::Show(KeyArg { id }) => show(session, &find(session, id)?),
+            Self::Create { user, options } => {
+                let request = CreateAccessKey {
+                    user,
+                    policy: options.policy()?,
+                    ends: options.expires,
+                    about: options.description.unwrap_or_default(),
+                    ..CreateAccessKey::default()
+                };
+                let printer = KeyPrinter::new(session)?;
+                let key = session.call(&(), &request)?;
+                printer.print(&key, &key, &format!("Created access key {}.", key.access_key))
+            }
+            Self::Update { key: KeyArg { id }, options, never_expires } => {
+                let old = unchanged(find(session, id)?);
+                let request = ChangeAccessKey {
+                    policy: options.policy()?.or(old.policy),
+                    ends: options.expires.or(old.ends).filter(|_| !never_expires),
+                    about: options.description.unwrap_or(old.about),
+                    ..old
+                };
+                show(session, &session.call(&id, &request)?)
+            }
+            Self::Rotate { key: KeyArg { id }, overlap } => {
+                let overlap_seconds = overlap.as_secs().try_into().unwrap_or(u32::MAX);
+                let printer = KeyPrinter::new(session)?;
+                let rotated = session.call(&id, &RotateAccessKey { overlap_seconds })?;
+                let (new, until) = (rotated.key.access_key, date_time(rotated.old_key_expires_at));
+                let sentence = format!("Created access key {new}; {id} expires {until}.");
+                printer.print(&rotated.key, &rotated, &sentence)
+            }
+            Self::Enable(KeyArg { id }) => set_active(session, id, true),
+            Self::Disable(KeyArg { id }) => set_active(session, id, false),
+            Self::Delete { key: KeyArg { id }, confirmation } => {
+                confirmation.ask(&format!("Delete access key {id}?"))?;
+                session.call(&id, &DeleteAccessKey {})?;
+                session.report_deleted("access key", id.as_str())
+            }
+        }
+    }
+}
+
+pub(crate) fn all_keys(
+    session: &Session,
+    user: Option<UserName>,
+) -> Result<Vec<AccessKey>, CallError> {
+    session.all_pages(&(), ListAccessKeys { user, after: None }, |request, page| {
+        (page.keys, page.next.map(|after| ListAccessKeys { after: Some(after), ..request }))
+    })
+}
+
+fn find(session: &Session, id: AccessKeyId) -> Result<AccessKey, Failure> {
+    let found = all_keys(session, None)?.into_iter().find(|key| key.id == id);
+    found.ok_or_else(|| Failure::failed(format!("access key {id} does not exist, or is not yours")))
+}
+
+/// A request that changes nothing, and fails if the key has changed since it was read.
+fn unchanged(key: AccessKey) -> ChangeAccessKey {
+    let AccessKey { active, about, ends, policy, changed, .. } = key;
+    ChangeAccessKey { active, about, ends, policy, seen: Some(changed) }
+}
+
+fn set_active(session: &Session, id: AccessKeyId, active: bool) -> Result<(), Failure> {
+    let key = session.call(&id, &ChangeAccessKey { active, ..unchanged(find(session, id)?) })?;
+    session.report(&key, &format!("{} access key {id}.", enabled_or_disabled(active)))
+}
+
+const COLUMNS: [&str; 7] =
+    ["ID", "Owner", "Status", "Expires", "Last used", "Permissions", "Description"];
+
+fn row(key: &AccessKey) -> [String; 7] {
+    let is_expired = key.ends.is_some_and(|time| time <= now());
+    let permissions = match key.policy.as_deref().map(grants_from_policy) {
+        Some(Some(grants)) => describe(&grants),
+        Some(None) => "Custom policy".to_owned(),
+        None if key.user.is_some() => "Same as owner".to_owned(),
+        None => "Full access".to_owned(),
+    };
+    [
+        key.id.to_string(),
+        key.user.as_ref().map_or_else(|| "(account)".to_owned(), UserName::to_string),
+        if is_expired { "Expired".to_owned() } else { enabled_or_disabled(key.active) },
+        key.ends.map_or_else(|| "Never".to_owned(), date_time),
+        last_used(key.used),
+        permissions,
+        key.about.clone(),
+    ]
+}
+
+fn list(session: &Session, user: Option<UserName>) -> Result<(), Failure> {
+    let keys = all_keys(session, user)?;
+    let header = COLUMNS.map(str::to_uppercase);
+    session.print(&json!({ "keys": keys }), || {
+        table(header.each_ref().map(String::as_str), keys.iter().map(row))
+    })
+}
+
+fn show(session: &Session, key: &AccessKey) -> Result<(), Failure> {
+    warn_all(&key.warnings);
+    let fields = COLUMNS.into_iter().zip(row(key)).chain([("Created", date_time(key.created))]);
+    let custom = key.policy.as_ref().filter(|policy| grants_from_policy(policy).is_none());
+    let document = optional(custom.map(|policy| format!("\n{}\n", lines(policy.trim_end()))));
+    session.print(key, || details(fields) + &document)
+}

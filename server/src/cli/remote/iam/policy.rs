@@ -1,0 +1,262 @@
+//! `coffer policy`.
+
+use std::path::{Path, PathBuf};
+
+use clap::{ArgGroup, Args, Subcommand};
+use coffer_mgmt_api::{
+    ChangeGroup, ChangePolicy, CheckPolicy, CreatePolicy, DecidingStatement, DeletePolicy,
+    GetPolicy, GetUser, ListPolicies, Mistake, Policy, PolicyLine, PolicyPlace, TryAccess,
+};
+use coffer_types::{AccessKeyId, BucketName, GroupName, PolicyName, Timestamp, UserName};
+
+use super::grants::GrantArgs;
+use super::{group, user};
+use crate::cli::prompt::{Confirmation, input_name, read_input};
+use crate::cli::remote::session::{Run, Session, warn_all};
+use crate::cli::table::{details, joined, optional, table};
+use crate::cli::terminal::lines;
+use crate::failure::Failure;
+use crate::units::date_time;
+
+#[derive(Subcommand)]
+pub(crate) enum PolicyCommand {
+    /// List built-in and custom policies
+    #[command(visible_alias = "ls")]
+    List,
+    /// Show a policy and where it is attached
+    Show {
+        #[command(flatten)]
+        policy: PolicyArg,
+        /// Print only the policy document
+        #[arg(long)]
+        document: bool,
+    },
+    /// Create a policy from a JSON file, or from --read and --write
+    Create(DocumentArgs),
+    /// Replace the document of a policy
+    Update {
+        #[command(flatten)]
+        document: DocumentArgs,
+        /// Fail if the policy has changed since `coffer policy show` printed this revision
+        #[arg(long, value_name = "REVISION")]
+        if_revision: Option<u64>,
+    },
+    /// Delete a policy that is not attached
+    Delete {
+        #[command(flatten)]
+        policy: PolicyArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Attach a policy to a user or group
+    Attach(AttachArgs),
+    /// Detach a policy from a user or group
+    Detach(AttachArgs),
+    /// Validate a policy document; exit code 3 if it is invalid
+    Check {
+        /// JSON file; - reads standard input
+        file: PathBuf,
+        /// Validate it as the policy of this bucket
+        #[arg(long, value_parser = BucketName::parse)]
+        bucket: Option<BucketName>,
+    },
+    /// Test whether a request would be allowed, and by which statement; exit code 3 if it is denied
+    Simulate(SimulateArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct PolicyArg {
+    /// Policy name
+    #[arg(value_name = "POLICY", value_parser = PolicyName::parse)]
+    name: PolicyName,
+}
+
+#[derive(Args)]
+#[command(group = ArgGroup::new("source").args(["file", "read", "write"]).required(true).multiple(true))]
+pub(crate) struct DocumentArgs {
+    #[command(flatten)]
+    policy: PolicyArg,
+    /// JSON file with the policy document; - reads standard input
+    #[arg(long, conflicts_with_all = ["read", "write"])]
+    file: Option<PathBuf>,
+    #[command(flatten)]
+    grants: GrantArgs,
+}
+
+#[derive(Args)]
+#[command(group = ArgGroup::new("principal").args(["user", "group"]).required(true))]
+pub(crate) struct AttachArgs {
+    #[command(flatten)]
+    policy: PolicyArg,
+    /// User name
+    #[arg(long, value_parser = UserName::parse)]
+    user: Option<UserName>,
+    /// Group name
+    #[arg(long, value_parser = GroupName::parse)]
+    group: Option<GroupName>,
+}
+
+#[derive(Args)]
+#[command(group = ArgGroup::new("principal").args(["user", "key", "anonymous"]).required(true))]
+pub(crate) struct SimulateArgs {
+    /// Action, such as s3:GetObject
+    action: String,
+    /// Resource, such as BUCKET, BUCKET/KEY or user/NAME
+    resource: Option<String>,
+    /// Simulate a request by this user
+    #[arg(long, value_parser = UserName::parse)]
+    user: Option<UserName>,
+    /// Simulate a request with this access key
+    #[arg(long, value_name = "ID", value_parser = AccessKeyId::parse)]
+    key: Option<AccessKeyId>,
+    /// Simulate an unsigned request
+    #[arg(long)]
+    anonymous: bool,
+}
+
+impl Run for PolicyCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List => list(session),
+            Self::Show { policy, document } => show(session, &policy.name, document),
+            Self::Create(args) => {
+                let request = CreatePolicy { text: args.text()?, name: args.policy.name };
+                report_saved(session, &session.call(&(), &request)?, "Created")
+            }
+            Self::Update { document, if_revision } => {
+                let seen = if_revision.map(Timestamp::from_millis);
+                let request = ChangePolicy { text: document.text()?, seen };
+                report_saved(session, &session.call(&document.policy.name, &request)?, "Updated")
+            }
+            Self::Delete { policy: PolicyArg { name }, confirmation } => {
+                confirmation.ask(&format!("Delete policy {name}?"))?;
+                session.call(&name, &DeletePolicy {})?;
+                session.report_deleted("policy", name.as_str())
+            }
+            Self::Attach(args) => args.run(session, true),
+            Self::Detach(args) => args.run(session, false),
+            Self::Check { file, bucket } => check(session, &file, bucket),
+            Self::Simulate(args) => simulate(session, args),
+        }
+    }
+}
+
+impl DocumentArgs {
+    fn text(&self) -> Result<String, Failure> {
+        Ok(self.grants.document_or(self.file.as_ref())?.expect("the parser requires a source"))
+    }
+}
+
+impl AttachArgs {
+    fn run(self, session: &Session, attach: bool) -> Result<(), Failure> {
+        let policy = &self.policy.name;
+        let edit = |policies: &mut Vec<PolicyName>, principal: &str| {
+            let was_attached = policies.contains(policy);
+            policies.retain(|attached| attached != policy);
+            if attach {
+                policies.push(policy.clone());
+                Ok(format!("Attached policy {policy} to {principal}."))
+            } else if was_attached {
+                Ok(format!("Detached policy {policy} from {principal}."))
+            } else {
+                Err(Failure::failed(format!(
+                    "policy {policy} is not directly attached to {principal}"
+                )))
+            }
+        };
+        if let Some(name) = &self.user {
+            let mut request = user::unchanged(&session.call(name, &GetUser {})?);
+            let sentence = edit(&mut request.policies, &format!("user {name}"))?;
+            return session.report(&session.call(name, &request)?, &sentence);
+        }
+        let name = self.group.expect("the parser requires a user or a group");
+        let group = group::find(session, &name)?;
+        let mut request = ChangeGroup { policies: group.policies, seen: Some(group.changed) };
+        let sentence = edit(&mut request.policies, &format!("group {name}"))?;
+        session.report(&session.call(&name, &request)?, &sentence)
+    }
+}
+
+/// Only built-in policies have a description.
+fn kind(description: Option<&String>) -> String {
+    if description.is_some() { "Built-in" } else { "Custom" }.to_owned()
+}
+
+fn list(session: &Session) -> Result<(), Failure> {
+    let all = session.call(&(), &ListPolicies {})?;
+    let row = |policy: &PolicyLine| {
+        let PolicyLine { name, about, users, groups, .. } = policy;
+        [
+            name.to_string(),
+            kind(about.as_ref()),
+            users.to_string(),
+            groups.to_string(),
+            optional(about.as_ref()),
+        ]
+    };
+    let header = ["NAME", "TYPE", "USERS", "GROUPS", "DESCRIPTION"];
+    session.print(&all, || table(header, all.policies.iter().map(row)))
+}
+
+fn show(session: &Session, name: &PolicyName, only_document: bool) -> Result<(), Failure> {
+    let policy = session.call(name, &GetPolicy {})?;
+    warn_all(&policy.warnings);
+    let document = lines(policy.text.trim_end()) + "\n";
+    if only_document {
+        return crate::cli::output::print(&document);
+    }
+    let mut fields = vec![("Name", name.to_string()), ("Type", kind(policy.about.as_ref()))];
+    match &policy.about {
+        Some(description) => fields.push(("Description", description.clone())),
+        None => fields.extend([
+            ("Last modified", date_time(policy.changed)),
+            ("Revision", policy.changed.as_millis().to_string()),
+        ]),
+    }
+    fields.extend([("Users", joined(&policy.users)), ("Groups", joined(&policy.groups))]);
+    session.print(&policy, || details(fields) + "\n" + &document)
+}
+
+fn report_saved(session: &Session, policy: &Policy, verb: &str) -> Result<(), Failure> {
+    warn_all(&policy.warnings);
+    session.report(policy, &format!("{verb} policy {}.", policy.name))
+}
+
+fn check(session: &Session, file: &Path, bucket: Option<BucketName>) -> Result<(), Failure> {
+    let checked =
+        session.call(&(), &CheckPolicy { text: read_input(file)?.to_string(), bucket })?;
+    warn_all(&checked.warnings);
+    let Some(Mistake { line, column, problem }) = &checked.mistake else {
+        return session.report(&checked, "The policy is valid.");
+    };
+    session.print(&checked, String::new)?;
+    let message = format!("{}:{line}:{column}: {problem}", input_name(file));
+    Err(Failure::found(crate::cli::terminal::one_line(&message)))
+}
+
+fn simulate(session: &Session, args: SimulateArgs) -> Result<(), Failure> {
+    let who = args.user.map_or_else(|| optional(args.key), |user| user.to_string());
+    let request =
+        TryAccess { who, action: args.action, resource: args.resource.unwrap_or_default() };
+    let result = session.call(&(), &request)?;
+    let sentence = match (&result.statement, result.allowed) {
+        (Some(statement), true) => format!("Allowed by {}.", describe(statement)),
+        (Some(statement), false) => format!("Denied by {}.", describe(statement)),
+        (None, true) => "Allowed: the account's own keys have full access.".to_owned(),
+        (None, false) => "Denied: no statement allows this request.".to_owned(),
+    };
+    session.report(&result, &sentence)?;
+    if result.allowed { Ok(()) } else { Err(Failure::found("the request would be denied")) }
+}
+
+fn describe(statement: &DecidingStatement) -> String {
+    let DecidingStatement { of, policy, group, number, sid, line } = statement;
+    let policy = match of {
+        PolicyPlace::User => format!("policy {}", optional(policy.as_ref())),
+        PolicyPlace::AccessKey => "the access key's policy".to_owned(),
+        PolicyPlace::Bucket => "the bucket policy".to_owned(),
+    };
+    let group = optional(group.as_ref().map(|group| format!(" of group {group}")));
+    let sid = optional(sid.as_ref().map(|sid| format!(" ({sid})")));
+    format!("{policy}{group}, statement {number}{sid}, line {line}")
+}

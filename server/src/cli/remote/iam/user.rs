@@ -1,0 +1,264 @@
+//! `coffer user`.
+
+use clap::{ArgGroup, Args, Subcommand};
+use coffer_mgmt_api::{
+    BucketGrant, ChangeUser, CreateUser, DeleteUser, GetUser, ListUsers, SetPassword, User,
+};
+use coffer_types::{GroupName, PolicyName, UserName};
+use serde_json::json;
+
+use super::grants::{GrantArgs, describe};
+use super::new_key::KeyPrinter;
+use super::{enabled_or_disabled, last_used};
+use crate::cli::output::note;
+use crate::cli::prompt::{Confirmation, PasswordArgs};
+use crate::cli::remote::session::{Run, Session};
+use crate::cli::table::{details, joined, table, yes_or_no};
+use crate::cli::values::ObjectPath;
+use crate::failure::Failure;
+use crate::units::{count, date_time};
+
+#[derive(Subcommand)]
+pub(crate) enum UserCommand {
+    /// List users
+    #[command(visible_alias = "ls")]
+    List {
+        /// Only members of this group
+        #[arg(long, value_parser = GroupName::parse)]
+        group: Option<GroupName>,
+    },
+    /// Show a user's status, groups, policies and bucket access
+    Show(UserArg),
+    /// Create a user, optionally with bucket access, a console password and an access key
+    Create(CreateArgs),
+    /// Delete a user, with all access keys and sessions
+    Delete {
+        #[command(flatten)]
+        user: UserArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Enable a user
+    Enable(UserArg),
+    /// Disable a user's password, access keys and share links
+    Disable(UserArg),
+    /// Set a user's console password, and end the user's sessions; prompts for it by default
+    SetPassword {
+        #[command(flatten)]
+        user: UserArg,
+        #[command(flatten)]
+        password: PasswordArgs,
+    },
+    /// Give a user access to buckets or folders, replacing earlier grants for the same paths
+    #[command(group = ArgGroup::new("access").args(["read", "write"]).required(true).multiple(true))]
+    Grant {
+        #[command(flatten)]
+        user: UserArg,
+        #[command(flatten)]
+        grants: GrantArgs,
+    },
+    /// Remove a user's grants for a bucket or folder, including those for its subfolders
+    Revoke {
+        #[command(flatten)]
+        user: UserArg,
+        /// Bucket or folder
+        #[arg(value_name = "BUCKET[/PREFIX]")]
+        path: ObjectPath,
+    },
+}
+
+#[derive(Args)]
+pub(crate) struct UserArg {
+    /// User name
+    #[arg(value_name = "USER", value_parser = UserName::parse)]
+    name: UserName,
+}
+
+#[derive(Args)]
+pub(crate) struct CreateArgs {
+    #[command(flatten)]
+    user: UserArg,
+    #[command(flatten)]
+    grants: GrantArgs,
+    /// Add the user to this group; repeatable
+    #[arg(long, value_parser = GroupName::parse)]
+    group: Vec<GroupName>,
+    /// Attach this policy; repeatable
+    #[arg(long, value_parser = PolicyName::parse)]
+    policy: Vec<PolicyName>,
+    /// Also create an access key, and print it as shell variables
+    #[arg(long)]
+    with_key: bool,
+    #[command(flatten)]
+    password: PasswordArgs,
+}
+
+impl Run for UserCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List { group } => list(session, group),
+            Self::Show(UserArg { name }) => show(session, &session.call(&name, &GetUser {})?),
+            Self::Create(args) => create(session, args),
+            Self::Delete { user: UserArg { name }, confirmation } => {
+                if confirmation.is_needed() {
+                    let keys = count(session.call(&name, &GetUser {})?.keys, "access key");
+                    confirmation.ask(&format!("Delete user {name} and {keys}?"))?;
+                }
+                session.call(&name, &DeleteUser {})?;
+                session.report_deleted("user", name.as_str())
+            }
+            Self::Enable(UserArg { name }) => set_active(session, &name, true),
+            Self::Disable(UserArg { name }) => set_active(session, &name, false),
+            Self::SetPassword { user: UserArg { name }, password } => {
+                session.call(&name, &SetPassword { password: password.required()? })?;
+                session.report(&json!({ "name": name }), &format!("Set the password of {name}."))
+            }
+            Self::Grant { user: UserArg { name }, grants } => {
+                let new = grants.grants()?;
+                change_grants(session, &name, |grants| {
+                    let is_replaced = |old: &BucketGrant| {
+                        new.iter().any(|new| new.bucket == old.bucket && new.prefix == old.prefix)
+                    };
+                    grants.retain(|old| !is_replaced(old));
+                    grants.extend(new);
+                    Ok(())
+                })
+            }
+            Self::Revoke { user: UserArg { name }, path } => {
+                change_grants(session, &name, |grants| revoke(grants, &path))
+            }
+        }
+    }
+}
+
+pub(super) fn all_users(session: &Session, group: Option<GroupName>) -> Result<Vec<User>, Failure> {
+    Ok(session.all_pages(&(), ListUsers { group, ..ListUsers::default() }, |request, page| {
+        (page.users, page.next.map(|after| ListUsers { after: Some(after), ..request }))
+    })?)
+}
+
+fn list(session: &Session, group: Option<GroupName>) -> Result<(), Failure> {
+    let users = all_users(session, group)?;
+    let row = |user: &User| {
+        [
+            user.name.to_string(),
+            enabled_or_disabled(user.active),
+            yes_or_no(user.has_password),
+            user.keys.to_string(),
+            last_used(user.last_used_at),
+            joined(&user.groups),
+            joined(direct_policies(user)),
+        ]
+    };
+    let header = ["NAME", "STATUS", "PASSWORD", "KEYS", "LAST ACTIVITY", "GROUPS", "POLICIES"];
+    session.print(&json!({ "users": users }), || table(header, users.iter().map(row)))
+}
+
+fn show(session: &Session, user: &User) -> Result<(), Failure> {
+    let policies = user.policies.iter().map(|policy| match &policy.group {
+        Some(group) => format!("{} (group {group})", policy.name),
+        None => policy.name.to_string(),
+    });
+    let access = match (&user.grants, &user.grants_policy) {
+        (None, Some(policy)) => format!("See policy {policy}"),
+        (grants, _) => describe(grants.as_deref().unwrap_or_default()),
+    };
+    session.print(user, || {
+        details([
+            ("Name", user.name.to_string()),
+            ("Status", enabled_or_disabled(user.active)),
+            ("Created", date_time(user.created)),
+            ("Last activity", last_used(user.last_used_at)),
+            ("Console password", yes_or_no(user.has_password)),
+            ("Access keys", user.keys.to_string()),
+            ("Groups", joined(&user.groups)),
+            ("Policies", joined(policies)),
+            ("Bucket access", access),
+        ])
+    })
+}
+
+fn create(session: &Session, args: CreateArgs) -> Result<(), Failure> {
+    let request = CreateUser {
+        grants: args.grants.grants()?,
+        password: args.password.optional()?,
+        groups: args.group,
+        policies: args.policy,
+        create_key: args.with_key,
+        ..CreateUser::named(args.user.name)
+    };
+    let printer = KeyPrinter::new(session)?;
+    let created = session.call(&(), &request)?;
+    let name = &created.user.name;
+    if let Some(key) = &created.key {
+        let sentence = format!("Created user {name} with access key {}.", key.access_key);
+        return printer.print(key, &created, &sentence);
+    }
+    session.report(&created, &format!("Created user {name}."))?;
+    if !session.json && !created.user.has_password {
+        note(&format!(
+            "The user has no credentials yet: run `coffer user set-password {name}` or `coffer key \
+             create --user {name}`."
+        ));
+    }
+    Ok(())
+}
+
+fn direct_policies(user: &User) -> Vec<PolicyName> {
+    let direct = user.policies.iter().filter(|policy| policy.group.is_none());
+    direct.map(|policy| policy.name.clone()).collect()
+}
+
+/// A request that changes nothing, and fails if the user has changed since it was read.
+pub(super) fn unchanged(user: &User) -> ChangeUser {
+    ChangeUser {
+        active: user.active,
+        groups: user.groups.clone(),
+        policies: direct_policies(user),
+        grants: None,
+        seen: Some(user.changed),
+    }
+}
+
+fn set_active(session: &Session, name: &UserName, active: bool) -> Result<(), Failure> {
+    let user = session.call(name, &GetUser {})?;
+    let user = session.call(name, &ChangeUser { active, ..unchanged(&user) })?;
+    session.report(&user, &format!("{} user {name}.", enabled_or_disabled(active)))
+}
+
+fn change_grants(
+    session: &Session,
+    name: &UserName,
+    edit: impl FnOnce(&mut Vec<BucketGrant>) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let user = session.call(name, &GetUser {})?;
+    if let (None, Some(policy)) = (&user.grants, &user.grants_policy) {
+        return Err(Failure::failed(format!(
+            "policy {policy} was edited directly, or you may not read it: change it with `coffer \
+             policy update`"
+        )));
+    }
+    let mut grants = user.grants.clone().unwrap_or_default();
+    edit(&mut grants)?;
+    show(session, &session.call(name, &ChangeUser { grants: Some(grants), ..unchanged(&user) })?)
+}
+
+fn revoke(grants: &mut Vec<BucketGrant>, path: &ObjectPath) -> Result<(), Failure> {
+    let (before, folder) = (grants.len(), path.as_folder());
+    grants.retain(|grant| {
+        grant.bucket != path.bucket
+            || !(grant.prefix == path.key || grant.prefix.starts_with(&folder.key))
+    });
+    let covers =
+        |grant: &&BucketGrant| grant.bucket == path.bucket && folder.key.starts_with(&grant.prefix);
+    if let Some(wider) = grants.iter().find(covers) {
+        let wider = describe(std::slice::from_ref(wider));
+        return Err(Failure::failed(format!(
+            "the grant {wider} includes {path}: revoke it instead"
+        )));
+    }
+    if grants.len() == before {
+        return Err(Failure::failed(format!("the user has no grant for {path}")));
+    }
+    Ok(())
+}

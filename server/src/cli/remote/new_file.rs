@@ -1,0 +1,86 @@
+//! A local file that appears under its name only when it is complete.
+
+use std::fs::{File, Permissions};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use tempfile::NamedTempFile;
+
+use super::transfer::NotTransferred;
+use crate::failure::Failure;
+
+/// Why a file was not written.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum WriteError {
+    #[error("{} already exists: use --overwrite to replace it", .0.display())]
+    Exists(PathBuf),
+    #[error("cannot write {}: {}", .0.display(), .1)]
+    Io(PathBuf, io::Error),
+}
+
+impl From<WriteError> for Failure {
+    fn from(error: WriteError) -> Self {
+        Self::failed(error.to_string())
+    }
+}
+
+impl From<WriteError> for NotTransferred {
+    fn from(error: WriteError) -> Self {
+        match &error {
+            WriteError::Exists(_) => Self::Exists,
+            WriteError::Io(_, cause) if cause.kind() == ErrorKind::StorageFull => {
+                Self::Fatal(error.into())
+            }
+            WriteError::Io(..) => Self::Failed(error.to_string()),
+        }
+    }
+}
+
+/// Dropping it deletes what was written.
+pub(super) struct NewFile {
+    temporary: NamedTempFile,
+    path: PathBuf,
+    overwrite: bool,
+}
+
+impl NewFile {
+    pub(super) fn create(path: &Path, overwrite: bool) -> Result<Self, WriteError> {
+        if !overwrite && path.symlink_metadata().is_ok() {
+            return Err(WriteError::Exists(path.to_owned()));
+        }
+        let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+        // The umask applies to a new file. A replaced one does not become more widely readable.
+        let mode = path.metadata().map_or(0o666, |metadata| metadata.permissions().mode() & 0o777);
+        let temporary = tempfile::Builder::new()
+            .prefix(".coffer-")
+            .suffix(".partial")
+            .permissions(Permissions::from_mode(mode))
+            .tempfile_in(directory.unwrap_or(Path::new(".")))
+            // The library's own message would name the temporary file.
+            .map_err(|error| WriteError::Io(path.to_owned(), error.kind().into()))?;
+        Ok(Self { temporary, path: path.to_owned(), overwrite })
+    }
+
+    pub(super) fn as_file(&self) -> &File {
+        self.temporary.as_file()
+    }
+
+    /// Flushes the file and renames it. A symbolic link of that name is replaced, not followed.
+    pub(super) fn commit(self) -> Result<(), WriteError> {
+        let Self { temporary, path, overwrite } = self;
+        let renamed = temporary.as_file().sync_all().and_then(|()| {
+            let renamed = if overwrite {
+                temporary.persist(&path)
+            } else {
+                temporary.persist_noclobber(&path)
+            };
+            renamed.map_err(|error| error.error)
+        });
+        match renamed {
+            Ok(_) => Ok(()),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => Err(WriteError::Exists(path)),
+            Err(error) => Err(WriteError::Io(path, error)),
+        }
+    }
+}

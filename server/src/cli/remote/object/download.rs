@@ -1,0 +1,173 @@
+//! `coffer object download`.
+//!
+//! Invariant: a key never leads outside the destination directory, neither with `..` nor through a
+//! symbolic link that is already there.
+
+use std::fs;
+use std::io::{self, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use coffer_types::ObjectKey;
+
+use super::{file_name, no_match};
+use crate::cli::prompt::is_standard_stream;
+use crate::cli::remote::new_file::{NewFile, WriteError};
+use crate::cli::remote::s3::{S3Client, S3Error, S3Response};
+use crate::cli::remote::session::{S3Args, Session};
+use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
+use crate::cli::values::ObjectPath;
+use crate::failure::Failure;
+
+#[derive(Args)]
+pub(crate) struct DownloadArgs {
+    /// Object, folder (ending in /), or bucket
+    #[arg(value_name = "BUCKET[/KEY]")]
+    source: ObjectPath,
+    /// Directory; for a single object also a file, or - for standard output
+    destination: PathBuf,
+    /// Version of a single object [default: the current version]
+    #[arg(long, value_name = "ID")]
+    version_id: Option<String>,
+    #[command(flatten)]
+    conflicts: ConflictArgs,
+    #[command(flatten)]
+    s3: S3Args,
+}
+
+impl DownloadArgs {
+    pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
+        let to_stdout = is_standard_stream(&self.destination);
+        if self.source.is_folder() && (to_stdout || self.version_id.is_some()) {
+            return Err(Failure::usage("--version-id and standard output need a single object"));
+        }
+        let s3 = session.s3(&self.s3)?;
+        if to_stdout {
+            return copy_to_stdout(self.get_single(&s3)?);
+        }
+        let transfer = Transfer::new("Downloaded", self.conflicts);
+        let result = if self.source.is_folder() {
+            for_each_parallel(s3.list(&self.source.bucket, &self.source.key), |key| {
+                let key = key?;
+                transfer.record(key.as_str(), self.download_into_directory(&s3, &key, &transfer))
+            })
+        } else {
+            let response = self.get_single(&s3)?;
+            let saved = self.single_path().and_then(|path| save(|| Ok(response), &path, &transfer));
+            transfer.record(&self.source.key, saved)
+        };
+        let totals = transfer.finish(result)?;
+        if totals.is_empty() {
+            return Err(no_match(&self.source));
+        }
+        session.report(&totals, &format!("{}.", totals.summary("Downloaded")))?;
+        totals.check()
+    }
+
+    fn get_single<'a>(&self, s3: &'a S3Client) -> Result<S3Response<'a>, Failure> {
+        match s3.get(&self.source.bucket, &self.source.object_key()?, self.version_id.as_deref()) {
+            Err(error) if error.has_code("NoSuchKey") => Err(no_match(&self.source)),
+            other => Ok(other?),
+        }
+    }
+
+    fn single_path(&self) -> Result<PathBuf, NotTransferred> {
+        let destination = &self.destination;
+        if destination.is_dir() || destination.as_os_str().as_encoded_bytes().ends_with(b"/") {
+            return prepare_path(destination, file_name(&self.source.key));
+        }
+        // Renaming a file over a device such as /dev/null would destroy the device.
+        if destination.metadata().is_ok_and(|metadata| !metadata.is_file()) {
+            let reason = "the destination is not a regular file; use - for standard output";
+            return Err(NotTransferred::Failed(reason.to_owned()));
+        }
+        Ok(destination.clone())
+    }
+
+    fn download_into_directory(
+        &self,
+        s3: &S3Client,
+        key: &ObjectKey,
+        transfer: &Transfer,
+    ) -> Result<u64, NotTransferred> {
+        let relative = key.as_str().strip_prefix(&self.source.key).ok_or_else(unsafe_key)?;
+        let get = || s3.get(&self.source.bucket, key, None);
+        if !key.as_str().ends_with('/') {
+            return save(get, &prepare_path(&self.destination, relative)?, transfer);
+        }
+        if get()?.chunk()?.is_some() {
+            let reason = "a key that ends in / cannot be a file name, and this object has data";
+            return Err(NotTransferred::Failed(reason.to_owned()));
+        }
+        create_directories(&self.destination, &segments(relative)?)?;
+        Ok(0)
+    }
+}
+
+/// Requests the object only if the file may be written.
+fn save<'a>(
+    get: impl FnOnce() -> Result<S3Response<'a>, S3Error>,
+    path: &Path,
+    transfer: &Transfer,
+) -> Result<u64, NotTransferred> {
+    let file = NewFile::create(path, transfer.overwrites())?;
+    let (mut response, mut size) = (get()?, 0);
+    while let Some(chunk) = response.chunk()? {
+        file.as_file().write_all(&chunk).map_err(|error| WriteError::Io(path.to_owned(), error))?;
+        transfer.advance(chunk.len());
+        size += chunk.len() as u64;
+    }
+    file.commit()?;
+    Ok(size)
+}
+
+fn copy_to_stdout(mut response: S3Response<'_>) -> Result<(), Failure> {
+    let mut out = io::stdout().lock();
+    while let Some(chunk) = response.chunk()? {
+        match out.write_all(&chunk).and_then(|()| out.flush()) {
+            Ok(()) => {}
+            Err(error) if error.kind() == ErrorKind::BrokenPipe => break,
+            Err(error) => return Err(WriteError::Io("standard output".into(), error).into()),
+        }
+    }
+    Ok(())
+}
+
+/// The path of a file below `root`, whose parent directories are created.
+fn prepare_path(root: &Path, relative: &str) -> Result<PathBuf, NotTransferred> {
+    let segments = segments(relative)?;
+    let (name, parents) = segments.split_last().ok_or_else(unsafe_key)?;
+    Ok(create_directories(root, parents)?.join(name))
+}
+
+fn segments(relative: &str) -> Result<Vec<&str>, NotTransferred> {
+    let segments: Vec<_> = relative.split_terminator('/').collect();
+    if segments.iter().any(|segment| matches!(*segment, "" | "." | "..")) {
+        return Err(unsafe_key());
+    }
+    Ok(segments)
+}
+
+fn create_directories(root: &Path, segments: &[&str]) -> Result<PathBuf, NotTransferred> {
+    let mut path = root.to_owned();
+    fs::create_dir_all(root)
+        .map_err(|error| NotTransferred::Fatal(WriteError::Io(path.clone(), error).into()))?;
+    for segment in segments {
+        path.push(segment);
+        match fs::create_dir(&path) {
+            Ok(()) => {}
+            Err(_) if path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) => {}
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                let reason = format!("{} is a file or a symbolic link", path.display());
+                return Err(NotTransferred::Failed(reason));
+            }
+            Err(error) => return Err(WriteError::Io(path, error).into()),
+        }
+    }
+    Ok(path)
+}
+
+fn unsafe_key() -> NotTransferred {
+    let reason = "the key has an empty, `.` or `..` segment; download it on its own, to a file";
+    NotTransferred::Failed(reason.to_owned())
+}

@@ -1,0 +1,84 @@
+//! `coffer object`: list, transfer, copy, move, delete and restore objects.
+
+mod change;
+mod download;
+mod list;
+mod upload;
+
+use clap::Subcommand;
+use coffer_mgmt_api::JobKind;
+
+use self::change::{CopyArgs, DeleteArgs, RestoreArgs};
+use self::download::DownloadArgs;
+use self::list::ListArgs;
+use self::upload::UploadArgs;
+use super::session::{Run, Session};
+use crate::cli::values::ObjectPath;
+use crate::failure::Failure;
+
+#[derive(Subcommand)]
+pub(crate) enum ObjectCommand {
+    /// List or search the objects in a bucket or folder; --json prints one line per entry
+    #[command(visible_aliases = ["ls", "search"])]
+    List(ListArgs),
+    /// Show the properties and metadata of an object
+    Show {
+        /// Object
+        #[arg(value_name = "BUCKET/KEY")]
+        path: ObjectPath,
+        /// Version to show [default: the current version]
+        #[arg(long, value_name = "ID")]
+        version_id: Option<String>,
+    },
+    /// List the versions of an object, newest first
+    Versions {
+        /// Object
+        #[arg(value_name = "BUCKET/KEY")]
+        path: ObjectPath,
+    },
+    /// Upload files, or the contents of a directory
+    Upload(UploadArgs),
+    /// Download an object, or the contents of a folder
+    Download(DownloadArgs),
+    /// Copy an object, or the contents of a folder, on the server
+    #[command(visible_alias = "cp")]
+    Copy(CopyArgs),
+    /// Move or rename an object or a folder
+    #[command(visible_alias = "mv")]
+    Move(CopyArgs),
+    /// Delete an object or a folder; with versioning enabled, it can be restored
+    #[command(visible_alias = "rm")]
+    Delete(DeleteArgs),
+    /// Restore deleted objects, or the versions that were current at an earlier time
+    Restore(RestoreArgs),
+}
+
+impl Run for ObjectCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List(args) => args.run(session),
+            Self::Show { path, version_id } => list::show(session, &path, version_id),
+            Self::Versions { path } => list::versions(session, &path),
+            Self::Upload(args) => args.run(session),
+            Self::Download(args) => args.run(session),
+            Self::Copy(args) => args.run(session, JobKind::Copy),
+            Self::Move(args) => args.run(session, JobKind::Move),
+            Self::Delete(args) => args.run(session),
+            Self::Restore(args) => args.run(session),
+        }
+    }
+}
+
+/// The error for a path that selects nothing.
+fn no_match(path: &ObjectPath) -> Failure {
+    Failure::failed(if path.is_folder() {
+        format!("no objects found in {path}")
+    } else {
+        format!("object {path} not found; for a folder, write {}", path.as_folder())
+    })
+}
+
+/// The part of a key after its last slash.
+fn file_name(key: &str) -> &str {
+    key.rsplit_once('/').map_or(key, |(_, name)| name)
+}

@@ -1,0 +1,200 @@
+//! `coffer object upload`. Each request body is held in memory and signed, so the server verifies it.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use bytes::Bytes;
+use clap::Args;
+use coffer_types::{ObjectKey, PartNumber};
+use hyper::header::{CONTENT_TYPE, HeaderValue};
+use hyper::{HeaderMap, Method};
+use walkdir::{DirEntry, WalkDir};
+
+use crate::cli::prompt::is_standard_stream;
+use crate::cli::remote::s3::{Checksums, S3Client, S3Request};
+use crate::cli::remote::session::{S3Args, Session};
+use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
+use crate::cli::values::ObjectPath;
+use crate::failure::Failure;
+
+/// As in the AWS CLI, so that both give a file the same ETag.
+const PART_SIZE: u64 = 8 << 20;
+
+#[derive(Args)]
+pub(crate) struct UploadArgs {
+    /// Files, one directory, or - for standard input; symbolic links are followed
+    #[arg(value_name = "SOURCE", required = true)]
+    sources: Vec<PathBuf>,
+    /// Bucket, folder (ending in /), or the key for a single file
+    #[arg(value_name = "BUCKET[/KEY]")]
+    destination: ObjectPath,
+    /// Content type [default: guessed from the file extension]
+    #[arg(long, value_name = "TYPE")]
+    content_type: Option<HeaderValue>,
+    #[command(flatten)]
+    conflicts: ConflictArgs,
+    #[command(flatten)]
+    s3: S3Args,
+}
+
+impl UploadArgs {
+    pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
+        self.check_sources()?;
+        let s3 = session.s3(&self.s3)?;
+        let transfer = Transfer::new("Uploaded", self.conflicts);
+        let uploader = Uploader { args: self, s3: &s3, transfer: &transfer };
+        let result = match &self.sources[..] {
+            [source] if is_standard_stream(source) => {
+                let key = self.destination.object_key()?;
+                transfer.record(key.as_str(), uploader.upload(&key, io::stdin().lock(), 0))
+            }
+            [source] if source.is_dir() => uploader.upload_directory(source),
+            [source] if !self.destination.is_folder() => {
+                let result = uploader.upload_file(source, &self.destination.key);
+                transfer.record(&self.destination.key, result)
+            }
+            files => for_each_parallel(files.iter(), |file| {
+                uploader.upload_into_folder(file, file.file_name().unwrap_or_default().as_ref())
+            }),
+        };
+        let totals = transfer.finish(result)?;
+        session.report(&totals, &format!("{}.", totals.summary("Uploaded")))?;
+        totals.check()
+    }
+
+    fn check_sources(&self) -> Result<(), Failure> {
+        let is_alone = self.sources.len() == 1;
+        for source in &self.sources {
+            let name = source.display();
+            if is_standard_stream(source) {
+                if is_alone && !self.destination.is_folder() {
+                    continue;
+                }
+                return Err(Failure::usage(
+                    "standard input must be the only source, and needs a key",
+                ));
+            }
+            let metadata = source
+                .metadata()
+                .map_err(|error| Failure::usage(format!("cannot read {name}: {error}")))?;
+            if metadata.is_dir() && !is_alone {
+                return Err(Failure::usage(format!("{name} is a directory: upload it on its own")));
+            }
+        }
+        Ok(())
+    }
+}
+
+struct Uploader<'a> {
+    args: &'a UploadArgs,
+    s3: &'a S3Client,
+    transfer: &'a Transfer,
+}
+
+impl Uploader<'_> {
+    fn upload_directory(&self, root: &Path) -> Result<(), Failure> {
+        let entries = WalkDir::new(root).min_depth(1).follow_links(true).into_iter();
+        for_each_parallel(entries, |entry| match entry {
+            Ok(entry) if entry.file_type().is_dir() && !is_empty_directory(&entry) => Ok(()),
+            Ok(entry) => {
+                let relative = entry.path().strip_prefix(root).expect("the walk starts there");
+                self.upload_into_folder(entry.path(), relative)
+            }
+            Err(error) => {
+                let name = error.path().unwrap_or(root).to_string_lossy();
+                self.transfer.record(&name, Err(NotTransferred::Failed(error.to_string())))
+            }
+        })
+    }
+
+    fn upload_into_folder(&self, path: &Path, relative: &Path) -> Result<(), Failure> {
+        let Some(relative) = relative.to_str() else {
+            let error = NotTransferred::Failed("the file name is not valid UTF-8".to_owned());
+            return self.transfer.record(&path.to_string_lossy(), Err(error));
+        };
+        let key = self.args.destination.as_folder().key + relative;
+        let result = if path.is_dir() {
+            // An empty object whose key ends in a slash keeps an empty folder in listings.
+            match parse_key(&format!("{key}/")).and_then(|key| self.upload(&key, io::empty(), 0)) {
+                Err(NotTransferred::Exists) => Err(NotTransferred::Unchanged),
+                other => other,
+            }
+        } else {
+            self.upload_file(path, &key)
+        };
+        self.transfer.record(&key, result)
+    }
+
+    fn upload_file(&self, path: &Path, key: &str) -> Result<u64, NotTransferred> {
+        let metadata = path.metadata().map_err(|error| unreadable(&error))?;
+        // Opening a named pipe would wait for a writer.
+        if !metadata.is_file() {
+            return Err(NotTransferred::Failed("not a regular file".to_owned()));
+        }
+        let file = File::open(path).map_err(|error| unreadable(&error))?;
+        self.upload(&parse_key(key)?, file, metadata.len())
+    }
+
+    /// Uploads everything that `source` returns. `expected_size` only determines the part size.
+    fn upload(
+        &self,
+        key: &ObjectKey,
+        mut source: impl Read,
+        expected_size: u64,
+    ) -> Result<u64, NotTransferred> {
+        let (bucket, overwrite) = (&self.args.destination.bucket, self.transfer.overwrites());
+        // This only saves sending the data: the write itself is conditional.
+        if !overwrite && matches!(self.s3.head(bucket, key), Ok(Some(_))) {
+            return Err(NotTransferred::Exists);
+        }
+        let part_size = PART_SIZE.max(expected_size.div_ceil(PartNumber::MAX.into()));
+        let mut read_part = || {
+            let mut part = Vec::with_capacity(expected_size.min(part_size).try_into().unwrap_or(0));
+            let read = source.by_ref().take(part_size).read_to_end(&mut part);
+            read.map(|_| Bytes::from(part)).map_err(|error| unreadable(&error))
+        };
+        let mut part = read_part()?;
+        if (part.len() as u64) < part_size {
+            let request = S3Request::object(Method::PUT, bucket, key).headers(self.headers(key));
+            self.s3.send(&request.overwriting(overwrite), &part)?;
+            self.transfer.advance(part.len());
+            return Ok(part.len() as u64);
+        }
+
+        let no_checksums = Checksums::default();
+        let mut upload = self.s3.create_upload(bucket, key, self.headers(key), &no_checksums)?;
+        let mut size = 0;
+        for number in 1..=PartNumber::MAX {
+            let etag = self.s3.send(&upload.part_request(number), &part)?.etag()?;
+            upload.add_part(number, &etag, &no_checksums);
+            self.transfer.advance(part.len());
+            size += part.len() as u64;
+            part = read_part()?;
+            if part.is_empty() {
+                upload.complete(overwrite)?;
+                return Ok(size);
+            }
+        }
+        Err(NotTransferred::Failed("too large for 10,000 parts: upload it from a file".to_owned()))
+    }
+
+    fn headers(&self, key: &ObjectKey) -> HeaderMap {
+        let guessed =
+            || mime_guess::from_path(key.as_str()).first_raw().map(HeaderValue::from_static);
+        let content_type = self.args.content_type.clone().or_else(guessed);
+        content_type.map(|value| (CONTENT_TYPE, value)).into_iter().collect()
+    }
+}
+
+fn is_empty_directory(entry: &DirEntry) -> bool {
+    entry.path().read_dir().is_ok_and(|mut entries| entries.next().is_none())
+}
+
+fn parse_key(key: &str) -> Result<ObjectKey, NotTransferred> {
+    ObjectKey::parse(key).map_err(|error| NotTransferred::Failed(error.to_string()))
+}
+
+fn unreadable(error: &io::Error) -> NotTransferred {
+    NotTransferred::Failed(format!("cannot read the file: {error}"))
+}

@@ -1,0 +1,75 @@
+//! Why an S3 request failed.
+
+use coffer_connectors::http::HttpError;
+use hyper::StatusCode;
+use serde::Deserialize;
+
+use crate::cli::terminal::one_line;
+use crate::failure::Failure;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum S3Error {
+    #[error("request to the S3 endpoint {url} failed: {error}{}", advice(.error))]
+    Connection { url: String, error: HttpError },
+    #[error("the S3 endpoint {url} stopped responding")]
+    TimedOut { url: String },
+    #[error("{message} ({code})")]
+    Rejected { status: StatusCode, code: String, message: String },
+    #[error("invalid response from the S3 endpoint: {0}")]
+    Malformed(&'static str),
+    #[error("the request contains characters that cannot be sent")]
+    Unsendable,
+    #[error("the object was replaced each time it was read")]
+    KeepsChanging,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct ErrorDocument {
+    code: String,
+    message: String,
+}
+
+impl S3Error {
+    /// Responses to HEAD, and those of proxies, have no error document.
+    pub(super) fn from_response(status: StatusCode, body: &[u8]) -> Self {
+        let ErrorDocument { code, message } =
+            quick_xml::de::from_reader(body).unwrap_or_else(|_| {
+                let message = status.canonical_reason().unwrap_or("Request failed").to_owned();
+                ErrorDocument { code: format!("HTTP {}", status.as_u16()), message }
+            });
+        let message = one_line(message.trim_end_matches('.'));
+        Self::Rejected { status, code: one_line(&code), message }
+    }
+
+    pub(crate) fn has_status(&self, expected: StatusCode) -> bool {
+        matches!(self, Self::Rejected { status, .. } if *status == expected)
+    }
+
+    pub(crate) fn has_code(&self, expected: &str) -> bool {
+        matches!(self, Self::Rejected { code, .. } if code == expected)
+    }
+
+    /// Whether requests for other objects may still succeed.
+    pub(crate) fn concerns_one_object(&self) -> bool {
+        matches!(self, Self::Rejected { status, code, .. }
+            if (status.is_client_error() || *status == StatusCode::INTERNAL_SERVER_ERROR)
+                && code != "NoSuchBucket")
+    }
+}
+
+fn advice(error: &HttpError) -> &'static str {
+    match error {
+        HttpError::Unreachable(_) | HttpError::NotHttp | HttpError::NotTls => {
+            "; set the URL with --s3-endpoint"
+        }
+        HttpError::Untrusted(_) => "; check --ca and --s3-endpoint",
+        _ => "",
+    }
+}
+
+impl From<S3Error> for Failure {
+    fn from(error: S3Error) -> Self {
+        Self::failed(error.to_string())
+    }
+}

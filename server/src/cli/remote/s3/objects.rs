@@ -1,0 +1,169 @@
+//! Listing objects, and the attributes that a copy of an object needs.
+
+use std::collections::BTreeMap;
+
+use coffer_types::{BucketName, ObjectKey};
+use hyper::header::{self, HeaderName, HeaderValue};
+use hyper::{HeaderMap, Method, StatusCode};
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, percent_encode};
+use serde::{Deserialize, Serialize};
+
+use super::{Checksums, S3Client, S3Error, S3Request, S3Response};
+
+/// The headers that are stored with an object, besides its user metadata.
+const STORED_HEADERS: [&str; 8] = [
+    "cache-control",
+    "content-disposition",
+    "content-encoding",
+    "content-language",
+    "content-type",
+    "expires",
+    "x-amz-storage-class",
+    "x-amz-website-redirect-location",
+];
+const METADATA_PREFIX: &str = "x-amz-meta-";
+/// Header values need not be UTF-8. Bytes outside ASCII are always encoded.
+const HEADER_ESCAPES: &AsciiSet = &CONTROLS.add(b'%');
+
+/// What a GET or HEAD says about an object.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Attributes {
+    pub(crate) size: u64,
+    /// Without quotes.
+    pub(crate) etag: String,
+    /// As an HTTP date.
+    pub(crate) last_modified: Option<String>,
+    /// Stored headers and user metadata, with percent-encoded values.
+    pub(crate) headers: BTreeMap<String, String>,
+    pub(crate) checksums: Checksums,
+}
+
+impl Attributes {
+    pub(crate) fn of(response: &S3Response<'_>) -> Result<Self, S3Error> {
+        let headers = response.headers();
+        let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
+        let size = text(header::CONTENT_LENGTH).and_then(|length| length.parse().ok());
+        let stored = headers.iter().filter(|(name, _)| is_stored(name.as_str()));
+        let stored = stored.map(|(name, value)| {
+            (name.to_string(), percent_encode(value.as_bytes(), HEADER_ESCAPES).to_string())
+        });
+        Ok(Self {
+            size: size.ok_or(S3Error::Malformed("it has no Content-Length"))?,
+            etag: response.etag()?,
+            last_modified: text(header::LAST_MODIFIED).map(str::to_owned),
+            headers: stored.collect(),
+            checksums: Checksums::from_headers(headers),
+        })
+    }
+
+    /// Whether the object was uploaded in parts.
+    pub(crate) fn is_multipart(&self) -> bool {
+        self.etag.contains('-')
+    }
+
+    /// The headers for an upload. `None` if one is invalid, or is not a stored header and could
+    /// therefore change the meaning of the request.
+    pub(crate) fn upload_headers(&self) -> Option<HeaderMap> {
+        let pair = |(name, value): (&String, &String)| {
+            let name = HeaderName::try_from(name).ok().filter(|name| is_stored(name.as_str()))?;
+            Some((name, HeaderValue::try_from(percent_decode_str(value).collect::<Vec<_>>()).ok()?))
+        };
+        self.headers.iter().map(pair).collect()
+    }
+}
+
+fn is_stored(name: &str) -> bool {
+    STORED_HEADERS.contains(&name) || name.starts_with(METADATA_PREFIX)
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct ListBucketResult {
+    #[serde(default)]
+    contents: Vec<Contents>,
+    is_truncated: bool,
+    next_continuation_token: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Contents {
+    key: String,
+}
+
+impl Contents {
+    fn decode(self) -> Result<ObjectKey, S3Error> {
+        let encoded = self.key.replace('+', " ");
+        let key = percent_decode_str(&encoded).decode_utf8().ok();
+        let key = key.and_then(|key| ObjectKey::parse(&*key).ok());
+        key.ok_or(S3Error::Malformed("it lists an invalid key"))
+    }
+}
+
+impl S3Client {
+    /// The keys of all current objects with a prefix, in order. Pages are fetched as they are needed, and
+    /// the first error ends the listing.
+    pub(crate) fn list(
+        &self,
+        bucket: &BucketName,
+        prefix: &str,
+    ) -> impl Iterator<Item = Result<ObjectKey, S3Error>> + Send {
+        let first = S3Request::bucket(Method::GET, bucket)
+            .query("list-type", "2")
+            .query("encoding-type", "url")
+            .query("prefix", prefix);
+        let mut next = Some(first.clone());
+        let pages = std::iter::from_fn(move || {
+            let page = self.fetch(&next.take()?).and_then(S3Response::xml::<ListBucketResult>);
+            Some(page.and_then(|page| {
+                if page.is_truncated {
+                    let token = page.next_continuation_token;
+                    let token = token.ok_or(S3Error::Malformed("a truncated list has no token"))?;
+                    next = Some(first.clone().query("continuation-token", &token));
+                }
+                Ok(page.contents)
+            }))
+        });
+        pages.flat_map(|page| match page {
+            Ok(contents) => contents.into_iter().map(Contents::decode).collect(),
+            Err(error) => vec![Err(error)],
+        })
+    }
+
+    /// Starts to download an object, or one of its versions.
+    pub(crate) fn get(
+        &self,
+        bucket: &BucketName,
+        key: &ObjectKey,
+        version: Option<&str>,
+    ) -> Result<S3Response<'_>, S3Error> {
+        self.fetch(&read_request(Method::GET, bucket, key, version))
+    }
+
+    /// The attributes of an object; `None` if it does not exist.
+    pub(crate) fn head(
+        &self,
+        bucket: &BucketName,
+        key: &ObjectKey,
+    ) -> Result<Option<Attributes>, S3Error> {
+        match self.fetch(&read_request(Method::HEAD, bucket, key, None)) {
+            Ok(response) => Attributes::of(&response).map(Some),
+            Err(error) if error.has_status(StatusCode::NOT_FOUND) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+fn read_request(
+    method: Method,
+    bucket: &BucketName,
+    key: &ObjectKey,
+    version: Option<&str>,
+) -> S3Request {
+    let request = S3Request::object(method, bucket, key).header("x-amz-checksum-mode", "ENABLED");
+    match version {
+        Some(version) => request.query("versionId", version),
+        None => request,
+    }
+}

@@ -1,0 +1,183 @@
+//! What the commands for users, buckets and objects share: a connection to the server, and output
+//! as text or JSON.
+
+use clap::Args;
+use coffer_connectors::endpoint::Endpoint as Url;
+use coffer_connectors::http::HttpClient;
+use coffer_mgmt_api::{Endpoint, GetMe};
+use serde::Serialize;
+use tokio::runtime::{Builder, Runtime};
+
+use super::call_error::CallError;
+use super::client::Client;
+use super::s3::S3Client;
+use super::{RemoteArgs, trust};
+use crate::cli::output::{json, print, warn};
+use crate::cli::terminal::one_line;
+use crate::failure::Failure;
+
+/// A group of subcommands, with the flags that all of them accept.
+#[derive(Args)]
+pub(crate) struct CommandGroup<C: clap::Subcommand> {
+    #[command(subcommand)]
+    command: C,
+    /// Print the result as JSON
+    #[arg(long, global = true)]
+    json: bool,
+    #[command(flatten)]
+    server: RemoteArgs,
+}
+
+/// A subcommand that calls the server.
+pub(crate) trait Run {
+    fn run(self, session: &Session) -> Result<(), Failure>;
+}
+
+impl<C: clap::Subcommand + Run> CommandGroup<C> {
+    /// Runs the command.
+    pub(crate) fn run(self) -> Result<(), Failure> {
+        let client = self.server.client()?;
+        // The worker transfers data while the command reads and writes files.
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
+        let runtime = runtime.map_err(|error| Failure::from_error(&error))?;
+        self.command.run(&Session { client, runtime, json: self.json, server: self.server })
+    }
+}
+
+/// The flag of commands that use the S3 port.
+#[derive(Args)]
+pub(crate) struct S3Args {
+    /// URL of the S3 port [default: the URL that the server reports]
+    #[arg(long, value_name = "URL", env = "COFFER_S3_URL", global = true)]
+    s3_endpoint: Option<String>,
+}
+
+/// The server and the output format of one command.
+pub(crate) struct Session {
+    client: Client,
+    runtime: Runtime,
+    server: RemoteArgs,
+    pub(super) json: bool,
+}
+
+impl Session {
+    pub(super) fn call<E: Endpoint>(
+        &self,
+        at: &E::At,
+        request: &E,
+    ) -> Result<E::Answer, CallError> {
+        self.runtime.block_on(self.client.call(at, request))
+    }
+
+    /// Collects a whole list. `split` returns a page's items, and the request for the next page.
+    pub(super) fn all_pages<E: Endpoint, Item>(
+        &self,
+        at: &E::At,
+        first: E,
+        split: impl Fn(E, E::Answer) -> (Vec<Item>, Option<E>),
+    ) -> Result<Vec<Item>, CallError> {
+        let (mut all, mut next) = (Vec::new(), Some(first));
+        while let Some(request) = next {
+            let page = self.call(at, &request)?;
+            let items;
+            (items, next) = split(request, page);
+            all.extend(items);
+        }
+        Ok(all)
+    }
+
+    /// Prints a result as JSON, or else as `text`, which must already be escaped.
+    pub(super) fn print(
+        &self,
+        result: &impl Serialize,
+        text: impl FnOnce() -> String,
+    ) -> Result<(), Failure> {
+        print(&if self.json { json(result) } else { text() })
+    }
+
+    /// Prints the result of a change as JSON, or else one sentence about it.
+    pub(super) fn report(&self, result: &impl Serialize, sentence: &str) -> Result<(), Failure> {
+        self.print(result, || one_line(sentence) + "\n")
+    }
+
+    /// Reports a deletion, whose response has no body.
+    pub(super) fn report_deleted(&self, kind: &str, name: &str) -> Result<(), Failure> {
+        self.report(&serde_json::json!({ "deleted": name }), &format!("Deleted {kind} {name}."))
+    }
+
+    pub(super) fn management_url(&self) -> &Url {
+        self.client.http().endpoint()
+    }
+
+    /// Where clients on this machine reach the S3 port.
+    pub(super) fn s3_location(&self, flag: Option<&str>) -> Result<S3Location, Failure> {
+        let server = self.call(&(), &GetMe {})?.server;
+        let parse = |url: &str| {
+            Url::read(url.trim()).ok_or_else(|| {
+                Failure::usage(format!(
+                    "invalid S3 endpoint {url:?}: expected a URL such as http://127.0.0.1:9000"
+                ))
+            })
+        };
+        let url = match flag.filter(|url| !url.is_empty()) {
+            Some(url) => parse(url)?,
+            None => on_same_host(parse(&server.s3)?, self.management_url()),
+        };
+        Ok(S3Location { url, region: server.region })
+    }
+
+    pub(super) fn s3(&self, args: &S3Args) -> Result<S3Client, Failure> {
+        let S3Location { url, region } = self.s3_location(args.s3_endpoint.as_deref())?;
+        let known = self.client.trust().cloned();
+        let trust = url.tls.then(|| known.map_or_else(|| trust(self.server.ca.as_deref()), Ok));
+        let http = HttpClient::pooled(url, trust.transpose()?);
+        let http = http.map_err(|error| Failure::from_error(&error))?;
+        Ok(S3Client::new(http, self.client.signer(&region, "s3"), self.runtime.handle().clone()))
+    }
+}
+
+/// The S3 endpoint and its region.
+pub(super) struct S3Location {
+    pub(super) url: Url,
+    pub(super) region: String,
+}
+
+/// A server without `s3.url` reports a loopback address, which is only right on its own machine.
+fn on_same_host(s3: Url, management: &Url) -> Url {
+    if !s3.is_loopback() || management.is_loopback() {
+        return s3;
+    }
+    let host = management.host.clone();
+    let authority = if host.contains(':') {
+        format!("[{host}]:{}", s3.port)
+    } else {
+        format!("{host}:{}", s3.port)
+    };
+    Url { host, authority, ..s3 }
+}
+
+/// Repeats the server's warnings about a policy on standard error.
+pub(super) fn warn_all(warnings: &[String]) {
+    for warning in warnings {
+        warn(warning);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_loopback_s3_url_of_a_remote_server_gets_that_servers_host() {
+        let url = |text| Url::read(text).expect(text);
+        let resolved = |s3, management| on_same_host(url(s3), &url(management)).url();
+        let local = "http://127.0.0.1:9000";
+        assert_eq!(resolved(local, "http://store.example:9001"), "http://store.example:9000");
+        assert_eq!(resolved(local, "http://[2001:db8::1]:9001"), "http://[2001:db8::1]:9000");
+        assert_eq!(resolved(local, "http://localhost:9001"), local);
+        assert_eq!(
+            resolved("https://s3.example", "http://store.example:9001"),
+            "https://s3.example"
+        );
+    }
+}

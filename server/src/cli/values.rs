@@ -1,0 +1,132 @@
+//! Argument values that several commands share: times, expiry dates and object paths.
+
+use std::fmt;
+use std::str::FromStr;
+
+use coffer_runtime::SystemClock;
+use coffer_types::quantity::parse_duration;
+use coffer_types::{BucketName, Clock, InvalidBucketName, InvalidObjectKey, ObjectKey, Timestamp};
+
+use super::terminal::escape;
+use crate::failure::Failure;
+
+/// Why an argument is rejected.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum InvalidValue {
+    #[error("expected a time such as 2026-12-24, 2026-12-24T18:00+01:00 or \"10 min ago\"")]
+    Time,
+    #[error("expected a duration such as 12h or 30d, or a time such as 2026-12-24")]
+    Expiry,
+    #[error("this time is in the past")]
+    Past,
+    #[error(transparent)]
+    Bucket(#[from] InvalidBucketName),
+    #[error(transparent)]
+    Key(#[from] InvalidObjectKey),
+}
+
+pub(crate) fn now() -> Timestamp {
+    SystemClock::new().wall()
+}
+
+/// A time: absolute, in UTC unless it has an offset, or relative as in `10 min ago`.
+pub(crate) fn time(text: &str) -> Result<Timestamp, InvalidValue> {
+    let text = text.trim();
+    if let Some(duration) = text.strip_suffix(" ago") {
+        let duration = parse_duration(duration).map_err(|_| InvalidValue::Time)?;
+        let millis = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+        return Ok(Timestamp::from_millis(now().as_millis().saturating_sub(millis)));
+    }
+    // Tables print times with this suffix.
+    let text = text.strip_suffix(" UTC").unwrap_or(text);
+    let in_utc = |_| jiff::tz::Offset::UTC.to_timestamp(text.parse()?);
+    let time = text.parse::<jiff::Timestamp>().or_else(in_utc).map_err(|_| InvalidValue::Time)?;
+    Ok(Timestamp::from_millis(time.as_millisecond().try_into().unwrap_or(0)))
+}
+
+/// A time in the future, or a duration from now.
+pub(crate) fn expiry(text: &str) -> Result<Timestamp, InvalidValue> {
+    let now = now();
+    let expiry = match parse_duration(text) {
+        Ok(duration) => now.plus(duration),
+        Err(_) => time(text).map_err(|_| InvalidValue::Expiry)?,
+    };
+    if expiry > now { Ok(expiry) } else { Err(InvalidValue::Past) }
+}
+
+/// `BUCKET`, `BUCKET/KEY` or `BUCKET/FOLDER/`, with or without `s3://`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ObjectPath {
+    pub(crate) bucket: BucketName,
+    /// A key or a prefix; empty for the whole bucket.
+    pub(crate) key: String,
+}
+
+impl ObjectPath {
+    /// Whether it names a folder or the whole bucket.
+    pub(crate) fn is_folder(&self) -> bool {
+        self.key.is_empty() || self.key.ends_with('/')
+    }
+
+    /// The same path as a folder.
+    pub(crate) fn as_folder(&self) -> Self {
+        let slash = if self.is_folder() { "" } else { "/" };
+        Self { bucket: self.bucket.clone(), key: format!("{}{slash}", self.key) }
+    }
+
+    /// The key, for commands that need one object.
+    pub(crate) fn object_key(&self) -> Result<ObjectKey, Failure> {
+        ObjectKey::parse(self.key.as_str())
+            .map_err(|_| Failure::usage(format!("{self} names no object: write BUCKET/KEY")))
+    }
+}
+
+impl FromStr for ObjectPath {
+    type Err = InvalidValue;
+
+    fn from_str(text: &str) -> Result<Self, InvalidValue> {
+        let text = text.strip_prefix("s3://").unwrap_or(text);
+        let (bucket, key) = text.split_once('/').unwrap_or((text, ""));
+        if !key.is_empty() {
+            ObjectKey::parse(key)?;
+        }
+        Ok(Self { bucket: BucketName::parse(bucket)?, key: key.to_owned() })
+    }
+}
+
+impl fmt::Display for ObjectPath {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.bucket, escape(&self.key))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::units::date_time;
+
+    #[test]
+    fn a_printed_time_can_be_passed_back() {
+        let evening = time("2026-12-24T19:00+01:00").expect("valid");
+        assert_eq!(date_time(evening), "2026-12-24 18:00:00 UTC");
+        assert_eq!(time(&date_time(evening)).expect("valid"), evening);
+        assert!(time("1 h ago").expect("valid") < time("10 min ago").expect("valid"));
+        assert!(time("01/02/2026").is_err());
+    }
+
+    #[test]
+    fn an_expiry_is_in_the_future() {
+        assert!(expiry("30d").expect("valid") > expiry("12h").expect("valid"));
+        assert!(matches!(expiry("2020-01-01"), Err(InvalidValue::Past)));
+        assert!(matches!(expiry("30"), Err(InvalidValue::Expiry)));
+    }
+
+    #[test]
+    fn a_path_keeps_its_key_unchanged() {
+        let path: ObjectPath = "s3://photos//a/../b".parse().expect("valid");
+        assert_eq!((path.bucket.as_str(), path.key.as_str()), ("photos", "/a/../b"));
+        assert_eq!(path.as_folder().key, "/a/../b/");
+        assert!("photos".parse::<ObjectPath>().expect("valid").is_folder());
+        assert!("/photos".parse::<ObjectPath>().is_err());
+    }
+}
