@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use coffer_mgmt_api::{CreateAccessKey, NewAccessKey};
+use coffer_mgmt_api::{BucketGrant, CreateAccessKey, NewAccessKey};
 use leptos::html;
 use leptos::prelude::*;
 
@@ -30,6 +30,11 @@ impl Secret {
         Self(RwSignal::new(None))
     }
 
+    /// Shows a key for S3 clients. `grants` are what it may do, if that is known.
+    pub(crate) fn show(self, key: NewAccessKey, grants: &[BucketGrant]) {
+        self.0.set(Some(Made { key, tries: Some(tries(grants)) }));
+    }
+
     /// Its card, while there is one.
     pub(crate) fn view(self) -> AnyView {
         parts::anew(move || self.0.get().map(|made| card(&made, self)))
@@ -55,8 +60,13 @@ impl Secret {
         let done = Rc::clone(&close);
         let send = move || {
             let (about, policy) = (about.clone(), Some(policy.clone()));
-            let create =
-                CreateAccessKey { user: None, about, ends: ends.get(), policy, replaces: vec![] };
+            let create = CreateAccessKey {
+                user: None,
+                about,
+                ends: ends.get(),
+                policy,
+                ..Default::default()
+            };
             self.create(create, None, sending, Vec::new(), Rc::clone(&done));
         };
         parts::sheet(sheet, sending.works, send, move || close())
@@ -75,6 +85,16 @@ impl Secret {
             self.0.set(Some(Made { key, tries }));
             close();
         });
+    }
+}
+
+/// Shell commands that try the first grant.
+pub(super) fn tries(grants: &[BucketGrant]) -> String {
+    match grants.first() {
+        Some(first) => {
+            parts::tries(&format!("{}/{}", first.bucket, first.prefix), first.write, first.list)
+        }
+        None => parts::tries("YOUR-BUCKET/", true, true),
     }
 }
 
