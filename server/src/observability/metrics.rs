@@ -168,6 +168,11 @@ impl Collector for EngineCollector {
             "Reports of corruption or other damage, found at startup or since",
             damaged,
         )?;
+        if let Some(jobs) = self.0.jobs() {
+            writer.gauge("jobs_running", "Object jobs that are running", jobs.running)?;
+            writer.counter("job_objects", "Objects that jobs processed successfully", jobs.done)?;
+            writer.counter("job_failures", "Objects that jobs failed to process", jobs.failed)?;
+        }
         if let Some(backup) = self.0.backup() {
             writer.gauge(
                 "backup_exists",
