@@ -26,13 +26,13 @@ walk("from no backup to a bucket that is back", async (open) => {
   await dialog.getByText("neither an absolute path").waitFor();
   await look(page, "form");
   await send({ Target: folder, Passphrase: "twelve letters or more" }, "Create backup");
-  await page.getByText(/Backup 1 of .* is made/).waitFor();
+  await page.getByText(/Backup 1 of .* was created/).waitFor();
   await page.getByRole("button", { name: "Verify" }).click();
-  await page.getByText("All backups are whole").waitFor();
+  await page.getByText("All backups are intact").waitFor();
 
   await page.getByRole("button", { name: "Restore from backup 1" }).click();
   await send({ Bucket: "photos", "Restore as": "again" }, "Restore");
-  await page.getByText(/Keys restored: [1-9]/).waitFor();
+  await page.getByText(/Objects restored: [1-9]/).waitFor();
   const listed = (bucket) => call(page, "GET", `/api/v1/buckets/${bucket}/objects`);
   assert.deepEqual(await listed("again"), await listed("photos"));
 

@@ -95,7 +95,7 @@ class Image(Case):
             (("-v", f"{self.folder}/open:/run/secrets/key", *key), 2, "where a file is missing"),
         ]:
             self.assertIn(advice, docker("run", "--rm", *flags, IMAGE, code=code, timeout=60))
-        self.assertIn("no server answers", docker("run", "--rm", IMAGE, "health", code=1))
+        self.assertIn("cannot connect to", docker("run", "--rm", IMAGE, "health", code=1))
 
     def test_it_stops_in_order_although_an_upload_hangs(self):
         name = self.container(*KEY)
@@ -165,7 +165,7 @@ class Pages(Case):
 
     def test_docker_and_compose(self):
         *plain, compose = blocks("docs/operations/docker.md")
-        self.assertIn("Nothing is wrong", self.type(*plain))
+        self.assertIn("No problems found", self.type(*plain))
         self.addCleanup(self.type, "docker compose down --volumes")
         self.signs_in(self.type(compose, '[ "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" = "$(cat secrets/root.key)" ]'))
         self.assertNotRegex(self.type("docker compose logs"), "WARN|ERROR")

@@ -120,17 +120,17 @@ class Pages(Case):
         old, new = page("moving")
         self.type(old)
         self.boot()
-        self.assertIn("Nothing is wrong", self.type("useradd --system takes-the-id", new, shell=""))
+        self.assertIn("No problems found", self.type("useradd --system takes-the-id", new, shell=""))
         self.type(HAS_THE_OBJECT)
 
     def test_backup(self):
         first, nightly, far, bucket, drill, from_far = page("backup")
-        self.assertIn("All backups are whole", self.type(first, nightly))
+        self.assertIn("All backups are intact", self.type(first, nightly))
         self.type(OTHER_BUILDING, far, "aws s3 rb --force s3://first", bucket, HAS_THE_OBJECT,
                   "aws s3 ls s3://first-before/README.md", "coffer backup cancel")
         for lines in (drill, re.sub("coffer restore .*\n", from_far, drill)):
             self.type("systemctl stop coffer", "rm -r /var/lib/coffer/*", "systemctl reset-failed")
-            self.assertIn("Nothing is wrong", self.type(lines, HAS_THE_OBJECT, "coffer backup"))
+            self.assertIn("No problems found", self.type(lines, HAS_THE_OBJECT, "coffer backup"))
 
     def test_sizing(self):
         self.assertIn("coffer_versions 1", self.type(*page("sizing")))

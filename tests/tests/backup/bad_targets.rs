@@ -35,7 +35,7 @@ fn a_restore_takes_only_an_empty_folder() {
     site.server.stop();
     site.run("restore b data --store-key-file KEY", 1, "is not empty");
     site.run("restore b b --store-key-file KEY", 1, "is not empty");
-    site.run("check data", 0, "Nothing is wrong");
+    site.run("check data", 0, "No problems found");
 }
 
 #[test]
@@ -47,10 +47,10 @@ fn a_file_on_a_bad_sector_counts_as_damaged() {
     fs::remove_file(&pack).expect("ours");
     // Reading the start of this file fails with EIO.
     std::os::unix::fs::symlink("/proc/self/mem", &pack).expect("ours");
-    site.run("backup verify b", 3, "Damaged backups: [1]");
+    site.run("backup verify b", 3, "Corrupt backups: [1]");
     site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer check back");
     site.run("backup b", 0, "");
-    site.run("backup verify b", 0, "whole (2)");
+    site.run("backup verify b", 0, "intact (2)");
 }
 
 #[test]
@@ -69,15 +69,15 @@ fn damage_is_found_and_the_next_backup_mends_it() {
     site.run("restore b --bucket photos --as again", 3, "among them [\"parts\"]");
     assert!(!site.ok("GET", "/again?uploads=", b"").text().contains("<Upload>"));
 
-    site.run("backup verify b", 3, "Damaged backups: [1]");
+    site.run("backup verify b", 3, "Corrupt backups: [1]");
     assert_eq!(site.server.figure("coffer_backup_exists"), 0);
     site.run("backup b", 0, "");
-    site.run("backup verify b", 0, "whole (2)");
+    site.run("backup verify b", 0, "intact (2)");
     // What is missing needs no verification to be noticed.
     fs::remove_dir_all(site.at("b/packs")).expect("ours");
     fs::remove_file(site.at("b/coffer-backup")).expect("ours");
     site.run("backup b", 0, "");
-    site.run("backup verify b", 0, "whole (3)");
+    site.run("backup verify b", 0, "intact (3)");
 
     flip(&files_in(&site.at("b/backups")).into_iter().max().expect("the newest"));
     site.run("restore b older --store-key-file KEY", 1, "backups/000003-");
@@ -127,7 +127,7 @@ fn a_restore_leaves_the_endpoint_of_backups_alone() {
     let flags = far.as_remote();
     site.run(&format!("backup s3://far {flags}"), 0, "");
     let other = flags.replace(&far.server.endpoint(), &site.server.endpoint());
-    site.run(&format!("restore s3://far --bucket any {other}"), 2, "has one endpoint");
+    site.run(&format!("restore s3://far --bucket any {other}"), 2, "already uses");
     site.run("backup", 0, "Backup 2 of");
 }
 
@@ -231,7 +231,7 @@ fn a_backup_that_was_cut_short_goes_on_where_it_was() {
     let before = it.packs();
     it.site.run("backup s3://far", 0, "Backup 1 of");
     assert_eq!(it.packs() - before, 2, "the first pack is not sent again");
-    it.site.run("backup verify", 0, "whole (1)");
+    it.site.run("backup verify", 0, "intact (1)");
 }
 
 #[test]
@@ -266,7 +266,7 @@ fn a_target_that_is_emptied_or_gone_half_way_gets_no_backup() {
     let it = Relayed::stalled("");
     it.far.run("empty far --prefix packs/ --yes", 0, "");
     it.ends(Way::Open, "was removed from the target");
-    it.site.run("backup list s3://far", 1, "there are no backups");
+    it.site.run("backup list s3://far", 1, "no backups found");
 
     let mut it = Relayed::stalled("backup.s3_retry = \"1 s\"");
     it.far.server.kill();
@@ -276,7 +276,8 @@ fn a_target_that_is_emptied_or_gone_half_way_gets_no_backup() {
 
 #[test]
 fn what_is_deleted_is_kept_for_a_backup_up_to_a_bound() {
-    for (bound, kept, words) in [("30 kB", 40_000, "is made"), ("10 kB", 20_000, "backup.hold_max")]
+    for (bound, kept, words) in
+        [("30 kB", 40_000, "was created"), ("10 kB", 20_000, "backup.hold_max")]
     {
         let it = Relayed::stalled(&format!("backup.hold_max = \"{bound}\""));
         it.site.ok("DELETE", "/three/k", b"");
@@ -305,7 +306,7 @@ fn a_writer_that_has_lost_its_lock_neither_commits_nor_prunes() {
     let it = Relayed::stalled("");
     it.far.run("empty far --prefix locks/ --yes", 0, "");
     it.ends(Way::Open, ".lock was removed from the target");
-    it.site.run("backup list s3://far", 1, "there are no backups");
+    it.site.run("backup list s3://far", 1, "no backups found");
 }
 
 #[test]

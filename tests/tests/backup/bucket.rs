@@ -12,7 +12,8 @@ fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
     site.server.create_bucket("other");
     site.run("backup b", 0, "");
     let listed = site.run("backup list", 0, "");
-    let time = listed.split_whitespace().find(|word| word.ends_with('Z')).expect("a time");
+    let row: Vec<_> = listed.lines().nth(1).expect("a backup").split_whitespace().collect();
+    let time = format!("{}T{}Z", row[1], row[2]);
     site.run("empty photos --yes", 0, "");
     site.ok("DELETE", "/photos", b"");
     thread::sleep(Duration::from_secs(1));
@@ -22,7 +23,7 @@ fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
 
     let line = format!("restore b --bucket photos --at {time}");
     let written = thread::scope(|scope| {
-        let restore = scope.spawn(|| site.run(&line, 0, &format!("{time}. Keys restored: 5.")));
+        let restore = scope.spawn(|| site.run(&line, 0, &format!("{time}. Objects restored: 5.")));
         let numbers = (0..).take_while(|_| !restore.is_finished());
         let paths = numbers.flat_map(|n| ["other", "photos"].map(|it| format!("/{it}/new/{n}")));
         paths.filter(|path| site.ask("PUT", path, b"new").status == 200).collect::<Vec<_>>()
@@ -38,7 +39,7 @@ fn a_bucket_that_was_deleted_comes_back_while_clients_write() {
     assert_eq!(site.ask("PUT", "/photos/closed/x", b"").status, 403, "the policy is back");
     site.run("audit --action RestoreBucket", 0, "bucket/photos");
     site.server.stop();
-    site.run("check data", 0, "Nothing is wrong");
+    site.run("check data", 0, "No problems found");
 }
 
 #[test]
@@ -51,7 +52,7 @@ fn nothing_that_is_there_is_replaced() {
     site.run(
         "restore b --bucket photos",
         0,
-        ": 1. There already: 3. Changed since, and left as they are: 1",
+        ": 1. Already present: 3. Skipped because they changed since: 1",
     );
     assert_eq!(site.ok("GET", "/photos/a/small", b"").text(), "newer");
     assert_eq!(site.seen("/photos/b/large"), photos[2]);
@@ -59,7 +60,7 @@ fn nothing_that_is_there_is_replaced() {
     site.run("restore b --bucket photos --prefix a/ --as before", 0, ": 2.");
     assert_eq!(site.seen("/before/a/small"), photos[0]);
     assert_eq!(site.ask("GET", "/before/parts", b"").status, 404);
-    site.run("restore b --bucket photos --as before", 0, ": 3. There already: 2.");
+    site.run("restore b --bucket photos --as before", 0, ": 3. Already present: 2.");
     assert_eq!(site.photos_in("before"), photos);
 }
 
@@ -73,7 +74,7 @@ fn what_was_rolled_back_since_the_backup_stays_so() {
         site.ok("DELETE", &format!("/photos/{key}?versionId={id}"), b"");
     }
     let photos = site.photos_in("photos");
-    site.run("restore b --bucket photos", 0, "Keys restored: 0.");
+    site.run("restore b --bucket photos", 0, "Objects restored: 0.");
     assert_eq!(site.photos_in("photos"), photos);
 }
 
@@ -88,5 +89,5 @@ fn a_bucket_that_exists_keeps_its_settings_and_that_is_said() {
     assert_eq!(site.ask("GET", "/photos?policy=", b"").status, 404);
     site.server.create_bucket("plain");
     site.ok("PUT", "/plain/its-own", b"");
-    site.run("restore b --bucket photos --as plain", 0, "Versions that did not come back: 2");
+    site.run("restore b --bucket photos --as plain", 0, "Versions not restored: 2");
 }

@@ -62,7 +62,7 @@ fn a_store_on_another_volume_goes_on_and_spares_the_earlier_backups() {
     site.run("backup b", 0, "Backup 2 of");
     site.run("backup b", 0, "before the store moved to this volume: 1");
     assert_eq!(numbers(&site), [3, 1]);
-    site.run("backup verify b", 0, "whole (2)");
+    site.run("backup verify b", 0, "intact (2)");
     site.run("backup b --take-over", 0, "Backup 4 of");
     assert_eq!(numbers(&site), [4]);
 }

@@ -32,7 +32,7 @@ fn the_scrub_names_rot_and_the_backup_mends_it() {
         site.ok("PUT", &format!("/bucket/{key}"), &bytes);
         bytes
     });
-    site.run("status", 0, "Last scrub   never");
+    site.run("status", 0, "Last scrub:   Never");
     site.run("backup b", 0, "");
     let status = site.json("scrub --json");
     assert!(status["healthy"] == true && status["scrub"]["last"]["done"] == 906_001, "{status}");
@@ -40,13 +40,13 @@ fn the_scrub_names_rot_and_the_backup_mends_it() {
 
     rot(&site, &small[2_900..]);
     rot(&site, &large[899_900..]);
-    let said = site.run("scrub", 3, "damaged extents: 2");
+    let said = site.run("scrub", 3, "corrupt extents: 2");
     assert!(said.contains("bucket/small") && said.contains("bucket/large"), "{said}");
     site.run("status --json", 3, "\"healthy\":false");
     site.ok("DELETE", "/bucket/small", b"");
     site.ok("DELETE", "/bucket/large", b"");
-    site.run("restore b --bucket bucket", 0, "Keys restored: 2");
-    site.run("scrub", 0, "damaged extents: 0");
+    site.run("restore b --bucket bucket", 0, "Objects restored: 2");
+    site.run("scrub", 0, "corrupt extents: 0");
     site.run("audit", 0, "coffer:BeginScrub");
 }
 
@@ -114,7 +114,7 @@ fn a_damaged_backup_stays_if_it_has_the_last_copy_of_an_object() {
     flip(&site.largest("b/packs"));
     rot(&site, &rare);
     site.run("backup verify", 3, "");
-    site.run("backup", 3, "It lacks objects");
+    site.run("backup", 3, "It is missing objects");
     site.run("restore b --number 1 --bucket bucket --prefix rare --as again", 0, "");
     assert_eq!(site.ok("GET", "/again/rare", b"").body, rare);
 }

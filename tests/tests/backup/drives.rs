@@ -23,8 +23,8 @@ fn objects_on_unplugged_drives_are_not_called_damaged() {
     site.ok("PUT", "/bucket/large", &pattern(1, 900_000));
     // A stripe needs two of the three drives. Open files of a renamed directory would still be read.
     site.shell("mv d2 d2.away && mv d3 d3.away && truncate -s 0 d?.away/seg/*.seg");
-    let said = site.run("backup b", 3, "bring back the drives");
-    assert!(!said.contains("delete") && !said.contains("damaged"), "{said}");
+    let said = site.run("backup b", 3, "reconnect the drives");
+    assert!(!said.contains("delete") && !said.contains("corrupt"), "{said}");
     assert_eq!(site.health()["failing"], true);
     site.server.kill();
 }
@@ -49,8 +49,8 @@ fn restore_pack_by_pack(drives: &str) {
         let name = &said.split_once("packs/").expect("a name").1[..64];
         site.shell(&format!("rm -f b/packs/* && mv hidden/{name} b/packs"));
     }
-    site.run(&restore, 0, "is restored");
-    site.run(&format!("check {drives}"), 0, "Nothing is wrong");
+    site.run(&restore, 0, "was restored");
+    site.run(&format!("check {drives}"), 0, "No problems found");
     site.serve("r1");
     assert_eq!((site.photos_in("photos"), site.seen("/three/k")), (photos, other));
 }
@@ -81,7 +81,7 @@ fn a_restore_with_another_backup_or_key_begins_anew() {
     fs::rename(site.at("hidden"), &pack).expect("ours");
 
     site.run("restore b other-backup --without-store-key", 0, "objects: 0");
-    site.run("check other-backup", 0, "Nothing is wrong");
+    site.run("check other-backup", 0, "No problems found");
     site.run("restore b other-key --number 1 --store-key-file KEY", 0, "Backup 1 of");
     site.serve("other-key");
     assert_eq!(site.photos_in("photos"), photos);

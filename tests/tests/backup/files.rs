@@ -27,7 +27,7 @@ fn a_passphrase_is_the_same_in_any_encoding() {
     let site = with_files();
     site.run("backup b --passphrase-file utf16", 0, "with the store key");
     for file in ["plain", "bom"] {
-        site.run(&format!("restore b from-{file} --passphrase-file {file}"), 0, "is restored");
+        site.run(&format!("restore b from-{file} --passphrase-file {file}"), 0, "was restored");
     }
     fs::write(site.at("latin1"), b"twelve l\xe9tters or more").expect("ours");
     site.run("backup b --passphrase-file latin1", 2, "not valid UTF-8");
@@ -42,9 +42,9 @@ fn a_backup_whose_passphrase_has_a_bom_still_opens() {
     let begun =
         manage(&site.server, &site.server.keys, "POST", "/api/v1/backups", &create.to_string());
     assert!(begun.status < 300, "{}", begun.text());
-    until(|| site.run("backup status", 0, "").contains("is made, with the store key"));
+    until(|| site.run("backup status", 0, "").contains("was created with the store key"));
     for file in ["bom", "plain"] {
-        site.run(&format!("restore b from-{file} --passphrase-file {file}"), 0, "is restored");
+        site.run(&format!("restore b from-{file} --passphrase-file {file}"), 0, "was restored");
     }
 }
 
@@ -55,6 +55,6 @@ fn a_key_file_is_the_same_in_any_encoding() {
     let key = format!("{}:{}", far.server.keys.access, far.server.keys.secret);
     for bytes in [format!("\u{feff}{key}\r\n").into_bytes(), utf16(&key)] {
         fs::write(far.at("far.key"), bytes).expect("ours");
-        site.run(&format!("backup s3://far {flags}"), 0, "is made");
+        site.run(&format!("backup s3://far {flags}"), 0, "was created");
     }
 }

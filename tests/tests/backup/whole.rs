@@ -52,7 +52,7 @@ fn drill(target: &str) {
     site.server.kill();
     fs::remove_dir_all(site.at("data")).expect("ours");
 
-    site.run(&format!("backup verify {target}"), 0, "All backups are whole (1)");
+    site.run(&format!("backup verify {target}"), 0, "All backups are intact (1)");
     site.run(&format!("restore {target} data"), 2, "--store-key-file");
     site.run(&format!("restore {target} data --store-key-file KEY"), 0, "coffer serve data");
     site.serve("data");
@@ -71,7 +71,7 @@ fn drill(target: &str) {
     site.run("backup --take-over", 0, "Backup 2 of");
     assert!(site.json("backup list --json")["backups"][0]["written"].as_u64() < Some(200_000));
     site.server.stop();
-    site.run("check data", 0, "Nothing is wrong");
+    site.run("check data", 0, "No problems found");
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn a_damaged_object_is_left_out_and_the_backup_is_not_called_good() {
     site.serve("data");
     site.server.announce("photos");
     site.server.announce("a damaged shard");
-    site.run("backup b", 3, "lacks objects");
+    site.run("backup b", 3, "is missing objects");
     assert_eq!(site.health(), json!({ "age_seconds": null, "failing": true }));
     site.run("restore b back --store-key-file KEY", 3, "coffer check back");
     assert!(site.run("check back", 3, "b/large").contains("1 problem"));

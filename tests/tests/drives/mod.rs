@@ -266,7 +266,7 @@ fn a_key_that_no_drive_has_is_replaced_on_all() {
     site.shell("mv away c");
     site.run("reset-store-key a --yes", 1, "is not lost");
     site.shell("rm a/store.key b/store.key && echo rot > c/store.key");
-    site.run("reset-store-key a b c --yes", 0, "has a new key");
+    site.run("reset-store-key a b c --yes", 0, "Created a new store key");
     site.shell("cmp a/store.key c/store.key && grep rot c/store.key.damaged");
     site.destroy("a");
     site.serve("b c");
@@ -325,10 +325,17 @@ fn a_drive_is_added_and_another_drained_under_load() {
     let mut site = Site::on("d1 d2 d3 d4 d5");
     site.corpus("first", 50);
     site.shell("mkdir d6");
-    site.during_upload(|| site.run("drive add d6", 0, "d6 (in service)"));
+    site.during_upload(|| {
+        let drives = site.run("drive add d6", 0, "");
+        assert!(
+            drives.lines().any(|row| row.contains("/d6 ") && row.ends_with("Online")),
+            "{drives}"
+        );
+        drives
+    });
     site.corpus("second", 50);
-    site.run("drive drain d1 --preview", 0, "2 with it, 2 without");
-    site.during_upload(|| site.run("drive drain d1", 0, "It has left the store"));
+    site.run("drive drain d1 --preview", 0, "2 before the drain, 2 after");
+    site.during_upload(|| site.run("drive drain d1", 0, "The drive was drained"));
     site.until_healthy(5);
     site.run("drive add d1", 1, "has left the store");
     site.run("audit", 0, "coffer:DrainDrive");
@@ -499,7 +506,7 @@ fn cut_segments_and_a_deleted_key_are_written_again_and_a_failed_drive_is_closed
     site.until_healthy(2);
     assert_eq!(site.server.figure("coffer_moved_bytes_total"), 0);
     site.shell("rm b/store.key");
-    site.run("scrub", 0, "damaged extents: 0");
+    site.run("scrub", 0, "corrupt extents: 0");
     // An upload that has begun on both drives ends on one.
     let (mut upload, (early, late)) = (site.server.connect(), content.split_at(2_000_000));
     let put = Request::new("PUT", "/bucket/slow").length(content.len());

@@ -115,7 +115,7 @@ fn a_drive_that_has_missed_a_new_store_key_has_to_be_emptied() {
     let mut site = Site::on("a b c");
     site.server.stop();
     site.shell("mv a away && rm b/store.key c/store.key");
-    site.run("reset-store-key b c --yes --accept-degraded", 0, "has a new key");
+    site.run("reset-store-key b c --yes --accept-degraded", 0, "Created a new store key");
     site.run("rebuild-index b c", 0, "/a is missing");
     site.shell("mv away a");
     site.serve("b c a");

@@ -136,7 +136,7 @@ fn a_drain_repairs_the_copy_that_stays() {
         assert_eq!(site.ask("PUT", "key", &content).status, 200);
         site.rot_in_place("a", &content[1_000..1_064]);
         site.shell("echo rot > a/store.key");
-        site.run("drive drain b", 0, "It has left the store");
+        site.run("drive drain b", 0, "The drive was drained");
         site.server.kill();
         site.destroy("b");
         site.serve("a");
@@ -221,7 +221,7 @@ fn erasing_a_drained_first_drive_creates_no_new_store() {
     site.shell("mkdir b");
     site.run("drive add b", 0, "");
     site.until_healthy(2);
-    site.run("drive drain a", 0, "It has left the store");
+    site.run("drive drain a", 0, "The drive was drained");
     site.server.stop();
     site.shell("rm -r a && mkdir a");
     refuses(&site, "a", "/b had a drive there");

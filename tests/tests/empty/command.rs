@@ -45,8 +45,8 @@ fn what_is_emptied_is_gone_at_once_and_the_rest_stays() {
 
     let done = command(&server, &["data", "--yes"]);
     assert_eq!(done.code, Some(0), "{}", done.text);
-    assert!(done.text.contains("Everything in the bucket data was deleted"), "{}", done.text);
-    assert!(done.text.contains("The space was freed within"), "{}", done.text);
+    assert!(done.text.contains("Deleted all objects in bucket data"), "{}", done.text);
+    assert!(done.text.contains("Space reclaimed in"), "{}", done.text);
     assert_gone(&server, "data", "", "docs/00001");
     until_swept(&server, "data");
     assert!(server.log().contains("coffer:EmptyBucket"), "{}", server.log());
@@ -75,16 +75,16 @@ fn mistakes_are_told_in_one_sentence_and_change_nothing() {
     let no_ca = ["data", "--yes", "--ca", "/etc/hostname"];
     let no_file = ["data", "--yes", "--credentials", "/none/such"];
     for (endpoint, keys, arguments, code, words) in [
-        (&nobody, good, yes, 1, "no server answers at"),
+        (&nobody, good, yes, 1, "cannot connect to"),
         (&s3_port, good, yes, 1, "is not the management port"),
-        (&tls, good, yes, 1, "write http://"),
+        (&tls, good, yes, 1, "use http://"),
         (&tls, good, &no_ca[..], 2, "--ca"),
-        (&right, &wrong, yes, 1, "no such access key"),
+        (&right, &wrong, yes, 1, "the access key or the secret key is incorrect"),
         (&right, &none, yes, 2, "--credentials"),
         (&right, &half, yes, 2, "COFFER_SECRET_KEY is not"),
         (&right, good, &no_file[..], 1, "/none/such"),
         (&right, good, &["data"][..], 2, "add --yes"),
-        (&right, good, &["data", "--yes", "--prefix", ""][..], 2, "leave --prefix out"),
+        (&right, good, &["data", "--yes", "--prefix", ""][..], 2, "omit --prefix"),
         (&right, good, &["DATA", "--yes"][..], 2, "a bucket name holds only"),
         (&right, good, &["other", "--yes"][..], 1, "there is no bucket other"),
         (&"localhost".to_owned(), good, yes, 2, "http://127.0.0.1:9001"),

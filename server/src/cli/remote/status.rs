@@ -52,7 +52,8 @@ pub(crate) fn status(args: &StatusArgs) -> Result<(), Failure> {
 fn text(status: Status) -> String {
     let never = || "Never".to_owned();
     let health = if status.healthy { "Healthy" } else { "Not healthy" };
-    let mut fields = vec![("Status", format!("{health} ({:?})", status.state))];
+    let state = format!("{:?}", status.state).to_lowercase();
+    let mut fields = vec![("Status", format!("{health} ({state})"))];
     fields.extend(status.stored.map(|Stored { buckets, objects, bytes: size, .. }| {
         (
             "Stored",
