@@ -323,7 +323,7 @@ class Others(Case):
         self.store.registry("restore", files.name, "tool", "1")
         for command, code, count in [
             (["package", repository.name, "tool"], 0, 5),
-            (["search", "--repository", repository.name], 0, 1),
+            (["search", "--repository", repository.name], 0, 2),
             (["package", repository.name, "tool", "--json"], 0, 1),
             (["package", files.name, "tool"], 0, 8),
             (["restore", files.name, "tool", "1"], 1, 1),

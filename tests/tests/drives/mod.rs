@@ -326,12 +326,13 @@ fn a_drive_is_added_and_another_drained_under_load() {
     site.corpus("first", 50);
     site.shell("mkdir d6");
     site.during_upload(|| {
-        let drives = site.run("drive add d6", 0, "");
+        let output = site.output("drive add d6");
+        assert_eq!(output.code, Some(0), "{}", output.text);
+        let drives = output.text;
         assert!(
             drives.lines().any(|row| row.contains("/d6 ") && row.ends_with("Online")),
             "{drives}"
         );
-        drives
     });
     site.corpus("second", 50);
     site.run("drive drain d1 --preview", 0, "2 before the drain, 2 after");

@@ -3,9 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use coffer_mgmt_api::{BucketGrant, policy_from_grants};
+use coffer_mgmt_api::{BucketGrant, GetBucket, policy_from_grants};
 
+use crate::cli::output::warn;
 use crate::cli::prompt::read_input;
+use crate::cli::remote::session::Session;
 use crate::cli::table::joined;
 use crate::cli::values::ObjectPath;
 use crate::failure::Failure;
@@ -34,6 +36,15 @@ impl GrantArgs {
         };
         let read = self.read.iter().map(grant(BucketGrant::read_only));
         Ok(read.chain(self.write.iter().map(grant(BucketGrant::read_write))).collect())
+    }
+
+    /// A grant may name a future bucket, but a typo is more likely.
+    pub(super) fn warn_about_missing_buckets(&self, session: &Session) {
+        for ObjectPath { bucket, .. } in self.read.iter().chain(&self.write) {
+            if session.call(bucket, &GetBucket {}).is_err_and(|error| error.no_bucket()) {
+                warn(&format!("bucket {bucket} does not exist yet"));
+            }
+        }
     }
 
     /// The policy document in a file, or else that of the grants; `None` without either.

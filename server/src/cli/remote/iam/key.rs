@@ -108,6 +108,7 @@ impl Run for KeyCommand {
             Self::List { user } => list(session, user),
             Self::Show(KeyArg { id }) => show(session, &find(session, id)?),
             Self::Create { user, options } => {
+                options.grants.warn_about_missing_buckets(session);
                 let request = CreateAccessKey {
                     user,
                     policy: options.policy()?,

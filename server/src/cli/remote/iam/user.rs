@@ -115,6 +115,7 @@ impl Run for UserCommand {
             }
             Self::Grant { user: UserArg { name }, grants } => {
                 let new = grants.grants()?;
+                grants.warn_about_missing_buckets(session);
                 change_grants(session, &name, |grants| {
                     let is_replaced = |old: &BucketGrant| {
                         new.iter().any(|new| new.bucket == old.bucket && new.prefix == old.prefix)
@@ -187,6 +188,7 @@ fn create(session: &Session, args: CreateArgs) -> Result<(), Failure> {
         create_key: args.with_key,
         ..CreateUser::named(args.user.name)
     };
+    args.grants.warn_about_missing_buckets(session);
     let printer = KeyPrinter::new(session)?;
     let created = session.call(&(), &request)?;
     let name = &created.user.name;
