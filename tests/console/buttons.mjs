@@ -20,6 +20,7 @@ const VIEWS = [
   { path: "/buckets/photos?tab=settings", title: "photos" },
   { path: "/users?tab=groups", title: "Users" },
   { path: "/users?user=reader", title: "reader" },
+  { path: "/policies?new=yes", title: "Create policy" },
 ];
 
 walk("every button has a visible effect", async (open) => {

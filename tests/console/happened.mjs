@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 
-import { ANNA, becomes, call, expect, heading, look, please, signIn, walk } from "./browser.mjs";
+import { ANNA, becomes, call, expect, go, heading, look, please, signIn, walk } from "./browser.mjs";
 
 const allow = (Action) => JSON.stringify({ Statement: { Effect: "Allow", Action, Resource: "*" } }, null, 2);
 
@@ -84,28 +84,27 @@ walk("a setting names its source, and what changing it takes", async (open) => {
 });
 
 walk("who can read an object, and two who edit the policy of its bucket", async (open) => {
-  const page = await at(open, "/buckets/photos", "photos");
+  const page = await at(open, "/buckets/photos?tab=settings", "photos");
   await call(page, "POST", "/api/v1/users", { name: "bert" });
   const { accountNumber } = await call(page, "GET", "/api/v1/me");
   const Statement = {
     Sid: "Bert", Effect: "Allow", Action: "s3:GetObject", Resource: "arn:aws:s3:::photos/*",
     Principal: { AWS: `arn:aws:iam::${accountNumber}:user/bert` },
   };
-  await page.getByRole("button", { name: "Change" }).click();
-  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Edit policy" }).click();
+  const card = page.getByRole("region", { name: "Bucket policy" });
   const mine = JSON.stringify({ Statement: { ...Statement, Sid: "Mine" } });
-  await dialog.getByRole("textbox", { name: "Policy" }).fill(mine);
+  await card.getByRole("textbox", { name: "Policy" }).fill(mine);
   await call(page, "PUT", "/s3/photos?policy=", { Statement });
   expect(page, /status of 412 /);
-  await dialog.getByRole("button", { name: "Save" }).click();
-  await dialog.getByRole("region", { name: "Current version" }).getByText('"Bert"').waitFor();
-  await dialog.getByRole("button", { name: "Save" }).click();
-  await dialog.waitFor({ state: "hidden" });
-  await page.getByText("with bert").waitFor();
+  await card.getByRole("button", { name: "Save" }).click();
+  await card.getByRole("region", { name: "Current version" }).getByText('"Bert"').waitFor();
+  await card.getByRole("button", { name: "Save" }).click();
+  await page.getByText("grants access to: bert").waitFor();
 
-  await page.getByRole("link", { name: "harbour.jpg" }).click();
-  await page.getByRole("button", { name: "Who can read this?" }).click();
-  await page.getByText("anna: Allowed by statement “Everything” of the policy administrator").waitFor();
-  await page.getByText("bert: Allowed by statement “Mine” of the bucket's policy").waitFor();
+  await go(page, "/buckets/photos?key=harbour.jpg&section=access");
+  const reader = (name) => page.getByRole("listitem").filter({ hasText: name });
+  await reader("anna").getByText("Allowed by statement “Everything” of the policy administrator").waitFor();
+  await reader("bert").getByText("Allowed by statement “Mine” of the bucket policy").waitFor();
   await look(page, "readers");
 });

@@ -25,7 +25,7 @@ walk("three letters lead to a bucket, a person or an action", async (open) => {
   };
   await go("pho", "photos");
   await go("lgs", "logs");
-  await go("ann", "Users");
+  await go("ann", "anna");
   await page.goBack();
   await heading(page, "logs");
 

@@ -48,7 +48,7 @@ walk("a file larger than the proxy lets through arrives in small parts", async (
   await page.getByRole("link", { name: "monday.tar" }).waitFor();
   const film = { name: "film.mov", mimeType: "video/quicktime", buffer: Buffer.alloc(3 << 20, "film") };
   await page.getByLabel("Upload", { exact: true }).setInputFiles(film);
-  await page.getByRole("heading", { name: "Uploads done" }).waitFor();
+  await page.getByRole("heading", { name: "Uploads finished" }).waitFor();
   await page.getByRole("link", { name: "film.mov" }).click();
   const details = page.getByRole("complementary", { name: "film.mov" });
   await details.getByText("3.0 MiB").waitFor();
