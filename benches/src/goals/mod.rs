@@ -8,6 +8,7 @@
 
 mod backup_section;
 mod before_section;
+mod browser_section;
 mod checksums_section;
 mod console_section;
 mod drives_section;
@@ -179,6 +180,10 @@ pub const GOALS: &[Goal] = &[
     goal("console-narrow", "the one bucket of a user among 5,000: server CPU", AtMost(10.0), "ms"),
     goal("console-idle", "an open, idle tab: share of a core", AtMost(0.05), "%"),
     goal("console-upload", "PUT 8 MiB in the console: times the CPU over S3", AtMost(1.1), "x"),
+    goal("browser-zip-4k", "zip of 4 KiB objects: times the server CPU of GETs", AtMost(1.3), "x"),
+    goal("browser-zip-1m", "zip of 1 MiB objects: times the server CPU of GETs", AtMost(1.3), "x"),
+    goal("browser-zip-memory", "zip of 1 GiB: more peak memory than of 16 MiB", AtMost(16.0), "MB"),
+    goal("browser-first-page", "folder of 1 M keys: times the latency of 1,000", AtMost(1.2), "x"),
     goal("ready-1m", "ready with 1 M objects after a clean stop", AtMost(200.0), "ms"),
     goal(
         "emptied-1m",
@@ -351,7 +356,7 @@ impl Bench {
     /// Measures all that is wanted. A section that fails leaves its goals unmeasured.
     pub fn measure(&self) -> Report {
         let mut report = Report::new(|name| self.wants(name));
-        let sections: [(&str, &[&str], Section); 15] = [
+        let sections: [(&str, &[&str], Section); 16] = [
             ("engine", engine_section::NAMES, engine_section::measure),
             ("objects", object_section::NAMES, object_section::measure),
             ("uploads", uploads_section::NAMES, uploads_section::measure),
@@ -359,6 +364,7 @@ impl Bench {
             ("checksums", checksums_section::NAMES, checksums_section::measure),
             ("policies", policies_section::NAMES, policies_section::measure),
             ("the console", console_section::NAMES, console_section::measure),
+            ("the object browser", browser_section::NAMES, browser_section::measure),
             ("an earlier binary", before_section::NAMES, before_section::measure),
             ("GET of large objects", large_gets_section::NAMES, large_gets_section::measure),
             ("PUT of large objects", large_puts_section::NAMES, large_puts_section::measure),
@@ -404,6 +410,7 @@ mod tests {
             policies_section::NAMES,
             checksums_section::NAMES,
             console_section::NAMES,
+            browser_section::NAMES,
             before_section::NAMES,
             large_gets_section::NAMES,
             large_puts_section::NAMES,
