@@ -1,23 +1,23 @@
-//! Requests and answers about objects. Their bytes are not here: they are read and written below
-//! [`S3_PATH`](crate::S3_PATH), as any S3 client does it.
+//! Requests and responses about objects. Object data is transferred with the S3 API, under
+//! [`S3_PATH`](crate::S3_PATH).
 
 use coffer_types::{ObjectKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::Versioning;
 
-/// Lists what is directly below a prefix, by key.
+/// Lists the folders and objects directly under a prefix, sorted by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListObjects {
-    /// What the keys begin with. Keys that have another `/` after it are one folder.
+    /// The key prefix. Keys with a further `/` after it are grouped into folders.
     #[serde(default)]
     pub prefix: String,
-    /// [`Objects::next`] of the previous page.
+    /// `next` of the previous page.
     #[serde(default)]
     pub after: Option<String>,
-    /// Whether to list deleted objects as well, as far as versions of them are left.
+    /// Includes deleted objects that still have versions.
     #[serde(default)]
     pub deleted: bool,
 }
@@ -31,22 +31,22 @@ pub struct Objects {
     pub entries: Vec<Entry>,
     /// The bucket's versioning state, for users who may list only a prefix.
     pub versioning: Versioning,
-    /// Where the next page begins, if there is one.
+    /// The value of `after` for the next page; null after the last one.
     pub next: Option<String>,
 }
 
-/// One line of a listing.
+/// An entry of a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Entry {
-    /// What all keys in it begin with; it ends in `/`.
+    /// A folder: a common prefix that ends in `/`.
     Folder(String),
     /// An object.
     Object(Object),
 }
 
-/// An object, as its current version is.
+/// An object in a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
@@ -57,7 +57,7 @@ pub struct Object {
     pub size: u64,
     /// When it was written, or deleted.
     pub modified: Timestamp,
-    /// Whether it was deleted, and only its versions are left.
+    /// Whether its latest version is a delete marker.
     pub deleted: bool,
     /// The ID of the version that was current, in a search with `asOf`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -71,7 +71,7 @@ pub struct Object {
 pub struct ListVersions {
     /// The key.
     pub key: ObjectKey,
-    /// [`Versions::next`] of the previous page.
+    /// `next` of the previous page.
     #[serde(default)]
     pub after: Option<String>,
 }
@@ -83,7 +83,7 @@ pub struct ListVersions {
 pub struct Versions {
     /// At most 200.
     pub versions: Vec<Version>,
-    /// Where the next page begins, if there is one.
+    /// The value of `after` for the next page; null after the last one.
     pub next: Option<String>,
 }
 
@@ -92,11 +92,11 @@ pub struct Versions {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Version {
-    /// Its id, as S3 clients name it.
+    /// The version ID.
     pub id: String,
-    /// Whether it is the newest.
+    /// Whether it is the latest version.
     pub latest: bool,
-    /// Whether it only says that the object was deleted. Such a version has no bytes.
+    /// Whether it is a delete marker, which has no data.
     pub delete_marker: bool,
     /// Its size in bytes.
     pub size: u64,
@@ -104,19 +104,19 @@ pub struct Version {
     pub modified: Timestamp,
 }
 
-/// Makes an old version the newest again. The old one stays.
+/// Restores a previous version by copying it over the latest one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RestoreVersion {
     /// The key.
     pub key: ObjectKey,
-    /// The id of the version.
+    /// The version ID.
     pub version: String,
 }
 
-/// Deletes objects, or versions of them. Where versions are kept, a deleted object can be restored,
-/// and a deleted version cannot.
+/// Deletes objects or specific versions. In a versioned bucket a deleted object can be restored;
+/// deleting a version is permanent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -125,19 +125,19 @@ pub struct DeleteObjects {
     pub objects: Vec<Doomed>,
 }
 
-/// What to delete.
+/// An object or version to delete.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Doomed {
     /// The key.
     pub key: ObjectKey,
-    /// The id of one version; `None` for the object.
+    /// A version ID; absent to delete the object.
     #[serde(default)]
     pub version: Option<String>,
 }
 
-/// The answer to [`DeleteObjects`]: all others are deleted.
+/// The result of a delete. Everything that is not listed was deleted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
@@ -153,30 +153,30 @@ pub struct Deleted {
 pub struct NotDeleted {
     /// The key.
     pub key: ObjectKey,
-    /// Why.
+    /// The reason.
     pub detail: String,
 }
 
-/// Lists the open uploads of one key, the oldest first.
+/// Lists the incomplete multipart uploads of one key, oldest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListUploads {
     /// The key.
     pub key: ObjectKey,
-    /// [`Uploads::next`] of the previous page.
+    /// `next` of the previous page.
     #[serde(default)]
     pub after: Option<String>,
 }
 
-/// A page of open uploads.
+/// A page of incomplete multipart uploads.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Uploads {
     /// At most 200.
     pub uploads: Vec<Upload>,
-    /// Where the next page begins, if there is one.
+    /// The value of `after` for the next page; null after the last one.
     pub next: Option<String>,
 }
 
@@ -185,20 +185,20 @@ pub struct Uploads {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Upload {
-    /// Its id, as S3 clients name it.
+    /// The upload ID.
     pub id: String,
-    /// When it began.
+    /// When it was initiated.
     pub begun: Timestamp,
 }
 
-/// Lists the parts that an open upload has, by number.
+/// Lists the parts of an incomplete multipart upload, by part number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ListParts {
     /// The key.
     pub key: ObjectKey,
-    /// The id of the upload.
+    /// The upload ID.
     pub upload: String,
     /// Only parts with larger numbers.
     #[serde(default)]
@@ -216,7 +216,7 @@ pub struct Parts {
     pub more: bool,
 }
 
-/// A part of an open upload.
+/// A part of an incomplete multipart upload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
@@ -225,7 +225,7 @@ pub struct Part {
     pub number: u16,
     /// Its size in bytes.
     pub size: u64,
-    /// Its entity tag, which completes the upload.
+    /// Its ETag, which is needed to complete the upload.
     pub etag: String,
     /// The CRC-64/NVME of its bytes as 16 hexadecimal digits, unless the upload has another
     /// checksum.

@@ -294,7 +294,7 @@ impl Shared {
 
     async fn save(&self, job: &Job, progress: &Progress) {
         // A drive that is full or has failed raises its own alert.
-        if let Err(error) = self.engine.urgent().put_document(record(job, progress)).await {
+        if let Err(error) = Engine::urgent(&self.engine).put_document(record(job, progress)).await {
             tracing::info!(job = name(job.id), %error, "the progress of a job was not stored");
         }
     }

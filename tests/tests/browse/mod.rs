@@ -1,1 +1,6 @@
 //! Searching, sorting, rewinding and zip downloads through the management API.
+
+mod details;
+pub(crate) mod fixture;
+mod search;
+mod zip;

@@ -1,0 +1,118 @@
+//! Zip downloads, read back with Python's `zipfile`.
+
+use std::process::Command;
+
+use coffer_tests::{
+    Keys, Response, Visitor, assert_problem, flip_a_byte, manage, pattern, try_manage,
+};
+use serde_json::{Value, json};
+
+use super::fixture::{Client, Fixture, allow, checkpoint, deny, json_of};
+
+/// Prints the names and contents of an archive. `read` verifies each CRC.
+const READ_ZIP: &str = r"
+import json, sys, zipfile
+archive = zipfile.ZipFile(sys.argv[1])
+assert len(set(archive.namelist())) == len(archive.namelist())
+print(json.dumps({name: archive.read(name).decode() for name in archive.namelist()}))
+";
+
+fn contents(fixture: &Fixture, response: &Response) -> Value {
+    assert_eq!((response.status, response.header("content-type")), (200, Some("application/zip")));
+    let path = fixture.directory.path().join("download.zip");
+    std::fs::write(&path, &response.body).expect("writable");
+    let output = Command::new("python3").args(["-c", READ_ZIP]).arg(path).output();
+    let output = output.expect("Python runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    serde_json::from_slice(&output.stdout).expect("JSON")
+}
+
+fn prepare(client: &Client<'_>, request: &Value) -> String {
+    let download = json_of(&client.send("POST", "buckets/files/downloads", request), 201);
+    download["url"].as_str().expect("a URL").to_owned()
+}
+
+fn text(seed: u64, len: usize) -> String {
+    pattern(seed, len).iter().map(|byte| char::from(b'a' + byte % 26)).collect()
+}
+
+#[test]
+fn a_selection_downloads_as_a_plain_link_with_safe_names() {
+    let mut fixture = Fixture::versioned();
+    let (large, long) = (text(1, 1_200_000), format!("top/dir/{}", "n".repeat(1_016)));
+    fixture.put("top/one", "old");
+    let time = checkpoint();
+    for (key, body) in [
+        ("top/one", "1"),
+        ("top/größe.txt", &large),
+        ("top/unselected", "no"),
+        ("top/dir/empty/", ""),
+        ("top/dir/../../up", "up"),
+        ("top/dir/a\\b", "backslash"),
+        ("top/dir/a\nb", "newline"),
+        (&long, "long"),
+    ] {
+        fixture.put(key, body);
+    }
+    let Keys { access, secret } = &fixture.server.keys;
+    let console = Visitor::signed_in(&fixture.server, access, secret);
+    let keys = ["top/one", "top/größe.txt", "top/dir/a\\b"];
+    let request =
+        json!({ "selection": { "base": "top/", "keys": keys, "prefixes": ["top/dir/"] } });
+    let download = console.ask("POST", "/api/v1/buckets/files/downloads", &request.to_string());
+    let download = json_of(&download, 201);
+    assert_eq!((&download["objects"], &download["fileName"]), (&json!(7), &json!("top.zip")));
+    let url = download["url"].as_str().expect("a URL");
+    let browser = console.without("x-coffer-console");
+    let response = browser.ask("GET", url, "");
+    assert!(response.header("content-disposition").is_some_and(|it| it.contains("\"top.zip\"")));
+    let expected = json!({
+        "one": "1",
+        "größe.txt": large,
+        "dir/empty/": "",
+        "dir/__/__/up": "up",
+        "dir/a_b": "newline",
+        "dir/a_b (2)": "backslash",
+        format!("dir/{}", "n".repeat(240)): "long",
+    });
+    assert_eq!(contents(&fixture, &response), expected);
+
+    assert_problem(&Visitor::stranger(&fixture.server).ask("GET", url, ""), 401, "signed-out");
+    let script = browser.with("sec-fetch-dest", "script");
+    assert_problem(&script.ask("GET", url, ""), 403, "foreign-request");
+    let other = fixture.restricted(&[allow(&["s3:*"], "*")]);
+    assert_problem(&manage(&fixture.server, &other.keys, "GET", url, ""), 404, "no-such-download");
+    let url = prepare(&other, &json!({ "selection": { "prefixes": [""] }, "asOf": time }));
+    let response = manage(&fixture.server, &other.keys, "GET", &url, "");
+    assert_eq!(contents(&fixture, &response), json!({ "top/one": "old" }));
+    fixture.server.stop();
+}
+
+#[test]
+fn a_denied_missing_or_corrupt_object_never_yields_a_complete_archive() {
+    let mut fixture = Fixture::new();
+    let corrupt = text(2, 300_000);
+    fixture.put("a", text(3, 100_000));
+    fixture.put("b", &corrupt);
+    let everything = json!({ "selection": { "prefixes": [""] } });
+    let reader =
+        fixture.restricted(&[allow(&["s3:*"], "*"), deny(&["s3:GetObject"], "files/secret")]);
+    let url = prepare(&reader, &everything);
+    fixture.put("secret", "x");
+    assert!(try_manage(fixture.server.management, &reader.keys, "GET", &url, "").is_err());
+    assert_eq!(reader.send("POST", "buckets/files/downloads", &everything).status, 403);
+    let missing = json!({ "selection": { "keys": ["a", "missing"] } });
+    assert_problem(
+        &reader.send("POST", "buckets/files/downloads", &missing),
+        404,
+        "no-such-object",
+    );
+
+    fixture.server.stop();
+    flip_a_byte(&fixture.drive(), &corrupt.as_bytes()[200_000..200_032]);
+    fixture.restart();
+    fixture.server.announce("bytes of an object could not be read");
+    let url = prepare(&fixture.root(), &everything);
+    assert!(try_manage(fixture.server.management, &fixture.server.keys, "GET", &url, "").is_err());
+    fixture.server.stop();
+}
