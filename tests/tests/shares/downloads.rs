@@ -134,7 +134,7 @@ fn an_interrupted_download_resumes_after_the_limit_is_reached() {
 
     let rest = fixture.get(&link.path, &[("range", "bytes=100000-")]);
     assert_eq!(rest.status, 206);
-    assert!(rest.body == content[100_000..]);
+    assert_eq!(blake3::hash(&rest.body), blake3::hash(&content[100_000..]));
     assert_eq!(fixture.status(&link.path), 410);
 }
 

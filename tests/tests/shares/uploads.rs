@@ -34,7 +34,7 @@ fn an_upload_link_neither_reads_lists_nor_overwrites() {
         fixture.send("PUT", &link.at("/page.html"), &[("content-type", "text/html")], &content);
     assert_eq!(new.status, 201);
     let stored = fixture.s3("GET", "/files/docs/page.html", b"");
-    assert!(stored.body == content);
+    assert_eq!(blake3::hash(&stored.body), blake3::hash(&content));
     assert_eq!(stored.header("content-type"), Some("application/octet-stream"));
 
     let taken = fixture.send("PUT", &link.at("/report.txt"), &[], b"another report");
