@@ -40,6 +40,7 @@ mod scroll;
 #[cfg(target_arch = "wasm32")]
 mod session;
 mod tabular;
+mod size_input;
 mod text;
 #[cfg(target_arch = "wasm32")]
 mod unsaved;
