@@ -16,8 +16,8 @@ pub(super) enum Target<'a> {
     Key(AccessKeyId, &'a [AccessKeyId]),
     /// An access key, and the one that it was rotated from.
     Rotation {
-        new: AccessKeyId,
-        old: AccessKeyId,
+        new: &'a AccessKeyId,
+        old: &'a AccessKeyId,
     },
     /// A group, and the users whose membership changes.
     Members(&'a GroupName, &'a [UserName]),
@@ -60,7 +60,7 @@ impl Target<'_> {
                 state
             }
             Self::Rotation { new, old } => {
-                let mut state = Target::Key(new, &[old]).state(directory, account)?;
+                let mut state = Target::Key(*new, &[*old]).state(directory, account)?;
                 let old_ends = directory.keys.get(old.as_str())?.terms.ends;
                 state.extend(properties([("oldKeyExpiresAt", listed(old_ends.map(date)))]));
                 state
