@@ -109,7 +109,7 @@ async fn a_problem_says_where_and_what_next() {
     let (_, weak, _) = told(RefusedPassword::LikeName).await;
     assert_eq!(weak.field.as_deref(), Some("password"));
     let (_, wrong, _) = told(SignInError::Wrong).await;
-    assert_eq!(wrong.detail, "the name or the password is wrong");
+    assert_eq!(wrong.detail, "incorrect username or password");
     assert!(wrong.hint.expect("a hint").contains("`coffer signin`"));
     let retry_after = Duration::from_millis(41_300);
     let (status, _, headers) = told(SignInError::TooMany { retry_after }).await;
