@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, call, expect, go, heading, look, openAs, secretField, walk } from "./browser.mjs";
+import {
+  ANNA, call, expect, go, heading, look, openAs, secretField, until, walk,
+} from "./browser.mjs";
 
 const PASSWORD = "a password for recipients";
 const SHARES = "/api/v1/buckets/photos/shares";
@@ -18,7 +20,8 @@ async function download(page, linkName) {
 /** Fills in the Share dialog for a file, and returns the link. */
 async function shareFile(owner) {
   const panel = owner.getByRole("complementary");
-  await panel.getByRole("button", { name: "Share", exact: true }).click();
+  const share = panel.getByRole("button", { name: "Share", exact: true });
+  await share.click();
   const form = owner.getByRole("dialog", { name: "Share harbour.jpg" });
   await form.getByLabel("Expires after").selectOption({ label: "1 day" });
   await secretField(owner, "Password (optional)").fill(PASSWORD);
@@ -36,6 +39,7 @@ async function shareFile(owner) {
   await look(owner, "created");
   const link = await created.locator("pre").textContent();
   await created.getByRole("button", { name: "Close" }).click();
+  await until("the focus is back", () => share.evaluate((it) => it === document.activeElement));
   return link;
 }
 

@@ -3,6 +3,8 @@
 use coffer_mgmt_api::{CreateShare, Hidden, PRESIGNED_MAX_SECONDS, PresignObject, ShareKind};
 use coffer_types::{BucketName, ObjectKey};
 use leptos::prelude::*;
+use wasm_bindgen::JsCast;
+use web_sys::HtmlElement;
 
 use super::created::{self, Created};
 use crate::parts::{self, Field, Input, Sending, Sheet};
@@ -54,6 +56,15 @@ pub(crate) fn dialog(
         max_mebibytes: Field::new(),
         sending: Sending::new(),
         created: RwSignal::new(None),
+    };
+    // The second dialog replaces the first, so the browser forgets where the focus came from.
+    let opener = document().active_element().and_then(|element| element.dyn_into().ok());
+    let opener: StoredValue<Option<HtmlElement>, _> = StoredValue::new_local(opener);
+    let close = move || {
+        if let Some(opener) = opener.try_get_value().flatten() {
+            let _ = opener.focus();
+        }
+        close();
     };
     parts::anew(move || match form.created.get() {
         Some(created) => created::dialog(&created, Box::new(close.clone())),
