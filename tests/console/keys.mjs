@@ -79,7 +79,7 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   await row.waitFor({ state: "detached" });
 });
 
-walk("a key of the first start says so, and offers nothing", async (open) => {
+walk("the root key says so, and offers nothing", async (open) => {
   const page = await openAs(open, ANNA, "/keys");
   const row = page.getByRole("row", { name: new RegExp(ROOT.name) });
   await row.getByText("Root key").waitFor();

@@ -103,7 +103,7 @@ function dialogOf(page) {
   return page.getByRole("dialog", { name: "Delete own-folder?" });
 }
 
-walk("a ready policy is read, and copied", async (open) => {
+walk("a built-in policy is read, and copied", async (open) => {
   const page = await at(open, "/policies");
   await page.getByRole("link", { name: "readonly" }).click();
   await heading(page, "readonly");

@@ -85,7 +85,7 @@ fn a_wrong_password_and_an_unknown_name_are_told_in_the_same_words() {
         (problem["detail"].clone(), problem["hint"].clone())
     };
     let (detail, hint) = told(ANNA);
-    assert_eq!(detail, "the name or the password is wrong");
+    assert_eq!(detail, "incorrect username or password");
     assert!(hint.as_str().is_some_and(|hint| hint.contains("coffer signin")), "{hint}");
     for name in ["nobody", &server.keys.access, "", "a\u{0}b", &"x".repeat(10_000)] {
         assert_eq!(told(name), (detail.clone(), hint.clone()), "{name:?}");
