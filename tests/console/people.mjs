@@ -106,7 +106,8 @@ walk("a user gets policies from a group, is changed by two, locked and deleted",
   // Another administrator disables the user while this form is open. What was chosen here stays.
   await member.getByRole("button", { name: "Edit member" }).click();
   await dialog.getByRole("checkbox", { name: /^auditor/ }).check();
-  await call(page, "PUT", "/api/v1/users/member", { active: false, groups: ["devs"], policies: [] });
+  const disabled = { active: false, groups: ["devs"], policies: [] };
+  await call(page, "PUT", "/api/v1/users/member", disabled);
   expect(page, /status of 409 .*\/users\/member$/);
   await dialog.getByRole("button", { name: "Save" }).click();
   const now = dialog.getByRole("region", { name: "Current version" });

@@ -52,7 +52,8 @@ walk("a policy is written, and the second of two people sees both versions", asy
     const at = area.value.indexOf('"s3:DeleteObject"');
     area.setSelectionRange(at, at + '"s3:DeleteObject"'.length);
   });
-  await page.getByRole("combobox", { name: "Insert action or resource" }).fill("s3:GetBucketLocation");
+  const insert = page.getByRole("combobox", { name: "Insert action or resource" });
+  await insert.fill("s3:GetBucketLocation");
   await page.keyboard.press("Enter");
   const mine = example.replace('"s3:DeleteObject"', '"s3:GetBucketLocation"');
   await becomes(() => text.inputValue(), mine);

@@ -177,7 +177,7 @@ impl<S: DocumentStore> Inner<S> {
         check_seen(current.changed, seen)?;
         let policy = self.revise_policy(&mut draft, &current, written)?;
         let account = policy.account;
-        // Grants are edited with their user. A form that was opened earlier must not undo this edit.
+        // Grants are edited with their user. A form opened earlier must not undo this edit.
         let owner = bucket_access::user_name(&policy.name);
         if let Some(user) = owner.and_then(|name| draft.directory.user_in(account, &name).cloned())
         {

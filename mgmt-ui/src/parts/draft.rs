@@ -120,7 +120,9 @@ impl Draft {
             <div class="field">
                 <label for="policy">{text::policy()}</label>
                 <div class="editor">
-                    <div class="gutter" aria-hidden="true" node_ref=gutter>{self.line_numbers()}</div>
+                    <div class="gutter" aria-hidden="true" node_ref=gutter>
+                        {self.line_numbers()}
+                    </div>
                     <textarea id="policy" spellcheck="false" autocapitalize="off" wrap="off"
                     node_ref=element on:scroll=scrolled
                     aria-describedby="policy-about" aria-invalid=move || is_wrong().to_string()

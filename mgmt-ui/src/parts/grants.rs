@@ -10,6 +10,9 @@ use leptos::task::spawn_local;
 use super::{Draft, Field, anew, button};
 use crate::{api, format, text};
 
+/// The id of the list of suggested buckets.
+const BUCKET_LIST: &str = "grant-buckets";
+
 /// One grant as typed.
 #[derive(Clone, Default)]
 struct Row {
@@ -108,9 +111,13 @@ impl GrantsForm {
                 <legend>{text::bucket_access()}</legend>
                 <p class="sub">{text::grants_help()}</p>
                 {anew(rows)}
-                <datalist id="grant-buckets">{anew(options)}</datalist>
-                <p class="wrong" aria-live="polite" data-server="">{anew(move || self.field.wrong.get())}</p>
-                <button class="link" type="button" disabled=is_full on:click=add>{text::grant_add()}</button>
+                <datalist id=BUCKET_LIST>{anew(options)}</datalist>
+                <p class="wrong" aria-live="polite" data-server="">
+                    {anew(move || self.field.wrong.get())}
+                </p>
+                <button class="link" type="button" disabled=is_full on:click=add>
+                    {text::grant_add()}
+                </button>
             </fieldset>
         }
         .into_any()
@@ -151,7 +158,7 @@ impl GrantsForm {
         let hint = move || self.rows.with(is_partial).then(text::grant_not_a_folder);
         view! {
             <div class="grant" role="group" aria-label=text::grant_number(index + 1)>
-                {input(text::bucket(), row.bucket, Some("grant-buckets"), |row, it| row.bucket = it)}
+                {input(text::bucket(), row.bucket, Some(BUCKET_LIST), |row, it| row.bucket = it)}
                 {input(text::grant_prefix(), row.prefix, None, |row, it| row.prefix = it)}
                 <div class="row">
                     {checkbox(text::grant_read(), row.read, |row, it| row.read = it)}

@@ -6,7 +6,8 @@ use crate::grants::{Fixture, allow, grant, policy};
 
 /// Version `number` of a policy, near the size limit.
 fn text(number: usize) -> String {
-    let statement = json!({"Sid": format!("V{number}"), "Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"});
+    let statement = json!({"Sid": format!("V{number}"), "Effect": "Allow",
+        "Action": "s3:GetObject", "Resource": "*"});
     policy(&statement).replacen('{', &format!("{{{}", " ".repeat(20_000)), 1)
 }
 

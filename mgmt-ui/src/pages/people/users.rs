@@ -30,10 +30,11 @@ pub(super) fn page(address: Address, acts: Acts) -> AnyView {
     let session = Session::get();
     let (may_export, may_create) = (session.may::<ListPolicies>(), session.may::<CreateUser>());
     let import = move || acts.open.set(Some(Open::Import));
+    let export = move || transfer::export(acts);
     let create = move || acts.choose(Open::NewUser);
     let beside = view! {
         {parts::age(live)}
-        {may_export.then(|| parts::button("btn", text::iam_export(), move || transfer::export(acts)))}
+        {may_export.then(|| parts::button("btn", text::iam_export(), export))}
         {(may_export && may_create).then(|| parts::button("btn", text::iam_import(), import))}
         {may_create.then(|| parts::button("btn main", text::new_user(), create))}
     };
