@@ -18,9 +18,9 @@ pub(super) struct StoredPolicy {
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools)] // as S3 defines them
 struct Block {
-    block_acls: bool,
+    reject_acls: bool,
     ignore_acls: bool,
-    block_policy: bool,
+    reject_policy: bool,
     restrict: bool,
 }
 
@@ -69,10 +69,10 @@ pub(super) async fn write_policy_and_block(
     block: bool,
 ) -> Result<(), Failed> {
     let old = read_block(bucket).await?;
-    // `block_policy` would reject a policy with public statements, even ones that it had before.
-    let interim = Block { block_policy: false, restrict: old.restrict || block, ..old };
+    // `reject_policy` would reject a policy with public statements, even ones that it had before.
+    let interim = Block { reject_policy: false, restrict: old.restrict || block, ..old };
     let new = if block {
-        Block { block_acls: true, ignore_acls: true, block_policy: true, restrict: true }
+        Block { reject_acls: true, ignore_acls: true, reject_policy: true, restrict: true }
     } else {
         Block { restrict: false, ..interim }
     };
@@ -94,9 +94,9 @@ async fn read_block(bucket: &BucketName) -> Result<Block, Failed> {
     };
     let is_set = |name| s3_error::element(&document, name).as_deref() == Some("true");
     Ok(Block {
-        block_acls: is_set("BlockPublicAcls"),
+        reject_acls: is_set("BlockPublicAcls"),
         ignore_acls: is_set("IgnorePublicAcls"),
-        block_policy: is_set("BlockPublicPolicy"),
+        reject_policy: is_set("BlockPublicPolicy"),
         restrict: is_set("RestrictPublicBuckets"),
     })
 }
@@ -105,12 +105,12 @@ async fn change_block(bucket: &BucketName, old: Block, new: Block) -> Result<(),
     if old == new {
         return Ok(());
     }
-    let Block { block_acls, ignore_acls, block_policy, restrict } = new;
+    let Block { reject_acls, ignore_acls, reject_policy, restrict } = new;
     let document = format!(
         "<PublicAccessBlockConfiguration>\
-         <BlockPublicAcls>{block_acls}</BlockPublicAcls>\
+         <BlockPublicAcls>{reject_acls}</BlockPublicAcls>\
          <IgnorePublicAcls>{ignore_acls}</IgnorePublicAcls>\
-         <BlockPublicPolicy>{block_policy}</BlockPublicPolicy>\
+         <BlockPublicPolicy>{reject_policy}</BlockPublicPolicy>\
          <RestrictPublicBuckets>{restrict}</RestrictPublicBuckets>\
          </PublicAccessBlockConfiguration>"
     );
