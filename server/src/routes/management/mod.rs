@@ -229,7 +229,6 @@ mod tests {
     use coffer_storage_engine::engine::EngineStatus;
 
     use super::*;
-    use crate::observability::access_log::Exchange;
     use crate::observability::health::tests::vitals;
     use crate::routes::s3::S3HandlerConfig;
     use crate::wiring::Gateway;
