@@ -69,7 +69,9 @@ impl From<PeopleError> for Failure {
             PeopleError::LockedOut => {
                 conflict("locked-out", "User or access key disabled").code("PrincipalDisabled")
             }
-            PeopleError::InUse => conflict("policy-in-use", "Policy in use"),
+            PeopleError::InUse | PeopleError::SharedBucketAccess(_) => {
+                conflict("policy-in-use", "Policy in use")
+            }
             PeopleError::Fixed(_) => {
                 conflict("fixed", "Cannot be modified").code("UnmodifiableEntity")
             }
@@ -87,7 +89,6 @@ impl From<PeopleError> for Failure {
                     .in_field("overlapSeconds")
             }
             PeopleError::Expired => conflict("access-key-expired", "Access key expired"),
-            PeopleError::SharedBucketAccess(_) => conflict("policy-in-use", "Policy in use"),
             PeopleError::History(cause) => {
                 tracing::error!(%cause, "the history of a policy cannot be read");
                 Self::internal("the history of the policy cannot be read")
