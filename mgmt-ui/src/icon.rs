@@ -66,8 +66,6 @@ pub(crate) const NEW_FOLDER: &str =
 pub(crate) const REWIND: &str =
     r#"<path d="M2.5 8a5.5 5.5 0 1 0 1.7-4L2.5 5.7M2.5 2.7v3h3M8 5.2V8l2 1.3"/>"#;
 pub(crate) const RESTORE: &str = r#"<path d="m5.5 3-3 3 3 3M2.5 6h7.3a3.5 3.5 0 0 1 0 7H6"/>"#;
-pub(crate) const ROTATE: &str = r#"<path d="M2.7 7a5.4 5.4 0 0 1 9.6-2.3l1 1.3M13.3 2.8V6h-3.2"/>
-    <path d="M13.3 9a5.4 5.4 0 0 1-9.6 2.3l-1-1.3M2.7 13.2V10h3.2"/>"#;
 pub(crate) const SORT: &str = r#"<path d="m5 6 3-3 3 3M5 10l3 3 3-3"/>"#;
 pub(crate) const SORT_UP: &str = r#"<path d="M8 13V3M4.5 6.5 8 3l3.5 3.5"/>"#;
 pub(crate) const SORT_DOWN: &str = r#"<path d="M8 3v10M4.5 9.5 8 13l3.5-3.5"/>"#;

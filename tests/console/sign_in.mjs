@@ -12,10 +12,10 @@ walk("a wrong password is explained, and the right one leads on", async (open) =
   await look(page, "empty");
   expect(page, WRONG);
   await signIn(page, { name: ANNA.name, password: "not the password" });
-  const alert = page.getByRole("alert").filter({ hasText: "wrong" });
+  const alert = page.getByRole("alert").filter({ hasText: "incorrect" });
   await alert.waitFor();
   const said = await alert.innerText();
-  assert.match(said, /the name or the password is wrong/i);
+  assert.match(said, /incorrect username or password/i);
   assert.match(said, /coffer signin/, "what to do when the password is lost");
   await look(page, "wrong");
   await signIn(page, ANNA);

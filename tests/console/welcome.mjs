@@ -38,7 +38,7 @@ walk("the link leads to the first object, and works once", async (open) => {
   await password.fill("password1234");
   await bucket.fill("photos");
   await create.click();
-  await page.getByText("one of those that are tried first").waitFor();
+  await page.getByText("the password is too common").waitFor();
   await look(page, "weak-password");
   await password.fill(ANNA.password);
   await create.click();
@@ -69,7 +69,7 @@ walk("the link leads to the first object, and works once", async (open) => {
   expect(late, /status of 401 .*\/api\/v1\/session\/link$/);
   await late.goto(LINK);
   await late.getByRole("button", { name: "Sign in" }).click();
-  await late.getByText("the link was used already").waitFor();
+  await late.getByText("the link has already been used").waitFor();
   await late.getByText("coffer signin").first().waitFor();
   await look(late, "link-over");
 });

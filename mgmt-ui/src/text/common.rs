@@ -94,7 +94,6 @@ texts! {
     new_bucket = "Create bucket";
     find_bucket = "Search buckets";
     hidden = "Access denied";
-    no_such_name = "No names match this prefix.";
     next_page = "Next page";
     keep_versions_why = "Overwritten and deleted objects can be restored. Previous versions use \
         storage.";

@@ -132,7 +132,7 @@ pub(super) const MARKDOWN: &str = "## Markdown\n\nWith **emphasis**, `code` and 
 
 const PROBLEM: &str = r#"{
     "type": "urn:coffer:problem:wrong-password", "title": "Not signed in", "status": 400,
-    "detail": "the name or the password is wrong", "requestId": "0123456789ABCDEF",
+    "detail": "incorrect username or password", "requestId": "0123456789ABCDEF",
     "hint": "check Caps Lock; if the password is lost, run `coffer signin` on the server"
 }"#;
 
