@@ -101,7 +101,8 @@ fn objects_are_copied_moved_and_rewound_without_silent_overwrites() {
     let large = pattern(1, (8 << 20) + 1);
     shell.pipe("object upload - docs/large.bin", &large, 0);
     assert_eq!(shell.json("object show docs/large.bin")["parts"], 2);
-    assert!(shell.pipe("object download docs/large.bin -", b"", 0).stdout == large);
+    let downloaded = shell.pipe("object download docs/large.bin -", b"", 0).stdout;
+    assert!(downloaded == large, "the download differs");
     assert_eq!(shell.keys_in("docs --min-size 1MiB --contains LARGE"), ["large.bin"]);
     site.server.stop();
 }

@@ -44,7 +44,10 @@ fn format_1_stays_the_same_and_is_a_tar_file() {
     let bytes = archive("content-type");
     let manifest = read(&bytes).unwrap();
     assert_eq!((manifest.objects, manifest.bytes), (3, 9));
-    assert_eq!(Sha256::of(&bytes).hex(), "GOLDEN");
+    assert_eq!(
+        Sha256::of(&bytes).hex(),
+        "46f2f68afd2bc96010f43c1870b7e1ae4d106144da53e761605eb154296eaa07"
+    );
     assert_eq!(tar::Archive::new(&bytes[..]).entries().unwrap().map(Result::unwrap).count(), 12);
 }
 

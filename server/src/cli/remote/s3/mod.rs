@@ -22,7 +22,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 pub(super) use self::error::S3Error;
-pub(super) use self::multipart::{Checksums, MultipartUpload, Part};
+pub(super) use self::multipart::{Checksums, Part};
 pub(super) use self::objects::Attributes;
 pub(super) use self::request::S3Request;
 
@@ -59,7 +59,8 @@ impl S3Client {
         let payload = hash(body);
         let mut delays = RETRY_DELAYS.into_iter();
         loop {
-            let signed = request.signed(&self.signer, self.host(), &payload, body.len() as u64)?;
+            let signed =
+                request.signed(&self.signer, self.authority(), &payload, body.len() as u64)?;
             let response = self.wait(self.http.send(signed.map(|()| body.clone())))?;
             match delays.next() {
                 Some(delay) if response.status() == StatusCode::SERVICE_UNAVAILABLE => {
@@ -78,7 +79,7 @@ impl S3Client {
     /// Starts a request with a body of `length` bytes, which must not be 0. The server stores
     /// nothing before it has received the last of them.
     pub(super) fn stream(&self, request: &S3Request, length: u64) -> Result<Upload<'_>, S3Error> {
-        let signed = request.signed(&self.signer, self.host(), UNSIGNED_PAYLOAD, length)?;
+        let signed = request.signed(&self.signer, self.authority(), UNSIGNED_PAYLOAD, length)?;
         let (chunks, mut queue) = mpsc::channel::<Bytes>(QUEUED_CHUNKS);
         // A body that ends before its length fails the request and closes the connection.
         let body = futures::stream::poll_fn(move |context| {
@@ -89,7 +90,7 @@ impl S3Client {
         Ok(Upload { client: self, chunks, response: self.runtime.spawn(request) })
     }
 
-    fn host(&self) -> &str {
+    fn authority(&self) -> &str {
         &self.http.endpoint().authority
     }
 
