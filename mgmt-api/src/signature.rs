@@ -11,6 +11,7 @@
 //! date is within [`SKEW_MAX`] of now and matches the credential's scope; any region is accepted;
 //! signatures are compared in constant time.
 
+mod presign;
 mod signer;
 
 use std::time::Duration;
@@ -20,6 +21,7 @@ use s3s_sigv4::{AmzDate, AuthorizationV4, Payload};
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
 
+pub use self::presign::PresignedGet;
 pub use self::signer::{SignedHeaders, Signer, Unsigned};
 
 /// The service that a signature is made for.
@@ -50,7 +52,7 @@ pub enum Refused {
     #[error("the request must have one Authorization header, with an AWS signature of version 4")]
     Malformed,
     /// It was made for another service.
-    #[error("the signature is made for another service: sign for the service \"coffer\"")]
+    #[error("the signature is for another service: sign for the service \"coffer\"")]
     Service,
     /// A header is missing, occurs twice, or is not covered.
     #[error("the request must have exactly one header {0}, covered by the signature")]
@@ -60,11 +62,11 @@ pub enum Refused {
     Date,
     /// The hash of the body is not 64 lower-case hexadecimal digits.
     #[error(
-        "the header x-amz-content-sha256 has to be the SHA-256 of the body as hexadecimal digits"
+        "the header x-amz-content-sha256 must be the SHA-256 of the body as hexadecimal digits"
     )]
     Body,
     /// Signed too long ago, or in the future.
-    #[error("the request was signed more than 15 minutes before or after now: set the clock right")]
+    #[error("the request time is more than 15 minutes from the server's: check both clocks")]
     Skewed,
 }
 

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use coffer_access::job::Jobs;
+use coffer_access::share::Shares;
 use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
 use coffer_mgmt_api::{
     BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
@@ -10,6 +12,8 @@ use coffer_mgmt_api::{
 use coffer_package_registries::Registries;
 use coffer_types::Clock;
 use futures::future::BoxFuture;
+
+use crate::objects::BrowserState;
 
 /// What only the process knows. The server implements it.
 pub trait Process: Send + Sync + 'static {
@@ -25,16 +29,27 @@ pub trait Process: Send + Sync + 'static {
 
     /// The settings in effect.
     fn settings(&self, allowed: &Authorized<action::ListSettings, Server>) -> Settings;
+
+    /// Whether the store is in a temporary directory that is deleted at exit.
+    fn is_ephemeral(&self) -> bool {
+        false
+    }
 }
 
 /// What the API works with.
 pub struct Api {
     /// Buckets and their contents.
     pub store: Store,
+    /// Background jobs on objects.
+    pub jobs: Jobs,
+    /// Prepared downloads, and limits on concurrent work.
+    pub browser: BrowserState,
     /// Accounts and access keys.
     pub access: Arc<Access>,
     /// Users and sessions.
     pub people: People,
+    /// Share links.
+    pub shares: Shares,
     /// Who did what.
     pub audit: Arc<Audit>,
     /// Says when a request was received.

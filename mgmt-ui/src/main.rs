@@ -13,13 +13,17 @@ mod app;
 #[cfg(target_arch = "wasm32")]
 mod browser;
 mod diff;
+mod encoding;
 mod format;
 mod fuzzy;
 #[cfg(target_arch = "wasm32")]
 mod icon;
+mod json_source;
 mod kind;
 #[cfg(target_arch = "wasm32")]
 mod live;
+mod manual;
+mod markdown;
 #[cfg(target_arch = "wasm32")]
 mod pages;
 #[cfg(target_arch = "wasm32")]
@@ -27,13 +31,19 @@ mod parts;
 mod plan;
 mod plot;
 mod policy;
+mod public_read;
 #[cfg(target_arch = "wasm32")]
 mod s3;
 mod s3_error;
 #[cfg(target_arch = "wasm32")]
+mod scroll;
+#[cfg(target_arch = "wasm32")]
 mod session;
 mod tabular;
+mod size_input;
 mod text;
+#[cfg(target_arch = "wasm32")]
+mod unsaved;
 #[cfg(target_arch = "wasm32")]
 mod uploads;
 mod way;

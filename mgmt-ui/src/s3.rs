@@ -29,6 +29,11 @@ pub(crate) fn bucket_url(bucket: &BucketName, setting: &str) -> String {
     format!("{S3_PATH}{bucket}?{setting}=")
 }
 
+/// A header value that is sent as UTF-8. Browsers send each character of a header as one byte.
+pub(crate) fn header_value(text: &str) -> String {
+    text.bytes().map(char::from).collect()
+}
+
 /// Sends a request with a short body, or with none.
 pub(crate) async fn call(
     method: Method,
@@ -88,5 +93,6 @@ fn failure(status: u16, body: &str) -> Failed {
     let (kind, request_id) = (element("Code"), element("RequestId"));
     let (kind, request_id) = (kind.unwrap_or_default(), request_id.unwrap_or_default());
     let detail = element("Message").unwrap_or_else(|| text::status(status));
-    Failed::Problem(Problem { kind, title, status, detail, request_id, hint, field })
+    let code = kind.clone();
+    Failed::Problem(Problem { kind, code, title, status, detail, request_id, hint, field })
 }

@@ -8,11 +8,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use coffer_access::job::Jobs;
+use coffer_access::share::Shares;
 use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
 use coffer_connectors::endpoint::Endpoint;
 use coffer_http_common::budget::Budget;
 use coffer_mgmt_api::{Place, Setting};
-use coffer_mgmt_server::{Api, ManagementApi};
+use coffer_mgmt_server::{Api, BrowserState, ManagementApi};
 use coffer_package_registries::{Outcome, Registries, RegistriesConfig};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
@@ -33,7 +35,8 @@ use crate::observability::health::{Lifecycle, Vitals};
 use crate::observability::overview::Overviews;
 use crate::observability::process::{Maintenance, ServerProcess};
 use crate::observability::traffic::Counters;
-use crate::routes::s3::Backend;
+use crate::routes::s3::{Backend, Protocol};
+use crate::routes::shares::ShareSite;
 
 /// A store that serves.
 pub(crate) struct OpenStore {
@@ -43,8 +46,12 @@ pub(crate) struct OpenStore {
     pub(crate) gateway: Gateway,
     /// Makes and reads backups.
     pub(crate) backups: Backups,
+    /// Background jobs on objects.
+    pub(crate) jobs: Jobs,
     /// Accounts and access keys.
     access: Arc<Access>,
+    /// Share links.
+    shares: Shares,
     /// Who did what.
     audit: Arc<Audit>,
     /// The settings as the console shows them.
@@ -79,11 +86,16 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let of_registries = registries_config(settings, &config);
     let registries =
         Registries::new(of_registries, store.clone(), Arc::clone(&access), people.clone());
+    let shares = Shares::new(engine.clone(), Arc::clone(&access), people.clone(), system_world());
+    let share_site =
+        ShareSite::new(shares.clone(), Arc::clone(&config.budget), Arc::new(SystemClock::new()));
     let s3 = S3Gateway::new(config, store, Arc::clone(&access), people.clone());
-    let gateway = Gateway { s3, registries };
+    let gateway = Gateway { s3, registries, share_site };
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
     let backups = Backups::new(engine.clone(), Arc::clone(&access), people.clone(), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
+    let jobs = Jobs::load(engine.clone(), Arc::clone(&access), system_world());
+    let jobs = jobs.map_err(|error| Failure::from_error(&error))?;
     let settings = settings.shown.clone();
     let set = settings.iter().filter(|setting| setting.source.is_some());
     let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
@@ -95,7 +107,9 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
         engine,
         gateway,
         backups,
+        jobs,
         access,
+        shares,
         audit,
         settings,
         people,
@@ -220,6 +234,7 @@ fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> Registries
 pub(crate) struct Gateway {
     s3: S3Gateway,
     pub(crate) registries: Registries,
+    share_site: ShareSite,
 }
 
 impl Backend for Gateway {
@@ -230,9 +245,14 @@ impl Backend for Gateway {
     async fn call(
         &self,
         request: Request<RequestBody>,
-        is_registry: bool,
+        protocol: Protocol,
     ) -> Response<ResponseBody> {
-        if is_registry && let Some(mount) = self.registries.mount(&request) {
+        if protocol == Protocol::Share {
+            return Box::pin(self.share_site.call(request)).await;
+        }
+        if protocol == Protocol::Registry
+            && let Some(mount) = self.registries.mount(&request)
+        {
             // In a box, so that S3 requests do not carry its size.
             let mut response = Box::pin(self.registries.call(mount, request)).await;
             if let Some(Outcome { operation, code }) = response.extensions_mut().remove() {
@@ -267,8 +287,11 @@ impl OpenStore {
             Maintenance::begin(Arc::clone(&process), Arc::clone(&self.audit), self.engine.clone());
         let api = ManagementApi::new(Api {
             store: coffer_access::Store::new(self.engine.clone(), Arc::clone(&self.access)),
+            jobs: self.jobs.clone(),
+            browser: BrowserState::new(system_world()),
             access: Arc::clone(&self.access),
             people: self.people.clone(),
+            shares: self.shares.clone(),
             audit: Arc::clone(&self.audit),
             clock,
             process,
@@ -287,9 +310,10 @@ impl OpenStore {
     /// What health and metrics read.
     pub(crate) fn vitals(&self) -> Vitals {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
-        let backups = self.backups.clone();
+        let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
         Vitals {
             backup: Box::new(move || backups.health()),
+            jobs: Box::new(move || jobs.stats()),
             failure: Box::new(move || failing.failure()),
             status: Box::new(move || Ok(engine.status()?)),
             report: self.report.clone(),

@@ -12,10 +12,10 @@ walk("a wrong password is explained, and the right one leads on", async (open) =
   await look(page, "empty");
   expect(page, WRONG);
   await signIn(page, { name: ANNA.name, password: "not the password" });
-  const alert = page.getByRole("alert").filter({ hasText: "wrong" });
+  const alert = page.getByRole("alert").filter({ hasText: "incorrect" });
   await alert.waitFor();
   const said = await alert.innerText();
-  assert.match(said, /the name or the password is wrong/i);
+  assert.match(said, /incorrect username or password/i);
   assert.match(said, /coffer signin/, "what to do when the password is lost");
   await look(page, "wrong");
   await signIn(page, ANNA);
@@ -36,7 +36,7 @@ walk("a link cannot lead to another site after signing in", async (open) => {
 
 walk("an access key signs in, by the keyboard alone", async (open) => {
   const page = await open("/signin");
-  await page.getByRole("textbox", { name: "User or access key" }).focus();
+  await page.getByRole("textbox", { name: "Username or access key" }).focus();
   await page.keyboard.type(ROOT.name);
   await page.keyboard.press("Tab");
   await page.keyboard.type(ROOT.password);

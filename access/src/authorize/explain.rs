@@ -65,7 +65,13 @@ impl Access {
             other => other,
         };
         let facts = || Facts { sent, headers, details, version: None };
-        let allowed = self.decide(principal, action, resource, facts()).is_ok();
+        let allowed = if action == action::CreateShare.name() {
+            let transfers = [action::GetObject.name(), action::PutObject.name()];
+            self.check_sharing(principal, (sent, headers), resource).is_ok()
+                && transfers.iter().any(|it| self.decide(principal, it, resource, facts()).is_ok())
+        } else {
+            self.decide(principal, action, resource, facts()).is_ok()
+        };
         let directory = self.glance();
         let rules = directory.rules_of(resource);
         let decision = Decision::new(&directory, principal, resource, rules);
@@ -89,19 +95,31 @@ impl Access {
     pub fn listable_folder(
         &self,
         principal: &Principal,
-        (sent, headers): (&Sent, &dyn Headers),
+        from: (&Sent, &dyn Headers),
         bucket: &BucketRef,
     ) -> Option<String> {
+        self.listable_folders(principal, from, bucket).into_iter().next()
+    }
+
+    /// The folders that the principal's policies name and allow listing, without duplicates.
+    pub fn listable_folders(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        bucket: &BucketRef,
+    ) -> Vec<String> {
         let (directory, resource) = (self.glance(), Resource::Bucket(bucket));
         let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
         let facts = Facts { sent, headers, details: Details::default(), version: None };
-        decision.folders(bucket.name().as_str(), &facts).into_iter().find(|folder| {
+        let mut folders = decision.folders(bucket.name().as_str(), &facts);
+        folders.retain(|folder| {
             let details =
                 Details { prefix: Some(folder), delimiter: Some("/"), ..Details::default() };
             let facts = Facts { sent, headers, details, version: None };
             let verdict = decision.verdict(action::ListBucket.name(), resource, facts);
             matches!(verdict, Some(Verdict::Allowed(_)))
-        })
+        });
+        folders
     }
 
     /// Whom the policy of one of the account's buckets lets read anything, under any condition.
@@ -116,6 +134,9 @@ impl Access {
 
     /// Whether somebody could be allowed an action on anything at all, so that it is worth offering.
     pub fn could(&self, principal: &Principal, action: &str) -> bool {
+        if action == action::CreateShare.name() {
+            return self.could_share(principal);
+        }
         let only_root = [
             action::GetOverview.name(),
             action::ListMetrics.name(),
@@ -142,6 +163,8 @@ impl Access {
         let decision = Decision::new(&directory, principal, Resource::Service, None);
         let mut buckets = directory.rules.values().filter_map(|rules| rules.policy.as_ref());
         decision.lets(action)
-            && (decision.offers(action) || buckets.any(|policy| policy.compiled.may_allow(action)))
+            && (decision.offers(action)
+                || super::own_keys::is_offered(principal, action.as_str())
+                || buckets.any(|policy| policy.compiled.may_allow(action)))
     }
 }

@@ -69,6 +69,21 @@ async fn refusals_of_buckets() {
 }
 
 #[tokio::test]
+async fn expected_errors_have_their_own_code_and_keep_their_type() {
+    let name = || BucketName::parse("photos").expect("valid");
+    let cases: [(Failure, _, _); 3] = [
+        (BucketError::NotEmpty(name()).into(), "conflict", "BucketNotEmpty"),
+        (BucketError::NotFound(name()).into(), "no-such-bucket", "NoSuchBucket"),
+        (MetadataError::DriveFull.into(), "unavailable", "StorageFull"),
+    ];
+    for (failure, kind, code) in cases {
+        let (_, problem, _) = told(failure).await;
+        assert!(problem.is(kind), "{problem:?}");
+        assert_eq!(problem.code, code);
+    }
+}
+
+#[tokio::test]
 async fn refusals_of_people() {
     assert_told([
         (Denied::Anonymous.into(), 401, "anonymous"),
@@ -94,7 +109,7 @@ async fn a_problem_says_where_and_what_next() {
     let (_, weak, _) = told(RefusedPassword::LikeName).await;
     assert_eq!(weak.field.as_deref(), Some("password"));
     let (_, wrong, _) = told(SignInError::Wrong).await;
-    assert_eq!(wrong.detail, "the name or the password is wrong");
+    assert_eq!(wrong.detail, "incorrect username or password");
     assert!(wrong.hint.expect("a hint").contains("`coffer signin`"));
     let retry_after = Duration::from_millis(41_300);
     let (status, _, headers) = told(SignInError::TooMany { retry_after }).await;

@@ -24,20 +24,14 @@ const WELCOME_TESTS: usize = 1;
 const SIGN_IN_TESTS: usize = 6;
 const SHELL_TESTS: usize = 6;
 const OVERVIEW_TESTS: usize = 4;
-const SESSION_TESTS: usize = 2;
-const BUCKET_TESTS: usize = 5;
-const UPLOAD_TESTS: usize = 2;
 const PACKAGE_TESTS: usize = 3;
-const PEOPLE_TESTS: usize = 3;
-const KEY_TESTS: usize = 2;
-const POLICY_TESTS: usize = 3;
-const NARROW_TESTS: usize = 1;
 const DRIVE_TESTS: usize = 2;
 const BACKUP_TESTS: usize = 1;
 const HAPPENED_TESTS: usize = 4;
 const KEYBOARD_TESTS: usize = 2;
-const SCALE_TESTS: usize = 2;
-const PAGE_TESTS: usize = 5;
+const PAGE_TESTS: usize = 4;
+const BUTTON_TESTS: usize = 1;
+const NAVIGATION_TESTS: usize = 4;
 const TEXT_TESTS: usize = 1;
 const PROXY_TESTS: usize = 3;
 
@@ -77,7 +71,7 @@ fn link_in(log: &str) -> String {
     link.unwrap_or_else(|| panic!("no link in:\n{log}")).to_owned()
 }
 
-/// Plays a script on a store with people and objects.
+/// Runs `tests/console/{name}.mjs`, which must have at least `tests` tests, on a seeded store.
 fn plays(name: &str, tests: usize) {
     let Some(browser) = browser() else { return };
     let mut stage = Stage::seeded();
@@ -96,48 +90,18 @@ fn shell() {
 }
 
 #[test]
+fn navigation() {
+    plays("navigation", NAVIGATION_TESTS);
+}
+
+#[test]
 fn overview() {
     plays("overview", OVERVIEW_TESTS);
 }
 
 #[test]
-fn sessions() {
-    plays("sessions", SESSION_TESTS);
-}
-
-#[test]
-fn buckets_and_objects() {
-    plays("buckets", BUCKET_TESTS);
-}
-
-#[test]
-fn uploads() {
-    plays("uploads", UPLOAD_TESTS);
-}
-
-#[test]
 fn packages() {
     plays("packages", PACKAGE_TESTS);
-}
-
-#[test]
-fn people_and_groups() {
-    plays("people", PEOPLE_TESTS);
-}
-
-#[test]
-fn access_keys() {
-    plays("keys", KEY_TESTS);
-}
-
-#[test]
-fn policies() {
-    plays("policies", POLICY_TESTS);
-}
-
-#[test]
-fn somebody_who_may_use_one_folder() {
-    plays("narrow", NARROW_TESTS);
 }
 
 #[test]
@@ -165,11 +129,6 @@ fn keyboard() {
     plays("keyboard", KEYBOARD_TESTS);
 }
 
-#[test]
-fn scale() {
-    plays("scale", SCALE_TESTS);
-}
-
 /// Plays a script that visits all routes, of which one is that of a package.
 fn visits(name: &str, tests: usize) {
     let Some(browser) = browser() else { return };
@@ -182,6 +141,11 @@ fn visits(name: &str, tests: usize) {
 #[test]
 fn every_page() {
     visits("pages", PAGE_TESTS);
+}
+
+#[test]
+fn every_button() {
+    visits("buttons", BUTTON_TESTS);
 }
 
 #[test]

@@ -115,7 +115,7 @@ fn a_drive_that_has_missed_a_new_store_key_has_to_be_emptied() {
     let mut site = Site::on("a b c");
     site.server.stop();
     site.shell("mv a away && rm b/store.key c/store.key");
-    site.run("reset-store-key b c --yes --accept-degraded", 0, "has a new key");
+    site.run("reset-store-key b c --yes --accept-degraded", 0, "Created a new store key");
     site.run("rebuild-index b c", 0, "/a is missing");
     site.shell("mv away a");
     site.serve("b c a");
@@ -146,7 +146,7 @@ fn two_of_four_only_read() {
     assert_eq!(site.ask("PUT", "key", &vec![7; 300_000]).status, 200);
     site.destroy("a b");
     site.until_away(&["/a", "/b"]);
-    for advice in ["replace it with `coffer drive add PATH`", "restart with --accept-degraded"] {
+    for advice in ["replace them with `coffer drive add PATH`", "restart with --accept-degraded"] {
         site.server.announce("drives");
         let refused = site.ask("PUT", "key", b"new");
         assert!(refused.status == 503 && refused.text().contains("Too few drives"), "{refused:?}");

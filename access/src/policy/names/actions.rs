@@ -97,6 +97,8 @@ actions! {
     "coffer" on Bucket: EmptyBucket ListBucketSweeps;
     "coffer" on Object: BypassRepository;
     "coffer" on Other: AdministerRepository DeletePackage PublishPackage ReadPackage;
+    // CreateShare is here because an Allow of it opens nothing in a bucket.
+    "coffer" on Other: CancelJob CreateShare ListJobs ListShares RevokeShare;
     "coffer" on Other: AddDrive BeginScrub CancelBackupJob CancelDrain CancelScrub CreateBackup
         CreateSignInLink DrainDrive GetOverview ListAuditEntries ListBackups ListMetrics
         ListSessions ListSettings RestoreBucket RevokeSession SetBackupRemote SetPace
@@ -130,9 +132,9 @@ impl ActionName {
         (0..ACTIONS.len()).map(Self)
     }
 
-    /// Whether it is one of Amazon S3.
+    /// Whether its resources are all S3 ARNs.
     pub(in crate::policy) fn is_of_s3(self) -> bool {
-        self.as_str().starts_with("s3:")
+        self.as_str().starts_with("s3:") || self.as_str() == "coffer:CreateShare"
     }
 
     /// Its name, such as `s3:GetObject`.

@@ -1,206 +1,209 @@
-//! What `coffer backup` and `coffer restore` share: the flags for S3, and showing a job.
+//! `coffer job`: the server's background jobs on objects.
 
-use std::io::{self, IsTerminal, Write};
-use std::path::PathBuf;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::thread;
 
-use clap::Args;
-use coffer_access::Remote;
-use coffer_mgmt_api::{BackupJob, Endpoint, GetBackupState, Hidden, JobState, SetBackupRemote};
-use coffer_storage_engine::backup::{BackupError, Progress, Repository};
+use clap::Subcommand;
+use coffer_mgmt_api::{
+    At, CancelJob, GetJob, Job, JobFailures, JobId, JobKind, JobStatus, ListJobFailures, ListJobs,
+};
+use coffer_types::BucketName;
+use serde::Serialize;
+use serde_json::json;
 
-use super::client::Client;
-use super::{RemoteArgs, runtime};
-use crate::backup;
-use crate::backup::messages::{JobOutcome, ProgressSample, RateMeter};
-use crate::backup::{S3Access, TargetKey};
-use crate::cli::offline;
-use crate::cli::output::print;
-use crate::config::Location;
+use super::session::{Run, Session};
+use super::transfer::Totals;
+use crate::cli::output::note;
+use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
+use crate::cli::table::{details, optional, table};
+use crate::cli::terminal::escape;
 use crate::failure::Failure;
-use crate::host::address_file::DEFAULT_REGION;
+use crate::units::{bytes, count, date_time};
 
-pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long a verification without a server retries a request to S3.
-pub(super) const LONG_RETRY: Duration = Duration::from_mins(10);
-/// How often progress is written if it does not go to a terminal.
-const LOG_EVERY: Duration = Duration::from_secs(10);
-
-/// How the server and the target are reached, and how the result is shown.
-#[derive(Args)]
-pub(super) struct JobArgs {
-    /// Endpoint URL for s3:// targets; the server stores it, with the encrypted key, for later
-    /// commands
-    #[arg(long, value_name = "URL", requires = "s3_key_file")]
-    s3_url: Option<String>,
-    /// File with the access key for that endpoint: ACCESS-KEY-ID:SECRET, or an AWS credentials
-    /// file, optionally with a session token
-    #[arg(long, value_name = "FILE", requires = "s3_url")]
-    s3_key_file: Option<PathBuf>,
-    /// Region of that endpoint [default: us-east-1]
-    #[arg(long, value_name = "REGION", requires = "s3_url")]
-    s3_region: Option<String>,
-    /// Use virtual-hosted-style instead of path-style URLs for that endpoint
-    #[arg(long, requires = "s3_url")]
-    s3_virtual_host: bool,
-    /// Print the result as JSON
-    #[arg(long)]
-    pub(super) json: bool,
-    #[command(flatten)]
-    server: RemoteArgs,
+#[derive(Subcommand)]
+pub(crate) enum JobCommand {
+    /// List jobs, newest first
+    #[command(visible_alias = "ls")]
+    List {
+        /// Only jobs on this bucket
+        #[arg(long, value_parser = BucketName::parse)]
+        bucket: Option<BucketName>,
+        /// Only running jobs
+        #[arg(long)]
+        running: bool,
+    },
+    /// Show the progress of a job, and the objects that failed
+    Show(JobArg),
+    /// Wait until a job has finished; exit code 1 unless it succeeded
+    Wait(JobArg),
+    /// Cancel a running job; what it has already done is not undone
+    Cancel(JobArg),
 }
 
-impl JobArgs {
-    fn remote(&self) -> Result<Option<Remote>, Failure> {
-        let (Some(url), Some(file)) = (&self.s3_url, &self.s3_key_file) else { return Ok(None) };
-        let TargetKey { key, session_token } =
-            TargetKey::read(file).map_err(|error| Failure::usage(error.to_string()))?;
-        let region = self.s3_region.as_deref().unwrap_or(DEFAULT_REGION).to_owned();
-        Ok(Some(Remote {
-            url: url.clone(),
-            region,
-            key,
-            session_token,
-            virtual_host: self.s3_virtual_host,
-        }))
-    }
+#[derive(clap::Args)]
+pub(crate) struct JobArg {
+    /// Job ID
+    #[arg(value_parser = JobId::from_path)]
+    id: JobId,
+}
 
-    /// Whether a target can be read without a server, and is to be: because none answers, or
-    /// because its S3 endpoint must not be replaced by one that is only looked at.
-    pub(super) fn is_local(&self) -> Result<bool, Failure> {
-        let (None, Ok(client)) = (&self.s3_url, self.server.client()) else { return Ok(true) };
-        let asked = runtime()?.block_on(client.call(&(), &GetBackupState {}));
-        Ok(asked.is_err_and(|error| error.is_transient()))
-    }
+/// The `--json` output of `show`.
+#[derive(Serialize)]
+struct JobDetails<'a> {
+    #[serde(flatten)]
+    job: &'a Job,
+    failures: &'a JobFailures,
+}
 
-    /// Sends the S3 endpoint to the server, if one is given. Only a backup `replaces` the one that
-    /// it has: the schedule depends on it. It has to lead to `target`.
-    pub(super) fn set_remote(&self, replaces: bool, target: Option<String>) -> Result<(), Failure> {
-        let Some(Remote { url, region, key, session_token, virtual_host }) = self.remote()? else {
-            return Ok(());
-        };
-        let state = self.call(&GetBackupState {})?;
-        match state.remote.filter(|_| !replaces) {
-            Some(known) if known == url.trim_end_matches('/') => Ok(()),
-            Some(known) => Err(Failure::usage(format!(
-                "the server has one endpoint for s3://, {known}: leave --s3-url out, or change it \
-                 in the console"
-            ))),
-            None => {
-                let (secret, access_key) = (Hidden::new(key.secret.expose()), key.access_key);
-                let target = target.or(state.target);
-                let session_token = session_token.map(|token| Hidden::new(token.expose()));
-                self.call(&SetBackupRemote {
-                    url,
-                    region,
-                    access_key,
-                    secret,
-                    session_token,
-                    virtual_host,
-                    target,
-                })
+impl Run for JobCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List { bucket, running } => {
+                let status = running.then_some(JobStatus::Running);
+                list(session, ListJobs { bucket, status, kind: None, cursor: None })
+            }
+            Self::Show(JobArg { id }) => show(session, &id),
+            Self::Wait(JobArg { id }) => {
+                report(session, &wait(session, session.call(&id, &GetJob {})?)?)
+            }
+            Self::Cancel(JobArg { id }) => {
+                let job = wait(session, session.call(&id, &CancelJob {})?)?;
+                session.report(&job, &format!("Job {id}: {}. {}.", status(&job), summary(&job)))
             }
         }
     }
-
-    pub(super) fn call<E: Endpoint<At = ()>>(&self, request: &E) -> Result<E::Answer, Failure> {
-        self.server.call(request)
-    }
-
-    /// Shows a job of the server until it ends.
-    pub(super) fn follow(&self, job: BackupJob) -> Result<(), Failure> {
-        self.end(runtime()?.block_on(follow(&self.server.client()?, job))?)
-    }
-
-    /// Works on a target in this process, and shows the progress. Requests to S3 are retried for
-    /// `retry`.
-    pub(super) fn locally<T>(
-        &self,
-        target: &Location,
-        retry: Duration,
-        work: impl AsyncFnOnce(Repository, &Progress) -> Result<T, Failure>,
-    ) -> Result<T, Failure> {
-        offline::block_on(async {
-            let remote = self.remote()?;
-            // A pipe, as from `<(...)`, can be read only once.
-            let key_file = self.s3_key_file.as_deref().filter(|file| file.is_file());
-            let access = remote.as_ref().map(|remote| S3Access { remote, key_file, retry });
-            let repository = backup::repository(target, access)
-                .map_err(|error| Failure::usage(error.to_string()))?;
-            let progress = Arc::<Progress>::default();
-            let watched = Arc::clone(&progress);
-            let watch = tokio::spawn(async move {
-                let (mut line, mut rate_meter) = (ProgressLine::new(), RateMeter::default());
-                loop {
-                    tokio::time::sleep(POLL_INTERVAL).await;
-                    line.show(&rate_meter.describe(ProgressSample::of(&watched)));
-                }
-            });
-            let done = work(repository, &progress).await;
-            watch.abort();
-            // It has cleared its line when it has ended.
-            let _ = watch.await;
-            done
-        })?
-    }
-
-    pub(super) fn end(&self, JobOutcome { state, message }: JobOutcome) -> Result<(), Failure> {
-        if self.json {
-            print(&format!("{}\n", serde_json::json!({ "state": state, "message": message })))?;
-        }
-        match state {
-            JobState::Done if self.json => Ok(()),
-            JobState::Done => print(&format!("{message}\n")),
-            JobState::Damaged => Err(Failure::found(message)),
-            JobState::Running | JobState::Failed => Err(Failure::failed(message)),
-        }
-    }
 }
 
-async fn follow(client: &Client, mut job: BackupJob) -> Result<JobOutcome, Failure> {
+fn list(session: &Session, first: ListJobs) -> Result<(), Failure> {
+    let jobs = session.all_pages(&(), first, |request, page| {
+        (page.jobs, page.next.map(|cursor| ListJobs { cursor: Some(cursor), ..request }))
+    })?;
+    let row = |job: &Job| {
+        let (id, started) = (job.id.to_string(), date_time(job.created_at));
+        let kind = operation(job).to_owned();
+        [
+            id,
+            kind,
+            status(job).to_owned(),
+            progress(job),
+            started,
+            job.created_by.clone(),
+            source(job),
+        ]
+    };
+    let header = ["ID", "TYPE", "STATUS", "PROGRESS", "STARTED", "STARTED BY", "SOURCE"];
+    session.print(&json!({ "jobs": jobs }), || table(header, jobs.iter().map(row)))
+}
+
+fn show(session: &Session, id: &JobId) -> Result<(), Failure> {
+    let job = session.call(id, &GetJob {})?;
+    let failures = session.call(id, &ListJobFailures {})?;
+    let destination = job.request.destination.as_ref();
+    let mut fields = vec![
+        ("ID", id.to_string()),
+        ("Type", operation(&job).to_owned()),
+        ("Status", status(&job).to_owned()),
+        ("Source", source(&job)),
+    ];
+    fields.extend(destination.map(|to| ("Destination", format!("{}/{}", to.bucket, to.prefix))));
+    fields.extend(job.request.as_of.map(|time| ("As of", date_time(time))));
+    fields.extend([
+        ("Started", date_time(job.created_at)),
+        ("Started by", job.created_by.clone()),
+        ("Finished", optional(job.finished_at.map(date_time))),
+        ("Progress", progress(&job)),
+        ("Result", summary(&job)),
+    ]);
+    fields.extend(job.error.clone().map(|error| ("Error", error)));
+    fields.extend(failure_lines(&failures).map(|line| ("Failed", line)));
+    session.print(&JobDetails { job: &job, failures: &failures }, || details(fields))
+}
+
+/// Shows the progress of a job until it is no longer running.
+pub(super) fn wait(session: &Session, mut job: Job) -> Result<Job, Failure> {
     let mut line = ProgressLine::new();
-    while job.state == JobState::Running {
-        line.show(&job.message);
-        tokio::time::sleep(POLL_INTERVAL).await;
-        let jobs = client.call(&(), &GetBackupState {}).await?.jobs;
-        job = jobs.into_iter().find(|other| other.began == job.began).ok_or_else(|| {
-            Failure::failed(
-                "the server was restarted meanwhile: run this again, it goes on from there",
-            )
+    // Most jobs are short.
+    let mut pause = POLL_INTERVAL / 16;
+    while job.status == JobStatus::Running {
+        line.show(&format!("{}: {}, {}", operation(&job), progress(&job), bytes(job.bytes)));
+        thread::sleep(pause);
+        pause = POLL_INTERVAL.min(pause * 2);
+        job = session.call(&job.id, &GetJob {}).map_err(|error| {
+            Failure::failed(format!("cannot get the status of job {}: {error}", job.id))
         })?;
     }
-    Ok(JobOutcome::new(job.state, job.message))
+    Ok(job)
 }
 
-/// Progress on standard error. Nobody may be reading it.
-pub(super) struct ProgressLine {
-    logged: Instant,
-}
-
-impl ProgressLine {
-    pub(super) fn new() -> Self {
-        Self { logged: Instant::now() }
-    }
-
-    pub(super) fn show(&mut self, text: &str) {
-        if io::stderr().is_terminal() {
-            let _ = write!(io::stderr(), "\r{text}\x1b[K");
-        } else if self.logged.elapsed() >= LOG_EVERY && !text.is_empty() {
-            self.logged = Instant::now();
-            let _ = writeln!(io::stderr(), "{text}");
+/// Prints the result of a finished job, and fails unless it succeeded.
+pub(super) fn report(session: &Session, job: &Job) -> Result<(), Failure> {
+    session.report(job, &format!("{}.", summary(job)))?;
+    if job.failed > 0 {
+        for line in failure_lines(&session.call(&job.id, &ListJobFailures {})?) {
+            note(&format!("error: {line}"));
         }
     }
+    let outcome = match (job.status, &job.error) {
+        (JobStatus::Succeeded, _) => return Ok(()),
+        (JobStatus::Canceled, _) => "was canceled".to_owned(),
+        (JobStatus::Interrupted, _) => "was interrupted by a server restart".to_owned(),
+        (_, Some(error)) => format!("failed: {error}"),
+        (_, None) => format!("failed for {}", count(job.failed, "object")),
+    };
+    Err(Failure::failed(format!("job {} {outcome}", job.id)))
 }
 
-impl Drop for ProgressLine {
-    fn drop(&mut self) {
-        self.show("");
+fn failure_lines(recorded: &JobFailures) -> impl Iterator<Item = String> {
+    let lines = recorded.failures.iter();
+    let lines = lines.map(|failure| format!("{}: {}", escape(&failure.key), failure.error));
+    lines.chain((!recorded.complete).then(|| "further failures were not recorded".to_owned()))
+}
+
+fn summary(job: &Job) -> String {
+    let totals =
+        Totals { objects: job.done, bytes: job.bytes, skipped: job.skipped, failed: job.failed };
+    match job.request.kind {
+        JobKind::Delete => totals.summary("Deleted"),
+        JobKind::DeleteVersions => totals.summary_of("Permanently deleted", "version"),
+        JobKind::Copy => totals.summary("Copied"),
+        JobKind::Move => totals.summary("Moved"),
+        JobKind::Restore => totals.summary("Restored"),
     }
 }
 
-impl From<BackupError> for Failure {
-    fn from(error: BackupError) -> Self {
-        Self::failed(error.to_string())
+fn progress(job: &Job) -> String {
+    let processed = job.done + job.skipped + job.failed;
+    job.total.map_or_else(|| processed.to_string(), |total| format!("{processed} of {total}"))
+}
+
+/// The first selected item, and how many more there are.
+fn source(job: &Job) -> String {
+    let selection = &job.request.selection;
+    let keys = selection.keys.iter().chain(selection.versions.iter().map(|version| &version.key));
+    let prefixes = selection.prefixes.iter().map(String::as_str);
+    let mut items = prefixes.chain(keys.map(coffer_types::ObjectKey::as_str));
+    let first = format!("{}/{}", job.bucket, items.next().unwrap_or_default());
+    match items.count() {
+        0 => first,
+        more => format!("{first} and {more} more"),
+    }
+}
+
+fn operation(job: &Job) -> &'static str {
+    match job.request.kind {
+        JobKind::Delete => "Delete",
+        JobKind::DeleteVersions => "Delete versions",
+        JobKind::Copy => "Copy",
+        JobKind::Move => "Move",
+        JobKind::Restore => "Restore",
+    }
+}
+
+fn status(job: &Job) -> &'static str {
+    match job.status {
+        JobStatus::Running => "Running",
+        JobStatus::Succeeded => "Succeeded",
+        JobStatus::Failed => "Failed",
+        JobStatus::Canceled => "Canceled",
+        JobStatus::Interrupted => "Interrupted",
     }
 }
