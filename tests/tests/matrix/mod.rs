@@ -209,6 +209,12 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         // Signing in is for the console, which has a header of its own.
         _ if needs_nothing => 403,
         Caller::LockedOut | Caller::DeletedKey | Caller::ExpiredKey => 401,
+        // Users manage their own access keys without a policy.
+        Caller::WithoutPolicy | Caller::SessionWithoutPolicy
+            if matches!(&*line.name, "ListAccessKeys" | "CreateAccessKey") =>
+        {
+            line.status
+        }
         Caller::WithoutPolicy
         | Caller::SessionWithoutPolicy
         | Caller::Denied
