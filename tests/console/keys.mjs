@@ -53,7 +53,7 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   await row.getByRole("button", { name: `Edit ${id}` }).click();
   const change = page.getByRole("dialog", { name: `Edit ${id}` });
   const policy = change.getByRole("textbox", { name: "Policy" });
-  await policy.fill((await policy.inputValue()).replace("GetObject", "GetObjet"));
+  await policy.fill((await policy.inputValue()).replace("Allow", "Alow"));
   await change.getByText(/^Line \d+, column \d+:/).waitFor();
   assert.ok(await change.getByRole("button", { name: "Save" }).isDisabled());
   await policy.fill("");

@@ -46,6 +46,7 @@ fn anna(access: &Access, account: Arc<Account>) -> Arc<User> {
         policies: vec![PolicyName::parse("administrator").expect("valid")],
         groups: Vec::new(),
         password: None,
+        used: crate::account::LastUse::default(),
     });
     access.change(|directory| {
         let accounts = Arc::make_mut(&mut directory.accounts);

@@ -132,7 +132,7 @@ impl GrantsForm {
                 move |event| self.edit(|rows| set(&mut rows[index], event_target_value(&event)));
             view! {
                 <label class="field"><span>{label}</span>
-                    <input type="text" list=list value=value autocomplete="off" autocapitalize="off"
+                    <input type="text" list=list prop:value=value autocomplete="off" autocapitalize="off"
                         spellcheck="false" on:input=typed />
                 </label>
             }

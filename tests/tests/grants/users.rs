@@ -1,17 +1,20 @@
 //! Users who are created and changed through grants, and bulk changes of groups.
 
+use std::thread;
+use std::time::{Duration, Instant};
+
 use coffer_tests::assert_problem;
 use serde_json::{Value, json};
 
 use crate::grants::{Fixture, allow, grant, policy};
 
+const ENABLE: &str = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
 const GENERATED: &str = "/policies/bucket-access-editor";
 
 #[test]
 fn a_writer_works_with_objects_but_cannot_destroy_versions_or_change_the_bucket() {
     let mut fixture = Fixture::start();
-    let enable = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-    assert_eq!(fixture.s3(&fixture.server.keys, "PUT", "/photos?versioning=", enable).status, 200);
+    assert_eq!(fixture.s3(&fixture.server.keys, "PUT", "/photos?versioning=", ENABLE).status, 200);
     let editor = fixture.user("editor", &json!([grant("photos", "", true)]));
     fixture.kill_and_restart();
     let s3 = |method, target: &str, body| fixture.s3(&editor, method, target, body);
@@ -35,7 +38,7 @@ fn a_writer_works_with_objects_but_cannot_destroy_versions_or_change_the_bucket(
     assert_eq!(s3("GET", "/photos/a/k", "").text(), "first");
 
     assert_eq!(s3("DELETE", &format!("/photos/a/k?versionId={version}"), "").status, 403);
-    assert_eq!(s3("PUT", "/photos?versioning=", enable).status, 403);
+    assert_eq!(s3("PUT", "/photos?versioning=", ENABLE).status, 403);
     for target in ["/photos", "/photos?policy=", "/photos?publicAccessBlock=", "/other/k"] {
         assert_eq!(s3("DELETE", target, "").status, 403, "{target}");
     }
@@ -167,4 +170,38 @@ fn members_are_changed_all_or_none() {
     assert_eq!(lists(), 200);
     let removed = fixture.ok("POST", &format!("{members}/remove"), &json!({"users": ["first"]}));
     assert_eq!((&removed["members"], lists()), (&json!(1), 403));
+}
+
+#[test]
+fn a_writer_of_one_prefix_shares_a_file_deletes_its_folder_and_restores_it() {
+    let fixture = Fixture::start();
+    assert_eq!(fixture.s3(&fixture.server.keys, "PUT", "/photos?versioning=", ENABLE).status, 200);
+    let editor = fixture.user("editor", &json!([grant("photos", "team/", true)]));
+    let object = |method| fixture.s3(&editor, method, "/photos/team/trip/k", "").status;
+    let post = |path: &str, body: Value| {
+        fixture.api(&editor, "POST", &format!("/buckets/photos/{path}"), &body)
+    };
+    let run = |kind: &str, as_of: &Value| {
+        let selection = json!({"prefixes": ["team/trip/"]});
+        let started = post("jobs", json!({"kind": kind, "selection": selection, "asOf": as_of}));
+        assert_eq!(started.status, 202, "{}", started.text());
+        let path = format!("/jobs/{}", started.json()["id"].as_str().expect("an id"));
+        let deadline = Instant::now() + Duration::from_secs(30);
+        loop {
+            let job = fixture.api(&editor, "GET", &path, &Value::Null).json();
+            if job["status"] != "running" || Instant::now() > deadline {
+                assert_eq!(job["status"], "succeeded", "{job}");
+                return job;
+            }
+            thread::sleep(Duration::from_millis(20));
+        }
+    };
+    assert_eq!(object("PUT"), 200);
+    assert_eq!(post("shares", json!({"kind": "file", "key": "team/trip/k"})).status, 201);
+    let deleted = run("delete", &Value::Null);
+    assert_eq!(object("GET"), 404);
+    run("restore", &deleted["createdAt"]);
+    assert_eq!(object("GET"), 200);
+    let destroy = json!({"kind": "deleteVersions", "selection": {"prefixes": ["team/trip/"]}});
+    assert_eq!(post("jobs", destroy).status, 403);
 }
