@@ -24,7 +24,7 @@ async function shareFile(owner) {
   await share.click();
   const form = owner.getByRole("dialog", { name: "Share harbour.jpg" });
   await form.getByLabel("Expires after").selectOption({ label: "1 day" });
-  await secretField(owner, "Password (optional)").fill(PASSWORD);
+  await form.getByLabel("Password (optional)").fill(PASSWORD);
   assert.ok(await form.getByRole("button", { name: /presigned URL/ }).isDisabled());
   await form.getByLabel("Download limit").fill("two");
   await form.getByRole("button", { name: "Create link" }).click();

@@ -96,9 +96,9 @@ impl Form {
             }
         };
         let lifetimes = LIFETIMES.into_iter().map(lifetime_label).collect();
+        // Plain text: a password manager would offer to replace the user's own password with it.
         let password = Input {
             help: text::share_password_help(),
-            fill: "new-password",
             optional: true,
             ..Input::new("share-password", text::share_password())
         };
