@@ -43,8 +43,11 @@ pub enum Entry {
     /// A folder: a common prefix that ends in `/`.
     Folder(String),
     /// An object.
-    Object(Object),
+    Object(ListedObject),
 }
+
+/// For fields: utoipa describes a type that is spelled `Object` as an untyped JSON object.
+pub(crate) type ListedObject = Object;
 
 /// An object in a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -168,6 +168,9 @@ fn without_null(schema: &Value) -> Value {
     if let Some(only) = types.into_iter().find(|name| *name != "null").cloned() {
         schema["type"] = only;
     }
+    if let Some(members) = schema.as_object_mut() {
+        members.retain(|_, value| !value.is_null());
+    }
     schema
 }
 

@@ -38,6 +38,8 @@ fn openapi_validator_generator_and_fuzzer() {
     // The only place, besides its own drive, that generated requests may name to the server.
     let scratch = tempfile::tempdir().expect("a directory");
     let mut server = Launch::on(&scratch.path().join("drive")).start();
+    // Backups to the unusable targets among them fail with a warning.
+    server.announce("coffer::backup::jobs");
     client_program(&python, &server)
         .arg("more/management_api.py")
         .text("MANAGEMENT", &format!("http://{}", server.management))

@@ -15,7 +15,7 @@ fn every_endpoint_is_an_operation() {
 
 #[test]
 fn optional_query_parameters_are_not_nullable() {
-    let number = json!({ "type": ["integer", "null"], "minimum": 0 });
+    let number = json!({ "type": ["integer", "null"], "minimum": 0, "default": null });
     assert_eq!(without_null(&number), json!({ "type": "integer", "minimum": 0 }));
     let named = json!({ "oneOf": [{ "type": "null" }, { "$ref": "Name" }] });
     assert_eq!(without_null(&named), json!({ "$ref": "Name" }));

@@ -28,12 +28,33 @@ CONFINED = {
     "url": [os.environ["ENDPOINT"]],
 }
 
+POLICY = json.dumps({
+    "Version": "2012-10-17",
+    "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::fuzz/*"}],
+})
+
 # Resources that exist, by path parameter. Random names alone would test little but 400 and 404.
 FIXTURES = {
     "bucket": ("buckets", {"name": "fuzz"}),
     "user": ("users", {"name": "fuzz-user"}),
     "group": ("groups", {"name": "fuzz-group"}),
+    "policy": ("policies", {"name": "fuzz-policy", "text": POLICY}),
     "repository": ("repositories", {"name": "fuzz-files", "format": "files"}),
+}
+
+# Valid values of request fields, for the same reason.
+VALID_FIELDS = {
+    "action": "s3:GetObject",
+    "bucket": "fuzz",
+    "key": "file.zip",
+    "keys": ["file.zip"],
+    "name": "fuzz-new",
+    "resource": "fuzz/file.zip",
+    "text": POLICY,
+    "user": "fuzz-user",
+    "version": "null",
+    "versionId": "null",
+    "who": "fuzz-user",
 }
 
 
@@ -54,6 +75,15 @@ class Session(requests.Session):
     def create(self, collection, body):
         response = self.post(f"{MANAGEMENT}/api/v1/{collection}", json=body)
         assert response.status_code in (201, 409), response.text
+        return response.json()
+
+    def create_fixtures(self):
+        """Restores what earlier requests may have deleted. Returns values for path parameters."""
+        for collection, body in FIXTURES.values():
+            self.create(collection, body)
+        self.put(f"{MANAGEMENT}/s3/fuzz/file.zip", data=b"not an archive").raise_for_status()
+        names = {name: body["name"] for name, (_, body) in FIXTURES.items()}
+        return {**names, "key": self.create("access-keys", {}).get("accessKey", "UNKNOWN")}
 
     def send(self, request, **options):
         assert request.url.startswith(f"{MANAGEMENT}/"), request.url
@@ -72,15 +102,20 @@ def document():
     return Session().get(f"{MANAGEMENT}/api/v1/openapi.json").json()
 
 
-def confine(case, data):
-    """Replaces paths and URLs, and points some requests at resources that exist."""
+def confine(case, data, existing):
+    """Replaces paths and URLs, and makes most requests name resources that exist."""
     for fields in (case.query, case.body):
         if isinstance(fields, dict):
             for name in sorted(CONFINED.keys() & fields.keys()):
                 fields[name] = data.draw(strategies.sampled_from(CONFINED[name]))
-    for name in sorted(FIXTURES.keys() & (case.path_parameters or {}).keys()):
+            prefer(fields, VALID_FIELDS, data)
+    prefer(case.path_parameters or {}, existing, data)
+
+
+def prefer(fields, values, data):
+    for name in sorted(values.keys() & fields.keys()):
         if data.draw(strategies.integers(0, 4)) < 4:
-            case.path_parameters[name] = FIXTURES[name][1]["name"]
+            fields[name] = values[name]
 
 
 class OpenApi(unittest.TestCase):
@@ -91,7 +126,9 @@ class OpenApi(unittest.TestCase):
 
     def test_a_generated_client_lists_buckets(self):
         (SCRATCH / "openapi.json").write_text(json.dumps(document()))
-        (SCRATCH / "generator.json").write_text('{"post_hooks": []}')
+        binary = {"application/zip": "application/octet-stream"}
+        settings = {"post_hooks": [], "content_type_overrides": binary}
+        (SCRATCH / "generator.json").write_text(json.dumps(settings))
         generate = [sys.executable, "-m", "openapi_python_client", "generate", "--meta", "none"]
         generate += ["--path", "openapi.json", "--config", "generator.json"]
         generate += ["--output-path", "coffer_client", "--fail-on-warning"]
@@ -123,8 +160,7 @@ class OpenApi(unittest.TestCase):
     def fuzz(self, operation, mode):
         """Returns whether any request succeeded. Responses must also match their schemas."""
         session = Session().sign_in()
-        for collection, body in FIXTURES.values():
-            session.create(collection, body)
+        existing = session.create_fixtures()
         statuses = []
 
         @hypothesis.settings(
@@ -137,7 +173,7 @@ class OpenApi(unittest.TestCase):
         )
         @hypothesis.given(operation.as_strategy(generation_mode=mode), strategies.data())
         def call(case, data):
-            confine(case, data)
+            confine(case, data, existing)
             # The session authenticates, not generated credentials.
             case.headers, case.cookies = {}, {}
             response = case.call(base_url=MANAGEMENT, session=session)
