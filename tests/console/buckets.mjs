@@ -11,15 +11,18 @@ import { act, button, closeTray, completed, count, get, link, names, put, runJob
 /** A PNG of one pixel. */
 const DOT = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg==";
 
-/** Fills a prefix with 2^doublings objects. Copy jobs are far cheaper than a request for each. */
-async function multiply(page, bucket, prefix, doublings) {
-  await put(page, bucket, `${prefix}x`, "x");
-  for (let round = 0; round < doublings; round += 1) {
-    const selection = { base: prefix, prefixes: [prefix] };
-    const destination = { bucket, prefix: `${prefix}${round.toString(36)}` };
-    const job = await runJob(page, bucket, { kind: "copy", selection, destination });
-    assert.equal(job.done, 2 ** round);
-  }
+/** Fills a prefix with `copies` times 64 objects. Copy jobs are far cheaper than a request for each. */
+async function fill(page, bucket, prefix, copies) {
+  const copy = async (from, to, times) => {
+    for (let number = 0; number < times; number += 1) {
+      const selection = { base: from, prefixes: [from] };
+      const destination = { bucket: to.bucket, prefix: `${to.prefix}${number}-` };
+      assert.equal((await runJob(page, "logs", { kind: "copy", selection, destination })).status, "succeeded");
+    }
+  };
+  for (let number = 0; number < 16; number += 1) await put(page, "logs", `seed-16/${number}`, "x");
+  await copy("seed-16/", { bucket: "logs", prefix: "seed-64/" }, 4);
+  await copy("seed-64/", { bucket, prefix }, copies);
 }
 
 /** Presses Download, and returns the path of the saved file. */
@@ -37,7 +40,7 @@ async function unzip(path) {
 
 walk("the listing is paged, sorted, searched and counted by the server", async (open) => {
   const page = await openAs(open, ANNA);
-  await multiply(page, "backups", "many/", 9);
+  await fill(page, "backups", "many/", 8);
   await put(page, "photos", "dot.png", Buffer.from(DOT, "base64"));
   await page.goto(`${CONSOLE}/buckets/photos`);
   const shows = (...expected) => becomes(() => names(page), expected);
@@ -225,7 +228,7 @@ walk("a deleted folder comes back with Rewind or Show deleted, until it is delet
 
 walk("a job is canceled and repeated, and its failures are downloaded", async (open) => {
   const page = await openAs(open, ANNA);
-  await multiply(page, "photos", "bulk/", 11);
+  await fill(page, "photos", "bulk/", 32);
   await page.goto(`${CONSOLE}/buckets/photos`);
   const dialog = await act(page, "Delete", "bulk/");
   await dialog.getByText("2,048 objects").waitFor();

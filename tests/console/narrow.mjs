@@ -60,6 +60,8 @@ walk("a new user of one bucket uploads a folder, shares a file, deletes the fold
   assert.equal(await readFile(await file.path(), "utf8"), "summary");
 
   await link(page, "Parent folder").click();
+  // A selection does not follow the user to another folder.
+  await page.getByText("1 selected").waitFor({ state: "detached" });
   await act(page, "Delete", "report/");
   await dialog.getByText("2 objects").waitFor();
   await dialog.getByText("You cannot delete versions permanently.").waitFor();
@@ -76,8 +78,8 @@ walk("a new user of one bucket uploads a folder, shares a file, deletes the fold
 walk("a user with one folder lands there, and works there", async (open) => {
   const admin = await openAs(open, ANNA, "/policies");
   // The policy that the console proposes.
-  await button(admin, "Create policy").click();
-  const form = admin.getByRole("dialog");
+  await link(admin, "Create policy").click();
+  const form = admin.getByRole("main");
   await form.getByRole("textbox", { name: "Name" }).fill("own-folder");
   await button(form, "Create").click();
   await heading(admin, "own-folder");

@@ -61,6 +61,7 @@ texts! {
     count_failed(why) = "Count unavailable: {why}";
     count_of_one_object(size) = "1 object, {size}";
     count_of_objects(count, size) = "{count} objects, {size}";
+    with_previous_versions(size) = "{size} including previous versions";
     count_of_versions(versions, markers, size) =
         "Versions: {versions} ({size}). Delete markers: {markers}.";
     name_and_more(name, count) = "{name} and {count} more";

@@ -48,8 +48,10 @@ fn view(place: Memo<Place>) -> AnyView {
     let is_writable =
         Memo::new(move |_| tab.get() == Tab::Objects && place.with(|place| place.as_of.is_none()));
     let summary = move || {
-        let content = bucket.value.with(|bucket| bucket.as_ref()?.content);
-        content.map(|content| target::objects_and_size(content.objects, content.bytes))
+        let content = bucket.value.with(|bucket| bucket.as_ref()?.content)?;
+        let summary = target::objects_and_size(content.objects, content.bytes);
+        let has_previous = content.versions > content.objects;
+        Some(if has_previous { text::with_previous_versions(summary) } else { summary })
     };
     let badges = move || bucket.value.with(|bucket| bucket.as_ref().map(pages::buckets::badges));
     let content = move || match tab.get() {

@@ -17,7 +17,7 @@ pub(super) fn view(page: JobsPage, jobs: RwSignal<Option<Jobs>>) -> AnyView {
         Some((jobs.into_iter().map(|job| (job.id, job.status)).collect::<Vec<_>>(), next))
     });
     parts::anew(move || {
-        outline.track();
+        outline.get()?;
         let Jobs { jobs: listed, next } = jobs.get_untracked()?;
         if listed.is_empty() && next.is_none() {
             return Some(parts::nothing(text::jobs_none()));

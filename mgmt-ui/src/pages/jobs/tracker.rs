@@ -42,10 +42,7 @@ impl Tracker {
         let tracker = Self { jobs: RwSignal::new(Vec::new()), failed: RwSignal::new(None), pulse };
         let session = Session::get();
         let user = Memo::new(move |_| session.me.with(|me| me.as_ref().map(|me| me.name.clone())));
-        Effect::new(move |_| {
-            user.track();
-            tracker.clear();
-        });
+        Effect::watch(move || user.get(), move |_, _, _| tracker.clear(), false);
         tracker
     }
 

@@ -41,7 +41,7 @@ fn line(tracker: Tracker, id: JobId) -> AnyView {
     // Buttons follow the status alone, so that progress does not replace them under the pointer.
     let status = Memo::new(move |_| tracked.with(|it| it.as_ref().map(|it| it.job.status)));
     let summary = move || {
-        status.track();
+        status.get()?;
         let Tracked { job, undo } = tracked.get_untracked()?;
         Some(view! {
             <span class="grow">

@@ -44,7 +44,7 @@ pub(super) fn bar(page: BucketPage) -> AnyView {
     // "Everything" must not outlive the filter under which it was chosen.
     let filters = Memo::new(move |_| page.place.with(|place| place.filters.clone()));
     Effect::new(move |_| {
-        filters.track();
+        filters.with(|_| ());
         if page.selected.with_untracked(|selected| selected.everything_under.is_some()) {
             page.selected.set(Selected::default());
         }

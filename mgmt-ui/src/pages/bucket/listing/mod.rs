@@ -63,10 +63,7 @@ fn rows(entries: Vec<Entry>, deleted_folders: &[String], folder: &str) -> Vec<Ro
 pub(super) fn view(page: BucketPage, last_opened: Memo<Option<String>>) -> AnyView {
     let place = page.place;
     let scope = Memo::new(move |_| place.with(|place| (place.prefix.clone(), place.as_of)));
-    Effect::new(move |_| {
-        scope.track();
-        page.selected.set(Selected::default());
-    });
+    Effect::watch(move || scope.get(), move |_, _, _| page.selected.set(Selected::default()), true);
     let context = Context { page, last_opened, trail: Trail::new() };
     let needs_search = Memo::new(move |_| place.with(query::needs_search));
     let content = move || {

@@ -88,7 +88,7 @@ fn search(place: Memo<Place>) -> AnyView {
         go(&next.link(), true);
     };
     parts::anew(move || {
-        generation.track();
+        generation.with(|_| ());
         let (submit, (_, text)) = (submit.clone(), current.get_untracked());
         typed.set_value(text.clone());
         parts::search(text::search_objects(), text, move |text| {
