@@ -89,18 +89,18 @@ impl PasswordArgs {
     pub(crate) fn required(&self) -> Result<Hidden, Failure> {
         let Some(file) = &self.password_file else { return prompt_for_password() };
         let text = read_input(file)?;
-        match text.trim_matches('\n') {
-            "" => Err(Failure::usage(format!("{} contains no password", input_name(file)))),
-            // Nobody could type such a password into a form.
-            password if password.contains('\n') => Err(Failure::usage(format!(
-                "{} has several lines: it must contain only the password",
-                input_name(file)
+        let name = input_name(file);
+        let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+        match (lines.next(), lines.next()) {
+            (None, _) => Err(Failure::usage(format!("{name} contains no password"))),
+            (_, Some(_)) => Err(Failure::usage(format!(
+                "{name} has several lines: it must contain only the password"
             ))),
-            password if password.trim() != password => Err(Failure::usage(format!(
-                "the password in {} starts or ends with white space: remove it",
-                input_name(file)
+            // It cannot be known whether the spaces belong to the password.
+            (Some(password), None) if password.trim() != password => Err(Failure::usage(format!(
+                "the password in {name} starts or ends with white space: remove it"
             ))),
-            password => Ok(Hidden::new(password)),
+            (Some(password), None) => Ok(Hidden::new(password)),
         }
     }
 }

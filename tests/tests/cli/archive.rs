@@ -164,6 +164,8 @@ fn an_export_that_cannot_read_an_object_leaves_no_file() {
     let limited = site.with_key(&shell.json("key create --policy-file out/policy.json"));
     limited.fails("bucket export source out/all.tar", 1, "cannot export \"secret\"");
     assert_eq!(std::fs::read_dir(site.path("out")).expect("read").count(), 1);
-    assert_eq!(limited.json("bucket export source/op out/some.tar")["objects"], 1);
+    site.put("/source/public/a", b"c");
+    let reader = site.with_key(&shell.json("key create --read source/public"));
+    assert_eq!(reader.json("bucket export source/public/ out/some.tar")["objects"], 1);
     site.server.stop();
 }

@@ -15,7 +15,7 @@ fn a_user_of_one_bucket_uploads_shares_deletes_and_restores_a_folder() {
     admin.run("bucket create team --versioning");
     admin.run("bucket create payroll");
     let user = site.with_key(&admin.json("user create editor --write team --with-key")["key"]);
-    user.fails("object list payroll", 1, "s3:ListBucket");
+    user.fails("object list payroll", 1, "polic");
 
     site.write("reports/summary.txt", "all is well");
     site.write("reports/2026/q1.csv", "month,total");
@@ -24,6 +24,7 @@ fn a_user_of_one_bucket_uploads_shares_deletes_and_restores_a_folder() {
     assert_eq!(user.keys_in("team"), keys);
     user.assert_table("object list team/reports/", "LAST MODIFIED", "reports/2026/");
 
+    user.fails("share create team/", 2, "--whole-bucket");
     let link = user.run("share create team/reports/summary.txt --expires 1h");
     let path = link.trim().strip_prefix(&site.server.endpoint()).expect("a link to the S3 port");
     let fetch = || plain_get(site.server.s3, path).expect("a response");
@@ -32,7 +33,7 @@ fn a_user_of_one_bucket_uploads_shares_deletes_and_restores_a_folder() {
     user.fails("object delete team/reports/", 2, "--yes");
     user.fails("object delete team/ --yes", 2, "coffer empty team");
     user.fails("object delete team/reports --yes", 1, "write team/reports/");
-    user.fails("object delete team/reports/ --all-versions --yes", 1, "s3:DeleteObjectVersion");
+    user.fails("object delete team/reports/ --all-versions --yes", 1, "access denied");
     let job = user.json("object delete team/reports/ --yes");
     assert_eq!((&job["status"], &job["done"]), (&json!("succeeded"), &json!(2)));
     assert!(user.keys_in("team").is_empty());

@@ -74,6 +74,11 @@ impl CallError {
         }
     }
 
+    /// Whether the caller lacks a permission.
+    pub(crate) fn is_denied(&self) -> bool {
+        matches!(self, Self::Problem(problem) if problem.status == 403)
+    }
+
     /// Whether the server says that there is no such bucket.
     pub(crate) fn no_bucket(&self) -> bool {
         matches!(self, Self::Problem(problem) if problem.kind.ends_with(":no-such-bucket"))

@@ -4,7 +4,8 @@
 use clap::Args;
 use coffer_connectors::endpoint::Endpoint as Url;
 use coffer_connectors::http::HttpClient;
-use coffer_mgmt_api::{Endpoint, GetMe};
+use coffer_mgmt_api::{Bucket, Endpoint, GetBucket, GetMe, ListBuckets};
+use coffer_types::BucketName;
 use serde::Serialize;
 use tokio::runtime::{Builder, Runtime};
 
@@ -84,6 +85,18 @@ impl Session {
             all.extend(items);
         }
         Ok(all)
+    }
+
+    /// Describes a bucket. Users who are limited to a folder of it find it only in the bucket list.
+    pub(super) fn bucket(&self, name: &BucketName) -> Result<Bucket, CallError> {
+        match self.call(name, &GetBucket {}) {
+            Err(error) if error.is_denied() => {
+                let list = ListBuckets { prefix: name.to_string(), ..ListBuckets::default() };
+                let mut listed = self.call(&(), &list)?.buckets.into_iter();
+                listed.find(|bucket| bucket.name == *name).ok_or(error)
+            }
+            described => described,
+        }
     }
 
     /// Prints a result as JSON, or else as `text`, which must already be escaped.

@@ -49,6 +49,9 @@ pub(crate) struct CreateArgs {
     /// Number of downloads after which the link stops working
     #[arg(long, value_name = "NUMBER", conflicts_with = "upload")]
     max_downloads: Option<u32>,
+    /// Confirm that the link covers a whole bucket
+    #[arg(long)]
+    whole_bucket: bool,
     /// Let recipients upload files to the folder, without reading it
     #[arg(long)]
     upload: bool,
@@ -78,6 +81,10 @@ impl Run for ShareCommand {
 
 /// Only the link goes to standard output, so that a script can capture it.
 fn create(session: &Session, args: CreateArgs) -> Result<(), Failure> {
+    // `BUCKET/$KEY` with an unset variable must not publish everything.
+    if args.path.key.is_empty() && !args.whole_bucket {
+        return Err(Failure::usage("name an object or a folder, or add --whole-bucket"));
+    }
     let (kind, path) = match (args.upload, args.path.is_folder()) {
         (true, _) => (ShareKind::Upload, args.path.as_folder()),
         (false, true) => (ShareKind::Folder, args.path),

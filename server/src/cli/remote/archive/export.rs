@@ -6,7 +6,7 @@ use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use coffer_mgmt_api::{Bucket, GetBucket, Versioning};
+use coffer_mgmt_api::{Bucket, Versioning};
 use coffer_types::{BucketName, ObjectKey};
 use serde::Serialize;
 
@@ -52,7 +52,7 @@ struct ExportReport<'a> {
 
 impl ExportArgs {
     pub(crate) fn run(&self, session: &Session) -> Result<(), Failure> {
-        let bucket = session.call(&self.source.bucket, &GetBucket {})?;
+        let bucket = session.bucket(&self.source.bucket)?;
         let s3 = session.s3(&self.s3)?;
         let header = Header {
             format_version: FORMAT_VERSION,

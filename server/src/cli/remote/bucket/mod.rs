@@ -1,11 +1,11 @@
-//! `coffer bucket`.
+//! `coffer bucket`: buckets and their settings. Export and import are in [`super::archive`].
 
 mod create;
 mod policy;
 
 use clap::{Args, Subcommand, ValueEnum};
 use coffer_mgmt_api::{
-    Bucket, Content, DeleteBucket, GetBucket, ListBuckets, Reach, SetVersioning, Versioning,
+    Bucket, Content, DeleteBucket, ListBuckets, Reach, SetVersioning, Versioning,
     grants_from_policy,
 };
 use coffer_types::BucketName;
@@ -111,7 +111,7 @@ fn list(session: &Session) -> Result<(), Failure> {
 }
 
 fn show(session: &Session, name: &BucketName) -> Result<(), Failure> {
-    let bucket = session.call(name, &GetBucket {})?;
+    let bucket = session.bucket(name)?;
     let mut fields = vec![
         ("Name", name.to_string()),
         ("Created", date_time(bucket.created)),

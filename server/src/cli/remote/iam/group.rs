@@ -1,4 +1,4 @@
-//! `coffer group`.
+//! `coffer group`: groups and their members.
 
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{

@@ -1,4 +1,4 @@
-//! `coffer key`.
+//! `coffer key`: access keys, their restrictions and their rotation.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! `coffer policy`.
+//! `coffer policy`: policy documents, where they are attached, and what they allow.
 
 use std::path::{Path, PathBuf};
 

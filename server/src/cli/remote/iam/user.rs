@@ -1,4 +1,4 @@
-//! `coffer user`.
+//! `coffer user`: users, their credentials and their bucket access.
 
 use clap::{ArgGroup, Args, Subcommand};
 use coffer_mgmt_api::{

@@ -2,8 +2,8 @@
 
 use clap::Args;
 use coffer_mgmt_api::{
-    CountObjects, CreateJob, Entry, GetBucket, Job, JobDestination, JobKind, ListVersions,
-    ObjectCount, OnConflict, RestoreVersion, SearchObjects, SelectedVersion, Selection, Versioning,
+    CountObjects, CreateJob, Entry, Job, JobDestination, JobKind, ListVersions, ObjectCount,
+    OnConflict, RestoreVersion, SearchObjects, SelectedVersion, Selection, Versioning,
 };
 use coffer_types::{ObjectKey, Timestamp};
 
@@ -167,9 +167,7 @@ impl DeleteArgs {
         }
         let number = count(number, if of_versions { "version" } else { "object" });
         let what = format!("{path}: {number}, {}", bytes(sum(|page| page.bytes)));
-        if !of_versions
-            && session.call(&path.bucket, &GetBucket {})?.versioning == Versioning::Enabled
-        {
+        if !of_versions && session.bucket(&path.bucket)?.versioning == Versioning::Enabled {
             let undo = "`coffer object restore` can undo this.";
             return self.confirmation.ask(&format!("{undo} Delete {what}?"));
         }
@@ -203,7 +201,7 @@ pub(crate) struct RestoreArgs {
 impl RestoreArgs {
     pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
         let path = &self.path;
-        let bucket = session.call(&path.bucket, &GetBucket {});
+        let bucket = session.bucket(&path.bucket);
         if bucket.is_ok_and(|bucket| bucket.versioning == Versioning::Off) {
             return Err(Failure::failed(format!(
                 "versioning was never enabled for bucket {}, so it has no versions to restore",

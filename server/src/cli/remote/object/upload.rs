@@ -103,7 +103,8 @@ impl Uploader<'_> {
             }
             Err(error) => {
                 let name = error.path().unwrap_or(root).to_string_lossy();
-                self.transfer.record(&name, Err(NotTransferred::Failed(error.to_string())))
+                let loops = || NotTransferred::Failed("symbolic link loop".to_owned());
+                self.transfer.record(&name, Err(error.io_error().map_or_else(loops, unreadable)))
             }
         })
     }

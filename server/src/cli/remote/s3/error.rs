@@ -15,6 +15,8 @@ pub(crate) enum S3Error {
     TimedOut { url: String },
     #[error("{message} ({code})")]
     Rejected { status: StatusCode, code: String, message: String },
+    #[error("the S3 endpoint returned {0} without an S3 error: check --s3-endpoint and any proxy")]
+    Status(StatusCode),
     #[error("invalid response from the S3 endpoint: {0}")]
     Malformed(&'static str),
     #[error("the request contains characters that cannot be sent")]
@@ -33,17 +35,15 @@ struct ErrorDocument {
 impl S3Error {
     /// Responses to HEAD, and those of proxies, have no error document.
     pub(super) fn from_response(status: StatusCode, body: &[u8]) -> Self {
-        let ErrorDocument { code, message } =
-            quick_xml::de::from_reader(body).unwrap_or_else(|_| {
-                let message = status.canonical_reason().unwrap_or("Request failed").to_owned();
-                ErrorDocument { code: format!("HTTP {}", status.as_u16()), message }
-            });
+        let Ok(ErrorDocument { code, message }) = quick_xml::de::from_reader(body) else {
+            return Self::Status(status);
+        };
         let message = one_line(message.trim_end_matches('.'));
         Self::Rejected { status, code: one_line(&code), message }
     }
 
     pub(crate) fn has_status(&self, expected: StatusCode) -> bool {
-        matches!(self, Self::Rejected { status, .. } if *status == expected)
+        matches!(self, Self::Rejected { status, .. } | Self::Status(status) if *status == expected)
     }
 
     pub(crate) fn has_code(&self, expected: &str) -> bool {
