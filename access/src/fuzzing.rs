@@ -18,6 +18,7 @@ pub fn records(bytes: &[u8]) {
     let _ = record::decode_session("0123456789abcdef0123456789abcdef", bytes);
     let _ = record::decode_link(bytes);
     let _ = record::decode_group(bytes);
+    let _ = record::job::decode_job(bytes);
     let _ = record::decode_policy(bytes);
     let _ = record::decode_rules(bytes);
     let _ = record::decode_repository(bytes);

@@ -8,9 +8,10 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use coffer_access::job::Delegate;
-use coffer_access::{ApiHeaders, ObjectsOf, Sent, Visit, action};
+use coffer_access::{Actor, ApiHeaders, ObjectsOf, Sent, Visit, action};
 use coffer_http_common::zip;
-use coffer_mgmt_api::{CreateZipDownload, DOWNLOAD_PATH, Needs, ZipDownload};
+use coffer_mgmt_api::{CreateZipDownload, DOWNLOAD_PATH, Line, Method, Needs, ZipDownload};
+use coffer_types::RequestId;
 use futures::StreamExt;
 use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
@@ -26,6 +27,15 @@ use crate::{answer, auth};
 
 /// How long a prepared download can be started.
 const LIFETIME: Duration = Duration::from_mins(10);
+/// The GET, which is not in the table of JSON endpoints.
+const LINE: Line = Line {
+    name: "GetZipDownload",
+    method: Method::Get,
+    path: DOWNLOAD_PATH,
+    status: 200,
+    needs: Needs::Sender,
+    about: "Download a prepared zip file",
+};
 
 impl Handled for CreateZipDownload {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ZipDownload>, Failure> {
@@ -60,17 +70,29 @@ pub(crate) async fn get(
     Extension(sent): Extension<Sent>,
     request: Request,
 ) -> Response {
-    let id = sent.id;
-    match respond(&api, request, sent).await {
-        Ok(response) => answer::finished(response, id),
-        Err(failure) => failure.answer(id),
-    }
+    let id = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
+    let request_id = sent.id;
+    let (actor, response) = match authenticate(&api, request, sent).await {
+        Ok((actor, caller)) => (actor, respond(&api, &id, caller, request_id)),
+        Err(failure) => (Actor::default(), Err(failure)),
+    };
+    let mut response = match response {
+        Ok(response) => answer::finished(response, request_id),
+        Err(failure) => failure.answer(request_id),
+    };
+    // For the access log.
+    response.extensions_mut().insert(LINE);
+    response.extensions_mut().insert(actor);
+    response
 }
 
-async fn respond(api: &Api, request: Request, sent: Sent) -> Result<Response, Failure> {
-    let id = request.uri().path().rsplit('/').next().unwrap_or_default().to_owned();
-    let (request_id, caller) = (sent.id, authenticate(api, request, sent).await?);
-    let download = api.browser.downloads.find(&id, &caller, api.clock.wall()).ok_or_else(|| {
+fn respond(
+    api: &Api,
+    id: &str,
+    caller: Delegate,
+    request_id: RequestId,
+) -> Result<Response, Failure> {
+    let download = api.browser.downloads.find(id, &caller, api.clock.wall()).ok_or_else(|| {
         let detail = "the download has expired or belongs to another user: start it again";
         Failure::new(StatusCode::NOT_FOUND, "no-such-download", "Download not found", detail)
     })?;
@@ -95,7 +117,11 @@ async fn respond(api: &Api, request: Request, sent: Sent) -> Result<Response, Fa
 }
 
 /// Accepts a signature, or the session cookie alone: a link cannot send the console's header.
-async fn authenticate(api: &Api, request: Request, mut sent: Sent) -> Result<Delegate, Failure> {
+async fn authenticate(
+    api: &Api,
+    request: Request,
+    mut sent: Sent,
+) -> Result<(Actor, Delegate), Failure> {
     let (head, body) = request.into_parts();
     let cookies = route::text_of(&head.headers, &header::COOKIE);
     let principal = if head.headers.contains_key(header::AUTHORIZATION) {
@@ -111,5 +137,6 @@ async fn authenticate(api: &Api, request: Request, mut sent: Sent) -> Result<Del
     };
     let headers = route::policy_headers(&head.headers, sent.session.is_some());
     let (access, clock) = (Arc::clone(&api.access), Arc::clone(&api.clock));
-    Ok(Delegate::new(access, clock, &principal, sent, headers)?.detached())
+    let caller = Delegate::new(access, clock, &principal, sent, headers)?.detached();
+    Ok((api.people.actor(&principal), caller))
 }
