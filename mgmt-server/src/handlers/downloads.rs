@@ -29,7 +29,7 @@ use crate::{answer, auth};
 const LIFETIME: Duration = Duration::from_mins(10);
 /// The GET, which is not in the table of JSON endpoints.
 const LINE: Line = Line {
-    name: "GetZipDownload",
+    name: "DownloadZip",
     method: Method::Get,
     path: DOWNLOAD_PATH,
     status: 200,

@@ -91,6 +91,7 @@ fn a_selection_downloads_as_a_plain_link_with_safe_names() {
 #[test]
 fn a_denied_missing_or_corrupt_object_never_yields_a_complete_archive() {
     let mut fixture = Fixture::new();
+    fixture.server.announce("the response was cut off");
     let corrupt = text(2, 300_000);
     fixture.put("a", text(3, 100_000));
     fixture.put("b", &corrupt);
@@ -111,7 +112,9 @@ fn a_denied_missing_or_corrupt_object_never_yields_a_complete_archive() {
     fixture.server.stop();
     flip_a_byte(&fixture.drive(), &corrupt.as_bytes()[200_000..200_032]);
     fixture.restart();
-    fixture.server.announce("bytes of an object could not be read");
+    for line in ["the response was cut off", "could not be read", "a damaged shard"] {
+        fixture.server.announce(line);
+    }
     let url = prepare(&fixture.root(), &everything);
     assert!(try_manage(fixture.server.management, &fixture.server.keys, "GET", &url, "").is_err());
     fixture.server.stop();
