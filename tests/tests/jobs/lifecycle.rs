@@ -1,5 +1,6 @@
 //! Jobs that end early: by cancellation, revoked credentials, a shutdown or a crash.
 
+use coffer_tests::assert_problem;
 use serde_json::{Value, json};
 
 use crate::browse::fixture::{Client, Fixture, allow, json_of};
@@ -23,14 +24,34 @@ fn assert_stopped(fixture: &Fixture, path: &str, status: &str) -> Value {
     job
 }
 
+fn cancel(client: &Client<'_>, path: &str) {
+    json_of(&client.send("POST", &format!("{path}/cancel"), &Value::Null), 200);
+}
+
+fn assert_a_fifth_job_is_rejected(fixture: &Fixture) {
+    fixture.server.create_bucket("copies");
+    let (root, selection) = (fixture.root(), json!({ "prefixes": [""] }));
+    let copy =
+        json!({ "kind": "copy", "selection": selection, "destination": { "bucket": "copies" } });
+    let running = [(); 4].map(|()| root.start(&copy));
+    assert_problem(&root.try_start(&copy), 429, "too-many-jobs");
+    for path in &running {
+        cancel(&root, path);
+    }
+    for path in &running {
+        assert_eq!(root.wait(path)["status"], "canceled");
+    }
+}
+
 /// One test, so that the bucket is filled only once.
 #[test]
 fn a_job_that_ends_early_says_why_and_counts_exactly() {
     let mut fixture = Fixture::new();
     fixture.fill("", 13);
+    assert_a_fifth_job_is_rejected(&fixture);
 
     let canceled = start_deleting(&fixture.root());
-    json_of(&fixture.root().send("POST", &format!("{canceled}/cancel"), &Value::Null), 200);
+    cancel(&fixture.root(), &canceled);
     let before_restart = assert_stopped(&fixture, &canceled, "canceled");
     assert_eq!(before_restart["total"], 8_192);
 
