@@ -177,7 +177,7 @@ fn variable_of(inside: &str) -> Result<Part, Problem> {
         Some((name, default)) => {
             let quoted = default.trim().strip_prefix('\'').and_then(|text| text.strip_suffix('\''));
             let text = quoted.ok_or_else(|| {
-                Problem::refused("the default of a variable stands in quotes: ${key, 'default'}")
+                Problem::refused("the default of a variable must be in quotes: ${key, 'default'}")
             })?;
             (name, Some(text.into()))
         }

@@ -130,7 +130,7 @@ impl Principals {
                 return Ok(Self { named: vec![Principal::Everybody], except });
             }
             let advice =
-                "write \"*\" for everybody, or an object such as {\"AWS\": \"123456789012\"}";
+                "write \"*\" for everyone, or an object such as {\"AWS\": \"123456789012\"}";
             return Err(node.error(Problem::refused(advice)));
         }
         let mut named = Vec::new();
@@ -156,7 +156,7 @@ impl Principals {
             }
         }
         if named.is_empty() {
-            return Err(node.error(Problem::refused("this names nobody")));
+            return Err(node.error(Problem::refused("the principal is empty")));
         }
         Ok(Self { named, except })
     }

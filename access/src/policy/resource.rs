@@ -69,7 +69,7 @@ impl Resource {
             return Err(Problem::refused(problem));
         };
         if variables && text[..text.len() - name.len()].contains("${") {
-            return Err(Problem::refused("a variable can only stand in the last part of an ARN"));
+            return Err(Problem::refused("a variable is only allowed in the last part of an ARN"));
         }
         let is = |part: &str, wanted: &str| glob(&Pattern::wildcards(part), Text::plain(wanted));
         let here = is(partition, "aws") && is(region, "");

@@ -251,8 +251,7 @@ fn principals(
 ) -> Result<Option<Principals>, PolicyError> {
     if kind == Kind::Identity {
         return plain.or(except).map_or(Ok(None), |field| {
-            let why =
-                "only bucket policies name principals; this one is about whom it is attached to";
+            let why = "only bucket policies can have a Principal; remove it from this policy";
             Err(field.key.error(Problem::refused(why)))
         });
     }

@@ -52,7 +52,7 @@ fn elements_and_actions_are_checked() {
         (r#""Action": ¶[], "Resource": "*""#, "the list is empty"),
         (
             r#""Action": "*", "Resource": "*", ¶"Principal": "*""#,
-            "only bucket policies name principals; this one is about whom it is attached to",
+            "only bucket policies can have a Principal; remove it from this policy",
         ),
         (
             r#""Action": "*", "Resource": "*", "Sid": ¶"two words""#,
@@ -70,7 +70,7 @@ fn resources_and_variables_are_checked() {
         ),
         (
             r#""Action": "*", "Resource": ¶"arn:aws:s3:${aws:username}::a""#,
-            "a variable can only stand in the last part of an ARN",
+            "a variable is only allowed in the last part of an ARN",
         ),
         (
             r#""Action": "*", "Resource": ¶"arn:aws:s3:::${aws:usrname}""#,
@@ -82,7 +82,7 @@ fn resources_and_variables_are_checked() {
         ),
         (
             r#""Action": "*", "Resource": ¶"arn:aws:s3:::${aws:username, x}""#,
-            "the default of a variable stands in quotes: ${key, 'default'}",
+            "the default of a variable must be in quotes: ${key, 'default'}",
         ),
     ]);
 }
@@ -184,9 +184,9 @@ fn bucket_policies_name_principals_and_stay_in_their_bucket() {
         ),
         (
             r#""Action": "*", "Resource": "*", "Principal": ¶"anna""#,
-            r#"write "*" for everybody, or an object such as {"AWS": "123456789012"}"#,
+            r#"write "*" for everyone, or an object such as {"AWS": "123456789012"}"#,
         ),
-        (r#""Action": "*", "Resource": "*", "Principal": ¶{}"#, "this names nobody"),
+        (r#""Action": "*", "Resource": "*", "Principal": ¶{}"#, "the principal is empty"),
         (
             r#""Action": "*", "Resource": "*", "Principal": {¶"Aws": "*"}"#,
             r#"unknown kind of principal "Aws"; did you mean "AWS"?"#,
