@@ -17,6 +17,23 @@ async function download(page, linkName) {
   return file.suggestedFilename();
 }
 
+/** Returns the link that was just created, and closes its dialog. */
+async function takeLink(owner) {
+  const created = owner.getByRole("dialog", { name: "Link created" });
+  const link = await created.locator("pre").textContent();
+  await created.getByRole("button", { name: "Close" }).click();
+  await created.waitFor({ state: "detached" });
+  return link;
+}
+
+async function presign(owner) {
+  await call(owner, "POST", "/api/v1/access-keys", {});
+  await owner.getByRole("complementary").getByRole("button", { name: "Share", exact: true }).click();
+  await owner.getByRole("button", { name: /presigned URL/ }).click();
+  await heading(owner, "Presigned URL (not revocable)");
+  assert.equal((await owner.request.get(await takeLink(owner))).status(), 200);
+}
+
 /** Fills in the Share dialog for a file, and returns the link. */
 async function shareFile(owner) {
   const panel = owner.getByRole("complementary");
@@ -37,15 +54,20 @@ async function shareFile(owner) {
   await created.getByRole("img", { name: "QR code of the link" }).waitFor();
   await created.getByText("This link uses a private address").waitFor();
   await look(owner, "created");
-  const link = await created.locator("pre").textContent();
-  await created.getByRole("button", { name: "Close" }).click();
+  const link = await takeLink(owner);
   await until("the focus is back", () => share.evaluate((it) => it === document.activeElement));
   return link;
 }
 
 async function useFolderLinks(owner, recipient) {
-  const inbox = await call(owner, "POST", SHARES, { kind: "upload", key: "2026/", maxFiles: 1 });
-  await recipient.goto(inbox.url);
+  await go(owner, "/buckets/photos");
+  await owner.getByRole("row", { name: /2026/ }).getByRole("checkbox").check();
+  await owner.getByRole("button", { name: "Share", exact: true }).click();
+  const form = owner.getByRole("dialog", { name: "Share 2026" });
+  await form.getByLabel("Recipients can").selectOption({ label: "Upload files only" });
+  await form.getByLabel("File limit").fill("1");
+  await form.getByRole("button", { name: "Create link" }).click();
+  await recipient.goto(await takeLink(owner));
   const file = (name) => ({ name, mimeType: "text/plain", buffer: Buffer.from("hello") });
   await recipient.getByLabel("Choose files").setInputFiles([file("<b>note #1.txt"), file("2.txt")]);
   await recipient.getByText("Uploaded", { exact: true }).waitFor();
@@ -62,6 +84,7 @@ async function useFolderLinks(owner, recipient) {
 walk("a link works in another browser until it is revoked", async (open) => {
   const owner = await openAs(open, ANNA, "/buckets/photos?key=harbour.jpg");
   const link = await shareFile(owner);
+  await presign(owner);
 
   const recipient = await open();
   expect(recipient, /status of (401|403|410)/);

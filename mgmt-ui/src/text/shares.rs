@@ -30,7 +30,7 @@ texts! {
     share_shown_once(time) = "Copy the link now: it is not shown again. It expires on {time}.";
     share_manage = "Manage shared links";
     share_qr_code = "QR code of the link";
-    share_private_host = "This link uses a private address";
+    share_private_host = "This link uses a private address.";
     share_private_host_why = "It only works on this machine or network. To share with others, an \
         administrator must set `s3.url` to the public S3 endpoint.";
     share_presign = "Create presigned URL instead";

@@ -1,9 +1,12 @@
 //! Folder shares: listings, the boundary of the prefix, and zip archives.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
 use memchr::memmem;
 use serde_json::{Value, json};
 
-use super::{BROWSER, Fixture, Link, REPORT, assert_rejected, statement};
+use super::{BROWSER, Fixture, Link, REPORT, assert_rejected, head, statement};
 
 fn docs() -> Value {
     json!({"kind": "folder", "key": "docs/"})
@@ -115,4 +118,23 @@ fn what_the_creator_may_not_read_or_share_is_left_out() {
     }
     let archive = fixture.get(&link.at("?zip"), &[]).body;
     assert!(contains(&archive, REPORT) && !contains(&archive, "confidential"));
+}
+
+#[test]
+fn revoking_a_link_cuts_off_its_archive() {
+    let mut fixture = Fixture::start();
+    fixture.server.announce("the response was cut off");
+    // Larger than the socket buffers, so that the next file is opened only after the revocation.
+    fixture.put("docs/large.bin", &vec![0; 24 << 20]);
+    let link = fixture.share(&docs());
+    let mut download = TcpStream::connect(fixture.server.s3).expect("connected");
+    let request = head("GET", &link.at("?zip"), &[("connection", "close")]);
+    download.write_all(request.as_bytes()).expect("sent");
+    let mut received = vec![0; 1_000];
+    download.read_exact(&mut received).expect("the start of the archive");
+    fixture.api("DELETE", &format!("/shares/{}", link.id), &Value::Null);
+    // The connection may end with a reset.
+    let _ = download.read_to_end(&mut received);
+    assert!(contains(&received, "large.bin") && !contains(&received, REPORT));
+    fixture.server.until_said("the response was cut off");
 }

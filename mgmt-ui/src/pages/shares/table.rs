@@ -25,7 +25,7 @@ pub(super) fn table(page: Shares, revoking: RwSignal<Option<Share>>) -> AnyView 
         ("wider", text::share_column_creator()),
         ("wide", text::share_column_usage()),
         ("wide", text::share_column_expires()),
-        ("", text::share_column_status()),
+        ("wide", text::share_column_status()),
         ("unseen", text::share_revoke()),
     ];
     let rows = page.shares.into_iter().map(|share| row(share, revoking)).collect();
@@ -41,12 +41,13 @@ pub(super) fn location(share: &Share) -> String {
 fn row(share: Share, revoking: RwSignal<Option<Share>>) -> AnyView {
     let (name, kind, usage) = (location(&share), kind(&share), usage(&share));
     let expires = browser::local(share.expires_at);
-    let summary = parts::narrow(format!("{kind} · {usage} · {}", text::share_expires_on(&expires)));
-    let status = match share.status {
-        ShareStatus::Active => parts::badge(Mood::Good, text::share_active()),
-        ShareStatus::LimitReached => parts::badge(Mood::Plain, text::share_limit_reached()),
-        ShareStatus::Unavailable => parts::badge(Mood::Warning, text::share_unavailable()),
+    let (mood, status) = match share.status {
+        ShareStatus::Active => (Mood::Good, text::share_active()),
+        ShareStatus::LimitReached => (Mood::Plain, text::share_limit_reached()),
+        ShareStatus::Unavailable => (Mood::Warning, text::share_unavailable()),
     };
+    let expiry = text::share_expires_on(&expires);
+    let summary = parts::narrow(format!("{status} · {kind} · {usage} · {expiry}"));
     let creator = share.created_by.clone();
     let revoke =
         parts::act(text::share_revoke(), text::share_revoke_named(&name), true, move || {
@@ -58,7 +59,7 @@ fn row(share: Share, revoking: RwSignal<Option<Share>>) -> AnyView {
         parts::datum("wrap dim wider", creator),
         parts::cell("dim wide", usage.into_any()),
         parts::datum("dim wide", expires),
-        parts::cell("", status),
+        parts::cell("wide", parts::badge(mood, status)),
         parts::cell("acts", revoke),
     ])
 }

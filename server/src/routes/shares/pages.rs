@@ -135,8 +135,8 @@ pub(super) fn upload(request: &LinkRequest<'_>, visit: &Visit) -> Outcome {
     }
     let content = format!(
         r#"<p class="sub">Files go to the owner of this link. You cannot see or change them afterwards.</p>
-<label class="drop" id="drop"><span>Drop files here, or</span>
-<input id="files" type="file" multiple aria-label="Choose files" data-root="{root}" data-max-bytes="{max_bytes}">
+<label class="drop" id="drop">Drop files here, or <span class="btn">Choose files</span>
+<input id="files" type="file" multiple data-root="{root}" data-max-bytes="{max_bytes}">
 </label>
 <noscript><p class="alert">Uploading needs JavaScript, or <code>curl -T FILE LINK/</code>.</p></noscript>
 <ul id="uploads" aria-label="Uploads"></ul>
@@ -149,17 +149,17 @@ pub(super) fn upload(request: &LinkRequest<'_>, visit: &Visit) -> Outcome {
     Ok(page(StatusCode::OK, "Upload files", &content))
 }
 
-/// The expiry, and what is left of the limits.
+/// The expiry, and what is left of the limits, as HTML.
 fn terms(share: &Share) -> String {
-    let (mut text, remaining) = (format!("Expires {}", time(share.expires_at)), share.remaining());
+    let (mut left, remaining) = (String::new(), share.remaining());
     if let Some(count) = remaining.count {
         let noun = if matches!(share.scope, Scope::Upload { .. }) { "file" } else { "download" };
-        let _ = write!(text, " · {count} {noun}{} left", if count == 1 { "" } else { "s" });
+        let _ = write!(left, " · {count} {noun}{} left", if count == 1 { "" } else { "s" });
     }
     if let Some(bytes) = remaining.bytes {
-        let _ = write!(text, " · {} left", units::bytes(bytes));
+        let _ = write!(left, " · {} left", units::bytes(bytes));
     }
-    text
+    format!(r#"Expires {}<span id="remaining">{left}</span>"#, time(share.expires_at))
 }
 
 fn time(time: Timestamp) -> String {

@@ -41,6 +41,8 @@ function enqueue(file) {
     progress.remove();
     status.textContent = error ?? "Uploaded";
     status.className = error ? "failed" : "done";
+    // The figures are those from when the page was loaded.
+    if (!error) document.getElementById("remaining").hidden = true;
     pending -= 1;
   });
 }
