@@ -26,6 +26,8 @@ fn view_of(steps: Vec<Step>, anchors: Option<Anchors>) -> AnyView {
 }
 
 fn build(root: Element, steps: Vec<Step>, mut anchors: Option<Anchors>) -> Result<(), JsValue> {
+    // When a view is replaced by one of the same shape, Leptos keeps its elements.
+    root.set_text_content(None);
     let document = document();
     let mut current = root;
     for step in steps {
