@@ -18,7 +18,7 @@ walk("no text is missing in the table", async (open) => {
     const previous = await page.title();
     await go(page, path);
     await until(`the title of ${path}`, async () => (await page.title()) !== previous);
-    await page.getByRole("heading", { name: /^\[/ }).first().waitFor();
+    await page.getByRole("main").getByRole("heading").first().waitFor();
     // The gallery shows a placeholder on purpose.
     if (name !== "gallery") await becomes(() => page.locator("[aria-busy=true]").count(), 0);
     assert.deepEqual(await page.evaluate(bare), [], path);
