@@ -64,7 +64,7 @@ impl From<PeopleError> for Failure {
             PeopleError::Missing(what) => missing(what, &error),
             PeopleError::Changed => conflict("changed-meanwhile", "Modified by another user")
                 .code("ConcurrentModification")
-                .hinting("reload it, review the changes and try again"),
+                .hinting("review the current version and try again"),
             PeopleError::LastAdministrator => conflict("last-administrator", "Last administrator"),
             PeopleError::LockedOut => {
                 conflict("locked-out", "User or access key disabled").code("PrincipalDisabled")

@@ -193,9 +193,14 @@ impl GrantsForm {
             }
         });
         let misfits = move || grants.with(Option::is_none);
+        // Once shown, the form is only disabled: hiding it would move the text under the cursor.
+        let never_fitted =
+            Memo::new(move |never: Option<&bool>| misfits() && never != Some(&false));
         view! {
-            <div hidden=misfits>{form.view()}</div>
-            <p class="sub" hidden=move || !misfits()>{text::policy_beyond_form()}</p>
+            <div class="grants-in-step">
+                <fieldset hidden=move || never_fitted.get() disabled=misfits>{form.view()}</fieldset>
+                <p class="sub">{anew(move || misfits().then(text::policy_beyond_form))}</p>
+            </div>
         }
         .into_any()
     }

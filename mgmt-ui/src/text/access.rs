@@ -7,7 +7,7 @@ texts! {
 
     // Users.
     user_name = "Username";
-    console_access = "Console access";
+    console_access = "Console password";
     with_access_key = "Create an access key";
     user_is_active = "Active: the user can sign in and use access keys";
     permissions = "Permissions";
