@@ -103,6 +103,7 @@ texts! {
     same_as_owner = "Same as owner";
     specific_buckets = "Specific buckets";
     custom_policy = "Custom policy";
+    key_expires(time) = "expires {time}";
     key_inactive = "Inactive";
     key_deactivate = "Deactivate";
     key_activate = "Activate";

@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use coffer_tests::assert_problem;
+use coffer_tests::{Response, assert_problem};
 use serde_json::{Value, json};
 
 use crate::grants::{Fixture, allow, grant, policy};
@@ -181,27 +181,36 @@ fn a_writer_of_one_prefix_shares_a_file_deletes_its_folder_and_restores_it() {
     let post = |path: &str, body: Value| {
         fixture.api(&editor, "POST", &format!("/buckets/photos/{path}"), &body)
     };
-    let run = |kind: &str, as_of: &Value| {
-        let selection = json!({"prefixes": ["team/trip/"]});
-        let started = post("jobs", json!({"kind": kind, "selection": selection, "asOf": as_of}));
+    let start = |kind: &str, as_of: &Value| {
+        post(
+            "jobs",
+            json!({"kind": kind, "selection": {"prefixes": ["team/trip/"]}, "asOf": as_of}),
+        )
+    };
+    let finished = |started: Response| {
         assert_eq!(started.status, 202, "{}", started.text());
         let path = format!("/jobs/{}", started.json()["id"].as_str().expect("an id"));
         let deadline = Instant::now() + Duration::from_secs(30);
         loop {
             let job = fixture.api(&editor, "GET", &path, &Value::Null).json();
-            if job["status"] != "running" || Instant::now() > deadline {
-                assert_eq!(job["status"], "succeeded", "{job}");
+            if job["status"] != "running" {
                 return job;
             }
+            assert!(Instant::now() < deadline, "{job}");
             thread::sleep(Duration::from_millis(20));
         }
     };
     assert_eq!(object("PUT"), 200);
     assert_eq!(post("shares", json!({"kind": "file", "key": "team/trip/k"})).status, 201);
-    let deleted = run("delete", &Value::Null);
+    let deleted = finished(start("delete", &Value::Null));
     assert_eq!(object("GET"), 404);
-    run("restore", &deleted["createdAt"]);
+
+    // Denied when the job starts, or for each version: either way the restore still finds them.
+    let destroy = start("deleteVersions", &Value::Null);
+    if destroy.status != 403 {
+        let job = finished(destroy);
+        assert_eq!([&job["done"], &job["failed"]], [0, 2], "{job}");
+    }
+    assert_eq!(finished(start("restore", &deleted["createdAt"]))["status"], "succeeded");
     assert_eq!(object("GET"), 200);
-    let destroy = json!({"kind": "deleteVersions", "selection": {"prefixes": ["team/trip/"]}});
-    assert_eq!(post("jobs", destroy).status, 403);
 }

@@ -69,7 +69,10 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
     };
     let (id, about, ends) = (key.id.to_string(), key.about.clone(), ends::when(key.ends, now));
     let user = key.user.as_ref().map_or_else(text::the_account, ToString::to_string);
-    let below = parts::narrow(if about.is_empty() { user } else { format!("{user} · {about}") });
+    // After a rotation, only the expiry tells the old key from the new one.
+    let expiry = (key.ends.is_some() && !has_ended).then(|| text::key_expires(&ends));
+    let below = [Some(user), Some(about.clone()).filter(|about| !about.is_empty()), expiry];
+    let below = parts::narrow(below.into_iter().flatten().collect::<Vec<_>>().join(" · "));
     let end = match key.source {
         KeySource::Start => text::from_the_start().into_any(),
         KeySource::Settings => text::from_the_settings().into_any(),
