@@ -85,6 +85,11 @@ impl Delegate {
         Ok(self.access.if_allowed(&principal, (&sent, &self.headers), action, input)?)
     }
 
+    /// See [`Access::could`].
+    pub fn could(&self, action: &str) -> bool {
+        self.now().is_ok_and(|(principal, _)| self.access.could(&principal, action))
+    }
+
     /// See [`Access::may_reveal`].
     pub fn may_reveal(
         &self,

@@ -18,7 +18,7 @@ use hyper::header::{self, HeaderValue};
 
 use crate::api::Api;
 use crate::failure::Failure;
-use crate::objects::client::{BucketClient, OfAnyVersion};
+use crate::objects::client::BucketClient;
 use crate::objects::download::{self, Download};
 use crate::objects::lister::View;
 use crate::objects::selection::Selected;
@@ -40,12 +40,8 @@ const LINE: Line = Line {
 impl Handled for CreateZipDownload {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ZipDownload>, Failure> {
         let client = BucketClient::new(api, &asked, &api.store.bucket(&asked.at)?)?;
-        let (Self { selection, as_of }, objects) = (&asked.what, ObjectsOf(client.bucket.clone()));
-        if as_of.is_some() || !selection.versions.is_empty() {
-            asked.may_also(OfAnyVersion(action::GetObject), objects)?;
-        } else {
-            asked.may(action::GetObject, objects)?;
-        }
+        asked.may(action::GetObject, ObjectsOf(client.bucket.clone()))?;
+        let Self { selection, as_of } = &asked.what;
         let selected = Arc::new(Selected::new(selection, as_of.map_or(View::Current, View::AsOf))?);
         let totals = download::check(&client, &selected).await?;
         let (now, id) = (api.clock.wall(), format!("{:016x}", api.browser.world.rand.next_u64()));

@@ -173,15 +173,3 @@ pub(crate) fn if_etag(etag: &ETag) -> ReadCondition {
     let if_match = Some(TagCondition::OneOf(vec![etag.clone()]));
     ReadCondition { if_match, ..ReadCondition::default() }
 }
-
-/// An action under its name for specific versions, to ask whether it is allowed on any object.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct OfAnyVersion<A>(pub(crate) A);
-
-impl<A: action::Action> action::Action for OfAnyVersion<A> {
-    type Of = A::Of;
-
-    fn name(self) -> &'static str {
-        self.0.name_of_version()
-    }
-}

@@ -29,7 +29,7 @@ fn deleting_a_folder_in_a_versioned_bucket_adds_markers_and_can_be_undone() {
     let mut keys = vec!["home/dir/", "home/dir/../<b>\u{1}", "home/dir/a", &long, "home/dirty"];
     keys.iter().chain(&["home/dir/a"]).for_each(|key| fixture.put(key, key));
     keys.sort_unstable();
-    let mut list = allow(&["s3:ListBucket"], "files");
+    let mut list = allow(&["s3:ListBucket", "s3:ListBucketVersions"], "files");
     list["Condition"] = json!({ "StringLike": { "s3:prefix": "home/*" } });
     let deleter = fixture.restricted(&[list, allow(&["s3:DeleteObject"], "files/home/*")]);
 
@@ -38,6 +38,7 @@ fn deleting_a_folder_in_a_versioned_bucket_adds_markers_and_can_be_undone() {
     assert_eq!(fixture.keys(), ["home/dirty"]);
     assert_eq!(stored(&fixture), [6, 4]);
     assert_eq!(deleter.try_start(&on_prefix("deleteVersions", "home/dir/")).status, 403);
+    assert_eq!(deleter.try_start(&transfer("move", "home/a/", "files", "home/b/")).status, 403);
     assert_eq!(deleter.try_start(&on_prefix("delete", "")).status, 403);
     let entries = audit(&fixture.server, &[]);
     let entry = entries.iter().find(|entry| entry["action"] == "coffer:CreateJob");

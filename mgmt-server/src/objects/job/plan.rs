@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use coffer_access::action::{self, Action};
-use coffer_access::{ObjectsOf, Properties};
+use coffer_access::{Denied, ObjectsOf, Properties};
 use coffer_mgmt_api::{CreateJob, JobDestination, JobKind, OnConflict};
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef, Versioning};
 use coffer_types::ObjectKey;
@@ -11,7 +11,7 @@ use hyper::StatusCode;
 
 use crate::api::Api;
 use crate::failure::Failure;
-use crate::objects::client::{BucketClient, OfAnyVersion};
+use crate::objects::client::BucketClient;
 use crate::objects::lister::View;
 use crate::objects::selection::{self, Selected, Walk, WalkCursor};
 
@@ -112,6 +112,18 @@ impl Plan {
     }
 }
 
+/// An action under its name for specific versions, to ask whether it is allowed on any object.
+#[derive(Clone, Copy, Debug)]
+struct OfAnyVersion<A>(A);
+
+impl<A: Action> Action for OfAnyVersion<A> {
+    type Of = A::Of;
+
+    fn name(self) -> &'static str {
+        self.0.name_of_version()
+    }
+}
+
 fn check_permissions(client: &BucketClient, request: &CreateJob) -> Result<(), Failure> {
     let has_versions = !request.selection.versions.is_empty();
     match request.kind {
@@ -131,8 +143,9 @@ fn check_permissions(client: &BucketClient, request: &CreateJob) -> Result<(), F
 }
 
 fn require(client: &BucketClient, action: impl Action<Of = action::Object>) -> Result<(), Failure> {
+    // Without a key, this decides only whether the caller may do anything in the bucket.
     client.caller.authorize(action, ObjectsOf(client.bucket.clone()))?;
-    Ok(())
+    if client.caller.could(action.name()) { Ok(()) } else { Err(Denied::NotAllowed.into()) }
 }
 
 fn view(request: &CreateJob) -> Result<View, Failure> {
@@ -157,7 +170,7 @@ fn destination(
     to: &JobDestination,
 ) -> Result<Destination, Failure> {
     let bucket = BucketRef::from(&api.store.bucket(&to.bucket)?);
-    client.caller.authorize(action::PutObject, ObjectsOf(bucket.clone()))?;
+    require(&BucketClient { bucket: bucket.clone(), ..client.clone() }, action::PutObject)?;
     selection::check_prefix(&to.prefix, "destination.prefix")?;
     let to = Destination { bucket, prefix: to.prefix.clone(), on_conflict: to.on_conflict };
     let is_same_bucket = to.bucket.name() == client.bucket.name();
