@@ -83,7 +83,7 @@ struct Walk<'a> {
 }
 
 impl<'a> Walk<'a> {
-    /// Follows the struct or enum of this name. Returns whether there is one.
+    /// Follows the struct, enum or type alias of this name. Returns whether there is one.
     fn named(&mut self, path: &str, name: &str, near: &str) -> bool {
         let Some((source, item)) = self.find(name, near) else { return false };
         if self.open.iter().any(|open| std::ptr::eq(*open, item)) {
@@ -96,6 +96,7 @@ impl<'a> Walk<'a> {
                 self.fields(path, &item.fields, case.as_deref(), source);
             }
             Item::Enum(item) => self.variants(path, item, source),
+            Item::Type(alias) => self.value(path, &alias.ty, source),
             _ => {}
         }
         self.open.pop();
@@ -106,6 +107,7 @@ impl<'a> Walk<'a> {
         let defines = |item: &&Item| match item {
             Item::Struct(item) => item.ident == name,
             Item::Enum(item) => item.ident == name,
+            Item::Type(item) => item.ident == name,
             _ => false,
         };
         [near].into_iter().chain(SHARED).find_map(|place| {

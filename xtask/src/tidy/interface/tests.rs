@@ -14,7 +14,8 @@ struct Found {
     #[serde(skip_serializing_if = "Option::is_none")] next_page: Option<String>,
     #[serde(flatten)] more: More,
 }
-struct More { alerts: Vec<Alert>, state: State }
+struct More { alerts: Alerts, state: State }
+type Alerts = Vec<Alert>;
 #[serde(tag = "kind", rename_all = "camelCase")]
 enum Alert { DriveFull { percent: u8 } }
 #[serde(rename_all = "lowercase")]
