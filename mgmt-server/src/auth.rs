@@ -73,7 +73,8 @@ impl Way {
 /// Kinds of content that a page of the console loads from a bucket, as browsers name them in
 /// `Sec-Fetch-Dest`: what it asks for itself, media, and downloads. A script is not among them: its
 /// object would run as a part of the console.
-const LOADED: [&[u8]; 5] = [b"empty", b"image", b"audio", b"video", b"document"];
+/// Only a PDF can be framed: the server sends all other objects with `frame-ancestors 'none'`.
+const LOADED: [&[u8]; 6] = [b"empty", b"image", b"audio", b"video", b"document", b"iframe"];
 
 /// How a request for bytes says who sent it. Plain downloads need no header: a foreign page can
 /// cause one, but learns nothing from it.
@@ -251,12 +252,13 @@ mod tests {
         let (own, poll) = (("x-coffer-console", "1"), ("x-coffer-console", "poll"));
         assert_eq!(check(Method::GET, &[]), Ok(true));
         assert_eq!(check(Method::GET, &[("sec-fetch-dest", "image")]), Ok(true));
+        assert_eq!(check(Method::GET, &[("sec-fetch-dest", "iframe")]), Ok(true));
         assert_eq!(check(Method::PUT, &[own, ("sec-fetch-dest", "empty")]), Ok(true));
         assert_eq!(check(Method::HEAD, &[poll]), Ok(false));
         for method in [Method::PUT, Method::POST, Method::DELETE] {
             assert_eq!(check(method, &[("sec-fetch-dest", "empty")]), Err(403));
         }
-        for runs in ["script", "serviceworker", "worker", "style", "iframe", "object"] {
+        for runs in ["script", "serviceworker", "worker", "style", "embed", "object"] {
             assert_eq!(check(Method::GET, &[own, ("sec-fetch-dest", runs)]), Err(403), "{runs}");
         }
     }
