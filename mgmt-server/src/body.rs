@@ -53,8 +53,8 @@ pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
     }
     let mut text = serde_json::Deserializer::from_str(&body);
     let parsed = serde_path_to_error::deserialize(&mut text)
-        .map_err(|error| Failure::json(error.inner()).at(name_of(error.path())))?;
-    text.end().map_err(|error| Failure::json(&error))?;
+        .map_err(|error| Failure::json(error.inner(), name_of(error.path())))?;
+    text.end().map_err(|error| Failure::json(&error, None))?;
     Ok(parsed)
 }
 
@@ -129,6 +129,11 @@ mod tests {
         assert_eq!(wrong::<CreateBucket>(r#"{"name": "Photos"}"#).as_deref(), Some("name"));
         assert_eq!(wrong::<CreateBucket>(r#"{"nam": "photos"}"#).as_deref(), Some("nam"));
         assert_eq!(wrong::<CreateBucket>("{}"), None);
+        let detail =
+            |text: &str| parse::<CreateUser>(text.as_bytes()).expect_err("invalid").into_detail();
+        let invalid = detail(&user("a b"));
+        assert!(invalid.starts_with("invalid field name: ") && !invalid.contains("column"));
+        assert!(detail(r#"{"name": "#).starts_with("invalid JSON body: "));
     }
 
     #[test]

@@ -101,6 +101,14 @@ impl Failure {
         self
     }
 
+    /// Names the policy action in the detail, if this is a denial.
+    pub(crate) fn for_action(mut self, action: &str) -> Self {
+        if self.status == StatusCode::FORBIDDEN {
+            self.detail = format!("access denied for {action}: {}", self.detail).into();
+        }
+        self
+    }
+
     /// A failure with status 400.
     pub(crate) fn bad_request(
         kind: &'static str,
@@ -274,8 +282,18 @@ impl Failure {
     }
 
     /// The body is not what the endpoint takes.
-    pub(crate) fn json(error: &serde_json::Error) -> Self {
-        Self::malformed_body(format!("invalid JSON body: {error}"))
+    pub(crate) fn json(error: &serde_json::Error, field: Option<String>) -> Self {
+        let text = error.to_string();
+        if !error.is_data() {
+            return Self::malformed_body(format!("invalid JSON body: {text}")).at(field);
+        }
+        // The syntax is valid, so the field's name says more than a position.
+        let position = format!(" at line {} column {}", error.line(), error.column());
+        let why = text.strip_suffix(&position).unwrap_or(&text);
+        match field {
+            Some(field) => Self::invalid_field(&field, format!("invalid field {field}: {why}")),
+            None => Self::malformed_body(format!("invalid request body: {why}")),
+        }
     }
 
     /// The body is no JSON object.
