@@ -66,7 +66,7 @@ fn damage_is_found_and_the_next_backup_mends_it() {
     );
     site.run("restore b back --store-key-file KEY --accept-loss", 3, "coffer check back");
     assert!(site.run("check back", 3, "parts").contains("1 problem"));
-    site.run("restore b --bucket photos --as again", 3, "among them [\"parts\"]");
+    site.run("restore b --bucket photos --as again", 3, "including [\"parts\"]");
     assert!(!site.ok("GET", "/again?uploads=", b"").text().contains("<Upload>"));
 
     site.run("backup verify b", 3, "Corrupt backups: [1]");
@@ -118,7 +118,7 @@ fn making_room_spares_the_last_whole_backup() {
     fs::write(site.at("settings.toml"), "backup.keep = 1").expect("ours");
     site.serve("data");
     site.run("backup b", 1, "the target cannot be used");
-    site.run("backup verify b", 3, "whole: [1]");
+    site.run("backup verify b", 3, "intact: [1]");
 }
 
 #[test]
