@@ -5,6 +5,7 @@
 //!
 //! - `SKIPPED: TEST: REASON`, from a test that returned early. The harness counts it as passed.
 //! - `PASSED: STEP` and `FAILED: STEP`, from a step of the Makefile without a harness.
+//! - `BROKEN: STEP`, when a harness exited with an error. It counts only if no test failed.
 //! - `NOT RUN: WHAT`, for suites that belong to another make target.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,6 +55,9 @@ impl Totals {
             self.passed += 1;
         } else if let Some(step) = line.strip_prefix("FAILED: ") {
             self.failed += 1;
+            self.failures.insert(step.to_owned());
+        } else if let Some(step) = line.strip_prefix("BROKEN: ") {
+            self.failed = self.failed.max(1);
             self.failures.insert(step.to_owned());
         }
     }
@@ -106,6 +110,16 @@ mod tests {
             summary,
             "NOT RUN: the soak\nSKIPPED: clients::mc: no mc\ntotal: 13 passed, 0 failed, 2 skipped\n"
         );
+    }
+
+    #[test]
+    fn a_broken_harness_fails_the_run_without_counting_a_test_twice() {
+        for failed in [0, 1] {
+            let result = format!("test result: . 2 passed; {failed} failed; 0 ignored");
+            let (passed, summary) = summarize(&format!("{result}\nBROKEN: cargo test\n"));
+            assert!(!passed);
+            assert_eq!(summary, "FAILED: cargo test\ntotal: 2 passed, 1 failed, 0 skipped\n");
+        }
     }
 
     #[test]
