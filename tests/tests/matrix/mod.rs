@@ -83,7 +83,9 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
             (me["session"].as_str().expect("an id").to_owned(), String::new())
         }
         "CreateBucket" => body(json!({ "name": format!("bucket-{number}") })),
-        "GetBucket" | "ListSweeps" | "ListObjects" | "ListBucketUsers" => (BUCKET.to_owned(), String::new()),
+        "GetBucket" | "ListSweeps" | "ListObjects" | "ListBucketUsers" => {
+            (BUCKET.to_owned(), String::new())
+        }
         "ListVersions" | "ListUploads" | "ListReaders" => {
             (format!("{KEPT}?key={KEY}"), String::new())
         }
@@ -191,9 +193,8 @@ fn about_backups(server: &Server, name: &str) -> String {
 /// The status that a caller has to get for a valid request about the root account.
 fn expected(line: &Line, caller: Caller) -> u16 {
     let needs_nothing = line.needs == "nothing";
-    // A job needs the permissions of what it does.
-    let needs_action = line.needs.is_object() || line.name == "CreateJob";
-    let is_personal = line.path.contains("{job}") || line.path.contains("{share}");
+    // A job needs the permissions of what it does, and another user's link `coffer:RevokeShare`.
+    let needs_action = line.needs.is_object() || matches!(&*line.name, "CreateJob" | "RevokeShare");
     match caller {
         Caller::ForeignPage => 403,
         Caller::Nobody | Caller::SignedOut if !needs_nothing => 401,
@@ -223,12 +224,12 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         {
             403
         }
-        // Without a permission, other users' jobs and share links appear not to exist.
+        // Without a permission, other users' jobs appear not to exist.
         Caller::WithoutPolicy
         | Caller::SessionWithoutPolicy
         | Caller::Denied
         | Caller::LimitedKey
-            if is_personal =>
+            if line.path.contains("{job}") =>
         {
             404
         }
