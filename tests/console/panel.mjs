@@ -193,7 +193,7 @@ walk("versions are compared, restored and deleted", async (open) => {
   await versions.last().getByRole("link", { name: "Compare" }).click();
   await panel.getByText(/^Changes from /).waitFor();
   const preview = panel.getByRole("region", { name: "Preview" });
-  assert.match(await preview.innerText(), /same.*first.*third/s);
+  assert.match(await preview.textContent(), /same.*first.*third/s);
   await panel.getByRole("link", { name: "Back to the object list" }).click();
 
   expect(page, /status of 412 /);
