@@ -31,7 +31,7 @@ walk("a directly loaded bucket is emptied and deleted", async (open) => {
   await confirmation.fill("backups");
   await button(dialog, "Delete bucket").click();
   await heading(page, "Buckets");
-  await becomes(() => page.locator("tbody .name").allTextContents(), ["logs", "photos"]);
+  await becomes(() => page.locator("tbody .name [data-server]").allTextContents(), ["logs", "photos"]);
 });
 
 walk("public access changes one statement of the policy", async (open) => {

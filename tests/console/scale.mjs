@@ -28,7 +28,7 @@ walk("5,000 buckets are paged, and a search finds the last", async (open) => {
     await go(page, "/buckets");
     await page.getByText("many-0000").waitFor();
   });
-  const names = page.locator("tbody .name");
+  const names = page.locator("tbody .name [data-server]");
   assert.equal(await names.count(), 100);
   for (const [link, first] of [
     ["Next page", "many-0098"], ["Next page", "many-0198"],

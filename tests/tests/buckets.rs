@@ -289,3 +289,24 @@ fn a_bucket_lists_the_users_who_have_access() {
     assert_eq!(listed, json!({ "users": users, "more": 0 }));
     server.stop();
 }
+
+#[test]
+fn only_a_pdf_can_be_framed_and_it_stays_sandboxed() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (mut server, visitor) = started(folder.path());
+    assert_eq!(visitor.ask("PUT", "/s3/photos/a", "<script>").status, 200);
+    let frame = visitor.without("x-coffer-console").with("sec-fetch-dest", "iframe");
+    for (content_type, disposition, ancestors) in [
+        ("application/pdf", "inline", "'self'"),
+        ("application/pdf,text/html", "attachment", "'none'"),
+        ("text/html", "attachment", "'none'"),
+        ("image/svg%2Bxml", "attachment", "'none'"),
+    ] {
+        let path = format!("/s3/photos/a?response-content-type={content_type}");
+        let response = frame.ask("GET", &path, "");
+        assert_eq!(response.header("content-disposition"), Some(disposition), "{content_type}");
+        let policy = format!("default-src 'none'; frame-ancestors {ancestors}; sandbox");
+        assert_eq!(response.header("content-security-policy"), Some(&*policy), "{content_type}");
+    }
+    server.stop();
+}

@@ -13,6 +13,7 @@ mod versions;
 use coffer_mgmt_api::{DeleteObjects, GetObjectDetails, ObjectDetails, UpdateMetadata};
 use coffer_types::{BucketName, ObjectKey};
 use leptos::prelude::*;
+use web_sys::MouseEvent;
 
 use super::{Action, BucketPage, Place};
 use crate::api::Failed;
@@ -20,8 +21,9 @@ use crate::icon::{self, icon};
 use crate::live::{self, Live};
 use crate::pages::buckets::controls::{button_for, missing_permission};
 use crate::pages::shares::{self, ShareTarget};
-use crate::{format, parts, s3, text};
+use crate::{address, format, parts, s3, text};
 
+const DETAILS: &str = "details";
 const VERSIONS: &str = "versions";
 const ACCESS: &str = "access";
 const EVENTS: &str = "events";
@@ -157,17 +159,27 @@ fn body(page: BucketPage, target: Target, rewound: bool) -> AnyView {
 }
 
 fn tabs(panel: Panel, section: Memo<Option<String>>) -> AnyView {
-    let tab = |name: Option<&'static str>, label: String| {
-        let link = panel.link(move |place| place.section = name.map(str::to_owned));
-        let current = move || (section.get().as_deref() == name).then_some("page");
-        view! { <a href=link aria-current=current>{label}</a> }.into_any()
+    let tab = |name: &'static str, label: String| {
+        let link = panel.link(move |place| place.section = Some(name.to_owned()));
+        let current =
+            move || (section.get().as_deref().unwrap_or(DETAILS) == name).then_some("page");
+        // An ordinary link would scroll to the top, away from tabs that are below a large preview.
+        let go = address::navigator();
+        let switch = move |event: MouseEvent| {
+            if !(event.ctrl_key() || event.meta_key() || event.shift_key()) {
+                event.prevent_default();
+                event.stop_propagation();
+                go(&link.get_untracked(), true);
+            }
+        };
+        view! { <a href=link aria-current=current on:click=switch>{label}</a> }.into_any()
     };
     view! {
         <nav class="tabs" aria-label=text::panel_sections()>
-            {tab(None, text::panel_details())}
-            {tab(Some(VERSIONS), text::versions())}
-            {tab(Some(ACCESS), text::access())}
-            {tab(Some(EVENTS), text::panel_events())}
+            {tab(DETAILS, text::panel_details())}
+            {tab(VERSIONS, text::versions())}
+            {tab(ACCESS, text::access())}
+            {tab(EVENTS, text::panel_events())}
         </nav>
     }
     .into_any()
