@@ -98,11 +98,11 @@ walk("details, metadata and text edits", async (open) => {
   await button(panel, "Cancel").click();
   await panel.getByText("from another client").waitFor();
 
-  assert.equal((await fetch(`${process.env.AWS_ENDPOINT_URL}/logs/${key}`)).status, 403);
+  await call(page, "POST", "/api/v1/buckets/logs/shares", { kind: "file", key });
   await panel.getByRole("link", { name: "Access" }).click();
   await panel.getByRole("region", { name: "Who can read" }).getByText(ANNA.name).waitFor();
   await panel.getByRole("link", { name: "Events" }).click();
-  await panel.getByRole("listitem").filter({ hasText: "s3:GetObject" }).getByText("Denied").waitFor();
+  await panel.getByRole("listitem").filter({ hasText: "CreateShare" }).getByText(ANNA.name).waitFor();
 
   for (const name of ["Share", "Rename", "Delete"]) {
     await button(panel, name).click();

@@ -147,7 +147,8 @@ texts! {
     panel_events = "Events";
     panel_no_events = "No recent events for this object.";
     panel_more_events = "The audit log may have older events.";
-    panel_events_about = "Successful reads and writes are in the access log, not the audit log.";
+    panel_events_about = "Events include shared links and denied requests. Successful reads and \
+        writes are recorded only in the access log, if it is enabled.";
     panel_open_audit = "Open the audit log";
     panel_anonymous = "Anonymous";
     panel_denied = "Denied";
