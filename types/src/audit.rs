@@ -20,22 +20,26 @@ pub enum AuditTopic {
     Refusals,
     /// What was published, yanked, deleted and brought back.
     Packages,
+    /// Share links, presigned URLs and jobs. Any user who may read an object can add entries.
+    Objects,
 }
 
 impl AuditTopic {
     /// All of them.
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::Identity,
         Self::Buckets,
         Self::Settings,
         Self::Sessions,
         Self::Refusals,
         Self::Packages,
+        Self::Objects,
     ];
 
     /// Its name in queries and on the command line.
     pub const fn as_str(self) -> &'static str {
-        ["identity", "buckets", "settings", "sessions", "refusals", "packages"][self as usize]
+        ["identity", "buckets", "settings", "sessions", "refusals", "packages", "objects"]
+            [self as usize]
     }
 
     /// The topic of this name.

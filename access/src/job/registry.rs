@@ -134,7 +134,7 @@ impl Jobs {
     ) -> Result<Arc<Job>, StartError> {
         let (principal, sent) = new.creator.now()?;
         let account = principal.account().ok_or(DelegateError::Denied(Denied::Anonymous))?.id;
-        let (topic, resource) = (AuditTopic::Buckets, Resource::Bucket(&new.bucket));
+        let (topic, resource) = (AuditTopic::Objects, Resource::Bucket(&new.bucket));
         let mut entry =
             self.0.access.entry_of(topic, &principal, &sent, "coffer:CreateJob", resource);
         let user = entry.actor.user.as_ref().map(ToString::to_string);
@@ -185,7 +185,7 @@ impl Jobs {
         if !job.is_running() || job.stop.set(Status::Canceled).is_err() {
             return Ok(());
         }
-        let (topic, action) = (AuditTopic::Buckets, action::CancelJob.name());
+        let (topic, action) = (AuditTopic::Objects, action::CancelJob.name());
         let entry = Entry {
             target: format!("bucket/{}", job.bucket()),
             after: properties([("job", name(job.id))]),

@@ -277,7 +277,7 @@ impl Inner {
 
     /// An entry in the audit log of the bucket's owner.
     fn audit_entry(&self, by: Requester<'_>, action: &str, share: &Share) -> Entry {
-        let topic = AuditTopic::Buckets;
+        let topic = AuditTopic::Objects;
         let entry = self.access.entry_of(topic, by.principal, by.sent, action, Resource::Service);
         Entry { owner: share.bucket_owner, target: share.audit_target(), ..entry }
     }

@@ -80,7 +80,7 @@ impl Shares {
             ("expiresAt", calendar_time(expires_at).to_string()),
         ]);
         let action = action::CreateShare.name();
-        let entry = access.entry_of(AuditTopic::Buckets, by.principal, by.sent, action, object);
+        let entry = access.entry_of(AuditTopic::Objects, by.principal, by.sent, action, object);
         let engine = inner.engine.asked_by(by.principal.asker(by.sent.id));
         engine.commit(Vec::new(), &Entry { after, ..entry }).await?;
         Ok(SigningKey { key, expires_at })
