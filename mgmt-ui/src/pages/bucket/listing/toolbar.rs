@@ -9,7 +9,7 @@ use crate::pages::bucket::place::parent;
 use crate::pages::bucket::query::{Column, Filters};
 use crate::pages::bucket::target::{Item, Target};
 use crate::pages::bucket::{Action, BucketPage, OpenDialog, Place, controls};
-use crate::{address, browser, parts, size_input, text};
+use crate::{address, browser, format, parts, size_input, text};
 
 /// A search is a scan on the server, so it waits for a pause in typing.
 const TYPING_PAUSE: Duration = Duration::from_millis(200);
@@ -36,6 +36,7 @@ pub(super) fn view(page: BucketPage) -> AnyView {
             }
         })
     };
+    let folder = move || place.with(|place| format::name(&place.prefix));
     let offers_history = Memo::new(move |_| {
         let is_current = place.with(|place| place.as_of.is_none());
         is_current && (page.has_versions() || place.with(|place| place.deleted))
@@ -43,6 +44,7 @@ pub(super) fn view(page: BucketPage) -> AnyView {
     view! {
         <header>
             {parts::anew(up)}
+            <bdi class="open-folder" data-server="">{folder}</bdi>
             {search(place)}
             {disclosure(text::search_filters(), shows_filters)}
             {disclosure(text::choose_columns(), shows_columns)}
