@@ -204,7 +204,7 @@ walk("a key for one package publishes that, and no other", async (open) => {
 
   await page.getByRole("link", { name: "Access keys", exact: true }).click();
   const key = page.getByRole("row", { name: new RegExp(id) });
-  for (const text of ["builds/app", "Active, limited", "in 29 days"]) {
+  for (const text of ["builds/app", "Active", "Custom policy", "in 29 days"]) {
     await key.getByText(text).waitFor();
   }
   await please(`never log ${secret}`);

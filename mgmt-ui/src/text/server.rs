@@ -170,7 +170,7 @@ texts! {
     show_drives = "View drives";
     drive_path = "Path";
     redundancy_degraded = "Degraded: redundancy is reduced";
-    usable_space_why = "after parity and reserved space";
+    usable_space_why = "with full parity and excluding reserved space";
     drain_needs_no_space = "The other drives need no additional space.";
     protection = "Redundancy";
     may_be_lost(count) = "Drives that can fail without data loss: {count}.";
@@ -220,8 +220,9 @@ texts! {
         is rebalanced onto it. Redundancy is not reduced in the meantime.";
     drain = "Drain";
     drain_drive(path) = "Drain {path}";
-    drain_why(size) = "It holds {size} of data and parity. It is removed once the other drives \
-        have taken over, without downtime.";
+    drain_why(size) = "It holds {size} of data and parity, and is removed without downtime. \
+        Objects are re-encoded for the remaining drives, so these can grow by more or less than \
+        that.";
     parity_then(before, after) = "Drives that can fail without data loss: {before} now, {after} \
         afterwards.";
     gets_about = "Estimated increase";
