@@ -7,7 +7,7 @@ texts! {
 
     // Users.
     user_name = "Username";
-    console_access = "Console access";
+    console_access = "Console password";
     with_access_key = "Create an access key";
     user_is_active = "Active: the user can sign in and use access keys";
     permissions = "Permissions";
@@ -103,6 +103,7 @@ texts! {
     same_as_owner = "Same as owner";
     specific_buckets = "Specific buckets";
     custom_policy = "Custom policy";
+    key_expires(time) = "expires {time}";
     key_inactive = "Inactive";
     key_deactivate = "Deactivate";
     key_activate = "Activate";
