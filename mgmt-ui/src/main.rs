@@ -39,8 +39,8 @@ mod s3_error;
 mod scroll;
 #[cfg(target_arch = "wasm32")]
 mod session;
-mod tabular;
 mod size_input;
+mod tabular;
 mod text;
 #[cfg(target_arch = "wasm32")]
 mod unsaved;
