@@ -11,7 +11,7 @@ import { act, button, closeTray, completed, count, get, link, names, put, runJob
 /** A PNG of one pixel. */
 const DOT = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg==";
 
-/** Fills a prefix with `copies` times 64 objects. Copy jobs are far cheaper than a request for each. */
+/** Fills a prefix with `copies` times 256 objects. Copy jobs are far cheaper than a request for each. */
 async function fill(page, bucket, prefix, copies) {
   const copy = async (from, to, times) => {
     for (let number = 0; number < times; number += 1) {
@@ -22,7 +22,8 @@ async function fill(page, bucket, prefix, copies) {
   };
   for (let number = 0; number < 16; number += 1) await put(page, "logs", `seed-16/${number}`, "x");
   await copy("seed-16/", { bucket: "logs", prefix: "seed-64/" }, 4);
-  await copy("seed-64/", { bucket, prefix }, copies);
+  await copy("seed-64/", { bucket: "logs", prefix: "seed-256/" }, 4);
+  await copy("seed-256/", { bucket, prefix }, copies);
 }
 
 /** Presses Download, and returns the path of the saved file. */
@@ -40,7 +41,7 @@ async function unzip(path) {
 
 walk("the listing is paged, sorted, searched and counted by the server", async (open) => {
   const page = await openAs(open, ANNA);
-  await fill(page, "backups", "many/", 8);
+  await fill(page, "backups", "many/", 2);
   await put(page, "photos", "dot.png", Buffer.from(DOT, "base64"));
   await page.goto(`${CONSOLE}/buckets/photos`);
   const shows = (...expected) => becomes(() => names(page), expected);
@@ -228,10 +229,10 @@ walk("a deleted folder comes back with Rewind or Show deleted, until it is delet
 
 walk("a job is canceled and repeated, and its failures are downloaded", async (open) => {
   const page = await openAs(open, ANNA);
-  await fill(page, "photos", "bulk/", 32);
+  await fill(page, "photos", "bulk/", 24);
   await page.goto(`${CONSOLE}/buckets/photos`);
   const dialog = await act(page, "Delete", "bulk/");
-  await dialog.getByText("2,048 objects").waitFor();
+  await dialog.getByText("6,144 objects").waitFor();
   // The page presses Cancel itself, because the job could end during a round trip to this script.
   await page.evaluate(() => new MutationObserver((_, observer) => {
     if (!document.querySelector(".tray progress")) return;
@@ -241,7 +242,7 @@ walk("a job is canceled and repeated, and its failures are downloaded", async (o
   await button(dialog, "Delete").click();
   await page.getByRole("region", { name: "Jobs" }).getByText("Canceled").waitFor();
   const { jobs: [canceled] } = await call(page, "GET", "/api/v1/jobs?status=canceled");
-  const left = 2_048 - canceled.done;
+  const left = 6_144 - canceled.done;
   assert.equal((await count(page, "photos", "bulk/")).objects, left);
 
   // The destination key would be longer than 1,024 bytes.

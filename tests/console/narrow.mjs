@@ -12,6 +12,24 @@ import { act, button, closeTray, completed, get, link, names } from "./listing.m
 
 const PASSWORD = "four blue lamps tonight";
 
+const HOME = `\${aws:username}/*`;
+const OWN_FOLDER = {
+  Version: "2012-10-17",
+  Statement: [
+    {
+      Effect: "Allow",
+      Action: "s3:ListBucket",
+      Resource: "arn:aws:s3:::photos",
+      Condition: { StringLike: { "s3:prefix": HOME } },
+    },
+    {
+      Effect: "Allow",
+      Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:ListMultipartUploadParts"],
+      Resource: `arn:aws:s3:::photos/${HOME}`,
+    },
+  ],
+};
+
 /** Uploads a folder `report` with two files, through the folder picker. */
 async function uploadFolder(page) {
   const parent = await mkdtemp(join(tmpdir(), "coffer-narrow-"));
@@ -76,13 +94,8 @@ walk("a new user of one bucket uploads a folder, shares a file, deletes the fold
 });
 
 walk("a user with one folder lands there, and works there", async (open) => {
-  const admin = await openAs(open, ANNA, "/policies");
-  // The policy that the console proposes.
-  await link(admin, "Create policy").click();
-  const form = admin.getByRole("main");
-  await form.getByRole("textbox", { name: "Name" }).fill("own-folder");
-  await button(form, "Create").click();
-  await heading(admin, "own-folder");
+  const admin = await openAs(open, ANNA);
+  await call(admin, "POST", "/api/v1/policies", { name: "own-folder", text: JSON.stringify(OWN_FOLDER) });
   const user = { name: "intern", password: PASSWORD };
   await call(admin, "POST", "/api/v1/users", { ...user, policies: ["own-folder"] });
 
@@ -108,7 +121,7 @@ walk("a user with one folder lands there, and works there", async (open) => {
   const panel = page.getByRole("complementary", { name: "notes.txt" });
   await panel.getByText("first").waitFor();
   await look(page, "object");
-  await button(panel, "Edit").first().click();
+  await button(panel, "Edit text").click();
   await panel.locator("textarea").fill("second");
   await button(panel, "Save").click();
   await panel.locator("pre", { hasText: "second" }).first().waitFor();
