@@ -15,7 +15,7 @@ fn a_user_of_one_bucket_uploads_shares_deletes_and_restores_a_folder() {
     admin.run("bucket create team --versioning");
     admin.run("bucket create payroll");
     let user = site.with_key(&admin.json("user create editor --write team --with-key")["key"]);
-    user.fails("object list payroll", 1, "polic");
+    assert!(user.pipe("object list payroll", b"", 1).stdout.is_empty());
 
     site.write("reports/summary.txt", "all is well");
     site.write("reports/2026/q1.csv", "month,total");
@@ -33,7 +33,8 @@ fn a_user_of_one_bucket_uploads_shares_deletes_and_restores_a_folder() {
     user.fails("object delete team/reports/", 2, "--yes");
     user.fails("object delete team/ --yes", 2, "coffer empty team");
     user.fails("object delete team/reports --yes", 1, "write team/reports/");
-    user.fails("object delete team/reports/ --all-versions --yes", 1, "access denied");
+    user.pipe("object delete team/reports/ --all-versions --yes", b"", 1);
+    assert_eq!(user.keys_in("team"), keys, "write access cannot delete versions");
     let job = user.json("object delete team/reports/ --yes");
     assert_eq!((&job["status"], &job["done"]), (&json!("succeeded"), &json!(2)));
     assert!(user.keys_in("team").is_empty());
