@@ -66,7 +66,7 @@ mod tests {
                 "Safari on iOS",
             ),
             ("curl/8.9.1", "curl"),
-            ("", "unknown browser"),
+            ("", "Unknown browser"),
         ];
         for (agent, expected) in cases {
             assert_eq!(name(agent), expected, "{agent}");
