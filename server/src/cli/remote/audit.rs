@@ -16,8 +16,8 @@ use crate::units::date_time;
 /// Which entries. Texts match any part of their field, without case.
 #[derive(Args)]
 pub(crate) struct AuditArgs {
-    /// Filter by topic: identity, buckets, packages, settings, sessions or refusals (denied
-    /// requests)
+    /// Filter by topic: identity, buckets, objects, packages, settings, sessions or refusals
+    /// (denied requests)
     #[arg(long, value_parser = topic)]
     topic: Option<AuditTopic>,
     /// Filter by user, access key or session (substring match)
