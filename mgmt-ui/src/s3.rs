@@ -34,6 +34,15 @@ pub(crate) fn header_value(text: &str) -> String {
     text.bytes().map(char::from).collect()
 }
 
+/// The given headers, and an empty `Cache-Control` unless they have one. Browsers add their own to
+/// a conditional request, and it would be stored with the object. An empty one is not stored.
+fn with_cache_control(headers: &[(String, String)]) -> impl Iterator<Item = (&str, &str)> {
+    const NAME: &str = "cache-control";
+    let is_missing = !headers.iter().any(|(name, _)| name == NAME);
+    let given = headers.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    given.chain(is_missing.then_some((NAME, "")))
+}
+
 /// Sends a request with a short body, or with none.
 pub(crate) async fn call(
     method: Method,
@@ -42,7 +51,7 @@ pub(crate) async fn call(
     body: &str,
 ) -> Result<Response, Failed> {
     let mut request = RequestBuilder::new(url).method(method).header(CONSOLE_HEADER, CONSOLE_ACTS);
-    for (name, value) in headers {
+    for (name, value) in with_cache_control(headers) {
         request = request.header(name, value);
     }
     let request = if body.is_empty() { request.build() } else { request.body(body.to_owned()) };
@@ -63,7 +72,7 @@ pub(crate) async fn put(
     let request = XmlHttpRequest::new().map_err(|_| Failed::Away)?;
     request.open("PUT", url).map_err(|_| Failed::Away)?;
     request.set_request_header(CONSOLE_HEADER, CONSOLE_ACTS).map_err(|_| Failed::Away)?;
-    for (name, value) in headers {
+    for (name, value) in with_cache_control(headers) {
         request.set_request_header(name, value).map_err(|_| Failed::Away)?;
     }
     let mut progress = progress;

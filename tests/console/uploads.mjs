@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, open as openFile, rm, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { ANNA, becomes, expect, heading, openAs, please, until, walk } from "./browser.mjs";
+import { ANNA, becomes, call, expect, heading, openAs, please, until, walk } from "./browser.mjs";
 import { button, get, names } from "./listing.mjs";
 
 const MIB = 1 << 20;
@@ -110,6 +110,8 @@ walk("2,000 files of a folder keep their paths, and the page its speed", async (
     const worst = await page.evaluate(() => globalThis.worst);
     console.log(`# ${(MANY / seconds).toFixed(0)} files a second, worst frame ${worst.toFixed(0)} ms`);
     await page.getByText("2,000 of 2,000 done").waitFor();
+    const stored = await call(page, "GET", "/api/v1/buckets/logs/object?key=scans/a/0.txt");
+    assert.deepEqual(stored.headers, { "content-type": "text/plain" });
     await page.getByRole("link", { name: "scans/", exact: true }).click();
     await page.getByRole("link", { name: "b/", exact: true }).click();
     await page.getByRole("link", { name: "Next page" }).click();
