@@ -3,6 +3,7 @@
 //!
 //! With `?lang=test` in the address each text is a third longer and in brackets. So a text that is
 //! missing here, or a place that is too narrow for another language, can be seen.
+#![cfg_attr(not(target_arch = "wasm32"), allow(unused_imports))] // most texts are for pages only
 
 /// Declares texts; `{names}` are parameters.
 macro_rules! texts {
