@@ -37,6 +37,7 @@ pub(crate) fn page() -> AnyView {
         text::sessions,
         text::refusals,
         text::packages,
+        text::objects,
     ];
     let mut topics = vec![(String::new(), text::all())];
     topics.extend(AuditTopic::ALL.iter().zip(names).map(|(it, name)| (it.as_str().into(), name())));
