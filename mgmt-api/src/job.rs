@@ -68,7 +68,8 @@ pub enum JobKind {
     Restore,
 }
 
-/// Starts a job. Unless it only copies, it skips objects that are written after it starts.
+/// Starts a job. Unless it only copies, it skips objects that are written after it starts. While
+/// versioning is suspended, each key that it writes or deletes permanently loses its null version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -83,6 +84,17 @@ pub struct CreateJob {
     /// For `restore`: the time to go back to.
     #[serde(default)]
     pub as_of: Option<Timestamp>,
+    /// For `restore`: skips every object that exists now, so that no later upload is reverted.
+    /// Implied without `asOf`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_deleted: bool,
+}
+
+impl CreateJob {
+    /// A request without options.
+    pub fn new(kind: JobKind, selection: Selection) -> Self {
+        Self { kind, selection, destination: None, as_of: None, only_deleted: false }
+    }
 }
 
 /// Where a job copies or moves objects to.

@@ -91,13 +91,16 @@ texts! {
     on_conflict = "If an object already exists";
     conflict_skip = "Skip it";
     conflict_replace = "Replace it";
+    versioning_is_suspended = "Versioning is suspended.";
+    write_while_suspended = "Uploading, editing, replacing or moving an object permanently deletes \
+        its version with the ID null, even if that is an older version.";
 
     // Delete.
     delete_objects = "Delete objects";
     delete_adds_markers = "Versioning is enabled, so this only adds delete markers. To get the \
         objects back, use Undo, Show deleted or Rewind.";
-    delete_while_suspended = "Versioning is suspended. Objects uploaded while it was off or \
-        suspended are deleted permanently. This cannot be undone.";
+    delete_while_suspended = "Versioning is suspended. Objects and older versions uploaded while \
+        it was off or suspended are deleted permanently. This cannot be undone.";
     delete_is_final = "This bucket has no versioning. Deleting cannot be undone.";
     delete_may_be_final = "Unless the bucket has versioning enabled, deleting cannot be undone.";
     delete_all_versions = "Permanently delete all versions";

@@ -38,8 +38,8 @@ texts! {
         restore them. Once enabled, it can be suspended but not disabled.";
     bucket_versioning_enabled_about = "Overwritten and deleted objects are kept as noncurrent \
         versions, which use storage until you delete them.";
-    bucket_versioning_suspended_about = "Existing versions are kept. Objects written from now on \
-        cannot be restored once they are overwritten or deleted.";
+    bucket_versioning_suspended_about = "Versions created while versioning was enabled are kept. \
+        Any other version is lost when its object is overwritten or deleted.";
 
     // Public access.
     bucket_public_access = "Public access";
@@ -128,7 +128,7 @@ texts! {
     panel_no_metadata = "This object has no metadata.";
     panel_edit_metadata = "Edit metadata";
     panel_metadata_about = "Saving copies the object onto itself, which updates its last-modified \
-        time. In a versioned bucket, it creates a new version.";
+        time. With versioning enabled, it creates a new version.";
     panel_user_metadata = "User-defined metadata (x-amz-meta-)";
     panel_add_metadata = "Add metadata";
     panel_metadata_key(row) = "Key {row}";

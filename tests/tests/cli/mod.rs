@@ -3,6 +3,7 @@
 mod archive;
 mod iam;
 mod objects;
+mod safeguards;
 
 use std::fs;
 use std::io::Write;

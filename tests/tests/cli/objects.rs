@@ -40,13 +40,13 @@ fn a_user_of_one_bucket_uploads_shares_deletes_and_restores_a_folder() {
     assert!(user.keys_in("team").is_empty());
     user.assert_table("object list team -r --deleted", "LAST MODIFIED", "deleted");
 
-    assert_eq!(user.json("object restore team/reports/")["objects"], 2);
+    assert_eq!(user.json("object restore team/reports/")["done"], 2);
     assert_eq!(user.json("object download team/reports/ restored")["objects"], 2);
     assert_eq!(site.read("restored/2026/q1.csv"), b"month,total");
     assert_eq!(site.read("restored/summary.txt"), b"all is well");
 
     let id = job["id"].as_str().expect("an ID");
-    assert_eq!(user.json("job list --bucket team")["jobs"][0]["id"], id);
+    assert_eq!(user.json("job list --bucket team")["jobs"][1]["id"], id);
     user.assert_table("job list", "ID", "team/reports/");
     for command in ["show", "wait"] {
         assert_eq!(user.json(&format!("job {command} {id}"))["done"], 2);

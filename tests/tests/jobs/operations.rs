@@ -200,3 +200,47 @@ fn each_object_is_authorized_and_jobs_are_private() {
     assert_eq!(auditor.send("POST", &cancel, &Value::Null).status, 403);
     fixture.server.stop();
 }
+
+#[test]
+fn restoring_only_deleted_objects_keeps_later_uploads() {
+    let mut fixture = Fixture::versioned();
+    fixture.put("dir/a", "old");
+    fixture.put("dir/b", "old");
+    let root = fixture.root();
+    let mut undo = on_prefix("restore", "dir/");
+    undo["asOf"] = root.run(&on_prefix("delete", "dir/"))["createdAt"].clone();
+    undo["onlyDeleted"] = true.into();
+    fixture.put("dir/a", "new");
+    assert_ended(&root.run(&undo), "succeeded", [1, 1, 0]);
+    assert_eq!(fixture.get("dir/a").text(), "new");
+    assert_eq!(fixture.get("dir/b").text(), "old");
+
+    let mut delete = on_prefix("delete", "dir/");
+    delete["onlyDeleted"] = true.into();
+    assert_problem(&root.try_start(&delete), 400, "invalid-job");
+    fixture.server.stop();
+}
+
+#[test]
+fn a_copy_takes_one_version_per_key() {
+    let mut fixture = Fixture::versioned();
+    let root = fixture.root();
+    let [first, second] = ["first", "second"].map(|body| {
+        fixture.put("a", body);
+        json!({ "key": "a", "versionId": root.get("buckets/files/object?key=a")["versionId"] })
+    });
+    let copy = |selection: Value| {
+        let destination = json!({ "bucket": "files", "prefix": "to/", "onConflict": "replace" });
+        json!({ "kind": "copy", "selection": selection, "destination": destination })
+    };
+    for selection in [
+        json!({ "versions": [first, second] }),
+        json!({ "versions": [first], "keys": ["a"] }),
+        json!({ "versions": [first], "prefixes": ["a"] }),
+    ] {
+        assert_problem(&root.try_start(&copy(selection)), 400, "invalid-selection");
+    }
+    assert_ended(&root.run(&copy(json!({ "versions": [first] }))), "succeeded", [1, 0, 0]);
+    assert_eq!(fixture.get("to/a").text(), "first");
+    fixture.server.stop();
+}

@@ -30,7 +30,7 @@ pub(super) enum Operation {
     DeleteVersions,
     Copy(Destination),
     Move(Destination),
-    Restore,
+    Restore { only_deleted: bool },
 }
 
 /// Where objects are copied to.
@@ -63,7 +63,7 @@ impl Plan {
             (JobKind::Delete, None) => Operation::Delete,
             (JobKind::DeleteVersions, None) => Operation::DeleteVersions,
             (JobKind::Restore, None) if bucket.versioning == Versioning::Enabled => {
-                Operation::Restore
+                Operation::Restore { only_deleted: request.only_deleted || request.as_of.is_none() }
             }
             (JobKind::Restore, None) => {
                 let (kind, title) = ("versioning-not-enabled", "Versioning is not enabled");
@@ -99,7 +99,7 @@ impl Plan {
             Operation::DeleteVersions => "deleteVersions",
             Operation::Copy(_) => "copy",
             Operation::Move(_) => "move",
-            Operation::Restore => "restore",
+            Operation::Restore { .. } => "restore",
         };
         let destination = request.destination.as_ref();
         let properties = [
@@ -107,6 +107,7 @@ impl Plan {
             ("selection", Some(names.join(", "))),
             ("destination", destination.map(|to| format!("{}/{}", to.bucket, to.prefix))),
             ("as of", request.as_of.map(|time| time.as_millis().to_string())),
+            ("only deleted", request.only_deleted.then(|| "true".to_owned())),
         ];
         properties.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
     }
@@ -154,6 +155,9 @@ fn view(request: &CreateJob) -> Result<View, Failure> {
         let detail = "specific versions can only be copied or permanently deleted";
         return Err(selection::invalid(detail.to_owned()));
     }
+    if request.only_deleted && request.kind != JobKind::Restore {
+        return Err(invalid("onlyDeleted", "onlyDeleted is valid only for restore"));
+    }
     match (request.kind, request.as_of) {
         (JobKind::Restore, Some(time)) => Ok(View::AsOf(time)),
         (JobKind::Restore, None) => Ok(View::Deleted),
@@ -172,6 +176,7 @@ fn destination(
     let bucket = BucketRef::from(&api.store.bucket(&to.bucket)?);
     require(&BucketClient { bucket: bucket.clone(), ..client.clone() }, action::PutObject)?;
     selection::check_prefix(&to.prefix, "destination.prefix")?;
+    check_one_version_per_key(selected)?;
     let to = Destination { bucket, prefix: to.prefix.clone(), on_conflict: to.on_conflict };
     let is_same_bucket = to.bucket.name() == client.bucket.name();
     let mut prefixes = selected.prefixes.iter();
@@ -187,6 +192,18 @@ fn destination(
         return Err(invalid("destination", detail).code("DestinationInSelection"));
     }
     Ok(to)
+}
+
+/// Versions of one key have the same destination, where they would arrive in any order.
+fn check_one_version_per_key(selected: &Selected) -> Result<(), Failure> {
+    for (key, ids) in &selected.versions {
+        let name = key.as_str();
+        if ids.len() > 1 || selected.keys.contains(key) || selected.has_prefix_of(name) {
+            let detail = format!("{name:?} is selected more than once: copy one version per key");
+            return Err(selection::invalid(detail));
+        }
+    }
+    Ok(())
 }
 
 pub(super) const INVALID_DESTINATION_KEY: &str = "the destination key must have 1 to 1,024 bytes";

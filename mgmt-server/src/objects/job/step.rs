@@ -30,7 +30,7 @@ impl Step<'_> {
             Operation::Delete | Operation::DeleteVersions => self.delete().await,
             Operation::Copy(to) => self.copy(to).await,
             Operation::Move(to) => self.move_to(to).await,
-            Operation::Restore => self.restore().await,
+            Operation::Restore { only_deleted } => self.restore(*only_deleted).await,
         };
         match changed {
             Ok(true) => Ok(Outcome::Done { bytes: self.found.size }),
@@ -69,19 +69,19 @@ impl Step<'_> {
 
     async fn copy(&self, to: &Destination) -> Result<bool, OperationError> {
         let source = self.plan.client.head(&self.found.key, self.found.version).await?;
-        self.copy_from(&source, to).await
+        self.copy_from(&source, to).await.map(|()| true)
     }
 
     async fn copy_from(
         &self,
         source: &VersionInfo,
         to: &Destination,
-    ) -> Result<bool, OperationError> {
+    ) -> Result<(), OperationError> {
         let Plan { client, selected, .. } = self.plan;
         let name = to.name_of(selected, source.key.as_str());
-        if name.is_empty() && source.size == 0 {
-            // The marker of a folder whose contents go to the root of a bucket.
-            return Ok(false);
+        if name.is_empty() && source.size == 0 && source.key.as_str().ends_with('/') {
+            // The marker of a folder whose contents go to the root of a bucket, which needs none.
+            return Ok(());
         }
         let key = ObjectKey::parse(name);
         let key = key.map_err(|_| OperationError::Rejected(INVALID_DESTINATION_KEY))?;
@@ -94,8 +94,7 @@ impl Step<'_> {
         };
         let (version, bucket) = (self.found.version, &to.bucket);
         let copy = ObjectCopy { source, version, bucket, key: &key, metadata: None, condition };
-        copy.run(client, &|| self.job.should_stop()).await?;
-        Ok(true)
+        copy.run(client, &|| self.job.should_stop()).await
     }
 
     async fn move_to(&self, to: &Destination) -> Result<bool, OperationError> {
@@ -107,9 +106,7 @@ impl Step<'_> {
         let deletion = self.deletion(if_unchanged(&source.etag, source.modified, source.size));
         // An object that may not be deleted is not copied either.
         client.caller.authorize(action::DeleteObject, &deletion)?;
-        if !self.copy_from(&source, to).await? {
-            return Ok(false);
-        }
+        self.copy_from(&source, to).await?;
         // The condition of the delete cannot compare version IDs or metadata.
         match client.current(key).await? {
             None => return Ok(true),
@@ -122,7 +119,7 @@ impl Step<'_> {
         }
     }
 
-    async fn restore(&self) -> Result<bool, OperationError> {
+    async fn restore(&self, only_deleted: bool) -> Result<bool, OperationError> {
         let (client, Found { key, version, .. }) = (&self.plan.client, self.found);
         if self.found.is_latest {
             return Ok(false);
@@ -130,6 +127,7 @@ impl Step<'_> {
         let source = client.head(key, *version).await?;
         let condition = match client.current(key).await? {
             None => if_absent(),
+            Some(_) if only_deleted => return Ok(false),
             Some(now) if self.is_new(Some(now.version), now.modified) || is_same(&now, &source) => {
                 return Ok(false);
             }

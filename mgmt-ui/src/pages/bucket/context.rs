@@ -9,6 +9,8 @@ use super::Place;
 use super::place::parent;
 use super::target::{Item, Target};
 use crate::live::Live;
+use crate::parts::{self, Mood};
+use crate::text;
 
 /// An operation on selected objects that needs a dialog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,6 +73,11 @@ impl BucketPage {
         self.versioning().is_some_and(|versioning| versioning != Versioning::Off)
     }
 
+    /// While versioning is suspended, the warning that a change destroys the null version.
+    pub(super) fn suspended_warning(self) -> AnyView {
+        suspended_warning(move || self.versioning() == Some(Versioning::Suspended))
+    }
+
     /// The selection, as the target of an action.
     pub(super) fn target(self) -> Target {
         let base = self.place.with(|place| place.prefix.clone());
@@ -79,4 +86,14 @@ impl BucketPage {
             None => Target { base, items: selected.items.iter().cloned().collect() },
         })
     }
+}
+
+/// The warning that a change destroys the null version, while `is_shown` returns true.
+pub(super) fn suspended_warning(is_shown: impl Fn() -> bool + Send + Sync + 'static) -> AnyView {
+    let is_shown = Memo::new(move |_| is_shown());
+    let note = || {
+        let why = text::write_while_suspended().into_any();
+        parts::note(Mood::Warning, text::versioning_is_suspended(), why, ().into_any())
+    };
+    parts::anew(move || is_shown.get().then(note))
 }

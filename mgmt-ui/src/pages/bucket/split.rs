@@ -31,6 +31,7 @@ pub(super) fn view(page: BucketPage) -> AnyView {
     move_focus(key);
     view! {
         {listing::rewind_banner(page)}
+        {page.suspended_warning()}
         <div class=class>{listing::view(page, last_opened)}{parts::anew(panel)}</div>
     }
     .into_any()

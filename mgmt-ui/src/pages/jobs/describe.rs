@@ -1,6 +1,6 @@
 //! A job in words, for the tray and the Jobs page.
 
-use coffer_mgmt_api::{Job, JobKind, JobStatus};
+use coffer_mgmt_api::{Job, JobKind, JobStatus, OnConflict};
 use coffer_types::ObjectKey;
 use leptos::prelude::*;
 
@@ -67,8 +67,8 @@ pub(super) fn counts(job: &Job) -> String {
     }];
     if job.skipped > 0 {
         let skipped = format::count(job.skipped);
-        let has_destination = job.request.destination.is_some();
-        counts.push(if has_destination {
+        let destination = job.request.destination.as_ref();
+        counts.push(if destination.is_some_and(|to| to.on_conflict == OnConflict::Skip) {
             text::job_skipped_existing(skipped)
         } else {
             text::job_skipped(skipped)

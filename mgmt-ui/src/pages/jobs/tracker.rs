@@ -60,11 +60,12 @@ impl Tracker {
         Ok(())
     }
 
-    /// Restores what a delete job deleted, and nothing that had been deleted before.
+    /// Restores the objects of a delete job that existed at its start and are deleted now.
     pub(super) fn undo(self, deletion: Job) {
         // A job's delete markers are always later than its start.
         let as_of = Some(deletion.created_at);
-        let request = CreateJob { kind: JobKind::Restore, as_of, ..deletion.request };
+        let request =
+            CreateJob { kind: JobKind::Restore, as_of, only_deleted: true, ..deletion.request };
         spawn_local(async move {
             let started = api::call(&deletion.bucket, &request).await.map(|job| {
                 self.jobs.update(|jobs| jobs.retain(|it| it.job.id != deletion.id));

@@ -34,6 +34,7 @@ mod share;
 mod signin;
 mod status;
 mod transfer;
+mod versioning;
 
 use std::path::{Path, PathBuf};
 

@@ -2,12 +2,14 @@
 
 use std::fs::{File, Permissions};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::PermissionsExt;
+use std::os::fd::AsFd;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
 use super::transfer::NotTransferred;
+use crate::cli::prompt::is_standard_stream;
 use crate::failure::Failure;
 
 /// Why a file was not written.
@@ -15,6 +17,8 @@ use crate::failure::Failure;
 pub(super) enum WriteError {
     #[error("{} already exists: use --overwrite to replace it", .0.display())]
     Exists(PathBuf),
+    #[error("{} is not a regular file: use - for standard output", .0.display())]
+    NotRegular(PathBuf),
     #[error("cannot write {}: {}", .0.display(), .1)]
     Io(PathBuf, io::Error),
 }
@@ -32,9 +36,32 @@ impl From<WriteError> for NotTransferred {
             WriteError::Io(_, cause) if cause.kind() == ErrorKind::StorageFull => {
                 Self::Fatal(error.into())
             }
-            WriteError::Io(..) => Self::Failed(error.to_string()),
+            WriteError::NotRegular(_) | WriteError::Io(..) => Self::Failed(error.to_string()),
         }
     }
+}
+
+/// Whether a path is `-`, or another name of standard output such as `/dev/stdout`.
+pub(super) fn is_standard_output(path: &Path) -> bool {
+    is_standard_stream(path) || is_same_file_as_stdout(path).unwrap_or(false)
+}
+
+fn is_same_file_as_stdout(path: &Path) -> io::Result<bool> {
+    let named = path.metadata()?;
+    let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?).metadata()?;
+    Ok((named.dev(), named.ino()) == (stdout.dev(), stdout.ino()))
+}
+
+/// The file that a path from the command line stands for. A symbolic link is followed, so that one
+/// such as `/dev/stderr` is never replaced.
+pub(super) fn follow_link(path: &Path) -> Result<PathBuf, WriteError> {
+    if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
+        return Err(WriteError::NotRegular(path.to_owned()));
+    }
+    if !path.is_symlink() {
+        return Ok(path.to_owned());
+    }
+    path.canonicalize().map_err(|error| WriteError::Io(path.to_owned(), error))
 }
 
 /// Dropping it deletes what was written.
@@ -48,6 +75,12 @@ impl NewFile {
     pub(super) fn create(path: &Path, overwrite: bool) -> Result<Self, WriteError> {
         if !overwrite && path.symlink_metadata().is_ok() {
             return Err(WriteError::Exists(path.to_owned()));
+        }
+        // The rename would destroy a device such as /dev/null, or a link such as /dev/stdout.
+        if path.metadata().is_ok_and(|metadata| !metadata.is_file())
+            || is_same_file_as_stdout(path).unwrap_or(false)
+        {
+            return Err(WriteError::NotRegular(path.to_owned()));
         }
         let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
         // The umask applies to a new file. A replaced one does not become more widely readable.

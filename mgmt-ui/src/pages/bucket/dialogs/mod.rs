@@ -100,8 +100,7 @@ impl Form {
 
 /// The requests that apply `kind` to `target`.
 fn requests(target: &Target, kind: JobKind) -> impl Iterator<Item = CreateJob> {
-    let request = move |selection| CreateJob { kind, selection, destination: None, as_of: None };
-    target.selections().into_iter().map(request)
+    target.selections().into_iter().map(move |selection| CreateJob::new(kind, selection))
 }
 
 /// The first names of `target`, and a line with the server's count.

@@ -51,7 +51,8 @@ pub(super) fn rename(form: Form, item: Item) -> AnyView {
     let input = Input { first: true, help, ..Input::new("new-name", text::rename_new_name()) };
     let sheet = Sheet {
         title: if item.is_folder { text::rename_folder() } else { text::rename_object() },
-        inside: (parts::field(name, input), conflict.view()).into_any(),
+        inside: (parts::field(name, input), conflict.view(), form.page.suspended_warning())
+            .into_any(),
         does: text::rename_action(),
     };
     // With the old key as the base, the destination prefix replaces all of it.

@@ -2,6 +2,7 @@
 
 use coffer_mgmt_api::{
     CreateJob, Entry, JobDestination, JobKind, ListBuckets, ListObjects, Objects, OnConflict,
+    Versioning,
 };
 use coffer_types::BucketName;
 use leptos::prelude::*;
@@ -9,6 +10,7 @@ use leptos::task::spawn_local;
 
 use super::{Form, requests, summary};
 use crate::icon;
+use crate::pages::bucket::context::suspended_warning;
 use crate::pages::bucket::controls;
 use crate::pages::bucket::place::parent;
 use crate::pages::bucket::target::{Tally, Target};
@@ -51,12 +53,19 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
         help: text::destination_folder_help(),
         ..Input::new("destination-folder", text::destination_folder())
     };
+    let (page, listing) = (form.page, RwSignal::new(None::<Objects>));
+    let changes_suspended_bucket = move || {
+        let destination = listing.with(|listing| listing.as_ref().map(|it| it.versioning));
+        destination == Some(Versioning::Suspended)
+            || (kind == JobKind::Move && page.versioning() == Some(Versioning::Suspended))
+    };
     let inside = view! {
         {summary(&target, move || tally.with(Tally::objects))}
         {parts::field(bucket, bucket_input)}
         {parts::field(folder, folder_input)}
-        {folder_picker(bucket, folder)}
+        {folder_picker(bucket, folder, listing)}
         {conflict.view()}
+        {suspended_warning(changes_suspended_bucket)}
     };
     let (title, does) = if kind == JobKind::Move {
         (text::move_objects(), text::move_action())
@@ -93,12 +102,11 @@ fn bucket_names() -> RwSignal<Vec<String>> {
 }
 
 /// The folders that start with what is typed, as buttons that fill in the field.
-fn folder_picker(bucket: Field, folder: Field) -> AnyView {
+fn folder_picker(bucket: Field, folder: Field, listing: RwSignal<Option<Objects>>) -> AnyView {
     let location = Memo::new(move |_| {
         let name = BucketName::parse(bucket.value.get().trim()).ok()?;
         Some((name, folder.value.get()))
     });
-    let listing = RwSignal::new(None::<Objects>);
     Effect::new(move |_| {
         let requested = location.get();
         let Some((name, prefix)) = requested.clone() else { return listing.set(None) };

@@ -49,6 +49,7 @@ pub(super) fn view(panel: Panel, edit: Edit, close: impl Fn() + Copy + 'static) 
     view! {
         <textarea class="preview" aria-label=text::preview_content() spellcheck="false"
             node_ref=element bind:value=typed></textarea>
+        {panel.page.suspended_warning()}
         {parts::alert(sending.failed)}
         <div class="row">
             <button class="btn main" type="button" disabled=move || sending.works.get()

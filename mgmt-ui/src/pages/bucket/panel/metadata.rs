@@ -58,6 +58,7 @@ pub(super) fn dialog(
     let inside = view! {
         {parts::alert(sending.failed)}
         {note(text::panel_metadata_about())}
+        {panel.page.suspended_warning()}
         <div class="header-fields" data-server="">{inputs.collect::<Vec<_>>()}</div>
         <fieldset class="metadata-rows">
             <legend>{text::panel_user_metadata()}</legend>

@@ -13,8 +13,7 @@ use serde::Serialize;
 use super::writer::ArchiveWriter;
 use super::{FORMAT_VERSION, Header, Manifest, ObjectRecord};
 use crate::cli::output::{json, note};
-use crate::cli::prompt::is_standard_stream;
-use crate::cli::remote::new_file::NewFile;
+use crate::cli::remote::new_file::{NewFile, follow_link, is_standard_output};
 use crate::cli::remote::s3::{Attributes, S3Client, S3Error, S3Response};
 use crate::cli::remote::session::{S3Args, Session};
 use crate::cli::remote::transfer::{ConflictArgs, Transfer};
@@ -65,7 +64,7 @@ impl ExportArgs {
         let exported = match &stream {
             Some(stream) => export(&s3, &header, stream)?,
             None => {
-                let file = NewFile::create(&self.file, self.overwrite)?;
+                let file = NewFile::create(&follow_link(&self.file)?, self.overwrite)?;
                 let exported = export(&s3, &header, file.as_file())?;
                 file.commit()?;
                 exported
@@ -94,7 +93,7 @@ impl ExportArgs {
 
 /// Standard output, a pipe or a device; `None` for a regular file.
 fn open_stream(path: &Path) -> Result<Option<File>, Failure> {
-    let opened = if is_standard_stream(path) {
+    let opened = if is_standard_output(path) {
         io::stdout().as_fd().try_clone_to_owned().map(File::from)
     } else if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
         File::options().write(true).open(path)
@@ -118,14 +117,20 @@ struct Exported {
 }
 
 fn export(s3: &S3Client, header: &Header, output: impl Write) -> Result<Exported, Failure> {
+    let Header { bucket, prefix, .. } = header;
+    let mut keys = s3.list(bucket, prefix).peekable();
+    // A mistyped prefix must not pass for a backup.
+    if !prefix.is_empty() && keys.peek().is_none() {
+        return Err(Failure::failed(format!("no objects found in {bucket}/{prefix}")));
+    }
     let mut writer = ArchiveWriter::new(BufWriter::new(output), header)?;
     let progress = Transfer::new("Exported", ConflictArgs::default());
     let mut deleted = 0;
-    for key in s3.list(&header.bucket, &header.prefix) {
+    for key in keys {
         let key = key?;
         let failed =
             |why: Failure| Failure::failed(format!("cannot export {:?}: {why}", key.as_str()));
-        let (record, mut response) = match open_object(s3, &header.bucket, &key) {
+        let (record, mut response) = match open_object(s3, bucket, &key) {
             Ok(opened) => opened,
             Err(error) if error.has_code("NoSuchKey") => {
                 deleted += 1;

@@ -19,6 +19,7 @@ use crate::cli::prompt::{input_name, is_standard_stream};
 use crate::cli::remote::s3::{S3Client, S3Request};
 use crate::cli::remote::session::{S3Args, Session};
 use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Totals, Transfer};
+use crate::cli::remote::versioning::warn_if_suspended;
 use crate::failure::Failure;
 use crate::units::{bytes, count};
 
@@ -74,6 +75,7 @@ impl ImportArgs {
         }
         let (mut reader, header) = ArchiveReader::open(BufReader::new(input))?;
         self.create_bucket_if_missing(session, &header)?;
+        warn_if_suspended(session, &self.bucket, &header.prefix);
 
         let transfer = Transfer::new("Imported", self.conflicts);
         let importer = Importer { s3: &s3, bucket: &self.bucket, transfer: &transfer };

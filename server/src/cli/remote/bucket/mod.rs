@@ -81,6 +81,9 @@ impl Run for BucketCommand {
             Self::Versioning { action, bucket: BucketArg { name } } => {
                 let enabled = action == VersioningAction::Enable;
                 session.call(&name, &SetVersioning { enabled })?;
+                if !enabled {
+                    super::versioning::warn_suspended(&name);
+                }
                 let state = if enabled { Versioning::Enabled } else { Versioning::Suspended };
                 let sentence = format!("{} versioning for bucket {name}.", versioning(state));
                 session.report(&json!({ "name": name, "versioning": state }), &sentence)

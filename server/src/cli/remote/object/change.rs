@@ -2,18 +2,18 @@
 
 use clap::Args;
 use coffer_mgmt_api::{
-    CountObjects, CreateJob, Entry, Job, JobDestination, JobKind, ListVersions, ObjectCount,
-    OnConflict, RestoreVersion, SearchObjects, SelectedVersion, Selection, Versioning,
+    CountObjects, CreateJob, Job, JobDestination, JobKind, ObjectCount, OnConflict, RestoreVersion,
+    SelectedVersion, Selection, Versioning,
 };
-use coffer_types::{ObjectKey, Timestamp};
+use coffer_types::Timestamp;
 
-use super::list::search_pages;
 use super::{file_name, no_match};
+use crate::cli::output::warn;
 use crate::cli::prompt::Confirmation;
-use crate::cli::remote::call_error::CallError;
 use crate::cli::remote::job;
 use crate::cli::remote::session::Session;
-use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
+use crate::cli::remote::transfer::ConflictArgs;
+use crate::cli::remote::versioning::{self, warn_if_suspended};
 use crate::cli::values::{ObjectPath, time};
 use crate::failure::Failure;
 use crate::units::{bytes, count, date_time};
@@ -27,11 +27,13 @@ struct WaitArgs {
 
 impl WaitArgs {
     /// Starts a job and prints its result. Returns it if it has finished without a failure.
+    /// `if_empty` is the error for a job that selects nothing.
     fn run_job(
         self,
         session: &Session,
         path: &ObjectPath,
         request: &CreateJob,
+        if_empty: Failure,
     ) -> Result<Option<Job>, Failure> {
         let started = session.call(&path.bucket, request)?;
         if self.no_wait {
@@ -44,7 +46,7 @@ impl WaitArgs {
         }
         let finished = job::wait(session, started)?;
         if finished.total == Some(0) && finished.error.is_none() {
-            return Err(no_match(path));
+            return Err(if_empty);
         }
         job::report(session, &finished)?;
         Ok(Some(finished))
@@ -75,7 +77,12 @@ pub(crate) struct CopyArgs {
 }
 
 impl CopyArgs {
-    pub(super) fn run(self, session: &Session, kind: JobKind) -> Result<(), Failure> {
+    pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
+        warn_if_suspended(session, &self.destination.bucket, &self.destination.key);
+        self.transfer(session, JobKind::Copy)
+    }
+
+    fn transfer(self, session: &Session, kind: JobKind) -> Result<(), Failure> {
         let Self { source, destination, conflicts, wait } = self;
         let prefix = if source.is_folder() {
             destination.as_folder().key
@@ -86,16 +93,41 @@ impl CopyArgs {
         };
         let on_conflict = if conflicts.overwrite { OnConflict::Replace } else { OnConflict::Skip };
         let destination = Some(JobDestination { bucket: destination.bucket, prefix, on_conflict });
-        let request = CreateJob { kind, selection: selection(&source)?, destination, as_of: None };
-        match wait.run_job(session, &source, &request)? {
+        let request = CreateJob { destination, ..CreateJob::new(kind, selection(&source)?) };
+        match wait.run_job(session, &source, &request, no_match(&source))? {
             Some(job) if job.skipped > 0 && !conflicts.skip_existing => {
-                Err(Failure::failed(format!(
-                    "the destination already has {}: use --overwrite or --skip-existing",
-                    count(job.skipped, "object")
-                )))
+                let reason = if conflicts.overwrite {
+                    "the source changed during the job"
+                } else {
+                    "the destination exists (use --overwrite or --skip-existing), or the source \
+                     changed during the job"
+                };
+                Err(Failure::failed(format!("skipped {}: {reason}", count(job.skipped, "object"))))
             }
             _ => Ok(()),
         }
+    }
+}
+
+#[derive(Args)]
+pub(crate) struct MoveArgs {
+    #[command(flatten)]
+    copy: CopyArgs,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+impl MoveArgs {
+    pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
+        let CopyArgs { source, destination, .. } = &self.copy;
+        if destination.bucket != source.bucket {
+            warn_if_suspended(session, &destination.bucket, &destination.key);
+        }
+        // Only current versions are copied, so an older null version would be lost.
+        if warn_if_suspended(session, &source.bucket, &source.key) {
+            self.confirmation.ask(&format!("Move {source}?"))?;
+        }
+        self.copy.transfer(session, JobKind::Move)
     }
 }
 
@@ -135,12 +167,22 @@ impl DeleteArgs {
             None => selection(path)?,
         };
         let of_versions = self.all_versions || self.version_id.is_some();
+        if !of_versions {
+            warn_if_suspended(session, &path.bucket, &path.key);
+        }
         if self.confirmation.is_needed() {
             self.confirm(session, &selection, of_versions)?;
         }
         let kind = if of_versions { JobKind::DeleteVersions } else { JobKind::Delete };
-        let request = CreateJob { kind, selection, destination: None, as_of: None };
-        self.wait.run_job(session, path, &request).map(drop)
+        let request = CreateJob::new(kind, selection);
+        self.wait.run_job(session, path, &request, self.not_found()).map(drop)
+    }
+
+    fn not_found(&self) -> Failure {
+        match &self.version_id {
+            Some(id) => Failure::failed(format!("version {id} of {} not found", self.path)),
+            None => no_match(&self.path),
+        }
     }
 
     fn confirm(
@@ -163,7 +205,7 @@ impl DeleteArgs {
         let sum = |field: fn(&ObjectCount) -> u64| pages.iter().map(field).sum::<u64>();
         let number = sum(|page| page.versions + page.delete_markers);
         if number == 0 {
-            return Err(no_match(path));
+            return Err(self.not_found());
         }
         let number = count(number, if of_versions { "version" } else { "object" });
         let what = format!("{path}: {number}, {}", bytes(sum(|page| page.bytes)));
@@ -180,7 +222,6 @@ impl DeleteArgs {
 }
 
 #[derive(Args)]
-#[command(mut_arg("no_wait", |flag| flag.requires("at")))]
 pub(crate) struct RestoreArgs {
     /// Object, folder (ending in /), or bucket
     #[arg(value_name = "BUCKET[/KEY]")]
@@ -189,8 +230,11 @@ pub(crate) struct RestoreArgs {
     /// "10 min ago" [default: restore only deleted objects, to their last version]
     #[arg(long, value_name = "TIME", value_parser = time)]
     at: Option<Timestamp>,
+    /// With --at, restore only objects that are deleted now, and keep all others as they are
+    #[arg(long, requires = "at")]
+    only_deleted: bool,
     /// Make this version of a single object the current one
-    #[arg(long, value_name = "ID", conflicts_with = "at")]
+    #[arg(long, value_name = "ID", conflicts_with_all = ["at", "only_deleted", "no_wait"])]
     version_id: Option<String>,
     #[command(flatten)]
     confirmation: Confirmation,
@@ -201,8 +245,11 @@ pub(crate) struct RestoreArgs {
 impl RestoreArgs {
     pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
         let path = &self.path;
-        let bucket = session.bucket(&path.bucket);
-        if bucket.is_ok_and(|bucket| bucket.versioning == Versioning::Off) {
+        let state = match versioning::state(session, &path.bucket, &path.key) {
+            Err(error) if error.is_denied() => None,
+            state => Some(state?),
+        };
+        if state == Some(Versioning::Off) {
             return Err(Failure::failed(format!(
                 "versioning was never enabled for bucket {}, so it has no versions to restore",
                 path.bucket
@@ -210,69 +257,33 @@ impl RestoreArgs {
         }
         if let Some(version) = self.version_id {
             let request = RestoreVersion { key: path.object_key()?, version };
+            if state != Some(Versioning::Enabled) {
+                match state {
+                    Some(_) => versioning::warn_suspended(&path.bucket),
+                    None => warn("cannot check that versioning is enabled: access denied"),
+                }
+                self.confirmation
+                    .ask(&format!("Restore {path}, and lose its null version if it has one?"))?;
+            }
             return session
                 .report(&session.call(&path.bucket, &request)?, &format!("Restored {path}."));
         }
-        let Some(at) = self.at else { return undelete(session, path) };
-        let question =
-            format!("Replace the current versions in {path} with those of {}?", date_time(at));
-        self.confirmation.ask(&question)?;
-        let (kind, selection) = (JobKind::Restore, selection(path)?);
-        let request = CreateJob { kind, selection, destination: None, as_of: Some(at) };
-        self.wait.run_job(session, path, &request).map(drop)
-    }
-}
-
-/// Restores every object whose current version is a delete marker.
-fn undelete(session: &Session, path: &ObjectPath) -> Result<(), Failure> {
-    let transfer = Transfer::new("Restored", ConflictArgs::default());
-    let restore = |key: &ObjectKey| transfer.record(key.as_str(), undelete_one(session, path, key));
-    let result = if path.is_folder() {
-        let prefix = path.key.clone();
-        let search = SearchObjects { prefix, recursive: true, deleted: true, ..Default::default() };
-        search_pages(session, path, search).try_for_each(|page| {
-            for_each_parallel(page?.into_iter(), |entry| match entry {
-                Entry::Object(object) if object.deleted => restore(&object.key),
-                _ => Ok(()),
-            })
-        })
-    } else {
-        restore(&path.object_key()?)
-    };
-    let totals = transfer.finish(result)?;
-    if totals.objects + totals.failed == 0 {
-        let hint = if path.is_folder() { "" } else { "; a folder must end in /" };
-        return Err(Failure::failed(format!("no deleted objects to restore in {path}{hint}")));
-    }
-    session.report(&totals, &format!("{}.", totals.summary("Restored")))?;
-    totals.check()
-}
-
-fn undelete_one(
-    session: &Session,
-    path: &ObjectPath,
-    key: &ObjectKey,
-) -> Result<u64, NotTransferred> {
-    let mut request = ListVersions { key: key.clone(), after: None };
-    let last_with_data = loop {
-        let page = session.call(&path.bucket, &request)?;
-        if let Some(version) = page.versions.into_iter().find(|version| !version.delete_marker) {
-            break version;
+        if let Some(at) = self.at.filter(|_| !self.only_deleted) {
+            let at = date_time(at);
+            self.confirmation
+                .ask(&format!("Replace the current versions in {path} with those of {at}?"))?;
         }
-        request.after = Some(page.next.ok_or(NotTransferred::Unchanged)?);
-    };
-    if last_with_data.latest {
-        return Err(NotTransferred::Unchanged);
+        let request = CreateJob {
+            as_of: self.at,
+            only_deleted: self.only_deleted,
+            ..CreateJob::new(JobKind::Restore, selection(path)?)
+        };
+        let if_empty = if self.at.is_some() { no_match(path) } else { nothing_deleted(path) };
+        self.wait.run_job(session, path, &request, if_empty).map(drop)
     }
-    let request = RestoreVersion { key: key.clone(), version: last_with_data.id };
-    Ok(session.call(&path.bucket, &request)?.size)
 }
 
-impl From<CallError> for NotTransferred {
-    fn from(error: CallError) -> Self {
-        match error {
-            CallError::Problem(_) if !error.is_transient() => Self::Failed(error.to_string()),
-            _ => Self::Fatal(error.into()),
-        }
-    }
+fn nothing_deleted(path: &ObjectPath) -> Failure {
+    let hint = if path.is_folder() { "" } else { "; a folder must end in /" };
+    Failure::failed(format!("no deleted objects to restore in {path}{hint}"))
 }

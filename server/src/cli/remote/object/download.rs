@@ -11,8 +11,7 @@ use clap::Args;
 use coffer_types::ObjectKey;
 
 use super::{file_name, no_match};
-use crate::cli::prompt::is_standard_stream;
-use crate::cli::remote::new_file::{NewFile, WriteError};
+use crate::cli::remote::new_file::{NewFile, WriteError, follow_link, is_standard_output};
 use crate::cli::remote::s3::{S3Client, S3Error, S3Response};
 use crate::cli::remote::session::{S3Args, Session};
 use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
@@ -37,7 +36,7 @@ pub(crate) struct DownloadArgs {
 
 impl DownloadArgs {
     pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
-        let to_stdout = is_standard_stream(&self.destination);
+        let to_stdout = is_standard_output(&self.destination);
         if self.source.is_folder() && (to_stdout || self.version_id.is_some()) {
             return Err(Failure::usage("--version-id and standard output need a single object"));
         }
@@ -76,12 +75,7 @@ impl DownloadArgs {
         if destination.is_dir() || destination.as_os_str().as_encoded_bytes().ends_with(b"/") {
             return prepare_path(destination, file_name(&self.source.key));
         }
-        // Renaming a file over a device such as /dev/null would destroy the device.
-        if destination.metadata().is_ok_and(|metadata| !metadata.is_file()) {
-            let reason = "the destination is not a regular file; use - for standard output";
-            return Err(NotTransferred::Failed(reason.to_owned()));
-        }
-        Ok(destination.clone())
+        Ok(follow_link(destination)?)
     }
 
     fn download_into_directory(

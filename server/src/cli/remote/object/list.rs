@@ -80,7 +80,7 @@ impl ListArgs {
 }
 
 /// All pages of a search. The first error ends it.
-pub(super) fn search_pages(
+fn search_pages(
     session: &Session,
     path: &ObjectPath,
     first: SearchObjects,

@@ -6,9 +6,8 @@ mod list;
 mod upload;
 
 use clap::Subcommand;
-use coffer_mgmt_api::JobKind;
 
-use self::change::{CopyArgs, DeleteArgs, RestoreArgs};
+use self::change::{CopyArgs, DeleteArgs, MoveArgs, RestoreArgs};
 use self::download::DownloadArgs;
 use self::list::ListArgs;
 use self::upload::UploadArgs;
@@ -45,7 +44,7 @@ pub(crate) enum ObjectCommand {
     Copy(CopyArgs),
     /// Move or rename an object or a folder
     #[command(visible_alias = "mv")]
-    Move(CopyArgs),
+    Move(MoveArgs),
     /// Delete an object or a folder; with versioning enabled, it can be restored
     #[command(visible_alias = "rm")]
     Delete(DeleteArgs),
@@ -61,8 +60,8 @@ impl Run for ObjectCommand {
             Self::Versions { path } => list::versions(session, &path),
             Self::Upload(args) => args.run(session),
             Self::Download(args) => args.run(session),
-            Self::Copy(args) => args.run(session, JobKind::Copy),
-            Self::Move(args) => args.run(session, JobKind::Move),
+            Self::Copy(args) => args.run(session),
+            Self::Move(args) => args.run(session),
             Self::Delete(args) => args.run(session),
             Self::Restore(args) => args.run(session),
         }

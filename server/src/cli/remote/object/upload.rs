@@ -1,5 +1,6 @@
 //! `coffer object upload`. Each request body is held in memory and signed, so the server verifies it.
 
+use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -15,6 +16,7 @@ use crate::cli::prompt::is_standard_stream;
 use crate::cli::remote::s3::{Checksums, S3Client, S3Request};
 use crate::cli::remote::session::{S3Args, Session};
 use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Transfer, for_each_parallel};
+use crate::cli::remote::versioning::warn_if_suspended;
 use crate::cli::values::ObjectPath;
 use crate::failure::Failure;
 
@@ -42,6 +44,7 @@ impl UploadArgs {
     pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
         self.check_sources()?;
         let s3 = session.s3(&self.s3)?;
+        warn_if_suspended(session, &self.destination.bucket, &self.destination.key);
         let transfer = Transfer::new("Uploaded", self.conflicts);
         let uploader = Uploader { args: self, s3: &s3, transfer: &transfer };
         let result = match &self.sources[..] {
@@ -65,6 +68,7 @@ impl UploadArgs {
 
     fn check_sources(&self) -> Result<(), Failure> {
         let is_alone = self.sources.len() == 1;
+        let mut by_file_name = HashMap::new();
         for source in &self.sources {
             let name = source.display();
             if is_standard_stream(source) {
@@ -80,6 +84,12 @@ impl UploadArgs {
                 .map_err(|error| Failure::usage(format!("cannot read {name}: {error}")))?;
             if metadata.is_dir() && !is_alone {
                 return Err(Failure::usage(format!("{name} is a directory: upload it on its own")));
+            }
+            if let Some(other) = by_file_name.insert(source.file_name(), source) {
+                return Err(Failure::usage(format!(
+                    "{} and {name} would get the same key: upload them to different folders",
+                    other.display()
+                )));
             }
         }
         Ok(())

@@ -1,0 +1,145 @@
+//! Commands do not lose data unannounced, or report success for work that they did not do.
+
+use std::fs::File;
+use std::os::unix::fs::symlink;
+
+use super::Site;
+
+/// A suspended bucket `docs` whose object `a` has the null version "original" below "second".
+fn suspended(is_deleted: bool) -> Site {
+    let site = Site::start();
+    let shell = site.root();
+    shell.run("bucket create docs");
+    site.put("/docs/a", b"original");
+    shell.run("bucket versioning enable docs");
+    site.put("/docs/a", b"second");
+    if is_deleted {
+        shell.run("object delete docs/a --yes");
+    }
+    shell.run("bucket versioning suspend docs");
+    site
+}
+
+/// A bucket `docs` with versioning and the object `d/x`.
+fn versioned() -> Site {
+    let site = Site::start();
+    site.root().run("bucket create docs --versioning");
+    site.put("/docs/d/x", b"data");
+    site
+}
+
+#[test]
+fn undelete_is_rejected_while_versioning_is_suspended() {
+    let mut site = suspended(true);
+    let shell = site.root();
+    shell.fails("object restore docs/a", 1, "enable versioning");
+    assert_eq!(shell.run("object download docs/a - --version-id null"), "original");
+    site.server.stop();
+}
+
+#[test]
+fn restore_and_move_ask_before_they_replace_a_null_version() {
+    let mut site = suspended(false);
+    let shell = site.root();
+    let versions = shell.json("object versions docs/a");
+    let second = versions["versions"][0]["id"].as_str().expect("an ID");
+    let restore = format!("object restore docs/a --version-id {second}");
+    shell.fails(&restore, 2, "--yes");
+    shell.fails("object move docs/a docs/b", 2, "--yes");
+    assert_eq!(shell.run("object download docs/a - --version-id null"), "original");
+    shell.run(&format!("{restore} --yes"));
+    assert_eq!(shell.run("object download docs/a - --version-id null"), "second");
+    site.server.stop();
+}
+
+#[test]
+fn changes_to_a_suspended_bucket_warn_about_null_versions() {
+    let mut site = suspended(false);
+    let shell = site.root();
+    shell.run("bucket export docs docs.tar");
+    for line in [
+        "object upload docs.tar docs/b",
+        "object copy docs/b docs/c",
+        "object move docs/c docs/d --yes",
+        "object delete docs/a --yes",
+        "bucket import docs docs.tar",
+    ] {
+        let stderr = shell.pipe(line, b"", 0).stderr;
+        assert!(stderr.contains("null version"), "{line}: {stderr}");
+    }
+    site.server.stop();
+}
+
+#[test]
+fn undelete_runs_as_a_job() {
+    let mut site = versioned();
+    let shell = site.root();
+    shell.fails("object restore docs/d/", 1, "no deleted objects");
+    shell.run("object delete docs/d/ --yes");
+    let started = shell.json("object restore docs/d/ --no-wait");
+    let id = started["id"].as_str().expect("an ID");
+    assert_eq!(shell.json(&format!("job wait {id}"))["done"], 1);
+    assert_eq!(shell.run("object download docs/d/x -"), "data");
+    site.server.stop();
+}
+
+#[test]
+fn an_upload_rejects_files_with_the_same_name() {
+    let mut site = versioned();
+    site.write("p/x", "one");
+    site.write("q/x", "two");
+    site.root().fails("object upload p/x q/x docs/ --overwrite", 2, "same key");
+    assert_eq!(site.root().keys_in("docs"), ["d/x"]);
+    site.server.stop();
+}
+
+#[test]
+fn a_link_named_as_the_output_is_not_replaced() {
+    let mut site = versioned();
+    let shell = site.root();
+    symlink("/dev/fd/1", site.path("stdout")).expect("linked");
+    let redirected = |line: &str| {
+        let file = File::create(site.path("captured")).expect("created");
+        let output = shell.command(line).stdout(file).output().expect("it runs");
+        assert!(output.status.success(), "{line}: {output:?}");
+        assert!(site.path("stdout").is_symlink(), "{line}");
+        site.read("captured")
+    };
+    assert_eq!(redirected("object download docs/d/x stdout --overwrite"), b"data");
+    redirected("bucket export docs stdout");
+    assert_eq!(shell.json("bucket import docs captured --dry-run")["objects"], 1);
+
+    symlink("captured", site.path("link")).expect("linked");
+    shell.run("object download docs/d/x link --overwrite");
+    assert_eq!(site.read("captured"), b"data");
+    site.server.stop();
+}
+
+#[test]
+fn a_folder_with_a_marker_is_copied_and_moved_to_the_root_of_a_bucket() {
+    let mut site = versioned();
+    let shell = site.root();
+    site.put("/docs/d/", b"");
+    shell.run("bucket create other");
+    shell.run("object copy docs/d/ other");
+    assert_eq!(shell.keys_in("other"), ["x"]);
+    shell.run("object move docs/d/ docs");
+    assert_eq!(shell.keys_in("docs"), ["x"]);
+    site.server.stop();
+}
+
+#[test]
+fn an_export_of_a_prefix_without_objects_fails() {
+    let mut site = versioned();
+    site.root().fails("bucket export docs/typo/ out.tar", 1, "no objects found in docs/typo/");
+    assert!(!site.path("out.tar").exists());
+    site.server.stop();
+}
+
+#[test]
+fn deleting_a_missing_version_names_the_version() {
+    let mut site = versioned();
+    let line = "object delete docs/d/x --version-id null --yes";
+    site.root().fails(line, 1, "version null of docs/d/x not found");
+    site.server.stop();
+}
