@@ -29,6 +29,11 @@ use crate::{answer, body};
 /// What the server does for an endpoint. A line of the table without one fails the test
 /// `every_endpoint_has_a_route`, which compares what `router()` mounted with `ENDPOINTS`.
 pub(crate) trait Handled: Endpoint {
+    /// Rejects a valid body for a difference that its parsed form no longer shows.
+    fn check_body(&self, _body: &[u8]) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// Decides, does, answers.
     fn handle(
         api: &Api,
@@ -176,6 +181,7 @@ async fn carry_out<E: Handled>(
     let at = at.and_then(|text| E::At::from_path(&text));
     let at = at.map_err(|why| Failure::path(E::At::INVALID, why))?;
     let what = body::fields::<E>(head.uri.query().unwrap_or_default(), &body)?;
+    what.check_body(&body)?;
     let Sender { principal, session, signed } = sender;
     visit.headers = policy_headers(&head.headers, session.is_some());
     visit.sent.session = session;
@@ -200,8 +206,8 @@ pub(crate) fn policy_headers(headers: &HeaderMap, is_session: bool) -> ApiHeader
         user_agent: text("user-agent").into(),
         referer: text("referer").into(),
         content_sha256,
-        copy_source: None,
         signature: Some(signature),
+        ..ApiHeaders::default()
     }
 }
 

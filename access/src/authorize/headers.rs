@@ -112,6 +112,10 @@ pub struct ApiHeaders {
     pub content_sha256: Arc<str>,
     /// The decoded `bucket/key` of the source, if the request copies an object.
     pub copy_source: Option<Arc<str>>,
+    /// The storage class that a copy writes, unless it is the default.
+    pub storage_class: Option<&'static str>,
+    /// Whether a copy replaces the metadata.
+    pub replaces_metadata: bool,
     /// How it is signed.
     pub signature: Option<Signature>,
 }
@@ -136,6 +140,8 @@ impl Headers for ApiHeaders {
             "referer" => Some(&self.referer),
             "x-amz-content-sha256" => Some(&self.content_sha256),
             "x-amz-copy-source" => self.copy_source.as_deref(),
+            "x-amz-storage-class" => self.storage_class,
+            "x-amz-metadata-directive" => self.replaces_metadata.then_some("REPLACE"),
             _ => None,
         }
     }

@@ -1,12 +1,39 @@
 //! Users manage their own access keys without a policy that allows it.
 //!
 //! This only replaces a missing `Allow` in the user's policies. An explicit `Deny` still wins, and a
-//! key with a policy of its own gets nothing that this policy does not allow.
+//! key with a policy of its own gets nothing that this policy does not allow. It does not cover
+//! lifting the limits of a key: `people::key` asks [`Access::require_allow`] for that.
 
+use super::decision::Decision;
+use super::facts::Facts;
+use super::{Authorized, Denied};
 use crate::action::{self, Action};
-use crate::directory::Directory;
+use crate::directory::{Access, Directory};
+use crate::policy::Verdict;
 use crate::principal::Principal;
-use crate::resource::{Identity, Resource};
+use crate::resource::{Details, Identity, Resource};
+
+impl Access {
+    /// Fails unless policies allow the sender of `request` this action on access keys, without the
+    /// implicit permission. A failure is counted for the audit.
+    pub(crate) fn require_allow<A: Action, T>(
+        &self,
+        request: &Authorized<A, T>,
+        action: impl Action,
+        resource: Resource<'_>,
+    ) -> Result<(), Denied> {
+        let (principal, sent, headers) = (request.principal(), request.sent(), request.headers());
+        let directory = self.snapshot();
+        let facts = Facts { sent, headers, details: Details::default(), version: None };
+        let decision = Decision::new(&directory, principal, resource, None);
+        let verdict = decision.verdict(action.name(), resource, facts);
+        if principal.is_account() || matches!(verdict, Some(Verdict::Allowed(_))) {
+            return Ok(());
+        }
+        self.count_refusal(principal, sent, action.name(), resource, Denied::NotAllowed);
+        Err(Denied::NotAllowed)
+    }
+}
 
 /// Whether this is an action on the access keys of the caller's own user.
 pub(super) fn is_own(

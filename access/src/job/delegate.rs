@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::object::ObjectError;
-use coffer_types::Clock;
+use coffer_types::{AccountId, Clock};
 
 use crate::action::Action;
 use crate::identity::Who;
@@ -17,6 +17,9 @@ pub struct Delegate {
     access: Arc<Access>,
     clock: Arc<dyn Clock>,
     pub(super) who: Who,
+    /// The user, also if `who` is one of the user's keys. Otherwise the same as `who`.
+    owner: Who,
+    account: AccountId,
     pub(super) sent: Sent,
     headers: ApiHeaders,
 }
@@ -42,7 +45,12 @@ impl Delegate {
         headers: ApiHeaders,
     ) -> Result<Self, Denied> {
         let who = Who::of(principal).ok_or(Denied::Anonymous)?;
-        Ok(Self { access, clock, who, sent, headers })
+        let account = principal.account().ok_or(Denied::Anonymous)?.id;
+        let owner = match principal {
+            Principal::Holder(key) => key.user.clone().map_or(Who::Key(key.id), Who::User),
+            Principal::User(_) | Principal::Anonymous => who.clone(),
+        };
+        Ok(Self { access, clock, who, owner, account, sent, headers })
     }
 
     /// Stops the signature from aging, so that a limit on `s3:signatureAge` that the request met
@@ -53,11 +61,29 @@ impl Delegate {
         self
     }
 
-    /// The delegate for a copy from this `bucket/key`, which policies can restrict.
+    /// The delegate for a copy from this `bucket/key`. Policies see the headers that the same copy
+    /// would have on the S3 API.
     #[must_use]
-    pub fn copying_from(&self, source: &str) -> Self {
-        let headers = ApiHeaders { copy_source: Some(source.into()), ..self.headers.clone() };
+    pub fn copying_from(
+        &self,
+        source: &str,
+        storage_class: Option<&'static str>,
+        replaces_metadata: bool,
+    ) -> Self {
+        let copy_source = Some(source.into());
+        let headers =
+            ApiHeaders { copy_source, storage_class, replaces_metadata, ..self.headers.clone() };
         Self { headers, ..self.clone() }
+    }
+
+    /// The account of the sender.
+    pub fn account(&self) -> AccountId {
+        self.account
+    }
+
+    /// Whether both count against the same per-user limits. All keys of a user do.
+    pub fn has_same_owner(&self, other: &Self) -> bool {
+        self.owner == other.owner
     }
 
     /// Whether both act for the same user or access key.

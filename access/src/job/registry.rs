@@ -22,7 +22,7 @@ use crate::{Access, Denied, DocumentStore, PeopleOf, Resource, documents};
 
 /// The most jobs that run at once.
 const RUNNING_MAX: usize = 16;
-/// The most jobs that one user or access key runs at once.
+/// The most jobs that one user, with all keys, or one key of an account runs at once.
 const RUNNING_PER_CREATOR_MAX: usize = 4;
 /// How long the record of an ended job is kept.
 const RETENTION: Duration = Duration::from_hours(7 * 24);
@@ -232,7 +232,7 @@ impl Shared {
         if table.is_stopping {
             return Err(StartError::Stopping);
         }
-        let own = table.running().filter(|job| job.origin.who == origin.who).count();
+        let own = table.running().filter(|job| job.created_by() == origin.created_by).count();
         if own >= RUNNING_PER_CREATOR_MAX || table.running().count() >= RUNNING_MAX {
             return Err(StartError::TooMany);
         }

@@ -24,9 +24,16 @@ pub(super) struct Draft {
     puts: Vec<PutDocument>,
     /// Whether the policies of users may have changed.
     grants: bool,
+    is_urgent: bool,
 }
 
 impl Draft {
+    /// Lets a change that takes access away succeed on a full drive, which a leaked key may have
+    /// filled.
+    pub(super) fn use_reserve(&mut self) {
+        self.is_urgent = true;
+    }
+
     pub(super) fn put_user(&mut self, user: User) -> Arc<User> {
         let user = Arc::new(user);
         self.puts.push(documents::write(USER, &user.id, record::encode_user(&user)));
@@ -130,7 +137,7 @@ impl<S: DocumentStore> Inner<S> {
     /// A draft that changes nothing yet. Only a change that runs in its order may begin one.
     pub(super) fn draft(&self) -> Draft {
         let directory = Directory::clone(&self.access.snapshot());
-        Draft { directory, puts: Vec::new(), grants: false }
+        Draft { directory, puts: Vec::new(), grants: false, is_urgent: false }
     }
 
     /// Makes the change that a draft describes, with its entry of the audit: all of it or nothing.
@@ -140,7 +147,7 @@ impl<S: DocumentStore> Inner<S> {
         draft: Draft,
         target: Target<'_>,
     ) -> Result<(), PeopleError> {
-        let Draft { mut directory, puts, grants } = draft;
+        let Draft { mut directory, puts, grants, is_urgent } = draft;
         if grants {
             directory.grant();
             let before = with_administrator(&self.access.snapshot());
@@ -157,7 +164,9 @@ impl<S: DocumentStore> Inner<S> {
         if let Target::Key(id, _) | Target::Rotation { new: &id, .. } = target {
             entry.target = format!("key/{id}");
         }
-        self.store.asked_by(proof.asker()).commit(puts, &entry).await?;
+        let store = self.store.asked_by(proof.asker());
+        let store = if is_urgent { store.urgent() } else { store };
+        store.commit(puts, &entry).await?;
         self.access.replace(directory);
         Ok(())
     }

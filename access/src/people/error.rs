@@ -89,6 +89,9 @@ pub enum PeopleError {
     /// A key would lose limits that it has to keep.
     #[error("{0}")]
     Wider(&'static str),
+    /// The implicit permission on the caller's own keys does not cover this.
+    #[error("{0}")]
+    NeedsAllow(&'static str),
     /// There can be no more.
     #[error("the limit is {1} {0}")]
     TooMany(&'static str, usize),

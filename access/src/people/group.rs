@@ -100,6 +100,9 @@ impl<S: DocumentStore> Inner<S> {
         check_seen(group.changed, seen)?;
         check_policies(&draft.directory, group.account, &policies)?;
         self.may_give(&change, change.input(), &group.policies, &policies)?;
+        if has_more(&group.policies, &policies) && !has_more(&policies, &group.policies) {
+            draft.use_reserve();
+        }
         let changed = next(group.changed, self.now());
         let group = draft.put_group(Group { changed, policies, ..group });
         self.commit(&change, draft, Target::Group(&group.name)).await?;
@@ -124,6 +127,7 @@ impl<S: DocumentStore> Inner<S> {
             draft.put_user(User { changed, groups, ..User::clone(&user) });
         }
         draft.remove_group(&group);
+        draft.use_reserve();
         self.commit(&delete, draft, Target::Group(&group.name)).await
     }
 

@@ -9,9 +9,12 @@ use super::draft::{Draft, check_seen, next};
 use super::target::Target;
 use super::{Inner, Missing, People, PeopleError, user};
 use crate::account::KeyTerms;
+use crate::action::Action;
 use crate::directory::Directory;
 use crate::identity::{KeyOf, ListKeys, NewKey, PeopleOf, UserOf, Who};
-use crate::{AccessKey, Authorized, Credentials, DocumentStore, KeyOrigin, Principal, action};
+use crate::{
+    AccessKey, Authorized, Credentials, DocumentStore, KeyOrigin, Principal, Subject, action,
+};
 
 /// After this time without use, a key is reported.
 const UNUSED_AFTER: Duration = Duration::from_hours(90 * 24);
@@ -21,6 +24,11 @@ const KEYS_MAX: usize = 100;
 const ABOUT_MAX: usize = 200;
 /// The year 3000, in milliseconds.
 const END_MAX: u64 = 32_503_680_000_000;
+
+const WIDENING: &str = "activating a key, extending its expiry or changing its policy requires an \
+                        Allow of iam:UpdateAccessKey: ask an administrator, or create a new key";
+const OUTLIVING: &str = "your access key expires before this one, so it cannot change or delete it: \
+                         use a key that lasts as long, or sign in with a password";
 
 /// An access key, and what belongs to it.
 #[derive(Clone, Debug)]
@@ -164,9 +172,10 @@ impl<S: DocumentStore> Inner<S> {
         for id in &replaces {
             let old = key_of(&draft.directory, account, *id);
             self.also(&create, action::DeleteAccessKey, &old)?;
-            let old = Arc::clone(find(&draft.directory, &old)?);
-            check_limits_kept(&old.terms, &terms)?;
-            draft.remove_key(&old);
+            let key = Arc::clone(find(&draft.directory, &old)?);
+            self.check_outliving(&create, action::DeleteAccessKey, &old, &key)?;
+            check_limits_kept(&key.terms, &terms)?;
+            draft.remove_key(&key);
         }
         let key = self.add_key(&mut draft, account, user, terms)?;
         self.commit(&create, draft, Target::Key(key.id, &replaces)).await?;
@@ -209,6 +218,17 @@ impl<S: DocumentStore> Inner<S> {
         if activates || (terms.ends, &terms.policy) != (key.terms.ends, &key.terms.policy) {
             check_within(change.principal(), key.user.as_ref(), &terms)?;
         }
+        self.check_outliving(&change, action::UpdateAccessKey, change.input(), &key)?;
+        if widens(&key.terms, &terms) {
+            let resource = change.input().resource();
+            let allowed = self.access.require_allow(&change, action::UpdateAccessKey, resource);
+            allowed.map_err(|_| PeopleError::NeedsAllow(WIDENING))?;
+        } else if widens(&terms, &key.terms) {
+            draft.use_reserve();
+        }
+        if key.terms.active && !terms.active {
+            draft.use_reserve();
+        }
         let changed = next(key.changed, self.now());
         let key = draft.put_key(AccessKey { changed, terms, ..key });
         if !key.works(self.now()) {
@@ -224,9 +244,40 @@ impl<S: DocumentStore> Inner<S> {
     ) -> Result<(), PeopleError> {
         let mut draft = self.draft();
         let key = Arc::clone(find(&draft.directory, delete.input())?);
+        self.check_outliving(&delete, action::DeleteAccessKey, delete.input(), &key)?;
         draft.remove_key(&key);
+        draft.use_reserve();
         self.commit(&delete, draft, Target::Key(key.id, &[])).await
     }
+
+    /// Keeps a key that is on its way out from locking out its replacement.
+    fn check_outliving<A: Action, T>(
+        &self,
+        request: &Authorized<A, T>,
+        action: impl Action,
+        target: &KeyOf,
+        key: &AccessKey,
+    ) -> Result<(), PeopleError> {
+        match request.principal() {
+            Principal::Holder(own) if own.id != key.id && outlives(&key.terms, &own.terms) => {
+                let allowed = self.access.require_allow(request, action, target.resource());
+                allowed.map_err(|_| PeopleError::NeedsAllow(OUTLIVING))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+fn outlives(this: &KeyTerms, that: &KeyTerms) -> bool {
+    that.ends.is_some_and(|that| this.ends.is_none_or(|this| this > that))
+}
+
+/// Whether `new` may allow something that `old` does not. Policies cannot be compared in general, so
+/// every change of one counts.
+fn widens(old: &KeyTerms, new: &KeyTerms) -> bool {
+    (new.active && !old.active)
+        || outlives(new, old)
+        || (old.policy.is_some() && old.policy != new.policy)
 }
 
 fn key_of(directory: &Directory, account: AccountId, id: AccessKeyId) -> KeyOf {
@@ -278,8 +329,7 @@ pub(super) fn check_within(
         Principal::Holder(key) if user.is_none() || key.user.as_ref() == user => &key.terms,
         _ => return Ok(()),
     };
-    let lasts_longer = own.ends.is_some_and(|own| new.ends.is_none_or(|new| new > own));
-    if lasts_longer || (own.policy.is_some() && own.policy != new.policy) {
+    if outlives(new, own) || (own.policy.is_some() && own.policy != new.policy) {
         return Err(PeopleError::Wider(
             "your access key is limited: give this key the same policy and no later expiry, or sign in \
              with a password",

@@ -57,6 +57,7 @@ impl<S: DocumentStore> Inner<S> {
             }
             if !is_member {
                 user.groups.retain(|name| *name != group.name);
+                draft.use_reserve();
             } else if user.groups.len() < ATTACHED_MAX {
                 user.groups.push(group.name.clone());
             } else {

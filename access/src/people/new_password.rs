@@ -68,6 +68,8 @@ impl<S: DocumentStore> Inner<S> {
         let user = User::clone(user::find(&draft.directory, change.input())?);
         if user.password.is_none() {
             self.also(&change, action::CreateLoginProfile, change.input())?;
+        } else {
+            draft.use_reserve();
         }
         let changed = next(user.changed, self.now());
         draft.end_sessions(&Who::User(user.id.clone()), session.as_ref());

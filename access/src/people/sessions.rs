@@ -176,7 +176,7 @@ impl<S: DocumentStore> Inner<S> {
             .get(&id)
             .and_then(|session| directory.principal(&session.who, self.now()));
         let Some(principal) = who else { return };
-        let store = self.store.asked_by(principal.asker(sent.id));
+        let store = self.store.asked_by(principal.asker(sent.id)).urgent();
         let entry = self.entry_about(&id, &principal, &sent, "coffer:SignOut");
         if let Err(error) = self.close(&store, &id, entry).await {
             // Whoever signs out must not stay signed in because a drive has failed.
@@ -194,7 +194,7 @@ impl<S: DocumentStore> Inner<S> {
         let session = directory.sessions.get(id).filter(|session| self.now() < session.ends());
         let owner = session.and_then(|session| of(&directory, session, *account, self.now()));
         let owner = owner.ok_or(PeopleError::Missing(Missing::Session))?;
-        let store = self.store.asked_by(revoke.asker());
+        let store = self.store.asked_by(revoke.asker()).urgent();
         let mut entry = self.access.entry(AuditTopic::Identity, &revoke);
         entry.target = target(&owner);
         entry.before = properties([("session", id.to_string())]);

@@ -183,6 +183,7 @@ impl<S: DocumentStore> Inner<S> {
         let (mut draft, named) = (self.draft(), update.input());
         let user = User::clone(find(&draft.directory, named)?);
         check_seen(user.changed, seen)?;
+        let sets_grants = matches!(bucket_access, BucketAccess::Set(_));
         self.change_bucket_access(
             &update,
             &mut draft,
@@ -194,6 +195,14 @@ impl<S: DocumentStore> Inner<S> {
         let (policies, groups) = (user.policies.clone(), user.groups.clone());
         self.may_attach(&update, named, &Attached { policies, groups }, &attached)?;
         let Attached { policies, groups } = attached;
+        let adds = (active && !user.active)
+            || sets_grants
+            || has_more(&policies, &user.policies)
+            || has_more(&groups, &user.groups);
+        let removes = has_more(&user.policies, &policies) || has_more(&user.groups, &groups);
+        if (user.active && !active) || (removes && !adds) {
+            draft.use_reserve();
+        }
         let changed = next(user.changed, self.now());
         if !active {
             draft.lock_out(&user.id);
@@ -219,6 +228,7 @@ impl<S: DocumentStore> Inner<S> {
             )?;
         }
         draft.remove_user(&id);
+        draft.use_reserve();
         self.commit(&delete, draft, Target::User(&named.name)).await
     }
 

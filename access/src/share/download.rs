@@ -14,7 +14,7 @@ use coffer_types::{ObjectKey, Timestamp};
 
 use super::resume::{Span, TransferKey};
 use super::{Scope, Share, Visit, VisitError};
-use crate::{Resource, action};
+use crate::{Denied, Resource, action};
 
 /// The most entries of one page.
 const PAGE: usize = 200;
@@ -24,7 +24,7 @@ const PAGE: usize = 200;
 pub struct FolderPage {
     /// What the visitor may see, by path.
     pub entries: Vec<FolderEntry>,
-    /// Where the next page starts, if there is one.
+    /// Where the next page starts, if there is one. This can be a name that the visitor must not see.
     pub next: Option<String>,
 }
 
@@ -122,8 +122,7 @@ impl Visit {
         // Leaves out what could not be downloaded, so that a Deny also hides the names.
         let entries = page.entries.into_iter().filter_map(|entry| match entry {
             ListEntry::CommonPrefix(prefix) => {
-                self.check_sharing(&ObjectKey::parse(prefix.as_str()).ok()?).ok()?;
-                relative(&prefix).map(FolderEntry::Folder)
+                relative(&prefix).filter(|_| self.may_show_folder(&prefix)).map(FolderEntry::Folder)
             }
             ListEntry::Item(object) => {
                 let path = relative(object.key.as_str()).filter(|_| self.may_read(&object.key))?;
@@ -136,6 +135,16 @@ impl Visit {
     fn check_sharing(&self, key: &ObjectKey) -> Result<(), VisitError> {
         let object = Resource::Object(&self.bucket, key, None);
         Ok(self.shares.access.check_sharing(&self.creator, self.origin(), object)?)
+    }
+
+    /// Only a Deny hides a folder: without an Allow for all of it, some files may still be readable.
+    fn may_show_folder(&self, prefix: &str) -> bool {
+        let Ok(folder) = ObjectKey::parse(prefix) else { return false };
+        // Stands for the keys in the folder, as it does when a share is created.
+        let any_key = ObjectKey::parse(format!("{prefix}*")).unwrap_or_else(|_| folder.clone());
+        let (access, get) = (&self.shares.access, get_request(&self.bucket, any_key, None));
+        let read = access.if_allowed(&self.creator, self.origin(), action::GetObject, get);
+        self.check_sharing(&folder).is_ok() && !matches!(read, Err(Denied::ByPolicy))
     }
 
     fn may_read(&self, key: &ObjectKey) -> bool {

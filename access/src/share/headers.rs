@@ -13,7 +13,7 @@ pub(super) fn as_presigned(client: &ApiHeaders, created_at: Timestamp) -> ApiHea
         user_agent: client.user_agent.clone(),
         referer: client.referer.clone(),
         content_sha256: UNSIGNED_PAYLOAD.into(),
-        copy_source: None,
         signature: Some(Signature::v4(AuthType::Query, date.as_bytes())),
+        ..ApiHeaders::default()
     }
 }

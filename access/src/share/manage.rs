@@ -28,7 +28,7 @@ pub(super) const SHARES_PER_ACCOUNT: usize = 5_000;
 /// The longest password.
 pub(super) const PASSWORD_BYTES_MAX: usize = 256;
 /// The letters and digits of a link's secret: 190 bits.
-const SECRET_LEN: usize = 32;
+pub const SECRET_LEN: usize = 32;
 
 /// The sender of a management request.
 #[derive(Clone, Copy)]
@@ -48,7 +48,7 @@ pub struct NewShare {
     pub bucket: BucketName,
     /// What it allows.
     pub scope: Scope,
-    /// The time until it expires.
+    /// The time until it expires, unless the access key that creates it expires earlier.
     pub lifetime: Duration,
     /// The password that visitors must enter.
     pub password: Option<Secret>,
@@ -105,6 +105,11 @@ impl Shares {
             Some(_) => return Err(ShareError::InvalidPassword),
         };
         let secret = draw_secret(&*inner.world.rand, SECRET_LEN);
+        let wanted_end = by.sent.time.plus(new.lifetime);
+        let key_end = match by.principal {
+            Principal::Holder(key) => key.terms.ends,
+            Principal::User(_) | Principal::Anonymous => None,
+        };
         let share = Share {
             link_hash: Sha256::digest(secret.expose()).into(),
             creator,
@@ -113,7 +118,7 @@ impl Shares {
             bucket_owner: bucket.owner,
             scope: new.scope,
             created_at: by.sent.time,
-            expires_at: by.sent.time.plus(new.lifetime),
+            expires_at: key_end.map_or(wanted_end, |key_end| key_end.min(wanted_end)),
             password_hash,
             limits: new.limits,
             usage: Usage::default(),

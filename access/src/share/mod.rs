@@ -37,7 +37,7 @@ use tokio::sync::Mutex;
 
 pub use self::download::{Archive, FolderEntry, FolderPage};
 pub use self::error::{ShareError, VisitError};
-pub use self::manage::{CreatedShare, ListedShare, NewShare, Requester, Status};
+pub use self::manage::{CreatedShare, ListedShare, NewShare, Requester, SECRET_LEN, Status};
 pub(crate) use self::model::Creator;
 pub use self::model::{Limits, Scope, Share, ShareId, Usage};
 use self::password::PasswordThrottle;

@@ -140,7 +140,8 @@ pub struct Share {
     pub bucket: BucketName,
     /// Distinguishes the bucket from a later one with the same name.
     pub(crate) bucket_id: BucketId,
-    pub(crate) bucket_owner: AccountId,
+    /// The account that owns the bucket.
+    pub bucket_owner: AccountId,
     /// What it allows.
     pub scope: Scope,
     /// When it was created.

@@ -1,10 +1,12 @@
 //! Turns object keys into entry names that are safe to extract.
 //!
 //! A name is relative, stays inside the target directory, and has components that common file
-//! systems accept. No two files get the same name, even where case is ignored, and no file gets
-//! the name of a directory.
+//! systems accept. No two files get the same name, even where case and Unicode normalization are
+//! ignored, and no file gets the name of a directory.
 
 use std::collections::{BTreeMap, BTreeSet};
+
+use icu_normalizer::DecomposingNormalizerBorrowed;
 
 use super::{ENTRIES_MAX, NAME_BYTES_MAX, ZipError};
 
@@ -13,7 +15,7 @@ const COMPONENT_MAX: usize = 240;
 /// Longer endings are not treated as file name extensions.
 const EXTENSION_MAX: usize = 16;
 
-/// The names used so far, in lower case.
+/// The names used so far, [`folded`].
 #[derive(Default)]
 pub(super) struct Names {
     files: BTreeSet<String>,
@@ -30,26 +32,26 @@ impl Names {
         let (parents, leaf) = key.rsplit_once('/').unwrap_or(("", key));
         let (parent, leaf) = (self.path(parents), component(leaf));
         let mut name = format!("{parent}{leaf}");
-        let wanted = name.to_lowercase();
-        while self.is_taken(&name.to_lowercase()) {
+        let wanted = folded(&name);
+        while self.is_taken(&folded(&name)) {
             let number = self.suffixes.entry(wanted.clone()).or_insert(1);
             *number += 1;
             let (stem, extension) = split_extension(&leaf);
             name = format!("{parent}{stem} ({number}){extension}");
         }
         self.count(&name)?;
-        self.files.insert(name.to_lowercase());
+        self.files.insert(folded(&name));
         Ok(name)
     }
 
     /// The name for a directory entry; `None` for the root, or if there already is one.
     pub(super) fn directory(&mut self, key: &str) -> Result<Option<String>, ZipError> {
         let name = self.path(key);
-        if name.is_empty() || self.directories.contains(&name.to_lowercase()) {
+        if name.is_empty() || self.directories.contains(&folded(&name)) {
             return Ok(None);
         }
         self.count(&name)?;
-        self.directories.insert(name.to_lowercase());
+        self.directories.insert(folded(&name));
         Ok(Some(name))
     }
 
@@ -64,7 +66,7 @@ impl Names {
         let mut path = String::new();
         for directory in directories.split('/').filter(|directory| !directory.is_empty()) {
             path.push_str(&component(directory));
-            while self.files.contains(&path.to_lowercase()) {
+            while self.files.contains(&folded(&path)) {
                 path.push('_');
             }
             path.push('/');
@@ -86,12 +88,29 @@ impl Names {
 pub(super) fn component(text: &str) -> String {
     // Bidirectional overrides can disguise a file's extension.
     let is_override = |c| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    let safe = text.replace(|c: char| c.is_control() || "\\:".contains(c) || is_override(c), "_");
+    let is_reserved = |c: char| c.is_control() || r#"\:*?"<>|"#.contains(c);
+    let safe = text.replace(|c| is_reserved(c) || is_override(c), "_");
     let (stem, extension) = split_extension(&safe);
     let stem = &stem[..stem.floor_char_boundary(COMPONENT_MAX - extension.len())];
     let safe = format!("{stem}{extension}");
     // Windows drops trailing dots and spaces, which turns ".. " into "..".
-    if safe.trim_matches(['.', ' ']).is_empty() { "_".repeat(safe.len().max(1)) } else { safe }
+    let kept = safe.trim_end_matches(['.', ' ']);
+    let safe = format!("{kept}{}", "_".repeat(safe.len() - kept.len()));
+    if safe.is_empty() || is_device(&safe) { format!("_{safe}") } else { safe }
+}
+
+/// Whether Windows takes the name for a device, which it does with any extension.
+fn is_device(name: &str) -> bool {
+    let stem = name.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
+    let port = stem.strip_prefix("COM").or_else(|| stem.strip_prefix("LPT"));
+    let is_digit = |text: &str| text.chars().count() == 1 && "0123456789¹²³".contains(text);
+    port.is_some_and(is_digit)
+        || matches!(stem.as_str(), "CON" | "PRN" | "AUX" | "NUL" | "CONIN$" | "CONOUT$")
+}
+
+/// The form in which two names are equal if a file system may take them for the same.
+fn folded(name: &str) -> String {
+    DecomposingNormalizerBorrowed::new_nfd().normalize(&name.to_lowercase()).into_owned()
 }
 
 fn split_extension(name: &str) -> (&str, &str) {

@@ -55,6 +55,8 @@ fn names_are_safe_and_unique() {
         ("root", "root (2)"),
         ("root/a/b", "root/a_/b"),
         (".. /data/", "___/data/_"),
+        ("nul/com1.tar.gz", "_nul/_com1.tar.gz"),
+        ("com12. ", "com12__"),
     ] {
         assert_eq!(names.file(key).expect("below the limits"), name);
     }
@@ -73,6 +75,6 @@ fn the_number_of_entries_is_limited() {
 
 #[test]
 fn a_file_name_cannot_break_its_header() {
-    let expected = "attachment; filename=\"a___.zip\"; filename*=UTF-8''a%22%5F%C3%A9%2Ezip";
+    let expected = "attachment; filename=\"a___.zip\"; filename*=UTF-8''a%5F%5F%C3%A9%2Ezip";
     assert_eq!(content_disposition("a\"\né.zip"), expected);
 }

@@ -78,6 +78,7 @@ impl From<PeopleError> for Failure {
             PeopleError::Wider(_) => {
                 conflict("wider-key", "Access key too permissive").code("KeyTooPermissive")
             }
+            PeopleError::NeedsAllow(hint) => Self::from(Denied::NotAllowed).hinting(hint),
             PeopleError::TooMany(..) => {
                 conflict("too-many", "Limit exceeded").code("LimitExceeded")
             }

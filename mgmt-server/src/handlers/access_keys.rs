@@ -15,6 +15,7 @@ use coffer_types::AccessKeyId;
 use super::PAGE;
 use super::policies::{compile_grants, invalid_grants, texts};
 use crate::api::Api;
+use crate::body;
 use crate::failure::Failure;
 use crate::route::{Asked, Handled, Reply};
 
@@ -37,6 +38,18 @@ impl Handled for ListAccessKeys {
 }
 
 impl Handled for CreateAccessKey {
+    /// A script whose list of grants comes out empty must not get an unrestricted key.
+    fn check_body(&self, body: &[u8]) -> Result<(), Failure> {
+        let is_unrestricted = self.grants.is_empty() && self.policy.is_none();
+        let has_field = |fields: serde_json::Value| fields.get("grants").is_some();
+        if is_unrestricted && body::parse(body).is_ok_and(has_field) {
+            let detail = "the list of grants is empty: add a grant, or leave `grants` out for a key \
+                          with all permissions of its owner";
+            return Err(invalid_grants(detail.to_owned()));
+        }
+        Ok(())
+    }
+
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<NewAccessKey>, Failure> {
         let Self { user, about, ends, policy, grants, replaces } = asked.what.clone();
         let user = user.or_else(|| api.people.own_name(&asked.principal));

@@ -10,6 +10,7 @@ use coffer_storage_engine::object::{ObjectError, ReadCondition, VersionId, Write
 use super::versions;
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::objects::copy::class_header;
 use crate::route::{Asked, Handled, Reply};
 
 impl Handled for RestoreVersion {
@@ -18,7 +19,7 @@ impl Handled for RestoreVersion {
         let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
         let (key, version) = (asked.what.key.clone(), versions::parse(&asked.what.version)?);
         asked.visit.headers.copy_source = Some(format!("{}/{}", asked.at, key.as_str()).into());
-        let failure = |error: ObjectError| {
+        let failure = |asked: &Asked<Self>, error: ObjectError| {
             let object = Resource::Object(&bucket, &key, Some(version));
             let from = (&asked.visit.sent, asked.headers());
             match api.access.may_reveal(&asked.principal, from, object, &error) {
@@ -38,7 +39,8 @@ impl Handled for RestoreVersion {
             .store
             .head_object(asked.may_also(action::GetObject, old)?)
             .await
-            .map_err(failure)?;
+            .map_err(|error| failure(&asked, error))?;
+        asked.visit.headers.storage_class = class_header(&old);
         let source = CopySource {
             bucket: bucket.clone(),
             key: key.clone(),
@@ -59,7 +61,7 @@ impl Handled for RestoreVersion {
             .store
             .copy_object(source, asked.may(action::PutObject, target)?)
             .await
-            .map_err(failure)?;
+            .map_err(|error| failure(&asked, error))?;
         Ok(Reply::new(Version {
             id: done.version.unwrap_or(VersionId::Null).to_string(),
             latest: true,

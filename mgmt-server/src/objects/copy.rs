@@ -2,6 +2,7 @@
 
 use coffer_access::action;
 use coffer_access::job::Delegate;
+use coffer_http_common::metadata::storage_class;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::multipart::{
     BeginUpload, CompleteUpload, CopyPart, ListedPart, UploadRef,
@@ -17,6 +18,11 @@ use super::client::{BucketClient, OperationError, if_etag};
 const SINGLE_COPY_MAX: u64 = 5 << 30;
 /// The size of the parts of a larger copy, unless that makes too many.
 const PART_SIZE: u64 = 512 << 20;
+
+/// The `x-amz-storage-class` that an S3 client would send to keep the class of `source`.
+pub(crate) fn class_header(source: &VersionInfo) -> Option<&'static str> {
+    Some(storage_class(source.class)).filter(|class| *class != "STANDARD")
+}
 
 /// A copy from the bucket of a client.
 pub(crate) struct ObjectCopy<'a> {
@@ -40,7 +46,8 @@ impl ObjectCopy<'_> {
         should_stop: &(dyn Fn() -> bool + Sync),
     ) -> Result<(), OperationError> {
         let source = format!("{}/{}", client.bucket.name(), self.source.key.as_str());
-        let caller = client.caller.copying_from(&source);
+        let class = class_header(self.source);
+        let caller = client.caller.copying_from(&source, class, self.metadata.is_some());
         if self.source.size > SINGLE_COPY_MAX {
             return self.in_parts(client, &caller, should_stop).await;
         }

@@ -4,7 +4,7 @@
 //! The URL is no credential: the GET must come from the same user or access key, and every object
 //! is authorized again when it is read.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
@@ -21,9 +21,10 @@ use super::lister::{Found, Row};
 use super::selection::{Selected, Walk};
 use crate::failure::Failure;
 
-/// The most downloads that are prepared and not expired. Beyond that, the oldest is dropped.
+/// The most downloads that are prepared and not expired. Beyond that, the account with the most
+/// loses its oldest.
 const PENDING_MAX: usize = 256;
-/// The same for one user or access key.
+/// The same for one user, with all keys, or one key of an account.
 const PENDING_PER_CREATOR_MAX: usize = 16;
 /// The most keys and versions that are scanned to prepare a download.
 const SCAN_MAX: usize = 10 * ENTRIES_MAX;
@@ -46,12 +47,13 @@ pub(crate) struct Pending(Mutex<VecDeque<Download>>);
 impl Pending {
     pub(crate) fn insert(&self, download: Download, now: Timestamp) {
         let mut pending = self.unexpired(now);
-        let is_own = |other: &Download| other.creator.has_same_sender(&download.creator);
+        let is_own = |other: &Download| other.creator.has_same_owner(&download.creator);
         if pending.iter().filter(|other| is_own(other)).count() >= PENDING_PER_CREATOR_MAX {
             let oldest = pending.iter().position(is_own).unwrap_or_default();
             pending.remove(oldest);
         } else if pending.len() >= PENDING_MAX {
-            pending.pop_front();
+            let oldest = oldest_of_busiest_account(&pending);
+            pending.remove(oldest);
         }
         pending.push_back(download);
     }
@@ -67,6 +69,16 @@ impl Pending {
         pending.retain(|download| download.expires_at > now);
         pending
     }
+}
+
+fn oldest_of_busiest_account(pending: &VecDeque<Download>) -> usize {
+    let accounts = || pending.iter().map(|download| download.creator.account());
+    let mut counts = BTreeMap::<_, usize>::new();
+    for account in accounts() {
+        *counts.entry(account).or_default() += 1;
+    }
+    let most = counts.values().max();
+    accounts().position(|account| counts.get(&account) == most).unwrap_or_default()
 }
 
 /// The size of a download.

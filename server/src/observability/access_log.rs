@@ -4,11 +4,13 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use coffer_access::share::SECRET_LEN;
 use coffer_access::{Actor, Client};
 use coffer_mgmt_api::{Line, Problem};
 use coffer_s3_gateway::ErrorName;
 use coffer_types::RequestId;
 use hyper::{Method, Request, Response, StatusCode, Uri};
+use percent_encoding::percent_decode_str;
 use tracing::field::display;
 
 use crate::http::body::{Ending, Progress};
@@ -174,9 +176,10 @@ fn is_wanted() -> bool {
 /// Path and query as they may appear in a log: values of the query are left out unless they are
 /// public, because presigned requests have signatures, credentials and session tokens there.
 fn redacted(uri: &Uri) -> String {
-    let mut target = match uri.path().strip_prefix(SHARE_PATH) {
+    let path = without_share_secrets(uri.path());
+    let mut target = match path.strip_prefix(SHARE_PATH) {
         Some(rest) => format!("{SHARE_PATH}…{}", rest.find('/').map_or("", |end| &rest[end..])),
-        None => coffer_package_registries::redacted_path(uri.path()).into_owned(),
+        None => coffer_package_registries::redacted_path(&path).into_owned(),
     };
     let Some(query) = uri.query() else {
         return target;
@@ -193,14 +196,33 @@ fn redacted(uri: &Uri) -> String {
                 target.push('=');
                 target.push_str(value);
             }
-            (false, "") => target.push_str(if name.len() <= 32 { name } else { "…" }),
+            (false, "") => target.push_str(if name.len() < SECRET_LEN { name } else { "…" }),
             (false, _) => {
-                target.push_str(if name.len() <= 32 { name } else { "…" });
+                target.push_str(if name.len() < SECRET_LEN { name } else { "…" });
                 target.push_str("=…");
             }
         }
     }
     target
+}
+
+/// Removes what looks like a link's secret after an `s` segment anywhere in the path. A link that a
+/// proxy or a person has garbled fails, but its secret still works.
+fn without_share_secrets(path: &str) -> String {
+    let is_secret = |part: &str| {
+        let start = part.as_bytes().get(..SECRET_LEN);
+        start.is_some_and(|start| start.iter().all(u8::is_ascii_alphanumeric))
+    };
+    let mut follows_s = false;
+    let segments = path.split('/').map(|segment| {
+        let (decoded, mut has_secret) = (percent_decode_str(segment).decode_utf8_lossy(), false);
+        for part in decoded.split('/').filter(|part| !matches!(*part, "" | ".")) {
+            has_secret |= follows_s && is_secret(part);
+            follows_s = part.eq_ignore_ascii_case("s");
+        }
+        if has_secret { "…" } else { segment }
+    });
+    segments.collect::<Vec<_>>().join("/")
 }
 
 /// Whether the value of a parameter is not secret and helps to understand a line.

@@ -88,3 +88,16 @@ fn it_is_off_by_default_and_text_lines_keep_the_field_target() {
     let log = log_of(&launch.configured("[log]\naccess = true\n"));
     assert!(log.contains(r#"path="/photos/missing" target="/photos/missing""#), "{log}");
 }
+
+#[test]
+fn a_garbled_share_link_is_logged_without_its_secret() {
+    const SECRET: &str = "0123456789abcdefABCDEF0123456789";
+    let directory = tempfile::tempdir().expect("a directory");
+    let launch = Launch::on(&directory.path().join("drive"));
+    let server = launch.configured("[log]\naccess = true\n").start();
+    for start in ["//s/", "/s//", "/S/", "/%73/", "/files/s/", "/s%2F", "/s/./", "/s/?"] {
+        let response = plain_get(server.s3, &format!("{start}{SECRET}")).expect("a response");
+        let line = line_of(&server, &response).to_string();
+        assert!(!line.contains(SECRET), "{line}");
+    }
+}

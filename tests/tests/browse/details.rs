@@ -5,7 +5,7 @@ use std::process::Command;
 use coffer_tests::assert_problem;
 use serde_json::json;
 
-use super::fixture::{Fixture, allow, json_of};
+use super::fixture::{Fixture, allow, deny, json_of};
 
 /// Writes archives with a directory and `sys.argv[1]` files, and a tar.gz with an endless name.
 const MAKE_ARCHIVES: &str = r"
@@ -101,4 +101,34 @@ fn archives_are_listed_up_to_a_limit() {
         assert_problem(&response, 400, "not-an-archive");
     }
     fixture.server.stop();
+}
+
+#[test]
+fn copies_meet_the_conditions_on_storage_class_and_metadata_directive() {
+    let fixture = Fixture::versioned();
+    fixture.put_with("cold", b"x", &[("x-amz-storage-class", "STANDARD_IA")]);
+    fixture.put("plain", "x");
+    let deny_if = |key: &str, value: &str| {
+        let mut statement = deny(&["s3:PutObject"], "*");
+        statement["Condition"] = json!({ "StringEquals": { key: value } });
+        statement
+    };
+    let client = fixture.restricted(&[
+        allow(&["s3:*"], "*"),
+        deny_if("s3:x-amz-storage-class", "STANDARD_IA"),
+        deny_if("s3:x-amz-metadata-directive", "REPLACE"),
+    ]);
+    let job = client.run(&json!({
+        "kind": "copy",
+        "selection": { "keys": ["cold", "plain"] },
+        "destination": { "bucket": "files", "prefix": "copies/" },
+    }));
+    assert_eq!([&job["done"], &job["failed"]], [1, 1], "{job}");
+
+    let revision = &client.get("buckets/files/object?key=plain")["revision"];
+    let edit = json!({ "key": "plain", "revision": revision, "headers": {}, "metadata": {} });
+    assert_eq!(client.send("PUT", "buckets/files/metadata", &edit).status, 403);
+    let cold = fixture.get("cold");
+    let restore = json!({ "key": "cold", "version": cold.header("x-amz-version-id") });
+    assert_eq!(client.send("POST", "buckets/files/restore", &restore).status, 403);
 }

@@ -119,3 +119,41 @@ fn a_denied_missing_or_corrupt_object_never_yields_a_complete_archive() {
     assert!(try_manage(fixture.server.management, &fixture.server.keys, "GET", &url, "").is_err());
     fixture.server.stop();
 }
+
+#[test]
+fn names_stay_distinct_on_windows_and_macos() {
+    let fixture = Fixture::new();
+    for key in ["a", "a.", "CON.txt", "b*?\"<>|", "e\u{301}", "\u{e9}"] {
+        fixture.put(key, key);
+    }
+    let url = prepare(&fixture.root(), &json!({ "selection": { "prefixes": [""] } }));
+    let response = manage(&fixture.server, &fixture.server.keys, "GET", &url, "");
+    let expected = json!({
+        "a": "a",
+        "a_": "a.",
+        "_CON.txt": "CON.txt",
+        "b______": "b*?\"<>|",
+        "e\u{301}": "e\u{301}",
+        "\u{e9} (2)": "\u{e9}",
+    });
+    assert_eq!(contents(&fixture, &response), expected);
+}
+
+#[test]
+fn all_keys_of_a_user_share_one_limit_on_prepared_downloads() {
+    let fixture = Fixture::new();
+    fixture.put("a", "a");
+    let user = json!({ "name": "member", "policies": ["readonly"] });
+    json_of(&fixture.root().send("POST", "users", &user), 201);
+    let [first, second] = [(); 2].map(|()| {
+        let mut client = fixture.root();
+        client.keys = Keys::made(&fixture.server, &json!({ "user": "member" }));
+        client
+    });
+    let request = json!({ "selection": { "keys": ["a"] } });
+    let oldest = prepare(&first, &request);
+    for _ in 0..16 {
+        prepare(&second, &request);
+    }
+    assert_eq!(manage(&fixture.server, &first.keys, "GET", &oldest, "").status, 404);
+}

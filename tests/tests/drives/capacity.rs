@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use coffer_tests::{Launch, manage, pattern, plain_get};
+use coffer_tests::{Keys, Launch, Visitor, manage, pattern, plain_get};
 use serde_json::json;
 
 use super::Site;
@@ -140,4 +140,46 @@ fn added_drives_share_the_budget_of_open_files() {
     let segments = targets.filter(|path| path.extension().is_some_and(|it| it == "seg")).count();
     // A quarter of the limit, and one on each drive that is being prepared.
     assert!(segments <= 32 + 4, "{segments} segments are open");
+}
+
+#[test]
+fn access_can_be_taken_away_on_a_full_drive() {
+    const PASSWORD: &str = "correct horse battery";
+    let folder = tempfile::tempdir().expect("a directory");
+    let Some(_volumes) = Volumes::mount(&folder, &[("a", 96)]) else { return };
+    let mut site = Site::within(folder, "a", "");
+    expect_rejections(&mut site);
+    let api = |method: &str, path: &str, body: &str| {
+        manage(&site.server, &site.server.keys, method, &format!("/api/v1/{path}"), body)
+    };
+    let user = json!({"name": "member", "password": PASSWORD, "policies": ["readwrite"]});
+    assert_eq!(api("POST", "users", &user.to_string()).status, 201);
+    let key = Keys::made(&site.server, &json!({"user": "member"}));
+    let key = format!("access-keys/{}", key.access);
+    Visitor::signed_in(&site.server, "member", PASSWORD);
+    let sessions = api("GET", "sessions", "").json();
+    let session = format!("sessions/{}", sessions["sessions"][0]["id"].as_str().expect("an ID"));
+    let terms = |active: bool| {
+        json!({"active": active, "about": "", "ends": null, "policy": null}).to_string()
+    };
+
+    assert!((0..100).any(|number| !accepts(&site, &format!("object{number}"))));
+    // A rejected upload releases its space. This file keeps the drive full.
+    fs::write(site.at("a").join("filler"), vec![1; 4 << 20]).expect("the reserve has room");
+    site.until(|_| {
+        site.ask("PUT", "small", &vec![7; 256 << 10]).status != 200
+            && api("PUT", &key, &terms(true)).status >= 500
+    });
+
+    let disabled = json!({"active": false, "groups": [], "policies": ["readwrite"]});
+    for (method, path, body) in [
+        ("PUT", key.as_str(), terms(false)),
+        ("DELETE", &key, String::new()),
+        ("DELETE", &session, String::new()),
+        ("PUT", "users/member", disabled.to_string()),
+        ("DELETE", "users/member", String::new()),
+    ] {
+        let response = api(method, path, &body);
+        assert!(response.status < 300, "{method} {path}: {}", response.text());
+    }
 }

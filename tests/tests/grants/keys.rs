@@ -16,6 +16,16 @@ impl Fixture {
         all.find(|listed| listed["id"] == key.access).expect("listed").clone()
     }
 
+    /// Changes one field of a key.
+    fn change(&self, caller: &Keys, key: &Keys, field: &str, value: Value) -> u16 {
+        let old = self.listed(key);
+        let mut terms = json!({
+            "active": old["active"], "about": old["about"], "ends": old["ends"], "policy": old["policy"],
+        });
+        terms[field] = value;
+        self.api(caller, "PUT", &format!("{KEYS}/{}", key.access), &terms).status
+    }
+
     fn rotate(&self, caller: &Keys, key: &Keys, seconds: u64) -> coffer_tests::Response {
         let path = format!("{KEYS}/{}/rotate", key.access);
         self.api(caller, "POST", &path, &json!({"overlapSeconds": seconds}))
@@ -70,12 +80,12 @@ fn a_limited_or_expiring_key_creates_no_wider_one() {
 
     let both = json!({"grants": [grant("photos", "", true)], "policy": policy(&allow(&["*"]))});
     assert_problem(&fixture.root("POST", KEYS, &both), 400, "invalid-grants");
-    let switch = |active| {
+    let switch = |caller, active| {
         let change = json!({"active": active, "about": "", "ends": null, "policy": null});
-        fixture.api(&expiring, "PUT", &format!("{KEYS}/{}", unlimited.access), &change)
+        fixture.api(caller, "PUT", &format!("{KEYS}/{}", unlimited.access), &change)
     };
-    assert_eq!(switch(false).status, 200);
-    assert_problem(&switch(true), 409, "wider-key");
+    assert_eq!(switch(&unlimited, false).status, 200);
+    assert_problem(&switch(&expiring, true), 409, "wider-key");
 }
 
 #[test]
@@ -125,4 +135,51 @@ fn a_user_counts_as_used_after_a_sign_in_or_a_request() {
     assert_eq!(used(), [true, false]);
     Visitor::signed_in(&fixture.server, "person", PASSWORD);
     assert_eq!(used(), [true, true]);
+}
+
+#[test]
+fn lifting_the_limits_of_an_own_key_needs_an_allow() {
+    let fixture = Fixture::start();
+    for (user, action, status) in [("member", "s3:*", 403), ("manager", "iam:UpdateAccessKey", 200)]
+    {
+        let caller = fixture.user_with_policy(user, &allow(&[action]));
+        let key = keys(&fixture.ok("POST", KEYS, &json!({"user": user})));
+        let change = |field, value| fixture.change(&caller, &key, field, value);
+        assert_eq!(change("about", json!("backups")), 200);
+        assert_eq!(change("ends", json!(EXPIRY)), 200);
+        assert_eq!(change("policy", json!(policy(&allow(&["s3:GetObject"])))), 200);
+        assert_eq!(change("active", json!(false)), 200);
+        for (field, value) in [
+            ("active", json!(true)),
+            ("ends", json!(EXPIRY + 1)),
+            ("ends", Value::Null),
+            ("policy", json!(policy(&allow(&["*"])))),
+            ("policy", Value::Null),
+        ] {
+            assert_eq!(change(field, value), status, "{user}: {field}");
+        }
+    }
+}
+
+#[test]
+fn an_outgoing_key_cannot_lock_out_its_replacement() {
+    let fixture = Fixture::start();
+    let old = fixture.user("member", &json!([]));
+    let new = keys(&fixture.rotate(&old, &old, 3_600).json());
+    let delete = |caller, key: &Keys| {
+        fixture.api(caller, "DELETE", &format!("{KEYS}/{}", key.access), &Value::Null).status
+    };
+    let ends = fixture.listed(&old)["ends"].clone();
+    assert_eq!(delete(&old, &new), 403);
+    assert_eq!(fixture.change(&old, &new, "active", json!(false)), 403);
+    assert_eq!(fixture.change(&old, &new, "ends", ends.clone()), 403);
+    let replace = json!({"ends": ends, "replaces": [new.access]});
+    assert_problem(&fixture.api(&old, "POST", KEYS, &replace), 403, "not-allowed");
+    assert_eq!(delete(&new, &old), 204);
+}
+
+#[test]
+fn an_empty_list_of_grants_creates_no_key() {
+    let fixture = Fixture::start();
+    assert_problem(&fixture.root("POST", KEYS, &json!({"grants": []})), 400, "invalid-grants");
 }

@@ -47,7 +47,7 @@ fn a_folder_link_cannot_leave_its_prefix() {
     ] {
         assert_eq!(fixture.status(&link.at(escape)), 404, "{escape}");
     }
-    assert!(paths(&fixture.get(&link.at("/?after=zzz"), &[]).json()).is_empty());
+    assert_eq!(fixture.status(&link.at("/?after=zzz")), 400);
     assert_eq!(fixture.send("PUT", &link.at("/report.txt"), &[], b"x").status, 403);
 
     let archive = fixture.get(&link.at("?zip"), &[]);
@@ -136,5 +136,66 @@ fn revoking_a_link_cuts_off_its_archive() {
     // The connection may end with a reset.
     let _ = download.read_to_end(&mut received);
     assert!(contains(&received, "large.bin") && !contains(&received, REPORT));
+    fixture.server.until_said("the response was cut off");
+}
+
+#[test]
+fn a_cursor_reveals_no_hidden_name() {
+    let fixture = Fixture::start();
+    for number in 0..199 {
+        fixture.put(&format!("docs/file-{number:03}"), b"");
+    }
+    fixture.put("docs/payroll.csv", b"confidential");
+    let deny = statement("Deny", "s3:GetObject", "files/docs/payroll*");
+    let member = fixture.member(&json!([statement("Allow", "s3:*", "*"), deny]));
+    let link = Link::from_response(&fixture.try_share(&member, &docs()));
+    let first = fixture.get(&link.path, &[]);
+    for page in [&first, &fixture.get(&link.path, &[BROWSER])] {
+        assert!(!page.text().contains("payroll"));
+    }
+    let next = first.json()["next"].as_str().expect("a second page").to_owned();
+    assert_eq!(paths(&fixture.get(&next, &[]).json()), ["report.txt"]);
+    let of_another_link = next.replace(&link.path, &fixture.share(&docs()).path);
+    for forged in [link.at("?after=file-000"), of_another_link] {
+        assert_rejected(&fixture.get(&forged, &[]), 400, "no longer valid");
+    }
+}
+
+#[test]
+fn a_folder_whose_files_are_denied_is_not_listed() {
+    let fixture = Fixture::start();
+    fixture.put("docs/legal/contract.txt", b"confidential");
+    let deny = statement("Deny", "s3:GetObject", "files/docs/legal/*");
+    let member = fixture.member(&json!([statement("Allow", "s3:*", "*"), deny]));
+    let link = Link::from_response(&fixture.try_share(&member, &docs()));
+    assert_eq!(paths(&fixture.get(&link.path, &[]).json()), ["report.txt"]);
+}
+
+#[test]
+fn a_json_listing_escapes_terminal_controls() {
+    let fixture = Fixture::start();
+    fixture.put("docs/a%C2%9B%E2%80%AE", b"");
+    let listing = fixture.get(&fixture.share(&docs()).path, &[]);
+    assert!(listing.text().is_ascii(), "{}", listing.text());
+    assert_eq!(paths(&listing.json()), ["a\u{9b}\u{202e}", "report.txt"]);
+}
+
+#[test]
+fn stalled_archives_of_one_link_leave_room_for_others() {
+    let mut fixture = Fixture::start();
+    fixture.server.announce("the response was cut off");
+    fixture.server.announce("SlowDown");
+    // Larger than the socket buffers.
+    fixture.put("docs/large.bin", &vec![0; 24 << 20]);
+    let (busy, other) = (fixture.share(&docs()), fixture.share(&docs()));
+    let stalled = [(); 8].map(|()| {
+        let mut download = TcpStream::connect(fixture.server.s3).expect("connected");
+        download.write_all(head("GET", &busy.at("?zip"), &[]).as_bytes()).expect("sent");
+        download.read_exact(&mut [0; 16]).expect("the start of the response");
+        download
+    });
+    let status = |link: &Link| fixture.send("HEAD", &link.at("?zip"), &[], b"").status;
+    assert_eq!([status(&busy), status(&other)], [503, 200]);
+    drop(stalled);
     fixture.server.until_said("the response was cut off");
 }

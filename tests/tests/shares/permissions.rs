@@ -166,3 +166,17 @@ fn a_presigned_url_is_signed_with_a_key_of_the_caller() {
     assert_eq!(fixture.get(target, &[("host", &host)]).status, 403);
     assert_problem(&presign(json!({"key": "docs/report.txt"})), 409, "no-signing-key");
 }
+
+#[test]
+fn a_link_expires_no_later_than_its_key() {
+    let fixture = Fixture::start();
+    let now = std::time::UNIX_EPOCH.elapsed().expect("after 1970").as_secs();
+    let ends = (now + 3_600) * 1_000;
+    let key = Keys::made(&fixture.server, &json!({"ends": ends}));
+    let expiry = |seconds: u32| {
+        let created = fixture.try_share(&key, &report(&json!({"expiresIn": seconds}))).json();
+        created["share"]["expiresAt"].as_u64().expect("a time")
+    };
+    assert_eq!(expiry(30 * 86_400), ends);
+    assert!(expiry(60) < ends);
+}

@@ -108,3 +108,11 @@ fn an_upload_in_progress_fails_once_the_link_or_its_creator_is_gone() {
     assert_eq!(uploads.map(finish), [403, 403]);
     assert_eq!(stored_keys(&fixture), ["docs/report.txt", "in-time"]);
 }
+
+#[test]
+fn a_name_cannot_disguise_its_extension() {
+    let fixture = Fixture::start();
+    let link = fixture.share(&json!({"kind": "upload", "key": "inbox/"}));
+    let response = fixture.send("PUT", &link.at("/%E2%80%AEgnp.exe"), &[], b"x");
+    assert_rejected(&response, 400, "control characters");
+}

@@ -1,6 +1,6 @@
 //! A shared folder: its listing as a page or as JSON, and its zip archive.
 
-use std::sync::Arc;
+use std::fmt::Write as _;
 
 use coffer_access::share::{Archive, FolderEntry, FolderPage, Visit, VisitError};
 use coffer_http_common::yield_now;
@@ -8,11 +8,12 @@ use coffer_http_common::zip::{self, ENTRIES_MAX, NAME_BYTES_MAX, ZipEntry, ZipEr
 use futures::{Stream, StreamExt, stream};
 use hyper::{Method, StatusCode};
 use serde_json::json;
-use tokio::sync::Semaphore;
 
+use super::cursor::Cursors;
 use super::download::{attachment, streamed};
-use super::link::{LinkRequest, encode, last_segment};
+use super::link::{LinkRequest, last_segment};
 use super::rejection::Rejection;
+use super::slots::ArchiveSlots;
 use super::{Outcome, pages};
 use crate::http::response;
 
@@ -20,15 +21,23 @@ use crate::http::response;
 const ARCHIVE_PAGES_MAX: usize = 1_000;
 
 /// Responds with one page of `folder`.
-pub(super) async fn list(request: &LinkRequest<'_>, visit: &Visit, folder: &str) -> Outcome {
-    let after = request.parameter("after");
+pub(super) async fn list(
+    request: &LinkRequest<'_>,
+    visit: &Visit,
+    folder: &str,
+    cursors: &Cursors,
+) -> Outcome {
+    let open =
+        |cursor: String| cursors.open(request.secret, &cursor).ok_or(Rejection::InvalidCursor);
+    let after = request.parameter("after").map(open).transpose()?;
     let FolderPage { mut entries, next } = visit.list(folder, after.as_deref()).await?;
     if entries.is_empty() && next.is_none() && after.is_none() && !folder.is_empty() {
         return Err(VisitError::NotFound.into());
     }
     // The empty object that marks the folder itself.
     entries.retain(|entry| !matches!(entry, FolderEntry::File { path, .. } if path == folder));
-    let next = next.map(|next| request.url(folder, &format!("after={}", encode(&next))));
+    let next = next.map(|path| cursors.seal(request.secret, &path));
+    let next = next.map(|cursor| request.url(folder, &format!("after={cursor}")));
     if request.accepts_html() {
         return Ok(pages::folder(request, visit, folder, &entries, next.as_deref()));
     }
@@ -39,7 +48,24 @@ pub(super) async fn list(request: &LinkRequest<'_>, visit: &Visit, folder: &str)
         }
     });
     let listing = json!({"entries": entries.collect::<Vec<_>>(), "next": next});
-    Ok(response::with_type(StatusCode::OK, "application/json", format!("{listing}\n")))
+    Ok(response::with_type(
+        StatusCode::OK,
+        "application/json",
+        printable(&listing.to_string()) + "\n",
+    ))
+}
+
+/// Escapes the characters that JSON allows raw but that control a terminal or reorder its text.
+fn printable(json: &str) -> String {
+    let mut escaped = String::with_capacity(json.len());
+    for c in json.chars() {
+        if c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
+            write!(escaped, "\\u{:04x}", u32::from(c)).expect("writing to a String");
+        } else {
+            escaped.push(c);
+        }
+    }
+    escaped
 }
 
 /// Responds with everything below `folder` as a zip archive, which counts as one download.
@@ -47,9 +73,9 @@ pub(super) async fn archive(
     request: &LinkRequest<'_>,
     visit: Visit,
     folder: String,
-    slots: &Arc<Semaphore>,
+    slots: &ArchiveSlots,
 ) -> Outcome {
-    let slot = Arc::clone(slots).try_acquire_owned().map_err(|_| VisitError::Busy)?;
+    let slot = slots.acquire(visit.share()).ok_or(VisitError::Busy)?;
     // Listing comes first, so that a folder that is too large gets an error and uses nothing up.
     let paths = all_paths(&visit, &folder).await?;
     let shared = last_segment(visit.share().scope.path(), "shared");

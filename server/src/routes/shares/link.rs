@@ -97,7 +97,7 @@ impl<'a> LinkRequest<'a> {
 }
 
 /// Percent-encodes a path or the value of a parameter.
-pub(super) fn encode(text: &str) -> String {
+fn encode(text: &str) -> String {
     utf8_percent_encode(text, ENCODED).to_string()
 }
 

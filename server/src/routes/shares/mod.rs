@@ -11,12 +11,14 @@
 //!
 //! `coffer_access::share` makes every decision about access. No bucket can be named `s`.
 
+mod cursor;
 mod download;
 mod folder;
 mod html;
 mod link;
 mod pages;
 mod rejection;
+mod slots;
 mod unlock;
 mod upload;
 
@@ -28,18 +30,17 @@ use coffer_http_common::budget::Budget;
 use coffer_types::{Clock, RequestId};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{Method, Request, Response};
-use tokio::sync::Semaphore;
 
+use self::cursor::Cursors;
 use self::link::LinkRequest;
 use self::rejection::Rejection;
 pub(crate) use self::rejection::ShareErrorCode;
+use self::slots::ArchiveSlots;
 use crate::http::body::{RequestBody, ResponseBody};
 use crate::observability::access_log::Operation;
 
 /// What the paths of share links start with.
 const PATH: &str = "/s/";
-/// The most archives that are sent at once. Each holds the names of all its files.
-const ARCHIVES_MAX: usize = 32;
 
 /// The headers of every response. The URL is a secret, so it must not be passed on or indexed.
 const SECURITY_HEADERS: [(HeaderName, HeaderValue); 4] = [
@@ -64,13 +65,20 @@ pub(crate) struct ShareSite {
     shares: Shares,
     budget: Arc<Budget>,
     clock: Arc<dyn Clock>,
-    archive_slots: Arc<Semaphore>,
+    archive_slots: ArchiveSlots,
+    cursors: Cursors,
 }
 
 impl ShareSite {
     /// Uploads draw on `budget`, like those of the other protocols.
     pub(crate) fn new(shares: Shares, budget: Arc<Budget>, clock: Arc<dyn Clock>) -> Self {
-        Self { shares, budget, clock, archive_slots: Arc::new(Semaphore::new(ARCHIVES_MAX)) }
+        Self {
+            shares,
+            budget,
+            clock,
+            archive_slots: ArchiveSlots::default(),
+            cursors: Cursors::new(),
+        }
     }
 
     /// Handles a request whose path [`matches_path`]. Its id and client are in the extensions.
@@ -132,7 +140,7 @@ impl ShareSite {
             (_, Scope::Folder { .. }) if path.is_empty() || path.ends_with('/') => {
                 check_downloads_left(&visit)?;
                 if request.parameter("zip").is_none() {
-                    return folder::list(request, &visit, &path).await;
+                    return folder::list(request, &visit, &path, &self.cursors).await;
                 }
                 *operation = "ShareZip";
                 folder::archive(request, visit, path, &self.archive_slots).await

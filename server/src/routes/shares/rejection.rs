@@ -28,6 +28,8 @@ pub(super) enum Rejection {
     Method,
     #[error("The password form is too long or incomplete.")]
     InvalidForm,
+    #[error("This page of the listing is no longer valid. Open the folder again.")]
+    InvalidCursor,
     #[error("Add the file name to the URL. For `curl -T`, end the URL with a slash.")]
     NameMissing,
     #[error("An upload must have a Content-Length.")]
@@ -73,6 +75,7 @@ impl Rejection {
             Self::Visit(error) => classify_visit(error),
             Self::Method => (StatusCode::METHOD_NOT_ALLOWED, "MethodNotAllowed"),
             Self::InvalidForm => (StatusCode::BAD_REQUEST, "InvalidForm"),
+            Self::InvalidCursor => (StatusCode::BAD_REQUEST, "InvalidCursor"),
             Self::NameMissing => (StatusCode::BAD_REQUEST, "InvalidName"),
             Self::LengthRequired => (StatusCode::LENGTH_REQUIRED, "MissingContentLength"),
             Self::FileTooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "EntityTooLarge"),
