@@ -31,6 +31,7 @@ pub mod fuzzing;
 mod grant;
 mod identity;
 pub mod job;
+mod job_state;
 mod lost_key;
 mod pace;
 mod people;
@@ -43,6 +44,7 @@ mod resource;
 mod rules;
 mod secret;
 pub mod share;
+mod share_state;
 mod store;
 mod tally;
 

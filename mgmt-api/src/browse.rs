@@ -222,7 +222,7 @@ pub struct ObjectDetails {
 }
 
 /// Replaces the content headers and user-defined metadata of an object by copying it onto itself.
-/// In a versioned bucket this adds a version.
+/// With versioning enabled, this adds a version.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]

@@ -58,6 +58,8 @@ pub use session::*;
 pub use setting::*;
 pub use share::*;
 pub use table::ENDPOINTS;
+#[cfg(feature = "openapi")]
+pub use table::openapi_document;
 pub use user::*;
 
 /// Below this path, the S3 API answers whoever is signed in to the console.

@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 
 use crate::{
     BODY_MAX, CONSOLE_HEADER, Endpoint, JSON_TYPE, Line, Method, Needs, PROBLEM_TYPE, Problem,
-    REQUEST_ID_HEADER, has_fields, table,
+    REQUEST_ID_HEADER, has_fields,
 };
 
 /// Where the server publishes the document. No authentication is required.
@@ -20,11 +20,11 @@ pub const PATH: &str = "/api/v1/openapi.json";
 
 const SCHEMAS: &str = "#/components/schemas/";
 
-/// Generates the document.
-pub fn document() -> Value {
+/// Generates the document for the endpoints that `describe` adds.
+pub(crate) fn document(describe: fn(&mut Builder)) -> Value {
     let mut builder = Builder::default();
     builder.reference::<Problem>();
-    table::describe(&mut builder);
+    describe(&mut builder);
     extra::describe(&mut builder);
     json!({
         "openapi": "3.1.0",

@@ -13,7 +13,6 @@ const LIMIT: Duration = Duration::from_mins(5);
 const SDK_TESTS: usize = 44;
 const TRANSFER_TESTS: usize = 13;
 const CLI_TESTS: usize = 7;
-const SYNC_TESTS: usize = 1;
 const S3CMD_TESTS: usize = 6;
 const RCLONE_TESTS: usize = 5;
 const RESTIC_TESTS: usize = 2;
@@ -34,14 +33,6 @@ fn boto3_transfers() {
 #[test]
 fn aws_cli() {
     with_server(|server| client_script("cli.py", server).arg("Cli").passes(CLI_TESTS, LIMIT));
-}
-
-// A test of its own, so that it runs in parallel with the others: this client is the slowest.
-#[test]
-fn aws_cli_syncs() {
-    with_server(|server| {
-        client_script("cli.py", server).arg("Sync").passes(SYNC_TESTS, LIMIT);
-    });
 }
 
 #[test]

@@ -5,13 +5,14 @@ use std::process::Command;
 use std::time::Duration;
 
 use coffer_tests::{
-    Launch, client_if_any, client_program, installed, package_script, skip, with_client,
-    with_server,
+    Launch, client_if_any, client_program, client_script, installed, package_script, skip,
+    with_client, with_server,
 };
 
 const LIMIT: Duration = Duration::from_mins(5);
 
 /// How many tests each script has. If fewer run, the script has lost some.
+const SYNC_TESTS: usize = 1;
 const FRAME_TESTS: usize = 6;
 const LITESTREAM_TESTS: usize = 1;
 const RUST_TESTS: usize = 7;
@@ -48,6 +49,13 @@ fn openapi_validator_generator_and_fuzzer() {
         .env("HYPOTHESIS_STORAGE_DIRECTORY", &scratch.path().join("hypothesis"))
         .passes(OPENAPI_TESTS, 2 * LIMIT);
     server.stop();
+}
+
+#[test]
+fn aws_cli_syncs() {
+    with_server(|server| {
+        client_script("cli.py", server).arg("Sync").passes(SYNC_TESTS, LIMIT);
+    });
 }
 
 #[test]

@@ -8,9 +8,8 @@
 
 mod delegate;
 mod registry;
-mod state;
 
 pub use self::delegate::{Delegate, DelegateError};
 pub use self::registry::{JobStats, Jobs, NewJob, StartError};
-pub(crate) use self::state::Origin;
-pub use self::state::{Job, ObjectFailure, Outcome, Progress, Status};
+pub(crate) use crate::job_state::Origin;
+pub use crate::job_state::{Job, ObjectFailure, Outcome, Progress, Status};

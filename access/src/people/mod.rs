@@ -13,6 +13,7 @@ mod bucket_access;
 mod cookie;
 mod draft;
 mod error;
+mod expired_shares;
 mod export;
 mod group;
 mod hashing;

@@ -5,8 +5,9 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use super::Inner;
+use super::expired_shares::remove_expired;
 use crate::record::{self, ACCESS_KEY, USER};
-use crate::{DocumentStore, documents, share};
+use crate::{DocumentStore, documents};
 
 /// Short, so that a restart seldom turns a used key back into one that was never used. Each key and
 /// user is still written at most once a day.
@@ -38,7 +39,7 @@ impl<S: DocumentStore> Inner<S> {
                 tracing::debug!(%error, "sessions and links that are past are removed later");
             }
         }
-        if let Err(error) = share::remove_expired(&self.store, self.now()).await {
+        if let Err(error) = remove_expired(&self.store, self.now()).await {
             tracing::debug!(%error, "expired share links are removed later");
         }
     }

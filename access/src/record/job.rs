@@ -9,7 +9,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::job::{ObjectFailure, Origin, Progress};
+use crate::job_state::{ObjectFailure, Origin, Progress};
 
 /// Document kind of jobs.
 pub(crate) const JOB: &str = "job";
@@ -39,7 +39,7 @@ pub(crate) fn decode_job(bytes: &[u8]) -> Result<JobRecord, RecordError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::job::Status;
+    use crate::job_state::Status;
 
     #[test]
     fn golden_bytes() {

@@ -16,7 +16,7 @@ use zeroize::Zeroizing;
 use super::RecordError;
 use crate::identity::Who;
 use crate::secret::Secret;
-use crate::share::{Creator, Limits, Scope, Share, Usage};
+use crate::share_state::{Creator, Limits, Scope, Share, Usage};
 
 /// Document kind of share links.
 pub(crate) const SHARE: &str = "share";

@@ -2,7 +2,7 @@
 
 use coffer_types::Timestamp;
 
-use super::model::calendar_time;
+use crate::share_state::calendar_time;
 use crate::{ApiHeaders, AuthType, Signature, UNSIGNED_PAYLOAD};
 
 /// A link counts as a presigned URL that was signed when the link was created. Policies that forbid

@@ -16,11 +16,11 @@
 //!
 //! Shares are read from the index when they are needed; nothing is cached.
 
+mod creator;
 mod download;
 mod error;
 mod headers;
 mod manage;
-mod model;
 mod password;
 mod presign;
 mod resume;
@@ -38,14 +38,13 @@ use tokio::sync::Mutex;
 pub use self::download::{Archive, FolderEntry, FolderPage};
 pub use self::error::{ShareError, VisitError};
 pub use self::manage::{CreatedShare, ListedShare, NewShare, Requester, SECRET_LEN, Status};
-pub(crate) use self::model::Creator;
-pub use self::model::{Limits, Scope, Share, ShareId, Usage};
 use self::password::PasswordThrottle;
 pub use self::password::{Credential, TOKEN_LIFETIME};
 pub use self::presign::{Presign, SigningKey};
 use self::resume::Transfers;
-pub(crate) use self::stored::remove_expired;
 pub use self::visit::Visit;
+pub(crate) use crate::share_state::Creator;
+pub use crate::share_state::{Limits, Scope, Share, ShareId, Usage};
 use crate::{Access, People, Store};
 
 /// The number of locks over which updates are spread.

@@ -9,11 +9,11 @@ use coffer_types::{AuditTopic, BucketName, ObjectKey, Timestamp};
 
 use super::download::get_request;
 use super::headers::as_presigned;
-use super::model::calendar_time;
 use super::{Requester, ShareError, Shares};
 use crate::action::{self, Action};
 use crate::documents::DocumentStore;
 use crate::entry::{Entry, properties};
+use crate::share_state::calendar_time;
 use crate::{AccessKey, Principal, Resource};
 
 /// The object of a presigned URL, and for how long it is wanted.

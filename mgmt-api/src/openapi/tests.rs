@@ -5,7 +5,7 @@ use crate::ENDPOINTS;
 
 #[test]
 fn every_endpoint_is_an_operation() {
-    let document = document();
+    let document = crate::openapi_document();
     for line in ENDPOINTS {
         let operation = &document["paths"][line.path][line.method.as_str().to_ascii_lowercase()];
         assert_eq!(operation["operationId"], line.name);

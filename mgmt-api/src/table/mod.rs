@@ -47,9 +47,15 @@ const AREAS: [&[Line]; 6] = [
 /// All endpoints.
 pub const ENDPOINTS: &[Line] = &concatenated::<{ count() }>();
 
+/// Generates the OpenAPI document of all endpoints.
+#[cfg(feature = "openapi")]
+pub fn openapi_document() -> serde_json::Value {
+    crate::openapi::document(describe)
+}
+
 /// Adds all endpoints to the OpenAPI document, with one tag per area.
 #[cfg(feature = "openapi")]
-pub(crate) fn describe(builder: &mut crate::openapi::Builder) {
+fn describe(builder: &mut crate::openapi::Builder) {
     let areas: [_; AREAS.len()] = [
         ("Server", "Health, metrics, settings, drives, backups, audit log", server::OPERATIONS),
         ("Identity", "Sessions, users, groups, policies and access keys", identity::OPERATIONS),

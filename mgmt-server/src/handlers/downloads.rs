@@ -16,6 +16,7 @@ use futures::StreamExt;
 use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
 
+use super::caller::bucket_client;
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::objects::client::BucketClient;
@@ -39,7 +40,7 @@ const LINE: Line = Line {
 
 impl Handled for CreateZipDownload {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ZipDownload>, Failure> {
-        let client = BucketClient::new(api, &asked, &api.store.bucket(&asked.at)?)?;
+        let client = bucket_client(api, &asked, &api.store.bucket(&asked.at)?)?;
         asked.may(action::GetObject, ObjectsOf(client.bucket.clone()))?;
         let Self { selection, as_of } = &asked.what;
         let selected = Arc::new(Selected::new(selection, as_of.map_or(View::Current, View::AsOf))?);

@@ -10,9 +10,9 @@ use coffer_mgmt_api::{
 use futures::FutureExt;
 use hyper::StatusCode;
 
+use super::caller::{bucket_client, delegate};
 use crate::api::Api;
 use crate::failure::Failure;
-use crate::objects::client::{BucketClient, delegate};
 use crate::objects::cursor;
 use crate::objects::job::{Plan, run};
 use crate::route::{Asked, Handled, Reply};
@@ -24,7 +24,7 @@ impl Handled for CreateJob {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Job>, Failure> {
         let (bucket, request) = (api.store.bucket(&asked.at)?, &asked.what);
         let plan =
-            Plan::new(api, BucketClient::new(api, &asked, &bucket)?, &bucket, request).await?;
+            Plan::new(&api.jobs, bucket_client(api, &asked, &bucket)?, &bucket, request).await?;
         let new = NewJob {
             creator: plan.client.caller.clone(),
             bucket: plan.client.bucket.clone(),

@@ -6,6 +6,7 @@ mod audit;
 mod backups;
 mod bucket;
 mod buckets;
+mod caller;
 mod create_bucket;
 mod delete_bucket;
 mod delete_objects;

@@ -13,11 +13,12 @@ use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use hyper::StatusCode;
 use hyper::header::HeaderName;
 
+use super::caller::bucket_client;
 use super::versions;
 use crate::api::Api;
 use crate::failure::Failure;
 use crate::objects::archive;
-use crate::objects::client::{BucketClient, OperationError, if_unchanged};
+use crate::objects::client::{OperationError, if_unchanged};
 use crate::objects::copy::ObjectCopy;
 use crate::route::{Asked, Handled, Reply};
 
@@ -26,7 +27,7 @@ const HEADERS_MAX: usize = 8 << 10;
 
 impl Handled for GetObjectDetails {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ObjectDetails>, Failure> {
-        let client = BucketClient::new(api, &asked, &api.store.bucket(&asked.at)?)?;
+        let client = bucket_client(api, &asked, &api.store.bucket(&asked.at)?)?;
         let version = asked.what.version_id.as_deref().map(versions::parse).transpose()?;
         Ok(Reply::new(details(client.head(&asked.what.key, version).await?)))
     }
@@ -34,7 +35,7 @@ impl Handled for GetObjectDetails {
 
 impl Handled for UpdateMetadata {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ObjectDetails>, Failure> {
-        let client = BucketClient::new(api, &asked, &api.store.bucket(&asked.at)?)?;
+        let client = bucket_client(api, &asked, &api.store.bucket(&asked.at)?)?;
         asked.may(action::PutObject, ObjectsOf(client.bucket.clone()))?;
         let key = &asked.what.key;
         let source = client.head(key, None).await?;
@@ -63,7 +64,7 @@ impl Handled for UpdateMetadata {
 
 impl Handled for ListArchive {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ArchiveListing>, Failure> {
-        let client = BucketClient::new(api, &asked, &api.store.bucket(&asked.at)?)?;
+        let client = bucket_client(api, &asked, &api.store.bucket(&asked.at)?)?;
         let version = asked.what.version_id.as_deref().map(versions::parse).transpose()?;
         let object = client.head(&asked.what.key, version).await?;
         let busy = || Failure::unavailable("too many archives are being read: try again");

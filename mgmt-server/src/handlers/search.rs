@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use coffer_mgmt_api::{CountObjects, ObjectCount, SearchObjects, SearchResults};
 
+use super::caller::bucket_client;
 use super::objects::versioning;
 use crate::api::Api;
 use crate::failure::Failure;
-use crate::objects::client::BucketClient;
 use crate::objects::lister::{Row, View};
 use crate::objects::selection::{Selected, Walk, check_prefix};
 use crate::objects::{SCAN_MAX, cursor, search};
@@ -20,7 +20,7 @@ impl Handled for SearchObjects {
         if query.deleted && query.as_of.is_some() {
             return Err(not_with_as_of("deleted"));
         }
-        let client = BucketClient::new(api, &asked, &bucket)?;
+        let client = bucket_client(api, &asked, &bucket)?;
         let page = search::search(&client, query, cursor::decode(query.cursor.as_deref())?).await?;
         let listed = if query.deleted { &page.entries[..] } else { &[] };
         Ok(Reply::new(SearchResults {
@@ -38,7 +38,7 @@ impl Handled for SearchObjects {
 impl Handled for CountObjects {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ObjectCount>, Failure> {
         let bucket = api.store.bucket(&asked.at)?;
-        let client = BucketClient::new(api, &asked, &bucket)?;
+        let client = bucket_client(api, &asked, &bucket)?;
         let view = match (asked.what.all_versions, asked.what.as_of) {
             (false, None) => View::Current,
             (false, Some(time)) => View::AsOf(time),

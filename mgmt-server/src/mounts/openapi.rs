@@ -17,7 +17,8 @@ pub(super) fn mount(routes: &mut Routes) {
     // Generated on first use, to keep it out of the startup time.
     let document = Arc::new(OnceLock::new());
     let respond = move |Extension(sent): Extension<Sent>| {
-        let json: &Vec<u8> = document.get_or_init(|| answer::json(&openapi::document()));
+        let json: &Vec<u8> =
+            document.get_or_init(|| answer::json(&coffer_mgmt_api::openapi_document()));
         ready(answer::finished(answer::with_type(StatusCode::OK, JSON_TYPE, json.clone()), sent.id))
     };
     let reject =

@@ -1,11 +1,8 @@
 //! One bucket as one caller may use it. Every call is authorized when it is made.
 
-use std::sync::Arc;
-
 use coffer_access::job::{Delegate, DelegateError};
 use coffer_access::{Resource, Store, action};
-use coffer_mgmt_api::Endpoint;
-use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
+use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
@@ -15,9 +12,7 @@ use coffer_storage_engine::object::{
 use coffer_types::{ObjectKey, Timestamp};
 use hyper::StatusCode;
 
-use crate::api::Api;
 use crate::failure::Failure;
-use crate::route::Asked;
 
 /// Why an operation on an object failed.
 #[derive(Debug, thiserror::Error)]
@@ -74,13 +69,6 @@ impl From<OperationError> for Failure {
     }
 }
 
-/// The delegate for the sender of a request.
-pub(crate) fn delegate<E: Endpoint>(api: &Api, asked: &Asked<E>) -> Result<Delegate, Failure> {
-    let (access, clock) = (Arc::clone(&api.access), Arc::clone(&api.clock));
-    let (sent, headers) = (asked.visit.sent.clone(), asked.visit.headers.clone());
-    Ok(Delegate::new(access, clock, &asked.principal, sent, headers)?)
-}
-
 /// A bucket and the caller who uses it.
 #[derive(Clone)]
 pub(crate) struct BucketClient {
@@ -90,15 +78,6 @@ pub(crate) struct BucketClient {
 }
 
 impl BucketClient {
-    /// The client for the sender of a request.
-    pub(crate) fn new<E: Endpoint>(
-        api: &Api,
-        asked: &Asked<E>,
-        bucket: &BucketInfo,
-    ) -> Result<Self, Failure> {
-        Ok(Self { store: api.store.clone(), caller: delegate(api, asked)?, bucket: bucket.into() })
-    }
-
     /// The input that reads a whole version.
     pub(crate) fn read_of(&self, key: &ObjectKey, version: Option<VersionId>) -> GetObject {
         let (bucket, condition) = (self.bucket.clone(), ReadCondition::default());

@@ -9,13 +9,13 @@ mod bucket;
 mod content;
 mod document;
 mod history;
-mod listing;
 mod machine;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
 mod upload_tests;
 
+pub(crate) use bucket::listing::{Entry, ListAction, ListReply};
 pub(crate) use bucket::{
     Bucket, BucketAction, BucketMachine, BucketReply, Completing, ObjectCondition, Observed,
     PartRefusal, SeenPart, SeenUpload, SeenVersion, Upload, Version, headers_of_stored,
@@ -23,5 +23,4 @@ pub(crate) use bucket::{
 pub(crate) use content::{Content, ReadBytes};
 pub(crate) use document::{DocumentAction, DocumentMachine, DocumentReply, DocumentState};
 pub(crate) use history::{History, Violation};
-pub(crate) use listing::{Entry, ListAction, ListReply};
 pub(crate) use machine::{OpId, text_fingerprint};

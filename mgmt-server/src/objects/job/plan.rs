@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use coffer_access::action::{self, Action};
+use coffer_access::job::Jobs;
 use coffer_access::{Denied, ObjectsOf, Properties};
 use coffer_mgmt_api::{CreateJob, JobDestination, JobKind, OnConflict};
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef, Versioning};
 use coffer_types::ObjectKey;
 use hyper::StatusCode;
 
-use crate::api::Api;
 use crate::failure::Failure;
 use crate::objects::client::BucketClient;
 use crate::objects::lister::View;
@@ -49,14 +49,14 @@ impl Destination {
 
 impl Plan {
     pub(crate) async fn new(
-        api: &Api,
+        jobs: &Jobs,
         mut client: BucketClient,
         bucket: &BucketInfo,
         request: &CreateJob,
     ) -> Result<Self, Failure> {
         check_permissions(&client, request)?;
         let selected = Arc::new(Selected::new(&request.selection, view(request)?)?);
-        let destination = |to| destination(api, &client, &selected, to);
+        let destination = |to| destination(&client, &selected, to);
         let operation = match (request.kind, &request.destination) {
             (JobKind::Copy, Some(to)) => Operation::Copy(destination(to)?),
             (JobKind::Move, Some(to)) => Operation::Move(destination(to)?),
@@ -79,7 +79,7 @@ impl Plan {
         };
         // A caller who may not list the selection gets an error instead of a failed job.
         Walk::new(Arc::clone(&selected), WalkCursor::default()).next(&client).await?;
-        let position = api.jobs.log_position(&client.bucket)?;
+        let position = jobs.log_position(&client.bucket)?;
         client.caller = client.caller.detached();
         Ok(Self { client, selected, operation, position })
     }
@@ -168,12 +168,11 @@ fn view(request: &CreateJob) -> Result<View, Failure> {
 }
 
 fn destination(
-    api: &Api,
     client: &BucketClient,
     selected: &Selected,
     to: &JobDestination,
 ) -> Result<Destination, Failure> {
-    let bucket = BucketRef::from(&api.store.bucket(&to.bucket)?);
+    let bucket = BucketRef::from(&client.store.bucket(&to.bucket)?);
     require(&BucketClient { bucket: bucket.clone(), ..client.clone() }, action::PutObject)?;
     selection::check_prefix(&to.prefix, "destination.prefix")?;
     check_one_version_per_key(selected)?;

@@ -5,8 +5,9 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::{JobsPage, describe, failures};
+use crate::address;
 use crate::address::Address;
-use crate::pages::bucket::Place;
+use crate::pages::buckets::path_of;
 use crate::{browser, format, parts, text};
 
 pub(super) fn view(page: JobsPage, jobs: RwSignal<Option<Jobs>>) -> AnyView {
@@ -42,7 +43,7 @@ fn row(page: JobsPage, jobs: RwSignal<Option<Jobs>>, job: Job) -> AnyView {
     };
     let base = &job.request.selection.base;
     let folder = &base[..base.rfind('/').map_or(0, |slash| slash + 1)];
-    let link = Place::root(job.bucket.clone()).folder(folder).link();
+    let link = address::to(&path_of(&job.bucket), &[("prefix", folder)]);
     let subject = view! {
         <b>{describe::kind(job.request.kind)}</b>" "
         <a href=link><bdi data-server="">{describe::subject(&job)}</bdi></a>

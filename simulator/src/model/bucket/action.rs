@@ -8,9 +8,9 @@ use coffer_storage_engine::object::{ETag, VersionId};
 use coffer_types::{BucketId, Timestamp, UploadId, VersionSeq};
 
 use super::Bucket;
+use super::listing::{ListAction, ListReply};
 use super::reach::{Reach, Uploads, Versions};
 use crate::model::content::{Content, ReadBytes};
-use crate::model::listing::{ListAction, ListReply};
 use crate::model::machine::OpId;
 
 /// A condition of a write, on the current version.

@@ -6,9 +6,9 @@ use coffer_storage_engine::bucket::{BucketStats, Versioning};
 use coffer_storage_engine::object::get::ByteRange;
 use coffer_storage_engine::object::{ETag, VersionId};
 
+use super::listing;
 use super::{Bucket, BucketAction, BucketReply, Observed, bind_bucket, judge_uploads};
 use crate::model::content::Content;
-use crate::model::listing;
 
 /// Compares a read with the state that it saw, and records the ids and times that it shows in the
 /// current state.

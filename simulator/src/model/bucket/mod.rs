@@ -3,6 +3,7 @@
 mod action;
 mod judge;
 mod judge_uploads;
+pub(super) mod listing;
 mod moment;
 mod reach;
 mod upload;

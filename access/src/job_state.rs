@@ -64,7 +64,7 @@ pub struct Progress {
 }
 
 impl Progress {
-    pub(super) fn processed(&self) -> u64 {
+    pub(crate) fn processed(&self) -> u64 {
         self.done + self.skipped + self.failed
     }
 }
@@ -103,10 +103,10 @@ pub enum Outcome {
 /// A job that is running or has ended.
 #[derive(Debug)]
 pub struct Job {
-    pub(super) id: u64,
-    pub(super) origin: Origin,
+    pub(crate) id: u64,
+    pub(crate) origin: Origin,
     /// The status to end with, once the job has been told to stop.
-    pub(super) stop: OnceLock<Status>,
+    pub(crate) stop: OnceLock<Status>,
     state: Mutex<State>,
 }
 
@@ -118,7 +118,7 @@ struct State {
 }
 
 impl Job {
-    pub(super) fn new(
+    pub(crate) fn new(
         id: u64,
         origin: Origin,
         progress: Progress,
@@ -206,11 +206,11 @@ impl Job {
         progress.total = progress.total.map(|total| total.max(progress.processed()));
     }
 
-    pub(super) fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.state().progress.status == Status::Running
     }
 
-    pub(super) fn set_progress(&self, progress: Progress) {
+    pub(crate) fn set_progress(&self, progress: Progress) {
         self.state().progress = progress;
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::bucket::{Bucket, SeenVersion, Version};
+use super::{Bucket, SeenVersion, Version};
 
 /// A request for a page of a listing.
 #[derive(Clone, Debug)]

@@ -4,19 +4,17 @@ use std::fmt;
 
 use coffer_storage_engine::object::VersionId;
 use coffer_types::{AccountId, BucketId, BucketName, ObjectKey, Timestamp, UserId};
-use sha2::{Digest, Sha256};
 
-use crate::directory::Directory;
 use crate::entry::{Properties, properties};
 use crate::identity::Who;
-use crate::{AccessKey, Principal, Secret};
+use crate::secret::Secret;
 
 /// Identifies a share: the first bytes of the hash of its secret. It does not open the share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ShareId(pub u64);
 
 impl ShareId {
-    pub(super) fn of(link_hash: &[u8; 32]) -> Self {
+    pub(crate) fn of(link_hash: &[u8; 32]) -> Self {
         Self(u64::from_be_bytes(*link_hash.first_chunk().expect("32 bytes include 8")))
     }
 }
@@ -91,45 +89,6 @@ pub(crate) struct Creator {
     pub(crate) key_fingerprint: Option<[u8; 32]>,
 }
 
-impl Creator {
-    /// `None` for an anonymous request.
-    pub(super) fn of(principal: &Principal, directory: &Directory) -> Option<Self> {
-        let (user, key) = match principal {
-            Principal::Anonymous => return None,
-            Principal::User(user) => (Some(user.id.clone()), None),
-            Principal::Holder(key) => (key.user.clone(), Some(key)),
-        };
-        let user_name = directory.name_of(principal).map(|name| name.to_string());
-        Some(Self {
-            who: Who::of(principal)?,
-            name: user_name.or_else(|| Some(key?.id.to_string()))?,
-            account: principal.account()?.id,
-            user,
-            key_fingerprint: key.map(|key| fingerprint(key)),
-        })
-    }
-
-    /// The creator as of now; `None` if the user or key is disabled, expired, replaced or deleted.
-    pub(super) fn principal(&self, directory: &Directory, now: Timestamp) -> Option<Principal> {
-        directory.principal(&self.who, now).filter(|principal| match principal {
-            Principal::Holder(key) => {
-                key.account.id == self.account && Some(fingerprint(key)) == self.key_fingerprint
-            }
-            Principal::User(_) | Principal::Anonymous => true,
-        })
-    }
-
-    /// Whether both are the same user, or the same key of an account.
-    pub(super) fn is_same_owner(&self, other: &Self) -> bool {
-        self.account == other.account
-            && (self.who == other.who || (self.user.is_some() && self.user == other.user))
-    }
-}
-
-fn fingerprint(key: &AccessKey) -> [u8; 32] {
-    Sha256::digest(key.secret.expose()).into()
-}
-
 /// A share link.
 #[derive(Clone, Debug)]
 pub struct Share {
@@ -185,17 +144,17 @@ impl Share {
         remaining.count == Some(0) || remaining.bytes == Some(0)
     }
 
-    pub(super) fn has_expired(&self, now: Timestamp) -> bool {
+    pub(crate) fn has_expired(&self, now: Timestamp) -> bool {
         now >= self.expires_at
     }
 
     /// What the audit log calls the shared object or folder.
-    pub(super) fn audit_target(&self) -> String {
+    pub(crate) fn audit_target(&self) -> String {
         format!("bucket/{}/{}", self.bucket, self.scope.path())
     }
 
     /// Its description in the audit log.
-    pub(super) fn audit_properties(&self) -> Properties {
+    pub(crate) fn audit_properties(&self) -> Properties {
         fn optional(value: Option<impl ToString>) -> String {
             value.map(|value| value.to_string()).unwrap_or_default()
         }
@@ -218,7 +177,7 @@ impl Share {
 }
 
 /// The time to the second, for formatting.
-pub(super) fn calendar_time(time: Timestamp) -> jiff::Timestamp {
+pub(crate) fn calendar_time(time: Timestamp) -> jiff::Timestamp {
     let seconds = i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
     jiff::Timestamp::from_second(seconds).unwrap_or(jiff::Timestamp::MAX)
 }
