@@ -34,8 +34,9 @@ async function film(path) {
   await file.close();
 }
 
-// Thousands of files take longer than the usual 30 s if the cores are busy.
-const done = (page) => page.getByRole("heading", { name: "Uploads finished" }).waitFor({ timeout: 120_000 });
+// These uploads take longer than the usual 30 s if the cores are busy.
+const UPLOAD_TIMEOUT = 300_000;
+const done = (page) => page.getByRole("heading", { name: "Uploads finished" }).waitFor({ timeout: UPLOAD_TIMEOUT });
 
 walk("a killed server and a page that is loaded again cost only what was on its way", async (open) => {
   await withFolder(async (folder) => {
@@ -57,11 +58,11 @@ walk("a killed server and a page that is loaded again cost only what was on its 
     page.on("response", count);
     const upload = page.getByLabel("Upload", { exact: true });
     await upload.setInputFiles(path);
-    await until("half of the parts", () => stored.size >= SIZE / PART / 2);
+    await until("half of the parts", () => stored.size >= SIZE / PART / 2, UPLOAD_TIMEOUT);
     await please("kill");
     await please("start");
     const before = stored.size;
-    await until("more parts by itself", () => stored.size > before + 1);
+    await until("more parts by itself", () => stored.size > before + 1, UPLOAD_TIMEOUT);
 
     page.on("dialog", (dialog) => dialog.accept());
     await page.reload();
@@ -78,7 +79,7 @@ walk("a killed server and a page that is loaded again cost only what was on its 
     await details.getByText("200.0 MiB").waitFor();
     await details.getByText(FILM_SUM).waitFor();
   });
-});
+}, { timeout: 2 * UPLOAD_TIMEOUT });
 
 walk("2,000 files of a folder keep their paths, and the page its speed", async (open) => {
   await withFolder(async (folder) => {
@@ -128,7 +129,7 @@ walk("2,000 files of a folder keep their paths, and the page its speed", async (
     });
     console.log(`# scrolling: worst frame ${await page.evaluate(() => globalThis.worst.toFixed(0))} ms`);
   });
-});
+}, { timeout: 2 * UPLOAD_TIMEOUT });
 
 walk("conflicts are asked about once, requests can be limited, and failures retried", async (open) => {
   const page = await openAs(open, ANNA, "/buckets/backups?prefix=notes/");

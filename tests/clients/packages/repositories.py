@@ -175,7 +175,10 @@ class Keys(Case):
     def test_npm_logs_in_both_ways(self):
         base, password = Npm(self.store).base, "correct horse battery"
         key = self.store.user("anna", "administrator", password=password)
-        self.store.user("ben", "readonly", password=password)
+        deny = {"Effect": "Deny", "Action": "iam:CreateAccessKey", "Resource": "*"}
+        no_keys = {"name": "no-keys", "text": as_json({"Statement": deny}).decode()}
+        self.store.manage("POST", "policies", no_keys).expect(201)
+        self.store.user("ben", "readonly", "no-keys", password=password)
 
         def ask(method, path, body=None, key=None):
             path = path.removeprefix(self.store.url) if "://" in path else base + path

@@ -2,6 +2,7 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
+use std::time::{Duration, Instant};
 
 use memchr::memmem;
 use serde_json::{Value, json};
@@ -197,5 +198,9 @@ fn stalled_archives_of_one_link_leave_room_for_others() {
     let status = |link: &Link| fixture.send("HEAD", &link.at("?zip"), &[], b"").status;
     assert_eq!([status(&busy), status(&other)], [503, 200]);
     drop(stalled);
-    fixture.server.until_said("the response was cut off");
+    let dropped = Instant::now();
+    while status(&busy) != 200 {
+        assert!(dropped.elapsed() < Duration::from_mins(1), "closed connections keep their slots");
+        std::thread::sleep(Duration::from_millis(20));
+    }
 }

@@ -202,7 +202,7 @@ impl Form {
         };
         match target.clone() {
             ShareTarget::File { key, version } => {
-                request.key = key.as_str().to_owned();
+                key.as_str().clone_into(&mut request.key);
                 request.version = version;
             }
             ShareTarget::Folder { prefix } => {
