@@ -27,9 +27,9 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::RemoveGroupMembers>();
     routes.mount::<api::ExportIam>();
     routes.mount::<api::ListPolicies>();
-    routes.mount::<api::ListPolicyVersions>();
     routes.mount::<api::CreatePolicy>();
     routes.mount::<api::GetPolicy>();
+    routes.mount::<api::ListPolicyVersions>();
     routes.mount::<api::ChangePolicy>();
     routes.mount::<api::DeletePolicy>();
     routes.mount::<api::CheckPolicy>();
