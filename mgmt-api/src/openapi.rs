@@ -1,7 +1,7 @@
 //! The OpenAPI 3.1 document of the management API.
 //!
 //! Operations come from the endpoint table and schemas from the request and response types, so the
-//! document cannot drift from the server. Routes that are not in the table are in [`extra`].
+//! document cannot drift from the server. Routes that are not in the table are in `extra`.
 
 mod extra;
 #[cfg(test)]
