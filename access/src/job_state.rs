@@ -7,7 +7,6 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use coffer_types::{AccountId, BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::Principal;
 use crate::identity::Who;
 
 /// The most failures that are recorded for one job.
@@ -157,11 +156,6 @@ impl Job {
     /// The request that started it, as its creator encoded it.
     pub fn request(&self) -> &str {
         &self.origin.request
-    }
-
-    /// Whether this user or access key started it.
-    pub fn belongs_to(&self, principal: &Principal) -> bool {
-        Who::of(principal).as_ref() == Some(&self.origin.who)
     }
 
     /// How far it got.

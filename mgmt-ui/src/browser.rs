@@ -104,13 +104,19 @@ pub(crate) fn find(selector: &str) -> Option<HtmlElement> {
     Some(document().query_selector(selector).ok()??.unchecked_into())
 }
 
+/// Hands a URL to the browser's download manager.
+pub(crate) fn download(url: &str, name: &str) -> Result<(), JsValue> {
+    let link = document().create_element("a")?;
+    link.set_attribute("href", url)?;
+    link.set_attribute("download", name)?;
+    link.unchecked_into::<HtmlElement>().click();
+    Ok(())
+}
+
 /// Saves texts, one after the other, as a file of this name.
 pub(crate) fn save(name: &str, texts: &js_sys::Array) -> Result<(), JsValue> {
     let url = Url::create_object_url_with_blob(&Blob::new_with_str_sequence(texts)?)?;
-    let link = document().create_element("a")?;
-    link.set_attribute("href", &url)?;
-    link.set_attribute("download", name)?;
-    link.unchecked_into::<HtmlElement>().click();
+    download(&url, name)?;
     Url::revoke_object_url(&url)
 }
 

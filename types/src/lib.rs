@@ -13,6 +13,7 @@ mod name;
 mod nearest;
 mod network;
 pub mod package;
+pub mod printable;
 pub mod quantity;
 mod rand;
 pub mod telemetry;

@@ -91,16 +91,6 @@ impl Access {
         Explanation { allowed, decided }
     }
 
-    /// A folder that somebody may list: where they begin if they may not list the whole bucket.
-    pub fn listable_folder(
-        &self,
-        principal: &Principal,
-        from: (&Sent, &dyn Headers),
-        bucket: &BucketRef,
-    ) -> Option<String> {
-        self.listable_folders(principal, from, bucket).into_iter().next()
-    }
-
     /// The folders that the principal's policies name and allow listing, without duplicates.
     pub fn listable_folders(
         &self,

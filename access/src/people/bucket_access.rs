@@ -6,17 +6,16 @@
 
 use std::sync::Arc;
 
-use coffer_types::{PolicyName, UserName};
+use coffer_types::PolicyName;
 
 use super::draft::Draft;
+use super::generated_name::policy_name;
 use super::{Inner, PeopleError};
 use crate::action::{self, Action};
 use crate::directory::Directory;
 use crate::identity::{PolicyOf, UserOf};
 use crate::policy::WrittenPolicy;
 use crate::{Authorized, DocumentStore};
-
-const PREFIX: &str = "bucket-access-";
 
 /// What a change of a user does to the generated policy.
 #[derive(Clone, Debug, Default)]
@@ -28,16 +27,6 @@ pub enum BucketAccess {
     Set(Arc<WrittenPolicy>),
     /// Detaches it, and deletes it unless it is attached elsewhere.
     Remove,
-}
-
-/// The name of a user's generated policy.
-pub(super) fn policy_name(user: &UserName) -> PolicyName {
-    PolicyName::parse(&format!("{PREFIX}{user}")).expect("policy names may be twice as long")
-}
-
-/// The user for whom a policy of this name would be generated.
-pub(super) fn user_name(policy: &PolicyName) -> Option<UserName> {
-    UserName::parse(policy.as_str().strip_prefix(PREFIX)?).ok()
 }
 
 impl<S: DocumentStore> Inner<S> {

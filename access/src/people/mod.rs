@@ -15,6 +15,7 @@ mod draft;
 mod error;
 mod expired_shares;
 mod export;
+mod generated_name;
 mod group;
 mod hashing;
 mod key;

@@ -7,7 +7,7 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserName};
 
 use super::draft::{Draft, check_name, check_seen, next};
 use super::target::Target;
-use super::{Inner, Missing, People, PeopleError, bucket_access};
+use super::{Inner, Missing, People, PeopleError, generated_name};
 use crate::directory::Directory;
 use crate::grant;
 use crate::identity::{NamedPolicy, PeopleOf, PolicyOf, PolicyVersion, User};
@@ -178,7 +178,7 @@ impl<S: DocumentStore> Inner<S> {
         let policy = self.revise_policy(&mut draft, &current, written)?;
         let account = policy.account;
         // Grants are edited with their user. A form opened earlier must not undo this edit.
-        let owner = bucket_access::user_name(&policy.name);
+        let owner = generated_name::user_name(&policy.name);
         if let Some(user) = owner.and_then(|name| draft.directory.user_in(account, &name).cloned())
         {
             draft.put_user(User { changed: next(user.changed, self.now()), ..User::clone(&user) });

@@ -2,7 +2,7 @@
 
 use coffer_types::{AccessKeyId, AccountId, GroupName, PolicyName, Timestamp, UserName};
 
-use super::bucket_access;
+use super::generated_name;
 use crate::directory::Directory;
 use crate::entry::{Properties, REPLACES, properties};
 
@@ -32,7 +32,7 @@ impl Target<'_> {
                 let keys =
                     directory.keys.values().filter(|key| key.user.as_ref() == Some(&user.id));
                 let generated =
-                    directory.policies.get(&(account, bucket_access::policy_name(name)));
+                    directory.policies.get(&(account, generated_name::policy_name(name)));
                 let generated = generated.filter(|policy| user.policies.contains(&policy.name));
                 properties([
                     ("active", user.active.to_string()),

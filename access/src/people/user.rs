@@ -7,7 +7,7 @@ use coffer_types::{AccountId, GroupName, PolicyName, Timestamp, UserId, UserName
 
 use super::draft::{check_name, check_seen, next};
 use super::target::Target;
-use super::{BucketAccess, Inner, Missing, People, PeopleError, bucket_access};
+use super::{BucketAccess, Inner, Missing, People, PeopleError, generated_name};
 use crate::account::LastUse;
 use crate::action::Action;
 use crate::credentials::draw_id;
@@ -218,7 +218,7 @@ impl<S: DocumentStore> Inner<S> {
     ) -> Result<(), PeopleError> {
         let (mut draft, named) = (self.draft(), delete.input());
         let User { id, mut policies, .. } = User::clone(find(&draft.directory, named)?);
-        if policies.contains(&bucket_access::policy_name(&named.name)) {
+        if policies.contains(&generated_name::policy_name(&named.name)) {
             self.change_bucket_access(
                 &delete,
                 &mut draft,
@@ -338,7 +338,7 @@ pub(super) fn check_policies(
 
 fn with_details(directory: &Directory, users: &[Arc<User>]) -> Vec<UserInfo> {
     let info = |user: &Arc<User>| {
-        let name = bucket_access::policy_name(&user.name);
+        let name = generated_name::policy_name(&user.name);
         let generated = directory.policies.get(&(user.account.id, name));
         let generated = generated.filter(|policy| user.policies.contains(&policy.name));
         UserInfo {

@@ -12,6 +12,7 @@ use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{ObjectError, StoredHeader, TagCondition, WriteCondition};
 use coffer_types::ObjectKey;
+use coffer_types::printable::is_unprintable;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
@@ -104,11 +105,9 @@ fn check_room(share: &Share, length: u64) -> Result<(), VisitError> {
 
 /// Visitors choose a name, not a path: tools that later copy the folder must stay inside it.
 fn is_file_name(name: &str) -> bool {
-    // Line separators, and bidirectional overrides, which can disguise an extension.
-    let is_layout = |c| matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     (1..=NAME_BYTES_MAX).contains(&name.len())
         && !matches!(name, "." | "..")
-        && !name.contains(|c: char| c.is_control() || is_layout(c) || c == '/' || c == '\\')
+        && !name.contains(|c: char| is_unprintable(c) || c == '/' || c == '\\')
 }
 
 /// Inserts the suffix before the extensions: `logs.tar.gz` becomes `logs-SUFFIX.tar.gz`.

@@ -4,7 +4,9 @@
 use std::io::{self, ErrorKind, Write};
 use std::ops::ControlFlow;
 
-use super::terminal::{escape_json, one_line};
+use coffer_types::printable::escape_json;
+
+use super::terminal::one_line;
 use crate::failure::Failure;
 
 /// Writes a result. If the reader has exited, as `head` does, the command goes on and keeps its own

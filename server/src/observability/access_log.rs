@@ -100,16 +100,16 @@ impl Exchange {
 
     /// Takes the status from the response, and the operation, error code and caller from the
     /// extensions in which each protocol leaves them.
-    pub(crate) fn record_response<B>(&mut self, response: &Response<B>) {
-        let extensions = response.extensions();
+    pub(crate) fn record_response<B>(&mut self, response: &mut Response<B>) {
         self.status = Some(response.status());
+        let extensions = response.extensions_mut();
         let op = extensions.get::<Operation>().map(|op| op.0);
         self.op = op.or_else(|| extensions.get::<Line>().map(|line| line.name)).unwrap_or(self.op);
         self.registry_code = extensions.get::<ErrorCode>().map(|code| code.0);
         let code = extensions.get::<ErrorName>().map(|name| name.0.as_str());
         let code = code.or_else(|| extensions.get::<Problem>().map(|problem| &*problem.code));
         self.code = code.or(self.registry_code).map(str::to_owned);
-        self.actor = extensions.get::<Actor>().cloned().unwrap_or_default();
+        self.actor = extensions.remove::<Actor>().unwrap_or_default();
     }
 
     fn write_line(&self) {

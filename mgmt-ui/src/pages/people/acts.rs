@@ -8,10 +8,16 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::choices::Choices;
-use super::members::Membership;
 use crate::api::Failed;
 use crate::pages::keys::Secret;
 use crate::session::Session;
+
+/// What happens to the selected users.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Membership {
+    Add,
+    Remove,
+}
 
 /// What is open above the page.
 #[derive(Clone)]

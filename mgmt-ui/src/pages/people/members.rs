@@ -5,19 +5,12 @@ use std::collections::BTreeSet;
 use coffer_mgmt_api::{AddGroupMembers, RemoveGroupMembers};
 use leptos::prelude::*;
 
-use super::acts::{Acts, Open};
+use super::acts::{Acts, Membership, Open};
 use super::choices::Choices;
 use crate::live::Pulse;
 use crate::parts::{self, Dialog, Sending, Sheet};
 use crate::session::Session;
 use crate::{api, text};
-
-/// What happens to the selected users.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Membership {
-    Add,
-    Remove,
-}
 
 impl Membership {
     fn label(self) -> String {

@@ -9,6 +9,7 @@ use std::io::{self, Read};
 
 use clap::Args;
 use coffer_mgmt_api::{BODY_MAX, ENDPOINTS, Line, Needs};
+use coffer_types::printable::escape_json;
 use hyper::Uri;
 use serde_json::Value;
 
@@ -16,7 +17,6 @@ use super::call_error::CallError;
 use super::{RemoteArgs, runtime};
 use crate::cli::output::{json, print, warn};
 use crate::cli::table;
-use crate::cli::terminal::escape_json;
 use crate::failure::Failure;
 
 /// The methods that endpoints may have.

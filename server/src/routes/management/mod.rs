@@ -204,12 +204,12 @@ impl<F: Backend> Handler for ManagementHandler<F> {
 }
 
 /// Writes the access log line when the response has been sent.
-fn logged<B>(response: Response<B>, mut exchange: Exchange) -> Response<ResponseBody>
+fn logged<B>(mut response: Response<B>, mut exchange: Exchange) -> Response<ResponseBody>
 where
     B: Body<Data = Bytes> + Send + 'static,
     BoxError: From<B::Error>,
 {
-    exchange.record_response(&response);
+    exchange.record_response(&mut response);
     response.map(|body| {
         CountedBody::new(body.map_err(BoxError::from).boxed_unsync(), exchange).boxed_unsync()
     })

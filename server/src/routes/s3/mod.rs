@@ -170,7 +170,7 @@ impl<F: Backend> S3Handler<F> {
             let op = response.extensions().get::<Operation>().map_or("none", |op| op.0);
             self.metrics.count_share_error(op, code);
         }
-        exchange.record_response(&response);
+        exchange.record_response(&mut response);
         response.map(|body| CountedBody::new(body, Some(exchange)))
     }
 

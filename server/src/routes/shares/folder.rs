@@ -1,10 +1,9 @@
 //! A shared folder: its listing as a page or as JSON, and its zip archive.
 
-use std::fmt::Write as _;
-
 use coffer_access::share::{Archive, FolderEntry, FolderPage, Visit, VisitError};
 use coffer_http_common::yield_now;
 use coffer_http_common::zip::{self, ENTRIES_MAX, NAME_BYTES_MAX, ZipEntry, ZipError};
+use coffer_types::printable::escape_json;
 use futures::{Stream, StreamExt, stream};
 use hyper::{Method, StatusCode};
 use serde_json::json;
@@ -51,21 +50,8 @@ pub(super) async fn list(
     Ok(response::with_type(
         StatusCode::OK,
         "application/json",
-        printable(&listing.to_string()) + "\n",
+        escape_json(&listing.to_string()) + "\n",
     ))
-}
-
-/// Escapes the characters that JSON allows raw but that control a terminal or reorder its text.
-fn printable(json: &str) -> String {
-    let mut escaped = String::with_capacity(json.len());
-    for c in json.chars() {
-        if c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
-            write!(escaped, "\\u{:04x}", u32::from(c)).expect("writing to a String");
-        } else {
-            escaped.push(c);
-        }
-    }
-    escaped
 }
 
 /// Responds with everything below `folder` as a zip archive, which counts as one download.

@@ -4,6 +4,7 @@ use std::fmt::{self, Write as _};
 use std::sync::LazyLock;
 
 use aws_lc_rs::digest::{SHA256, digest};
+use coffer_types::printable::is_unprintable;
 use hyper::header::{self, HeaderValue};
 use hyper::{Response, StatusCode};
 
@@ -36,10 +37,9 @@ impl fmt::Display for Escaped<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.chars().try_for_each(|c| match c {
             '&' | '<' | '>' | '"' | '\'' => write!(f, "&#{};", u32::from(c)),
-            '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
+            _ if is_unprintable(c) || matches!(c, '\u{200e}' | '\u{200f}') => {
                 f.write_char(char::REPLACEMENT_CHARACTER)
             }
-            _ if c.is_control() => f.write_char(char::REPLACEMENT_CHARACTER),
             _ => f.write_char(c),
         })
     }

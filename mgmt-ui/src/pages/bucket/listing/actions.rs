@@ -3,15 +3,13 @@
 use coffer_mgmt_api::{CreateShare, CreateZipDownload, Endpoint, Needs};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use wasm_bindgen::{JsCast, JsValue};
-use web_sys::HtmlElement;
 
 use crate::api::{self, Failed};
 use crate::icon::{self, icon};
 use crate::pages::bucket::controls::{self, DELETE, READ, WRITE, denied};
 use crate::pages::bucket::target::{Tally, Target};
 use crate::pages::bucket::{Action, BucketPage, Place, Selected};
-use crate::{format, parts, s3, text};
+use crate::{browser, format, parts, s3, text};
 
 /// How much is selected.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -142,7 +140,7 @@ async fn download(place: &Place, target: &Target) -> Result<(), Failed> {
     if let Some(item) = direct {
         let version = item.version.as_deref().map(|id| ("versionId", id));
         let name = item.key.rsplit('/').next().unwrap_or_default();
-        let _ = save(&s3::url(&place.bucket, &item.key, version.as_slice()), name);
+        let _ = browser::download(&s3::url(&place.bucket, &item.key, version.as_slice()), name);
         return Ok(());
     }
     let Ok([selection]) = <[_; 1]>::try_from(target.selections()) else {
@@ -150,15 +148,6 @@ async fn download(place: &Place, target: &Target) -> Result<(), Failed> {
     };
     let zip =
         api::call(&place.bucket, &CreateZipDownload { selection, as_of: place.as_of }).await?;
-    let _ = save(&zip.url, &zip.file_name);
-    Ok(())
-}
-
-/// Hands a URL to the browser's download manager.
-fn save(url: &str, name: &str) -> Result<(), JsValue> {
-    let link = document().create_element("a")?;
-    link.set_attribute("href", url)?;
-    link.set_attribute("download", name)?;
-    link.unchecked_into::<HtmlElement>().click();
+    let _ = browser::download(&zip.url, &zip.file_name);
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use coffer_mgmt_api::EDITABLE_HEADERS;
 use coffer_types::{BucketName, ObjectKey};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{HeaderMap, Method, StatusCode};
@@ -10,17 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Checksums, S3Client, S3Error, S3Request, S3Response};
 
-/// The headers that are stored with an object, besides its user metadata.
-const STORED_HEADERS: [&str; 8] = [
-    "cache-control",
-    "content-disposition",
-    "content-encoding",
-    "content-language",
-    "content-type",
-    "expires",
-    "x-amz-storage-class",
-    "x-amz-website-redirect-location",
-];
+/// The headers that are stored with an object, besides its content headers and user metadata.
+const S3_HEADERS: [&str; 2] = ["x-amz-storage-class", "x-amz-website-redirect-location"];
 const METADATA_PREFIX: &str = "x-amz-meta-";
 /// Header values need not be UTF-8. Bytes outside ASCII are always encoded.
 const HEADER_ESCAPES: &AsciiSet = &CONTROLS.add(b'%');
@@ -74,7 +66,9 @@ impl Attributes {
 }
 
 fn is_stored(name: &str) -> bool {
-    STORED_HEADERS.contains(&name) || name.starts_with(METADATA_PREFIX)
+    EDITABLE_HEADERS.contains(&name)
+        || S3_HEADERS.contains(&name)
+        || name.starts_with(METADATA_PREFIX)
 }
 
 #[derive(Deserialize)]
