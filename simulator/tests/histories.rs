@@ -41,6 +41,13 @@ fn seeds_with_several_drives_that_once_failed() {
     }
 }
 
+/// Two copies write the same bytes to one key, and a third copy shares the extent of either.
+#[test]
+fn space_is_accounted_for_after_a_copy_of_one_of_two_equal_objects() {
+    let options = RunOptions { cuts: 8, ..options(&[Place::DropPrefix]) };
+    assert_eq!(run(604, &options).failure, None);
+}
+
 #[test]
 fn every_place_is_struck() {
     for place in Place::ALL {

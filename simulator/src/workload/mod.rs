@@ -13,6 +13,7 @@ mod observe;
 mod parts;
 mod session;
 mod space;
+mod twins;
 
 pub(crate) use backups::{Backups, Picture, picture};
 pub(crate) use choice::Kind;

@@ -204,6 +204,9 @@ impl Client {
         let action = {
             let mut session = self.session.lock();
             let number = session.rng.any();
+            if from.group == to.group {
+                session.twins.record_sharing(copy.from, &copy.key, &copy.content);
+            }
             copy.write((from.group != to.group).then_some(number))
         };
         let (reads, writes) = {

@@ -10,6 +10,7 @@ use coffer_types::BucketId;
 
 use super::choice::{Kind, Profile};
 use super::feed::FeedLog;
+use super::twins::Twins;
 use crate::model::{
     BucketAction, BucketMachine, BucketReply, DocumentAction, DocumentMachine, DocumentReply,
     History, OpId, Violation,
@@ -56,6 +57,7 @@ pub(crate) struct Session {
     /// What a reader of the feed sees; none in most runs.
     pub(super) feed: Option<FeedLog>,
     pub(super) completing: CompletingRules,
+    pub(super) twins: Twins,
     /// Operations that clients may still begin.
     pub(crate) budget: u64,
     /// Operations that were answered.
@@ -96,6 +98,7 @@ impl SessionHandle {
                 part_min: limits.part_min,
                 may_forget: limits.remember_completion < Duration::from_hours(1),
             },
+            twins: Twins::default(),
             budget: operations,
             answered: 0,
             stopping: false,
@@ -130,6 +133,7 @@ impl Session {
         if let Some(feed) = &mut self.feed {
             feed.call(name, id, &action);
         }
+        self.twins.record_call(name, &action);
         self.bucket(name).call(id, action);
         id
     }

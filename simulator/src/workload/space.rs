@@ -42,9 +42,13 @@ fn still_held(client: &Client) -> Option<String> {
         }
     }
     // No two objects of the bundles share their bytes.
-    let wanted = wanted.values().sum::<u64>() + client.bundle_stats().map_or(0, |it| it.bytes);
+    let bundled = client.bundle_stats().map_or(0, |it| it.bytes);
+    let possible = session.twins.possible_totals(&wanted);
+    let is_possible =
+        |live: u64| live.checked_sub(bundled).is_some_and(|it| possible.contains(&it));
+    let wanted = wanted.values().sum::<u64>() + bundled;
     match client.engine.status() {
-        Ok(status) if status.live_bytes == wanted => None,
+        Ok(status) if is_possible(status.live_bytes) => None,
         Ok(status) => Some(format!("{} live bytes where {wanted} are used", status.live_bytes)),
         Err(error) => Some(error.to_string()),
     }
