@@ -269,6 +269,7 @@ impl From<PeopleError> for Failure {
         match error {
             PeopleError::Store(error) => error.into(),
             PeopleError::Denied(denied) => denied.into(),
+            PeopleError::NeedsAllow(_) => Self::new(Kind::Denied, error.to_string()),
             PeopleError::Missing(_) => Self::not_found(error.to_string()),
             other => Self::new(Kind::Conflict, other.to_string()),
         }

@@ -30,6 +30,13 @@ const WIDENING: &str = "activating a key, extending its expiry or changing its p
 const OUTLIVING: &str = "your access key expires before this one, so it cannot change or delete it: \
                          use a key that lasts as long, or sign in with a password";
 
+/// Whether a key may delete one that expires later.
+#[derive(PartialEq, Eq)]
+enum Outliving {
+    NeedsAllow,
+    Allowed,
+}
+
 /// An access key, and what belongs to it.
 #[derive(Clone, Debug)]
 pub struct KeyInfo {
@@ -139,7 +146,16 @@ impl<S: DocumentStore> People<S> {
         &self,
         delete: Authorized<action::DeleteAccessKey, KeyOf>,
     ) -> Result<(), PeopleError> {
-        self.0.in_order(move |people| people.remove_key(delete)).await
+        self.0.in_order(move |people| people.remove_key(delete, Outliving::NeedsAllow)).await
+    }
+
+    /// Deletes a token on the proof of `Access::log_out`. Every login makes a token that expires
+    /// later than the earlier ones, and these must be able to revoke it if it leaks.
+    pub async fn revoke_token(
+        &self,
+        delete: Authorized<action::DeleteAccessKey, KeyOf>,
+    ) -> Result<(), PeopleError> {
+        self.0.in_order(move |people| people.remove_key(delete, Outliving::Allowed)).await
     }
 
     /// Keys of the account that nobody has used for 90 days.
@@ -241,10 +257,13 @@ impl<S: DocumentStore> Inner<S> {
     async fn remove_key(
         self: Arc<Self>,
         delete: Authorized<action::DeleteAccessKey, KeyOf>,
+        outliving: Outliving,
     ) -> Result<(), PeopleError> {
         let mut draft = self.draft();
         let key = Arc::clone(find(&draft.directory, delete.input())?);
-        self.check_outliving(&delete, action::DeleteAccessKey, delete.input(), &key)?;
+        if outliving == Outliving::NeedsAllow {
+            self.check_outliving(&delete, action::DeleteAccessKey, delete.input(), &key)?;
+        }
         draft.remove_key(&key);
         draft.use_reserve();
         self.commit(&delete, draft, Target::Key(key.id, &[])).await

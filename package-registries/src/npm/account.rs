@@ -252,11 +252,14 @@ async fn revoke(call: &Call<'_>, token: &str, logs_out: bool) -> Result<Answer, 
         let is_free = matches!(&asker.principal, Principal::Holder(own)
             if is_ours && is_token(own) && (own.id == id || publishes(own)));
         let own = shared.access.log_out((&asker.principal, &asker.sent), key.clone());
-        let from = (&asker.sent, &asker.headers as &dyn Headers);
-        let by_policy =
-            || shared.access.authorize(&asker.principal, from, action::DeleteAccessKey, key);
-        let delete = own.filter(|_| is_free).map_or_else(by_policy, Ok)?;
-        shared.people.delete_access_key(delete).await?;
+        if let Some(delete) = own.filter(|_| is_free) {
+            shared.people.revoke_token(delete).await?;
+        } else {
+            let from = (&asker.sent, &asker.headers as &dyn Headers);
+            let delete =
+                shared.access.authorize(&asker.principal, from, action::DeleteAccessKey, key)?;
+            shared.people.delete_access_key(delete).await?;
+        }
     }
     Ok(ok(StatusCode::OK))
 }
