@@ -166,10 +166,13 @@ fn access_can_be_taken_away_on_a_full_drive() {
     assert!((0..100).any(|number| !accepts(&site, &format!("object{number}"))));
     // A rejected upload releases its space. This file keeps the drive full.
     fs::write(site.at("a").join("filler"), vec![1; 4 << 20]).expect("the reserve has room");
-    site.until(|_| {
-        site.ask("PUT", "small", &vec![7; 256 << 10]).status != 200
+    // Small objects and ordinary changes go to the log, which has room of its own to fill.
+    let rejects_changes = |number: usize| {
+        let body = pattern(number as u64, 60 << 10);
+        site.ask("PUT", &format!("small{number}"), &body).status != 200
             && api("PUT", &key, &terms(true)).status >= 500
-    });
+    };
+    assert!((0..1_000).any(rejects_changes), "ordinary changes are still accepted");
 
     let disabled = json!({"active": false, "groups": [], "policies": ["readwrite"]});
     for (method, path, body) in [
