@@ -168,6 +168,11 @@ impl Job {
         self.state().failures.clone()
     }
 
+    /// Its first failure.
+    pub fn first_failure(&self) -> Option<ObjectFailure> {
+        self.state().failures.first().cloned()
+    }
+
     /// Whether the work must end without touching further objects.
     pub fn should_stop(&self) -> bool {
         self.stop.get().is_some()

@@ -151,6 +151,9 @@ pub struct RotatedAccessKey {
     /// The new key.
     #[serde(flatten)]
     pub key: NewAccessKey,
+    /// When the new key expires; null if it does not.
+    #[serde(default)]
+    pub expires_at: Option<Timestamp>,
     /// When the old key expires. A rotation never postpones that.
     pub old_key_expires_at: Timestamp,
 }

@@ -162,6 +162,9 @@ pub struct SearchResults {
     pub entries: Vec<Entry>,
     /// The bucket's versioning state.
     pub versioning: Versioning,
+    /// Like the bucket's `allowedActions`, but only objects under the prefix count.
+    #[serde(default)]
+    pub allowed_actions: Vec<String>,
     /// With `deleted`: the listed folders that hold only deleted objects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deleted_folders: Vec<String>,
@@ -217,6 +220,9 @@ pub struct ObjectDetails {
     pub headers: BTreeMap<String, String>,
     /// User-defined metadata, by lower-case name without `x-amz-meta-`.
     pub metadata: BTreeMap<String, String>,
+    /// The value of `x-amz-website-redirect-location`, if the object has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub redirect_location: Option<String>,
     /// Identifies this state of the object, for a metadata update.
     pub revision: String,
 }

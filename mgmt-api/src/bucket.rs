@@ -46,6 +46,10 @@ pub struct Bucket {
     pub folders: Vec<String>,
     /// The access status; `None` without `s3:GetBucketPolicyStatus`.
     pub access: Option<BucketAccess>,
+    /// The actions that the caller may be allowed on the bucket or on some of its objects, such as
+    /// `s3:PutObject`. Only actions that this API uses are listed.
+    #[serde(default)]
+    pub allowed_actions: Vec<String>,
 }
 
 /// Who has access to a bucket through its bucket policy or a public repository.

@@ -88,12 +88,23 @@ pub struct CreateJob {
     /// Implied without `asOf`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_deleted: bool,
+    /// For a `delete` or `move` that was confirmed as reversible: the job is rejected unless the
+    /// source bucket has versioning enabled, and fails as soon as versioning is suspended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub require_versioning: bool,
 }
 
 impl CreateJob {
     /// A request without options.
     pub fn new(kind: JobKind, selection: Selection) -> Self {
-        Self { kind, selection, destination: None, as_of: None, only_deleted: false }
+        Self {
+            kind,
+            selection,
+            destination: None,
+            as_of: None,
+            only_deleted: false,
+            require_versioning: false,
+        }
     }
 }
 
@@ -174,6 +185,9 @@ pub struct Job {
     pub bytes: u64,
     /// The error that stopped the whole job, if any.
     pub error: Option<String>,
+    /// The first object that failed, if any.
+    #[serde(default)]
+    pub first_failure: Option<JobFailure>,
 }
 
 /// Lists the caller's jobs, or with `coffer:ListJobs` all jobs of the account.

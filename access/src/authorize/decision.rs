@@ -134,6 +134,17 @@ impl<'a> Decision<'a> {
         named.filter(|folder| seen.insert(folder.clone())).take(FOLDERS_MAX).collect()
     }
 
+    /// The actions that the policies may allow on a bucket, or on its objects under a prefix.
+    pub(super) fn possible_actions(
+        &self,
+        bucket: &str,
+        prefix: &str,
+        facts: &Facts<'_>,
+    ) -> Vec<ActionName> {
+        let values = KeyValues { facts, directory: self.directory };
+        policy::possible_actions(&self.policies, &self.context(&values), bucket, prefix)
+    }
+
     /// The listing prefixes that conditions of the policies name for the caller.
     pub(super) fn prefixes(&self, facts: &Facts<'_>) -> Vec<String> {
         let values = KeyValues { facts, directory: self.directory };

@@ -112,6 +112,28 @@ impl Access {
         folders
     }
 
+    /// The actions that are worth offering on a bucket, or on its objects under a prefix.
+    pub fn possible_actions(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        bucket: &BucketRef,
+        prefix: &str,
+    ) -> Vec<&'static str> {
+        let resource = Resource::Bucket(bucket);
+        let can_share = self.check_sharing(principal, (sent, headers), resource).is_ok();
+        let directory = self.glance();
+        let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
+        let facts = Facts { sent, headers, details: Details::default(), version: None };
+        let actions = decision.possible_actions(bucket.name().as_str(), prefix, &facts);
+        let mut names: Vec<_> = actions.into_iter().map(ActionName::as_str).collect();
+        let transfers = [action::GetObject.name(), action::PutObject.name()];
+        if can_share && transfers.iter().any(|transfer| names.contains(transfer)) {
+            names.push(action::CreateShare.name());
+        }
+        names
+    }
+
     /// Whom the policy of one of the account's buckets lets read anything, under any condition.
     pub fn named_readers(
         &self,

@@ -40,7 +40,7 @@ pub use effect::Effect;
 pub use error::{PolicyError, Problem};
 pub use names::{ActionName, Key};
 pub use principal::Principal;
-pub use reach::may_any;
+pub use reach::{may_any, possible_actions};
 pub use request::{AccountNumber, AccountRef, Caller, Context, Facts, Request, Target, Value};
 pub use resource::Area;
 pub use statement::Statement;

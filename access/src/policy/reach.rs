@@ -20,6 +20,26 @@ pub fn may_any<P: Borrow<Policy>>(
     context: &Context<'_>,
     area: Area<'_>,
 ) -> bool {
+    !possible(policies, context, area).is_empty()
+}
+
+/// The actions that the policies may allow on a bucket, or on its objects under a prefix.
+pub fn possible_actions<P: Borrow<Policy>>(
+    policies: &Policies<'_, P>,
+    context: &Context<'_>,
+    bucket: &str,
+    prefix: &str,
+) -> Vec<ActionName> {
+    let on_bucket = possible(policies, context, Area::Bucket(bucket)).and(ActionSet::ON_BUCKETS);
+    let actions = on_bucket.or(possible(policies, context, Area::Below(bucket, prefix)));
+    ActionName::all().filter(|action| actions.has(*action)).collect()
+}
+
+fn possible<P: Borrow<Policy>>(
+    policies: &Policies<'_, P>,
+    context: &Context<'_>,
+    area: Area<'_>,
+) -> ActionSet {
     let reach = |policy: &Policy| Reach::of(policy, area, context);
     let all = area.actions().fold(ActionSet::default(), |all, (_, actions)| all.or(actions));
     let everything = Reach { allowed: all, denied: ActionSet::default() };
@@ -32,13 +52,6 @@ pub fn may_any<P: Borrow<Policy>>(
         }
     };
     let key = policies.key.map_or(everything, reach);
-    // An account can always repair the policy of its bucket, whatever that says.
-    if matches!((context.caller, area), (Caller::Root(_), Area::Bucket(_))) && context.is_own() {
-        let left = key.allowed.without(key.denied);
-        if ActionName::all().any(|action| left.has(action) && opens_policy(action)) {
-            return true;
-        }
-    }
     let bucket = policies.bucket.map(reach).unwrap_or_default();
     let allowed = match context.caller {
         Caller::Anonymous => bucket.allowed,
@@ -46,7 +59,13 @@ pub fn may_any<P: Borrow<Policy>>(
         _ => identity.allowed.and(bucket.allowed),
     };
     let denied = identity.denied.or(key.denied).or(bucket.denied);
-    !allowed.and(key.allowed).without(denied).is_empty()
+    let actions = allowed.and(key.allowed).without(denied);
+    // An account can always repair the policy of its bucket, whatever that says.
+    if matches!((context.caller, area), (Caller::Root(_), Area::Bucket(_))) && context.is_own() {
+        let left = key.allowed.without(key.denied);
+        return actions.or(ActionSet::of(|action| left.has(action) && opens_policy(action)));
+    }
+    actions
 }
 
 /// What a policy may allow in an area, and what it surely denies there.

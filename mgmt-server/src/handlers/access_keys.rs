@@ -85,8 +85,11 @@ impl Handled for RotateAccessKey {
         let rotate = asked.may(action::CreateAccessKey, key)?;
         let overlap = Duration::from_secs(asked.what.overlap_seconds.into());
         let rotation = api.people.rotate_access_key(rotate, overlap).await?;
-        let key = with_secret(&rotation.new);
-        Ok(Reply::new(RotatedAccessKey { key, old_key_expires_at: rotation.old_expires_at }))
+        Ok(Reply::new(RotatedAccessKey {
+            key: with_secret(&rotation.new),
+            expires_at: rotation.new.terms.ends,
+            old_key_expires_at: rotation.old_expires_at,
+        }))
     }
 }
 

@@ -4,6 +4,7 @@ use coffer_access::action::{self, BucketSetting};
 use coffer_mgmt_api::{Bucket, BucketAccess, Content, Endpoint, GetBucket, Reach, Versioning};
 use coffer_storage_engine::bucket::{self, BucketError, BucketInfo, BucketRef};
 
+use super::me::api_actions;
 use super::policies::texts;
 use crate::api::Api;
 use crate::failure::Failure;
@@ -46,7 +47,20 @@ pub(super) fn shown<E: Endpoint>(
         folder: folders.first().cloned(),
         folders,
         access: access_of(api, asked, bucket),
+        allowed_actions: allowed_actions(asked, bucket, ""),
     })
+}
+
+/// The actions of this API that the caller may be allowed on a bucket, or under a prefix of it.
+pub(super) fn allowed_actions<E: Endpoint>(
+    asked: &Asked<E>,
+    bucket: &BucketInfo,
+    prefix: &str,
+) -> Vec<String> {
+    let from = (&asked.visit.sent, asked.headers());
+    let possible = asked.access.possible_actions(&asked.principal, from, &bucket.into(), prefix);
+    let is_used = |name: &&str| api_actions().any(|action| action == *name);
+    possible.into_iter().filter(is_used).map(str::to_owned).collect()
 }
 
 /// The versioning state as the API's type.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_access::job::{self, NewJob, StartError, Status};
+use coffer_access::job::{self, NewJob, ObjectFailure, StartError, Status};
 use coffer_mgmt_api::{
     CancelJob, CreateJob, Endpoint, GetJob, Job, JobFailure, JobFailures, JobId, JobKind,
     JobStatus, Jobs, ListJobFailures, ListJobs,
@@ -78,12 +78,7 @@ impl Handled for ListJobFailures {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<JobFailures>, Failure> {
         let job = find(api, &asked)?;
         let failed = job.progress().failed;
-        let failures = job.failures().into_iter().map(|failure| JobFailure {
-            key: failure.key,
-            version_id: failure.version,
-            error: failure.error,
-        });
-        let failures: Vec<_> = failures.collect();
+        let failures: Vec<_> = job.failures().into_iter().map(shown_failure).collect();
         Ok(Reply::new(JobFailures { complete: failures.len() as u64 >= failed, failures }))
     }
 }
@@ -112,7 +107,12 @@ fn shown(job: &job::Job) -> Option<Job> {
         failed: progress.failed,
         bytes: progress.bytes,
         error: progress.error,
+        first_failure: job.first_failure().map(shown_failure),
     })
+}
+
+fn shown_failure(ObjectFailure { key, version, error }: ObjectFailure) -> JobFailure {
+    JobFailure { key, version_id: version, error }
 }
 
 fn shown_status(status: Status) -> JobStatus {

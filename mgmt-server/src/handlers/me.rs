@@ -27,13 +27,7 @@ fn me(api: &Api, principal: &Principal, session: Option<SessionId>) -> Result<Me
     let (Some(account), Some((name, kind))) = (principal.account(), name_of(principal)) else {
         return Err(Refused::Anonymous.into());
     };
-    let actions = ENDPOINTS.iter().filter_map(|line| match line.needs {
-        Needs::Action(action) => Some(action),
-        Needs::Nothing | Needs::Sender => None,
-    });
-    // No endpoint needs it unconditionally, but the console offers permanent deletion by it.
-    let actions = actions.chain([action::DeleteObject.name_of_version()]);
-    let may = actions.filter(|action| api.access.could(principal, action)).map(str::to_owned);
+    let may = api_actions().filter(|action| api.access.could(principal, action)).map(str::to_owned);
     Ok(Me {
         name,
         kind,
@@ -44,6 +38,21 @@ fn me(api: &Api, principal: &Principal, session: Option<SessionId>) -> Result<Me
         session,
         server: api.place.clone(),
     })
+}
+
+/// The actions by which clients decide what to offer. Some occur more than once.
+pub(super) fn api_actions() -> impl Iterator<Item = &'static str> {
+    let required = ENDPOINTS.iter().filter_map(|line| match line.needs {
+        Needs::Action(action) => Some(action),
+        Needs::Nothing | Needs::Sender => None,
+    });
+    // No endpoint needs these unconditionally.
+    required.chain([
+        action::DeleteObject.name_of_version(),
+        action::GetObject.name_of_version(),
+        action::CreateShare.name(),
+        action::CancelJob.name(),
+    ])
 }
 
 /// What somebody is called, and what that name is; `None` for nobody.

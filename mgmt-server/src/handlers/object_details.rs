@@ -24,6 +24,7 @@ use crate::route::{Asked, Handled, Reply};
 
 /// The most bytes of all content headers. S3 limits the headers of a PUT to 8 KiB.
 const HEADERS_MAX: usize = 8 << 10;
+const REDIRECT_LOCATION: &str = "x-amz-website-redirect-location";
 
 impl Handled for GetObjectDetails {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ObjectDetails>, Failure> {
@@ -81,6 +82,7 @@ impl Handled for ListArchive {
 fn details(info: VersionInfo) -> ObjectDetails {
     let pair = |header: &StoredHeader| (header.name.clone(), text(header).to_owned());
     let editable = info.headers.iter().filter(|header| is_editable(&header.name));
+    let redirect = info.headers.iter().find(|header| header.name == REDIRECT_LOCATION);
     ObjectDetails {
         version_id: info.version.to_string(),
         latest: info.is_latest,
@@ -93,6 +95,7 @@ fn details(info: VersionInfo) -> ObjectDetails {
         parts: info.parts.count(),
         headers: editable.map(pair).collect(),
         metadata: info.user_metadata.iter().map(pair).collect(),
+        redirect_location: redirect.map(|header| text(header).to_owned()),
         revision: revision(&info),
         key: info.key,
     }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use coffer_mgmt_api::{CountObjects, ObjectCount, SearchObjects, SearchResults};
 
+use super::bucket::allowed_actions;
 use super::caller::bucket_client;
 use super::objects::versioning;
 use crate::api::Api;
@@ -27,6 +28,7 @@ impl Handled for SearchObjects {
             deleted_folders: search::deleted_folders(&client, listed).await?,
             entries: page.entries,
             versioning: versioning(bucket.versioning),
+            allowed_actions: allowed_actions(&asked, &bucket, &query.prefix),
             next: page.next.as_ref().map(cursor::encode),
             scanned: page.scanned,
             complete: page.stopped_at.is_none(),
