@@ -17,6 +17,8 @@ use crate::tls::Trust;
 
 /// Shorter than servers and proxies keep an idle connection, so that none is reused as it closes.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The default is 100, but the 2 KiB of an object's user metadata can be over 1,000 headers.
+const RESPONSE_HEADERS_MAX: usize = 2_048;
 
 /// Why a request got no complete response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -189,6 +191,7 @@ pub(crate) fn builder(trust: Trust) -> reqwest::ClientBuilder {
     reqwest::Client::builder()
         .tls_backend_preconfigured(trust.into_config())
         .redirect(Policy::none())
+        .http1_max_headers(RESPONSE_HEADERS_MAX)
         .user_agent(concat!("coffer/", env!("CARGO_PKG_VERSION")))
 }
 

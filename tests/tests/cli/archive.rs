@@ -33,6 +33,7 @@ fn put_in_parts(site: &Site, path: &str, parts: &[(u16, &[u8])], crc32: bool) {
     }
     let body = format!("<CompleteMultipartUpload>{list}</CompleteMultipartUpload>");
     let complete = Request::new("POST", path).query(&format!("uploadId={id}")).length(body.len());
+    let complete = complete.header("x-coffer-small-parts", "true");
     assert_eq!(site.server.call(&complete, body.as_bytes()).status, 200);
 }
 
@@ -73,7 +74,13 @@ fn export_delete_and_import_keep_keys_headers_and_etags() {
     assert_eq!(site.server.call(&described.length(4), b"text").status, 200);
     put_in_parts(&site, "/photos/gaps", &[(2, &pattern(2, PART_MIN + 7)), (9, b"end")], false);
     put_in_parts(&site, "/photos/composite", &[(1, b"only part")], true);
-    let others = ["empty", "streamed", "described", "gaps", "composite"];
+    put_in_parts(&site, "/photos/small-parts", &[(1, b"first"), (2, b"second")], true);
+    let many_headers = (0..150).fold(Request::new("PUT", "/photos/many-headers"), |request, n| {
+        request.header(&format!("x-amz-meta-k{n}"), "v")
+    });
+    assert_eq!(site.server.call(&many_headers.length(1), b"x").status, 200);
+    let others =
+        ["empty", "streamed", "described", "gaps", "composite", "small-parts", "many-headers"];
     let paths: Vec<_> = keys.iter().chain(&others).map(|key| format!("/photos/{key}")).collect();
     let before: Vec<_> = paths.iter().map(|path| snapshot(&site, path)).collect();
 

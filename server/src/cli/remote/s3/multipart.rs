@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 use super::{S3Client, S3Error, S3Request};
 
 const ALGORITHMS: [&str; 5] = ["CRC32", "CRC32C", "CRC64NVME", "SHA1", "SHA256"];
+/// Lifts the minimum part size of S3. The console uploads smaller parts behind a proxy that limits
+/// bodies, and an import must repeat them to keep the ETag.
+const SMALL_PARTS_HEADER: &str = "x-coffer-small-parts";
 
 /// The S3 checksums of an object or a part: base64 values by algorithm. A composite checksum of an
 /// object ends in `-` and the number of parts.
@@ -180,7 +183,8 @@ impl MultipartUpload<'_> {
     /// Makes the object visible, and returns its ETag.
     pub(crate) fn complete(mut self, overwrite: bool) -> Result<String, S3Error> {
         let body = format!("<CompleteMultipartUpload>{}</CompleteMultipartUpload>", self.parts);
-        let request = self.request(Method::POST).overwriting(overwrite);
+        let request =
+            self.request(Method::POST).header(SMALL_PARTS_HEADER, "true").overwriting(overwrite);
         let CompletedUpload { etag } = self.client.send(&request, &body.into())?.xml()?;
         self.completed = true;
         Ok(etag.trim_matches('"').to_owned())
