@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::process::Command;
 
-use coffer_tests::{Request, crc32_header, pattern};
+use coffer_tests::{Launch, Request, crc32_header, flip_a_byte, pattern};
 
 use super::Site;
 
@@ -174,5 +174,37 @@ fn an_export_that_cannot_read_an_object_leaves_no_file() {
     site.put("/source/public/a", b"c");
     let reader = site.with_key(&shell.json("key create --read source/public"));
     assert_eq!(reader.json("bucket export source/public/ out/some.tar")["objects"], 1);
+    site.server.stop();
+}
+
+#[test]
+fn damaged_objects_do_not_stop_a_download_and_are_repaired_by_an_import() {
+    let mut site = Site::start();
+    site.root().run("bucket create docs");
+    let (large, small) = (pattern(1, 3 << 20), pattern(2, 1_000));
+    site.put("/docs/a-large", &large);
+    site.put("/docs/b-small", &small);
+    site.put("/docs/c-intact", b"intact");
+    site.root().run("bucket export docs good.tar");
+    site.server.stop();
+    flip_a_byte(&site.path("drive"), &large[3_000_000..3_000_064]);
+    flip_a_byte(&site.path("drive"), &small[500..564]);
+    site.server = Launch::on(&site.path("drive")).start();
+    for text in ["a-large", "b-small", "checksum", "damaged"] {
+        site.server.announce(text);
+    }
+
+    let shell = site.root();
+    let rescue = shell.pipe("object download docs rescued", b"", 1);
+    assert_eq!(rescue.text(), "Downloaded 1 object (6 B), 2 failed.\n", "{}", rescue.stderr);
+    assert!(rescue.stderr.contains("error: a-large: "), "{}", rescue.stderr);
+    assert_eq!(std::fs::read_dir(site.path("rescued")).expect("read").count(), 1);
+
+    shell.fails("bucket import docs good.tar", 1, "a-large: already exists, but cannot be read");
+    assert_eq!(shell.json("bucket import docs good.tar --skip-existing")["skipped"], 3);
+    let repaired = shell.json("bucket import docs good.tar --overwrite");
+    assert!(repaired["objects"] == 2 && repaired["skipped"] == 1, "{repaired}");
+    assert_eq!(shell.json("object download docs repaired")["objects"], 3);
+    assert!(site.read("repaired/a-large") == large && site.read("repaired/b-small") == small);
     site.server.stop();
 }

@@ -118,6 +118,10 @@ impl Transfer {
         self.conflicts.overwrite
     }
 
+    pub(super) fn skips_existing(&self) -> bool {
+        self.conflicts.skip_existing
+    }
+
     /// Adds bytes to the progress.
     pub(super) fn advance(&self, length: usize) {
         let mut state = self.lock();
@@ -144,7 +148,9 @@ impl Transfer {
                 state.totals.bytes += size;
                 return Ok(());
             }
-            Err(NotTransferred::Fatal(failure)) => return Err(failure),
+            Err(NotTransferred::Fatal(failure)) => {
+                return Err(Failure::failed(format!("{}: {failure}", escape(name))));
+            }
             Err(NotTransferred::Failed(reason)) => reason,
             Err(NotTransferred::Exists) if !self.conflicts.skip_existing => {
                 "already exists; use --overwrite or --skip-existing".to_owned()

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use coffer_mgmt_api::{CreateBucket, GetBucket, SetVersioning};
-use coffer_types::BucketName;
+use coffer_types::{BucketName, ObjectKey};
 use hyper::Method;
 use serde::Serialize;
 
@@ -16,7 +16,7 @@ use super::reader::{ArchiveError, ArchiveReader, CHUNK_MAX};
 use super::{Header, Manifest, ObjectRecord};
 use crate::cli::output::warn;
 use crate::cli::prompt::{input_name, is_standard_stream};
-use crate::cli::remote::s3::{S3Client, S3Request};
+use crate::cli::remote::s3::{S3Client, S3Error, S3Request};
 use crate::cli::remote::session::{S3Args, Session};
 use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Totals, Transfer};
 use crate::cli::remote::versioning::warn_if_suspended;
@@ -156,17 +156,7 @@ impl Importer<'_> {
     ) -> Result<u64, NotTransferred> {
         let ObjectRecord { key, attributes, parts } = record;
         let overwrite = self.transfer.overwrites();
-        match self.s3.head(self.bucket, key) {
-            // This is what lets an interrupted import be run again.
-            Ok(Some(found))
-                if found.etag == attributes.etag && found.headers == attributes.headers =>
-            {
-                return Err(NotTransferred::Unchanged);
-            }
-            Ok(Some(_)) if !overwrite => return Err(NotTransferred::Exists),
-            // The write is conditional, so it is safe without this check.
-            _ => {}
-        }
+        self.check_destination(record)?;
 
         let headers = attributes.upload_headers().expect("the reader has validated them");
         let etag = if parts.is_empty() {
@@ -190,6 +180,36 @@ impl Importer<'_> {
             return Err(NotTransferred::Failed(format!("stored with ETag {etag}, not {expected}")));
         }
         Ok(attributes.size)
+    }
+
+    /// Succeeds if the object has to be written.
+    fn check_destination(&self, record: &ObjectRecord) -> Result<(), NotTransferred> {
+        let ObjectRecord { key, attributes, .. } = record;
+        let overwrite = self.transfer.overwrites();
+        // The write is conditional, so it is safe without this check.
+        let Ok(Some(found)) = self.s3.head(self.bucket, key) else { return Ok(()) };
+        let is_same = found.etag == attributes.etag && found.headers == attributes.headers;
+        if !is_same || self.transfer.skips_existing() {
+            return if overwrite { Ok(()) } else { Err(NotTransferred::Exists) };
+        }
+        // A damaged object keeps its ETag. Only reading it makes the server verify its data.
+        match self.read_to_end(key) {
+            // This is what lets an interrupted import be run again.
+            Ok(()) => Err(NotTransferred::Unchanged),
+            Err(error) if !error.concerns_one_object() => Err(error.into()),
+            Err(_) if overwrite => Ok(()),
+            Err(error) => Err(NotTransferred::Failed(format!(
+                "already exists, but cannot be read: {error}; use --overwrite to replace it"
+            ))),
+        }
+    }
+
+    fn read_to_end(&self, key: &ObjectKey) -> Result<(), S3Error> {
+        let mut response = self.s3.get(self.bucket, key, None)?;
+        while response.chunk()?.is_some() {
+            self.transfer.advance(0);
+        }
+        Ok(())
     }
 
     /// Sends the next `size` bytes of the archive as the body of a request, and returns its ETag.

@@ -13,6 +13,10 @@ pub(crate) enum S3Error {
     Connection { url: String, error: HttpError },
     #[error("the S3 endpoint {url} stopped responding")]
     TimedOut { url: String },
+    #[error(
+        "the download was cut off ({0}): if this repeats, check `coffer status` for damaged objects"
+    )]
+    CutOff(String),
     #[error("{message} ({code})")]
     Rejected { status: StatusCode, code: String, message: String },
     #[error("the S3 endpoint returned {0} without an S3 error: check --s3-endpoint and any proxy")]
@@ -50,11 +54,26 @@ impl S3Error {
         matches!(self, Self::Rejected { code, .. } if code == expected)
     }
 
+    /// For an error while an object is read. Once a response has begun, the server can report
+    /// damaged data only by closing the connection.
+    pub(super) fn during_download(self) -> Self {
+        match self {
+            Self::Connection { error: HttpError::Broken(cause), .. } => Self::CutOff(cause),
+            other => other,
+        }
+    }
+
     /// Whether requests for other objects may still succeed.
     pub(crate) fn concerns_one_object(&self) -> bool {
-        matches!(self, Self::Rejected { status, code, .. }
-            if (status.is_client_error() || *status == StatusCode::INTERNAL_SERVER_ERROR)
-                && code != "NoSuchBucket")
+        match self {
+            // If the server is gone, the next request cannot connect.
+            Self::CutOff(_) => true,
+            Self::Rejected { status, code, .. } => {
+                (status.is_client_error() || *status == StatusCode::INTERNAL_SERVER_ERROR)
+                    && code != "NoSuchBucket"
+            }
+            _ => false,
+        }
     }
 }
 

@@ -131,7 +131,7 @@ impl S3Response<'_> {
 
     /// The next piece of the body; `None` at its end. A body that is cut short is an error.
     pub(super) fn chunk(&mut self) -> Result<Option<Bytes>, S3Error> {
-        self.client.wait(self.response.chunk())
+        self.client.wait(self.response.chunk()).map_err(S3Error::during_download)
     }
 
     /// A body that is a document, not an object.

@@ -133,6 +133,7 @@ impl S3Client {
         version: Option<&str>,
     ) -> Result<S3Response<'_>, S3Error> {
         self.fetch(&read_request(Method::GET, bucket, key, version))
+            .map_err(S3Error::during_download)
     }
 
     /// The attributes of an object; `None` if it does not exist.
