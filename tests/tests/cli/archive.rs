@@ -208,3 +208,32 @@ fn damaged_objects_do_not_stop_a_download_and_are_repaired_by_an_import() {
     assert!(site.read("repaired/a-large") == large && site.read("repaired/b-small") == small);
     site.server.stop();
 }
+
+#[test]
+fn a_repacked_archive_is_imported_if_its_order_and_etags_are_right() {
+    let mut site = Site::start();
+    let shell = site.root();
+    shell.run("bucket create docs");
+    site.put("/docs/a", b"exported");
+    let exported = shell.pipe("bucket export docs docs.tar.gz", b"", 0);
+    assert!(exported.stderr.contains("uncompressed"), "{}", exported.stderr);
+    let repack = r#"set -e
+        order=$(tar tf - < docs.tar.gz | sed 's|^|./|')
+        mkdir x; cd x; tar xf - < ../docs.tar.gz
+        tar cf ../pax.tar --format=posix --no-recursion . objects $order
+        tar cf ../sorted.tar *
+        sed -i 's/"etag":"[0-9a-f]*"/"etag":"00000000000000000000000000000000"/' objects/*.json
+        sha256sum objects/*.json objects/*.data > objects/000000001.sha256
+        total=$(cat bucket.sha256 objects/*.sha256 | sha256sum | cut -c-64)
+        printf '{"objects":1,"bytes":8,"sha256":"%s"}' $total > manifest.json
+        tar cf ../wrong-etag.tar $order"#;
+    let repacked = Command::new("sh").args(["-c", repack]).current_dir(site.path("")).status();
+    assert!(repacked.expect("it runs").success());
+
+    assert_eq!(shell.json("bucket import copy pax.tar")["objects"], 1);
+    shell.fails("bucket import copy sorted.tar", 1, "out of order: found manifest.json instead");
+    site.put("/docs/a", b"newer");
+    shell.fails("bucket import docs wrong-etag.tar --overwrite", 1, "BadDigest");
+    assert_eq!(shell.run("object download docs/a -"), "newer");
+    site.server.stop();
+}

@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use super::writer::ArchiveWriter;
 use super::{FORMAT_VERSION, Header, Manifest, ObjectRecord};
-use crate::cli::output::{json, note};
+use crate::cli::output::{json, note, warn};
 use crate::cli::remote::new_file::{NewFile, follow_link, is_standard_output};
 use crate::cli::remote::s3::{Attributes, S3Client, S3Error, S3Response};
 use crate::cli::remote::session::{S3Args, Session};
@@ -24,6 +24,7 @@ use crate::units::{bytes, count};
 
 /// How often a multipart object is read if it is replaced before its parts are known.
 const ATTEMPTS: usize = 3;
+const COMPRESSED_EXTENSIONS: [&str; 7] = ["bz2", "gz", "lz4", "tgz", "xz", "zip", "zst"];
 
 #[derive(Args)]
 pub(crate) struct ExportArgs {
@@ -60,6 +61,13 @@ impl ExportArgs {
             versioning_enabled: bucket.versioning == Versioning::Enabled,
             exported_at: now(),
         };
+        let extension = self.file.extension().unwrap_or_default();
+        if COMPRESSED_EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known)) {
+            warn(&format!(
+                "{} will be an uncompressed tar file; to compress it, export to - and use a pipe",
+                self.file.display()
+            ));
+        }
         let stream = open_stream(&self.file)?;
         let exported = match &stream {
             Some(stream) => export(&s3, &header, stream)?,

@@ -162,7 +162,7 @@ impl Importer<'_> {
         let etag = if parts.is_empty() {
             let request = S3Request::object(Method::PUT, self.bucket, key)
                 .headers(headers)
-                .headers(attributes.checksums.headers()?)
+                .headers(attributes.digest_headers()?)
                 .overwriting(overwrite);
             self.send(&request, attributes.size, reader)?
         } else {
@@ -176,8 +176,10 @@ impl Importer<'_> {
             upload.complete(overwrite)?
         };
         if etag != attributes.etag {
-            let expected = &attributes.etag;
-            return Err(NotTransferred::Failed(format!("stored with ETag {etag}, not {expected}")));
+            return Err(NotTransferred::Failed(format!(
+                "the object was written, but its ETag is {etag}, not {} as in the archive",
+                attributes.etag
+            )));
         }
         Ok(attributes.size)
     }

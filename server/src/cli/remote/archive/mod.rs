@@ -21,7 +21,7 @@ mod tests;
 mod writer;
 
 use aws_lc_rs::digest::{Context, SHA256};
-use coffer_types::{BucketName, ObjectKey, Timestamp};
+use coffer_types::{BucketName, ObjectKey, PartNumber, Timestamp};
 use serde::{Deserialize, Serialize};
 
 pub(super) use self::export::ExportArgs;
@@ -56,13 +56,17 @@ struct ObjectRecord {
 }
 
 impl ObjectRecord {
-    /// Whether the parts match the ETag and add up to the object.
+    /// Whether the parts match the ETag, have valid numbers, and add up to the object.
     fn has_consistent_parts(&self) -> bool {
-        if !self.attributes.is_multipart() {
+        let Some((_, part_count)) = self.attributes.etag.split_once('-') else {
             return self.parts.is_empty();
-        }
+        };
         let total = self.parts.iter().try_fold(0_u64, |total, part| total.checked_add(part.size));
-        !self.parts.is_empty() && total == Some(self.attributes.size)
+        !self.parts.is_empty()
+            && part_count.parse() == Ok(self.parts.len())
+            && self.parts.iter().all(|part| PartNumber::new(part.number).is_some())
+            && self.parts.is_sorted_by(|a, b| a.number < b.number)
+            && total == Some(self.attributes.size)
     }
 }
 

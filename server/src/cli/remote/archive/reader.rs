@@ -8,6 +8,7 @@ use std::io::{self, ErrorKind, Read};
 use bytes::Bytes;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use tar::{EntryType, PaxExtensions};
 
 use super::{
     BLOCK, FORMAT_VERSION, HEADER_STEM, Header, MANIFEST_NAME, Manifest, ManifestBuilder,
@@ -35,6 +36,11 @@ pub(super) enum ArchiveError {
     ChecksumMismatch(String),
     #[error("the archive is corrupt or was modified: {0} is missing or invalid")]
     InvalidEntry(String),
+    #[error(
+        "the archive's entries are incomplete or out of order: found {found} instead of \
+         {expected}. If it was repacked, restore the order of the export"
+    )]
+    OutOfOrder { expected: String, found: String },
     #[error("the archive is corrupt or was modified: it continues after {MANIFEST_NAME}")]
     TrailingData,
     #[error("cannot read the archive: {0}")]
@@ -69,8 +75,21 @@ struct OpenObject {
 }
 
 struct EntryHeader {
-    name: Vec<u8>,
+    name: String,
     size: u64,
+}
+
+impl EntryHeader {
+    /// The error for this entry in the place of another.
+    fn instead_of(self, expected: &str) -> ArchiveError {
+        let stem = self.name.rsplit_once('.').map_or("", |(stem, _)| stem);
+        let number = stem.strip_prefix("objects/").and_then(|number| number.parse::<u64>().ok());
+        if stem == HEADER_STEM || number.is_some() || self.name == MANIFEST_NAME {
+            ArchiveError::OutOfOrder { expected: expected.to_owned(), found: self.name }
+        } else {
+            ArchiveError::InvalidEntry(expected.to_owned())
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -84,7 +103,7 @@ impl<R: Read> ArchiveReader<R> {
         let mut reader = Self { input, manifest: ManifestBuilder::new(), current: None };
         let name = format!("{HEADER_STEM}.json");
         let size = reader.expect_entry(&name).map_err(|error| match error {
-            ArchiveError::Io(_) => error,
+            ArchiveError::Io(_) | ArchiveError::OutOfOrder { .. } => error,
             _ => ArchiveError::NotAnExport,
         })?;
         let json = reader.small_contents(&name, size)?;
@@ -102,11 +121,11 @@ impl<R: Read> ArchiveReader<R> {
         let stem = self.manifest.next_stem();
         let name = format!("{stem}.json");
         let entry = self.entry_header(&name)?;
-        if entry.name == MANIFEST_NAME.as_bytes() {
-            return self.verify_manifest(entry.size).map(|()| None);
+        if entry.name == MANIFEST_NAME {
+            return self.verify_manifest(entry, &name).map(|()| None);
         }
-        if entry.name != name.as_bytes() {
-            return Err(ArchiveError::InvalidEntry(name));
+        if entry.name != name {
+            return Err(entry.instead_of(&name));
         }
         let json = self.small_contents(&name, entry.size)?;
         let record: ObjectRecord = parse(&name, &json)?;
@@ -115,6 +134,7 @@ impl<R: Read> ArchiveReader<R> {
         if size != attributes.size
             || !record.has_consistent_parts()
             || attributes.upload_headers().is_none()
+            || (record.parts.is_empty() && attributes.digest_headers().is_err())
         {
             return Err(ArchiveError::InvalidEntry(name));
         }
@@ -167,9 +187,17 @@ impl<R: Read> ArchiveReader<R> {
         Ok(())
     }
 
-    fn verify_manifest(&mut self, size: u64) -> Result<(), ArchiveError> {
-        let json = self.small_contents(MANIFEST_NAME, size)?;
-        if parse::<Manifest>(MANIFEST_NAME, &json)? != self.manifest() {
+    fn verify_manifest(
+        &mut self,
+        entry: EntryHeader,
+        next_record: &str,
+    ) -> Result<(), ArchiveError> {
+        let json = self.small_contents(MANIFEST_NAME, entry.size)?;
+        let stored: Manifest = parse(MANIFEST_NAME, &json)?;
+        if stored.objects > self.manifest.objects {
+            return Err(entry.instead_of(next_record));
+        }
+        if stored != self.manifest() {
             return Err(ArchiveError::ChecksumMismatch(MANIFEST_NAME.to_owned()));
         }
         // Two zero blocks end a tar file. Tools may add more, but anything else would be ignored.
@@ -187,22 +215,34 @@ impl<R: Read> ArchiveReader<R> {
     /// Returns the size of the next entry, which must have this name.
     fn expect_entry(&mut self, name: &str) -> Result<u64, ArchiveError> {
         let entry = self.entry_header(name)?;
-        if entry.name == name.as_bytes() {
-            Ok(entry.size)
-        } else {
-            Err(ArchiveError::InvalidEntry(name.to_owned()))
-        }
+        if entry.name == name { Ok(entry.size) } else { Err(entry.instead_of(name)) }
     }
 
+    /// The header of the next file. It ignores what `tar` adds when it repacks an export:
+    /// directories, pax headers and a leading `./`.
     fn entry_header(&mut self, expected: &str) -> Result<EntryHeader, ArchiveError> {
-        let mut header = tar::Header::new_old();
-        self.input.read_exact(header.as_mut_bytes())?;
-        let stored = header.cksum().ok();
-        header.set_cksum();
-        let is_valid = stored == header.cksum().ok() && header.entry_type().is_file();
-        let size = header.entry_size().ok().filter(|_| is_valid);
-        let size = size.ok_or_else(|| ArchiveError::InvalidEntry(expected.to_owned()))?;
-        Ok(EntryHeader { name: header.path_bytes().into_owned(), size })
+        let invalid = || ArchiveError::InvalidEntry(expected.to_owned());
+        let mut pax_size = None;
+        loop {
+            let mut header = tar::Header::new_old();
+            self.input.read_exact(header.as_mut_bytes())?;
+            let stored = header.cksum().ok();
+            header.set_cksum();
+            let size = header.entry_size().ok().filter(|_| stored == header.cksum().ok());
+            let size = size.ok_or_else(invalid)?;
+            match header.entry_type() {
+                EntryType::Regular => {
+                    let path = header.path_bytes();
+                    let name = String::from_utf8_lossy(path.strip_prefix(b"./").unwrap_or(&path));
+                    return Ok(EntryHeader { name: name.into(), size: pax_size.unwrap_or(size) });
+                }
+                EntryType::XHeader => pax_size = size_in_pax(&self.small_contents(expected, size)?),
+                EntryType::XGlobalHeader | EntryType::Directory => {
+                    self.small_contents(expected, size)?;
+                }
+                _ => return Err(invalid()),
+            }
+        }
     }
 
     fn small_contents(&mut self, name: &str, size: u64) -> Result<Vec<u8>, ArchiveError> {
@@ -217,6 +257,12 @@ impl<R: Read> ArchiveReader<R> {
     fn skip_padding(&mut self, size: u64) -> io::Result<()> {
         self.input.read_exact(&mut [0; BLOCK][..padding(size)])
     }
+}
+
+/// In the pax format, a size of 8 GiB or more is in the extended header before the file.
+fn size_in_pax(records: &[u8]) -> Option<u64> {
+    let mut records = PaxExtensions::new(records).map_while(Result::ok);
+    records.find(|record| record.key() == Ok("size"))?.value().ok()?.parse().ok()
 }
 
 fn read_exactly(input: &mut impl Read, length: u64) -> io::Result<Vec<u8>> {

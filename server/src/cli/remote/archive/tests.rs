@@ -1,7 +1,7 @@
 //! The archive format: what is written is read back, and no change to it goes unnoticed.
 
 use bytes::Bytes;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::reader::{ArchiveError, ArchiveReader};
 use super::writer::ArchiveWriter;
@@ -10,6 +10,11 @@ use super::*;
 const OBJECTS: [(&str, &str); 3] = [("../a", "first"), ("empty/", ""), ("z", "last")];
 
 fn archive(header_name: &str) -> Vec<u8> {
+    archive_with(&json!({ "headers": {header_name: "a"} }))
+}
+
+/// An archive in which every record has these fields.
+fn archive_with(fields: &Value) -> Vec<u8> {
     let header = json!({
         "formatVersion": 1, "bucket": "photos", "prefix": "", "versioningEnabled": false,
         "exportedAt": 0,
@@ -18,10 +23,11 @@ fn archive(header_name: &str) -> Vec<u8> {
     let mut writer =
         ArchiveWriter::new(&mut bytes, &serde_json::from_value(header).unwrap()).unwrap();
     for (key, data) in OBJECTS {
-        let record = json!({
-            "key": key, "size": data.len(), "etag": "0f", "headers": {header_name: "a"},
-            "checksums": {}, "parts": [],
+        let mut record = json!({
+            "key": key, "size": data.len(), "etag": "0f", "headers": {}, "checksums": {},
+            "parts": [],
         });
+        record.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
         let mut chunk = Some(Bytes::from(data));
         writer.append(&serde_json::from_value(record).unwrap(), || Ok(chunk.take())).unwrap();
     }
@@ -69,11 +75,33 @@ fn a_removed_object_and_a_second_archive_are_rejected() {
     // The last object has three entries, and the manifest one, of two blocks each.
     let manifest = bytes.len() - 4 * BLOCK;
     let shortened = [&bytes[..manifest - 6 * BLOCK], &bytes[manifest..]].concat();
-    assert!(matches!(read(&shortened), Err(ArchiveError::ChecksumMismatch(_))));
+    assert!(matches!(read(&shortened), Err(ArchiveError::OutOfOrder { .. })));
     assert!(matches!(read(&bytes.repeat(2)), Err(ArchiveError::TrailingData)));
 }
 
 #[test]
 fn an_archive_cannot_add_other_request_headers() {
     assert!(matches!(read(&archive("x-amz-copy-source")), Err(ArchiveError::InvalidEntry(_))));
+}
+
+#[test]
+fn a_record_that_cannot_be_uploaded_is_rejected() {
+    let part = |number: u16, size: u64| json!({"number": number, "size": size, "checksums": {}});
+    let many: serde_json::Map<_, _> =
+        (0..40_000).map(|number| (format!("x-amz-meta-{number}"), json!(""))).collect();
+    let first_record = |fields: &Value| {
+        let bytes = archive_with(fields);
+        ArchiveReader::open(&bytes[..]).unwrap().0.next_object()
+    };
+    first_record(&json!({"etag": "0f-2", "parts": [part(1, 2), part(3, 3)]})).unwrap();
+    for fields in [
+        json!({"headers": many}),
+        json!({"headers": {"x-amz-meta-a": "a".repeat(100_000)}}),
+        json!({"etag": "not hex"}),
+        json!({"etag": "0f-1", "parts": [part(0, 5)]}),
+        json!({"etag": "0f-2", "parts": [part(1, 5)]}),
+        json!({"etag": "0f-2", "parts": [part(1, 2), part(1, 3)]}),
+    ] {
+        assert!(matches!(first_record(&fields), Err(ArchiveError::InvalidEntry(_))));
+    }
 }

@@ -16,6 +16,8 @@ const S3_HEADERS: [&str; 2] = ["x-amz-storage-class", "x-amz-website-redirect-lo
 const METADATA_PREFIX: &str = "x-amz-meta-";
 /// Header values need not be UTF-8. Bytes outside ASCII are always encoded.
 const HEADER_ESCAPES: &AsciiSet = &CONTROLS.add(b'%');
+/// Far more than the server stores. A `HeaderMap` panics if it gets too many entries.
+const HEADER_BYTES_MAX: usize = 64 << 10;
 
 /// What a GET or HEAD says about an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,9 +56,23 @@ impl Attributes {
         self.etag.contains('-')
     }
 
-    /// The headers for an upload. `None` if one is invalid, or is not a stored header and could
-    /// therefore change the meaning of the request.
+    /// Headers that make the server reject data that does not match the ETag or the checksums of a
+    /// single-part object.
+    pub(crate) fn digest_headers(&self) -> Result<HeaderMap, S3Error> {
+        let mut headers = self.checksums.headers()?;
+        let md5 = hex_simd::decode_to_vec(&self.etag).map_err(|_| S3Error::Unsendable)?;
+        let md5 = HeaderValue::try_from(base64_simd::STANDARD.encode_to_string(md5));
+        headers.insert("content-md5", md5.expect("base64 is ASCII"));
+        Ok(headers)
+    }
+
+    /// The headers for an upload. `None` if they are too large, or if one is invalid, or is not a
+    /// stored header and could therefore change the meaning of the request.
     pub(crate) fn upload_headers(&self) -> Option<HeaderMap> {
+        let size: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
+        if size > HEADER_BYTES_MAX {
+            return None;
+        }
         let pair = |(name, value): (&String, &String)| {
             let name = HeaderName::try_from(name).ok().filter(|name| is_stored(name.as_str()))?;
             Some((name, HeaderValue::try_from(percent_decode_str(value).collect::<Vec<_>>()).ok()?))
