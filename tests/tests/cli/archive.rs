@@ -10,7 +10,7 @@ use super::Site;
 const PART_MIN: usize = 5 << 20;
 
 /// Uploads parts with these numbers. With `crc32`, the object gets a composite checksum.
-fn put_in_parts(site: &Site, path: &str, parts: &[(u16, &[u8])], crc32: bool) {
+pub(super) fn put_in_parts(site: &Site, path: &str, parts: &[(u16, &[u8])], crc32: bool) {
     let mut create =
         Request::new("POST", path).query("uploads=").header("x-amz-meta-kind", "parts");
     if crc32 {

@@ -2,6 +2,7 @@
 
 mod archive;
 mod iam;
+mod interrupt;
 mod objects;
 mod safeguards;
 

@@ -21,6 +21,7 @@ mod health;
 
 mod credentials;
 mod iam;
+mod interrupt;
 mod job;
 mod new_file;
 mod object;

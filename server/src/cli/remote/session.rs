@@ -11,9 +11,10 @@ use tokio::runtime::{Builder, Runtime};
 
 use super::call_error::CallError;
 use super::client::Client;
+use super::interrupt::Interrupt;
 use super::s3::S3Client;
 use super::{RemoteArgs, trust};
-use crate::cli::output::{json, print, warn};
+use crate::cli::output::{json, note, print, warn};
 use crate::cli::terminal::one_line;
 use crate::failure::Failure;
 
@@ -41,7 +42,14 @@ impl<C: clap::Subcommand + Run> CommandGroup<C> {
         // The worker transfers data while the command reads and writes files.
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime = runtime.map_err(|error| Failure::from_error(&error))?;
-        self.command.run(&Session { client, runtime, json: self.json, server: self.server })
+        let interrupt = Interrupt::default();
+        let session = Session { client, runtime, interrupt, json: self.json, server: self.server };
+        let result = self.command.run(&session);
+        if let (Err(failure), Some(code)) = (&result, session.interrupt.exit_code()) {
+            note(&format!("coffer: {failure}"));
+            std::process::exit(code);
+        }
+        result
     }
 }
 
@@ -57,6 +65,7 @@ pub(crate) struct S3Args {
 pub(crate) struct Session {
     client: Client,
     runtime: Runtime,
+    interrupt: Interrupt,
     server: RemoteArgs,
     pub(super) json: bool,
 }
@@ -145,7 +154,16 @@ impl Session {
         let trust = url.tls.then(|| known.map_or_else(|| trust(self.server.ca.as_deref()), Ok));
         let http = HttpClient::pooled(url, trust.transpose()?);
         let http = http.map_err(|error| Failure::from_error(&error))?;
-        Ok(S3Client::new(http, self.client.signer(&region, "s3"), self.runtime.handle().clone()))
+        let signer = self.client.signer(&region, "s3");
+        Ok(S3Client::new(http, signer, self.runtime.handle().clone(), self.interrupt.clone()))
+    }
+
+    /// From now on, Ctrl-C and SIGTERM fail S3 transfers instead of killing the process.
+    pub(super) fn clean_up_on_interrupt(&self) -> Result<(), Failure> {
+        let _entered = self.runtime.enter();
+        let listening = self.interrupt.listen();
+        listening
+            .map_err(|error| Failure::failed(format!("cannot install signal handlers: {error}")))
     }
 }
 

@@ -72,6 +72,7 @@ impl ExportArgs {
         let exported = match &stream {
             Some(stream) => export(&s3, &header, stream)?,
             None => {
+                session.clean_up_on_interrupt()?;
                 let file = NewFile::create(&follow_link(&self.file)?, self.overwrite)?;
                 let exported = export(&s3, &header, file.as_file())?;
                 file.commit()?;

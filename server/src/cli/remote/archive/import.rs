@@ -77,6 +77,7 @@ impl ImportArgs {
         self.create_bucket_if_missing(session, &header)?;
         warn_if_suspended(session, &self.bucket, &header.prefix);
 
+        session.clean_up_on_interrupt()?;
         let transfer = Transfer::new("Imported", self.conflicts);
         let importer = Importer { s3: &s3, bucket: &self.bucket, transfer: &transfer };
         let result = importer.import_all(&mut reader);

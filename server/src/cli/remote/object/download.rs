@@ -44,6 +44,7 @@ impl DownloadArgs {
         if to_stdout {
             return copy_to_stdout(self.get_single(&s3)?);
         }
+        session.clean_up_on_interrupt()?;
         let transfer = Transfer::new("Downloaded", self.conflicts);
         let result = if self.source.is_folder() {
             for_each_parallel(s3.list(&self.source.bucket, &self.source.key), |key| {

@@ -45,6 +45,11 @@ impl UploadArgs {
         self.check_sources()?;
         let s3 = session.s3(&self.s3)?;
         warn_if_suspended(session, &self.destination.bucket, &self.destination.key);
+        // Ctrl-C also ends the writer of a pipe. If this process outlived the signal, it could take
+        // that for the end of the data, and store a truncated object.
+        if !self.sources.iter().any(|source| is_standard_stream(source)) {
+            session.clean_up_on_interrupt()?;
+        }
         let transfer = Transfer::new("Uploaded", self.conflicts);
         let uploader = Uploader { args: self, s3: &s3, transfer: &transfer };
         let result = match &self.sources[..] {

@@ -25,6 +25,7 @@ pub(super) use self::error::S3Error;
 pub(super) use self::multipart::{Checksums, Part};
 pub(super) use self::objects::Attributes;
 pub(super) use self::request::S3Request;
+use super::interrupt::Interrupt;
 
 /// How long a request may go without progress. A buffered body must be sent within this time.
 const STALL_TIMEOUT: Duration = Duration::from_mins(5);
@@ -42,12 +43,18 @@ pub(super) struct S3Client {
     http: Arc<HttpClient>,
     signer: Signer,
     runtime: Handle,
+    interrupt: Interrupt,
 }
 
 impl S3Client {
     /// `runtime` must have a worker thread, which drives the connections between calls.
-    pub(super) fn new(http: HttpClient, signer: Signer, runtime: Handle) -> Self {
-        Self { http: Arc::new(http), signer, runtime }
+    pub(super) fn new(
+        http: HttpClient,
+        signer: Signer,
+        runtime: Handle,
+        interrupt: Interrupt,
+    ) -> Self {
+        Self { http: Arc::new(http), signer, runtime, interrupt }
     }
 
     /// Sends a request whose body is covered by the signature. An error status is an error.
@@ -61,7 +68,12 @@ impl S3Client {
         loop {
             let signed =
                 request.signed(&self.signer, self.authority(), &payload, body.len() as u64)?;
-            let response = self.wait(self.http.send(signed.map(|()| body.clone())))?;
+            let sent = self.http.send(signed.map(|()| body.clone()));
+            let response = if request.must_finish() {
+                self.wait(sent)
+            } else {
+                self.wait_interruptibly(sent)
+            }?;
             match delays.next() {
                 Some(delay) if response.status() == StatusCode::SERVICE_UNAVAILABLE => {
                     std::thread::sleep(delay);
@@ -102,6 +114,14 @@ impl S3Client {
         }
     }
 
+    fn wait_interruptibly<T>(
+        &self,
+        step: impl Future<Output = Result<T, HttpError>>,
+    ) -> Result<T, S3Error> {
+        let step = async { self.interrupt.unless_received(step).await.transpose() };
+        self.wait(step)?.ok_or(S3Error::Interrupted)
+    }
+
     fn check(&self, response: Response) -> Result<S3Response<'_>, S3Error> {
         let status = response.status();
         let response = S3Response { client: self, response };
@@ -131,7 +151,7 @@ impl S3Response<'_> {
 
     /// The next piece of the body; `None` at its end. A body that is cut short is an error.
     pub(super) fn chunk(&mut self) -> Result<Option<Bytes>, S3Error> {
-        self.client.wait(self.response.chunk()).map_err(S3Error::during_download)
+        self.client.wait_interruptibly(self.response.chunk()).map_err(S3Error::during_download)
     }
 
     /// A body that is a document, not an object.
@@ -156,7 +176,7 @@ impl<'a> Upload<'a> {
     /// Sends a chunk. If the server has already rejected the request, the chunk is discarded, and
     /// [`Self::finish`] returns the reason.
     pub(super) fn write(&self, chunk: Bytes) -> Result<(), S3Error> {
-        self.client.wait(async {
+        self.client.wait_interruptibly(async {
             let _ = self.chunks.send(chunk).await;
             Ok(())
         })
@@ -168,6 +188,6 @@ impl<'a> Upload<'a> {
         drop(chunks);
         let joined =
             async { response.await.map_err(|error| HttpError::Broken(error.to_string()))? };
-        client.check(client.wait(joined)?)
+        client.check(client.wait_interruptibly(joined)?)
     }
 }

@@ -55,6 +55,12 @@ impl S3Request {
         if overwrite { self } else { self.header("if-none-match", "*") }
     }
 
+    /// Whether it creates, completes or aborts a multipart upload. Interrupting such a request
+    /// could leave the upload behind.
+    pub(super) fn must_finish(&self) -> bool {
+        matches!(self.method, Method::POST | Method::DELETE)
+    }
+
     pub(super) fn signed(
         &self,
         signer: &Signer,
