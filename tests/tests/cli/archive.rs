@@ -169,11 +169,22 @@ fn an_export_that_cannot_read_an_object_leaves_no_file() {
     ]});
     site.write("out/policy.json", policy.to_string());
     let limited = site.with_key(&shell.json("key create --policy-file out/policy.json"));
-    limited.fails("bucket export source out/all.tar", 1, "cannot export \"secret\"");
+    limited.fails(
+        "bucket export source out/all.tar",
+        1,
+        "cannot export \"secret\": access denied for s3:GetObject",
+    );
     assert_eq!(std::fs::read_dir(site.path("out")).expect("read").count(), 1);
     site.put("/source/public/a", b"c");
     let reader = site.with_key(&shell.json("key create --read source/public"));
     assert_eq!(reader.json("bucket export source/public/ out/some.tar")["objects"], 1);
+    for line in [
+        "bucket export source/public -",
+        "object list source/public",
+        "object download source/public .",
+    ] {
+        reader.fails(line, 1, "for the folder, write source/public/");
+    }
     site.server.stop();
 }
 

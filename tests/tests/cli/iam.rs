@@ -174,6 +174,7 @@ fn bucket_settings_are_shown_and_changed() {
 
     let public = READ_LOGS.replace(r#""Effect""#, r#""Principal": "*", "Effect""#);
     site.write("public.json", &public);
+    admin.fails("policy check public.json", 3, "add --bucket");
     admin.fails("bucket policy set logs --file public.json", 1, "AccessDenied");
     site.write("deny.json", utf16_with_crlf(&public.replace("Allow", "Deny")));
     assert_eq!(admin.json("bucket policy set logs --file deny.json")["access"]["hasPolicy"], true);

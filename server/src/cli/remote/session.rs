@@ -1,10 +1,12 @@
 //! What the commands for users, buckets and objects share: a connection to the server, and output
 //! as text or JSON.
 
+use std::fmt::Display;
+
 use clap::Args;
 use coffer_connectors::endpoint::Endpoint as Url;
 use coffer_connectors::http::HttpClient;
-use coffer_mgmt_api::{Bucket, Endpoint, GetBucket, GetMe, ListBuckets};
+use coffer_mgmt_api::{Bucket, Endpoint, GetBucket, GetMe, ListBuckets, ListObjects};
 use coffer_types::BucketName;
 use serde::Serialize;
 use tokio::runtime::{Builder, Runtime};
@@ -16,6 +18,7 @@ use super::s3::S3Client;
 use super::{RemoteArgs, trust};
 use crate::cli::output::{json, note, print, warn};
 use crate::cli::terminal::one_line;
+use crate::cli::values::ObjectPath;
 use crate::failure::Failure;
 
 /// A group of subcommands, with the flags that all of them accept.
@@ -106,6 +109,21 @@ impl Session {
             }
             described => described,
         }
+    }
+
+    /// The failure for a denied path. A grant for `team/` does not cover `team`, so it suggests the
+    /// folder if the caller may list that.
+    pub(super) fn denied(&self, path: &ObjectPath, error: &dyn Display) -> Failure {
+        let folder = path.as_folder();
+        let list = ListObjects { prefix: folder.key.clone(), ..ListObjects::default() };
+        let may_list_folder = !path.is_folder()
+            && self.call(&path.bucket, &list).is_ok()
+            && self.call(&path.bucket, &ListObjects { prefix: path.key.clone(), ..list }).is_err();
+        Failure::failed(if may_list_folder {
+            format!("access denied for {path}; for the folder, write {folder}")
+        } else {
+            error.to_string()
+        })
     }
 
     /// Prints a result as JSON, or else as `text`, which must already be escaped.

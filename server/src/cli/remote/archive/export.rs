@@ -70,11 +70,11 @@ impl ExportArgs {
         }
         let stream = open_stream(&self.file)?;
         let exported = match &stream {
-            Some(stream) => export(&s3, &header, stream)?,
+            Some(stream) => export(session, &self.source, &s3, &header, stream)?,
             None => {
                 session.clean_up_on_interrupt()?;
                 let file = NewFile::create(&follow_link(&self.file)?, self.overwrite)?;
-                let exported = export(&s3, &header, file.as_file())?;
+                let exported = export(session, &self.source, &s3, &header, file.as_file())?;
                 file.commit()?;
                 exported
             }
@@ -125,12 +125,24 @@ struct Exported {
     deleted: u64,
 }
 
-fn export(s3: &S3Client, header: &Header, output: impl Write) -> Result<Exported, Failure> {
+fn export(
+    session: &Session,
+    source: &ObjectPath,
+    s3: &S3Client,
+    header: &Header,
+    output: impl Write,
+) -> Result<Exported, Failure> {
     let Header { bucket, prefix, .. } = header;
     let mut keys = s3.list(bucket, prefix).peekable();
-    // A mistyped prefix must not pass for a backup.
-    if !prefix.is_empty() && keys.peek().is_none() {
-        return Err(Failure::failed(format!("no objects found in {bucket}/{prefix}")));
+    match keys.peek() {
+        // A mistyped prefix must not pass for a backup.
+        None if !prefix.is_empty() => {
+            return Err(Failure::failed(format!("no objects found in {bucket}/{prefix}")));
+        }
+        Some(Err(error)) if error.has_code("AccessDenied") => {
+            return Err(session.denied(source, error));
+        }
+        _ => {}
     }
     let mut writer = ArchiveWriter::new(BufWriter::new(output), header)?;
     let progress = Transfer::new("Exported", ConflictArgs::default());

@@ -223,15 +223,28 @@ fn report_saved(session: &Session, policy: &Policy, verb: &str) -> Result<(), Fa
 }
 
 fn check(session: &Session, file: &Path, bucket: Option<BucketName>) -> Result<(), Failure> {
-    let checked =
-        session.call(&(), &CheckPolicy { text: read_input(file)?.to_string(), bucket })?;
+    let text = read_input(file)?.to_string();
+    let hint = if bucket.is_none() && has_principal(&text) {
+        ". To check it as a bucket policy, add --bucket BUCKET"
+    } else {
+        ""
+    };
+    let checked = session.call(&(), &CheckPolicy { text, bucket })?;
     warn_all(&checked.warnings);
     let Some(Mistake { line, column, problem }) = &checked.mistake else {
         return session.report(&checked, "The policy is valid.");
     };
     session.print(&checked, String::new)?;
-    let message = format!("{}:{line}:{column}: {problem}", input_name(file));
+    let message = format!("{}:{line}:{column}: {problem}{hint}", input_name(file));
     Err(Failure::found(crate::cli::terminal::one_line(&message)))
+}
+
+/// Whether a document is meant as a bucket policy.
+fn has_principal(text: &str) -> bool {
+    let Ok(document) = serde_json::from_str::<serde_json::Value>(text) else { return false };
+    let statement = &document["Statement"];
+    let statements = statement.as_array().map_or(std::slice::from_ref(statement), Vec::as_slice);
+    statements.iter().any(|statement| statement.get("Principal").is_some())
 }
 
 fn simulate(session: &Session, args: SimulateArgs) -> Result<(), Failure> {

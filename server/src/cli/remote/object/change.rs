@@ -35,7 +35,10 @@ impl WaitArgs {
         request: &CreateJob,
         if_empty: Failure,
     ) -> Result<Option<Job>, Failure> {
-        let started = session.call(&path.bucket, request)?;
+        let started = match session.call(&path.bucket, request) {
+            Err(error) if error.is_denied() => return Err(session.denied(path, &error)),
+            started => started?,
+        };
         if self.no_wait {
             let id = &started.id;
             session.report(

@@ -42,7 +42,7 @@ impl DownloadArgs {
         }
         let s3 = session.s3(&self.s3)?;
         if to_stdout {
-            return copy_to_stdout(self.get_single(&s3)?);
+            return copy_to_stdout(self.get_single(session, &s3)?);
         }
         session.clean_up_on_interrupt()?;
         let transfer = Transfer::new("Downloaded", self.conflicts);
@@ -52,7 +52,7 @@ impl DownloadArgs {
                 transfer.record(key.as_str(), self.download_into_directory(&s3, &key, &transfer))
             })
         } else {
-            let response = self.get_single(&s3)?;
+            let response = self.get_single(session, &s3)?;
             let saved = self.single_path().and_then(|path| save(|| Ok(response), &path, &transfer));
             transfer.record(&self.source.key, saved)
         };
@@ -64,9 +64,16 @@ impl DownloadArgs {
         totals.check()
     }
 
-    fn get_single<'a>(&self, s3: &'a S3Client) -> Result<S3Response<'a>, Failure> {
+    fn get_single<'a>(
+        &self,
+        session: &Session,
+        s3: &'a S3Client,
+    ) -> Result<S3Response<'a>, Failure> {
         match s3.get(&self.source.bucket, &self.source.object_key()?, self.version_id.as_deref()) {
             Err(error) if error.has_code("NoSuchKey") => Err(no_match(&self.source)),
+            Err(error) if error.has_code("AccessDenied") => {
+                Err(session.denied(&self.source, &error))
+            }
             other => Ok(other?),
         }
     }

@@ -69,7 +69,10 @@ impl ListArgs {
         };
         let mut header = (!session.json).then(|| row("LAST MODIFIED", "SIZE", "KEY"));
         for page in search_pages(session, &self.path, search) {
-            let page = page?;
+            let page = match page {
+                Err(error) if error.is_denied() => return Err(session.denied(&self.path, &error)),
+                page => page?,
+            };
             let lines = page.iter().map(if session.json { json_line } else { text_line });
             if print_page(&header.take().into_iter().chain(lines).collect::<String>())?.is_break() {
                 break;

@@ -56,6 +56,16 @@ impl S3Error {
         matches!(self, Self::Rejected { code, .. } if code == expected)
     }
 
+    /// Names the permission that the request needs, which a denial by S3 does not.
+    pub(super) fn requiring(mut self, action: &str) -> Self {
+        if let Self::Rejected { message, .. } = &mut self
+            && message == "Access Denied"
+        {
+            *message = format!("access denied for {action}");
+        }
+        self
+    }
+
     /// For an error while an object is read. Once a response has begun, the server can report
     /// damaged data only by closing the connection.
     pub(super) fn during_download(self) -> Self {

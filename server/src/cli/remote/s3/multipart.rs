@@ -114,7 +114,9 @@ impl S3Client {
                     HeaderName::from_static("x-amz-part-number-marker"),
                     after.into(),
                 )]));
-            let attributes: ObjectAttributes = self.fetch(&request)?.xml()?;
+            let response = self.fetch(&request);
+            let attributes: ObjectAttributes =
+                response.map_err(|error| error.requiring("s3:GetObjectAttributes"))?.xml()?;
             if attributes.etag != etag {
                 return Ok(None);
             }

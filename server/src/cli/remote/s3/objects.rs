@@ -125,7 +125,8 @@ impl S3Client {
             .query("prefix", prefix);
         let mut next = Some(first.clone());
         let pages = std::iter::from_fn(move || {
-            let page = self.fetch(&next.take()?).and_then(S3Response::xml::<ListBucketResult>);
+            let page = self.fetch(&next.take()?).map_err(|error| error.requiring("s3:ListBucket"));
+            let page = page.and_then(S3Response::xml::<ListBucketResult>);
             Some(page.and_then(|page| {
                 if page.is_truncated {
                     let token = page.next_continuation_token;
@@ -148,8 +149,9 @@ impl S3Client {
         key: &ObjectKey,
         version: Option<&str>,
     ) -> Result<S3Response<'_>, S3Error> {
+        let action = if version.is_some() { "s3:GetObjectVersion" } else { "s3:GetObject" };
         self.fetch(&read_request(Method::GET, bucket, key, version))
-            .map_err(S3Error::during_download)
+            .map_err(|error| error.requiring(action).during_download())
     }
 
     /// The attributes of an object; `None` if it does not exist.
