@@ -60,6 +60,8 @@ pub(crate) struct ObjectPath {
     pub(crate) bucket: BucketName,
     /// A key or a prefix; empty for the whole bucket.
     pub(crate) key: String,
+    /// Whether it was written as `BUCKET/`.
+    has_empty_key: bool,
 }
 
 impl ObjectPath {
@@ -71,7 +73,18 @@ impl ObjectPath {
     /// The same path as a folder.
     pub(crate) fn as_folder(&self) -> Self {
         let slash = if self.is_folder() { "" } else { "/" };
-        Self { bucket: self.bucket.clone(), key: format!("{}{slash}", self.key) }
+        Self { key: format!("{}{slash}", self.key), ..self.clone() }
+    }
+
+    /// Rejects `BUCKET/`, which is what `BUCKET/$FOLDER` becomes if the variable is not set.
+    pub(crate) fn reject_empty_key(&self) -> Result<(), Failure> {
+        if !self.has_empty_key {
+            return Ok(());
+        }
+        Err(Failure::usage(format!(
+            "{self} names no folder; for the whole bucket, write {} without the slash",
+            self.bucket
+        )))
     }
 
     /// The key, for commands that need one object.
@@ -90,7 +103,8 @@ impl FromStr for ObjectPath {
         if !key.is_empty() {
             ObjectKey::parse(key)?;
         }
-        Ok(Self { bucket: BucketName::parse(bucket)?, key: key.to_owned() })
+        let has_empty_key = key.is_empty() && text.ends_with('/');
+        Ok(Self { bucket: BucketName::parse(bucket)?, key: key.to_owned(), has_empty_key })
     }
 }
 

@@ -87,6 +87,8 @@ fn policies_reach_users_directly_and_through_groups() {
     assert!(admin.json("policy list")["policies"].is_array());
 
     assert_eq!(admin.json("policy detach read-logs --user analyst")["policies"], json!([]));
+    let typo = admin.pipe("policy update read-logs --read lgos", b"", 0);
+    assert!(typo.stderr.contains("bucket lgos does not exist yet"), "{}", typo.stderr);
     assert_eq!(admin.json("group delete analysts --yes")["deleted"], "analysts");
     assert_eq!(admin.json("policy delete read-logs --yes")["deleted"], "read-logs");
     site.server.stop();

@@ -75,7 +75,7 @@ fn undelete_runs_as_a_job() {
     let mut site = versioned();
     let shell = site.root();
     shell.fails("object restore docs/d/", 1, "no deleted objects");
-    shell.run("object delete docs/d/ --yes");
+    assert_eq!(shell.json("object delete docs/d/ --yes")["request"]["requireVersioning"], true);
     let started = shell.json("object restore docs/d/ --no-wait");
     let id = started["id"].as_str().expect("an ID");
     assert_eq!(shell.json(&format!("job wait {id}"))["done"], 1);
@@ -141,5 +141,24 @@ fn deleting_a_missing_version_names_the_version() {
     let mut site = versioned();
     let line = "object delete docs/d/x --version-id null --yes";
     site.root().fails(line, 1, "version null of docs/d/x not found");
+    site.server.stop();
+}
+
+#[test]
+fn an_unset_variable_does_not_select_the_whole_bucket() {
+    let mut site = versioned();
+    let shell = site.root();
+    shell.run("bucket create other");
+    for line in
+        ["user create editor --write docs/", "key create --read docs/", "object move docs/ other"]
+    {
+        shell.fails(line, 2, "write docs without the slash");
+    }
+    shell.fails("object list other --at 2020-01-01", 1, "versioning was never enabled");
+
+    let moved = shell.json("object move docs other --overwrite");
+    assert!(moved["done"] == 1 && moved["request"]["requireVersioning"] == true, "{moved}");
+    let id = moved["id"].as_str().expect("an ID");
+    assert!(shell.run(&format!("job show {id}")).contains("Overwrite"));
     site.server.stop();
 }

@@ -5,6 +5,7 @@ use std::thread;
 use clap::Subcommand;
 use coffer_mgmt_api::{
     At, CancelJob, GetJob, Job, JobFailures, JobId, JobKind, JobStatus, ListJobFailures, ListJobs,
+    OnConflict,
 };
 use coffer_types::BucketName;
 use serde::Serialize;
@@ -97,14 +98,22 @@ fn list(session: &Session, first: ListJobs) -> Result<(), Failure> {
 fn show(session: &Session, id: &JobId) -> Result<(), Failure> {
     let job = session.call(id, &GetJob {})?;
     let failures = session.call(id, &ListJobFailures {})?;
-    let destination = job.request.destination.as_ref();
     let mut fields = vec![
         ("ID", id.to_string()),
         ("Type", operation(&job).to_owned()),
         ("Status", status(&job).to_owned()),
         ("Source", source(&job)),
     ];
-    fields.extend(destination.map(|to| ("Destination", format!("{}/{}", to.bucket, to.prefix))));
+    if let Some(destination) = &job.request.destination {
+        let existing = match destination.on_conflict {
+            OnConflict::Skip => "Skip",
+            OnConflict::Replace => "Overwrite",
+        };
+        fields.extend([
+            ("Destination", format!("{}/{}", destination.bucket, destination.prefix)),
+            ("Existing objects", existing.to_owned()),
+        ]);
+    }
     fields.extend(job.request.as_of.map(|time| ("As of", date_time(time))));
     fields.extend([
         ("Started", date_time(job.created_at)),
@@ -161,18 +170,30 @@ fn failure_lines(recorded: &JobFailures) -> impl Iterator<Item = String> {
 fn summary(job: &Job) -> String {
     let totals =
         Totals { objects: job.done, bytes: job.bytes, skipped: job.skipped, failed: job.failed };
-    match job.request.kind {
-        JobKind::Delete => totals.summary("Deleted"),
-        JobKind::DeleteVersions => totals.summary_of("Permanently deleted", "version"),
-        JobKind::Copy => totals.summary("Copied"),
-        JobKind::Move => totals.summary("Moved"),
-        JobKind::Restore => totals.summary("Restored"),
+    let (verb, noun) = match job.request.kind {
+        JobKind::Delete => ("Deleted", "object"),
+        JobKind::DeleteVersions => ("Permanently deleted", "version"),
+        JobKind::Copy => ("Copied", "object"),
+        JobKind::Move => ("Moved", "object"),
+        JobKind::Restore => ("Restored", "object"),
+    };
+    if has_stale_counts(job) {
+        totals.summary_of(&format!("{verb} at least"), noun)
+    } else {
+        totals.summary_of(verb, noun)
     }
+}
+
+/// After a crash, a job has the counts that were last saved.
+fn has_stale_counts(job: &Job) -> bool {
+    job.status == JobStatus::Interrupted && job.finished_at.is_none()
 }
 
 fn progress(job: &Job) -> String {
     let processed = job.done + job.skipped + job.failed;
-    job.total.map_or_else(|| processed.to_string(), |total| format!("{processed} of {total}"))
+    let at_least = if has_stale_counts(job) { "at least " } else { "" };
+    let total = optional(job.total.map(|total| format!(" of {total}")));
+    format!("{at_least}{processed}{total}")
 }
 
 /// The first selected item, and how many more there are.

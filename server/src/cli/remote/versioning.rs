@@ -20,13 +20,17 @@ pub(super) fn state(
     }
 }
 
-/// Warns if versioning is known to be suspended, and returns whether it did.
-pub(super) fn warn_if_suspended(session: &Session, bucket: &BucketName, prefix: &str) -> bool {
-    let is_suspended = matches!(state(session, bucket, prefix), Ok(Versioning::Suspended));
-    if is_suspended {
+/// Warns if versioning is known to be suspended, and returns the state if it is known.
+pub(super) fn warn_if_suspended(
+    session: &Session,
+    bucket: &BucketName,
+    prefix: &str,
+) -> Option<Versioning> {
+    let state = state(session, bucket, prefix).ok();
+    if state == Some(Versioning::Suspended) {
         warn_suspended(bucket);
     }
-    is_suspended
+    state
 }
 
 pub(super) fn warn_suspended(bucket: &BucketName) {

@@ -31,6 +31,7 @@ impl GrantArgs {
                 "{path}: wildcards are not supported; a grant covers everything in its folder"
             )));
         }
+        self.read.iter().chain(&self.write).try_for_each(ObjectPath::reject_empty_key)?;
         let grant = |make: fn(_, _) -> BucketGrant| {
             move |path: &ObjectPath| make(path.bucket.clone(), path.as_folder().key)
         };
@@ -48,11 +49,16 @@ impl GrantArgs {
     }
 
     /// The policy document in a file, or else that of the grants; `None` without either.
-    pub(super) fn document_or(&self, file: Option<&PathBuf>) -> Result<Option<String>, Failure> {
+    pub(super) fn document_or(
+        &self,
+        session: &Session,
+        file: Option<&PathBuf>,
+    ) -> Result<Option<String>, Failure> {
         if let Some(file) = file {
             return Ok(Some(read_input(file)?.to_string()));
         }
         let grants = self.grants()?;
+        self.warn_about_missing_buckets(session);
         Ok((!grants.is_empty()).then(|| policy_from_grants(&grants)))
     }
 }

@@ -97,8 +97,8 @@ pub(crate) struct KeyOptions {
 }
 
 impl KeyOptions {
-    fn policy(&self) -> Result<Option<String>, Failure> {
-        self.grants.document_or(self.policy_file.as_ref())
+    fn policy(&self, session: &Session) -> Result<Option<String>, Failure> {
+        self.grants.document_or(session, self.policy_file.as_ref())
     }
 }
 
@@ -108,10 +108,9 @@ impl Run for KeyCommand {
             Self::List { user } => list(session, user),
             Self::Show(KeyArg { id }) => show(session, &find(session, id)?),
             Self::Create { user, options } => {
-                options.grants.warn_about_missing_buckets(session);
                 let request = CreateAccessKey {
                     user,
-                    policy: options.policy()?,
+                    policy: options.policy(session)?,
                     ends: options.expires,
                     about: options.description.unwrap_or_default(),
                     ..CreateAccessKey::default()
@@ -123,7 +122,7 @@ impl Run for KeyCommand {
             Self::Update { key: KeyArg { id }, options, never_expires } => {
                 let old = unchanged(find(session, id)?);
                 let request = ChangeAccessKey {
-                    policy: options.policy()?.or(old.policy),
+                    policy: options.policy(session)?.or(old.policy),
                     ends: options.expires.or(old.ends).filter(|_| !never_expires),
                     about: options.description.unwrap_or(old.about),
                     ..old

@@ -120,12 +120,12 @@ impl Run for PolicyCommand {
             Self::List => list(session),
             Self::Show { policy, document } => show(session, &policy.name, document),
             Self::Create(args) => {
-                let request = CreatePolicy { text: args.text()?, name: args.policy.name };
+                let request = CreatePolicy { text: args.text(session)?, name: args.policy.name };
                 report_saved(session, &session.call(&(), &request)?, "Created")
             }
             Self::Update { document, if_revision } => {
                 let seen = if_revision.map(Timestamp::from_millis);
-                let request = ChangePolicy { text: document.text()?, seen };
+                let request = ChangePolicy { text: document.text(session)?, seen };
                 report_saved(session, &session.call(&document.policy.name, &request)?, "Updated")
             }
             Self::Delete { policy: PolicyArg { name }, confirmation } => {
@@ -142,8 +142,11 @@ impl Run for PolicyCommand {
 }
 
 impl DocumentArgs {
-    fn text(&self) -> Result<String, Failure> {
-        Ok(self.grants.document_or(self.file.as_ref())?.expect("the parser requires a source"))
+    fn text(&self, session: &Session) -> Result<String, Failure> {
+        Ok(self
+            .grants
+            .document_or(session, self.file.as_ref())?
+            .expect("the parser requires a source"))
     }
 }
 

@@ -82,10 +82,15 @@ pub(crate) struct CopyArgs {
 impl CopyArgs {
     pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
         warn_if_suspended(session, &self.destination.bucket, &self.destination.key);
-        self.transfer(session, JobKind::Copy)
+        self.transfer(session, JobKind::Copy, false)
     }
 
-    fn transfer(self, session: &Session, kind: JobKind) -> Result<(), Failure> {
+    fn transfer(
+        self,
+        session: &Session,
+        kind: JobKind,
+        require_versioning: bool,
+    ) -> Result<(), Failure> {
         let Self { source, destination, conflicts, wait } = self;
         let prefix = if source.is_folder() {
             destination.as_folder().key
@@ -96,7 +101,11 @@ impl CopyArgs {
         };
         let on_conflict = if conflicts.overwrite { OnConflict::Replace } else { OnConflict::Skip };
         let destination = Some(JobDestination { bucket: destination.bucket, prefix, on_conflict });
-        let request = CreateJob { destination, ..CreateJob::new(kind, selection(&source)?) };
+        let request = CreateJob {
+            destination,
+            require_versioning,
+            ..CreateJob::new(kind, selection(&source)?)
+        };
         match wait.run_job(session, &source, &request, no_match(&source))? {
             Some(job) if job.skipped > 0 && !conflicts.skip_existing => {
                 let reason = if conflicts.overwrite {
@@ -123,14 +132,16 @@ pub(crate) struct MoveArgs {
 impl MoveArgs {
     pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
         let CopyArgs { source, destination, .. } = &self.copy;
+        source.reject_empty_key()?;
         if destination.bucket != source.bucket {
             warn_if_suspended(session, &destination.bucket, &destination.key);
         }
         // Only current versions are copied, so an older null version would be lost.
-        if warn_if_suspended(session, &source.bucket, &source.key) {
+        let versioning = warn_if_suspended(session, &source.bucket, &source.key);
+        if versioning == Some(Versioning::Suspended) {
             self.confirmation.ask(&format!("Move {source}?"))?;
         }
-        self.copy.transfer(session, JobKind::Move)
+        self.copy.transfer(session, JobKind::Move, versioning == Some(Versioning::Enabled))
     }
 }
 
@@ -170,14 +181,14 @@ impl DeleteArgs {
             None => selection(path)?,
         };
         let of_versions = self.all_versions || self.version_id.is_some();
-        if !of_versions {
-            warn_if_suspended(session, &path.bucket, &path.key);
-        }
+        let is_reversible = !of_versions
+            && warn_if_suspended(session, &path.bucket, &path.key) == Some(Versioning::Enabled);
         if self.confirmation.is_needed() {
-            self.confirm(session, &selection, of_versions)?;
+            self.confirm(session, &selection, of_versions, is_reversible)?;
         }
         let kind = if of_versions { JobKind::DeleteVersions } else { JobKind::Delete };
-        let request = CreateJob::new(kind, selection);
+        let request =
+            CreateJob { require_versioning: is_reversible, ..CreateJob::new(kind, selection) };
         self.wait.run_job(session, path, &request, self.not_found()).map(drop)
     }
 
@@ -193,6 +204,7 @@ impl DeleteArgs {
         session: &Session,
         selection: &Selection,
         of_versions: bool,
+        is_reversible: bool,
     ) -> Result<(), Failure> {
         let path = &self.path;
         let first = CountObjects {
@@ -212,7 +224,7 @@ impl DeleteArgs {
         }
         let number = count(number, if of_versions { "version" } else { "object" });
         let what = format!("{path}: {number}, {}", bytes(sum(|page| page.bytes)));
-        if !of_versions && session.bucket(&path.bucket)?.versioning == Versioning::Enabled {
+        if is_reversible {
             let undo = "`coffer object restore` can undo this.";
             return self.confirmation.ask(&format!("{undo} Delete {what}?"));
         }

@@ -1,7 +1,7 @@
 //! `coffer object list`, `show` and `versions`.
 
 use clap::Args;
-use coffer_mgmt_api::{Entry, GetObjectDetails, ListVersions, SearchObjects, Version};
+use coffer_mgmt_api::{Entry, GetObjectDetails, ListVersions, SearchObjects, Version, Versioning};
 use coffer_types::Timestamp;
 use serde_json::json;
 
@@ -10,6 +10,7 @@ use crate::cli::output::{self, print_page};
 use crate::cli::progress::ProgressLine;
 use crate::cli::remote::call_error::CallError;
 use crate::cli::remote::session::Session;
+use crate::cli::remote::versioning;
 use crate::cli::table::{details, table, yes_or_no};
 use crate::cli::terminal::escape;
 use crate::cli::values::{ObjectPath, time};
@@ -54,6 +55,14 @@ pub(crate) struct ListArgs {
 impl ListArgs {
     /// Prints each page as it arrives, so the columns have fixed widths.
     pub(super) fn run(self, session: &Session) -> Result<(), Failure> {
+        let ObjectPath { bucket, key: prefix, .. } = &self.path;
+        if self.at.is_some()
+            && matches!(versioning::state(session, bucket, prefix), Ok(Versioning::Off))
+        {
+            return Err(Failure::failed(format!(
+                "versioning was never enabled for bucket {bucket}, so its earlier contents are unknown"
+            )));
+        }
         let search = SearchObjects {
             prefix: self.path.key.clone(),
             recursive: self.recursive,
