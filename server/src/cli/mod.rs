@@ -106,8 +106,8 @@ enum Command {
         #[arg(long)]
         accept_degraded: bool,
     },
-    /// Replace a lost store key; deletes all users and access keys, and keeps buckets, objects,
-    /// groups and policies
+    /// Replace a lost store key; deletes all users, access keys and share links, and keeps buckets,
+    /// objects, groups and policies
     ResetStoreKey {
         #[command(flatten)]
         drive: DriveArgs,

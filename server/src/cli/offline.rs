@@ -39,8 +39,9 @@ pub(crate) fn rebuild_index(settings: &Settings) -> Result<(), Failure> {
 pub(crate) fn reset_store_key(settings: &Settings, yes: bool) -> Result<(), Failure> {
     if !yes {
         return Err(Failure::usage(
-            "this deletes all users and access keys, even if the old key is found later; buckets, \
-             objects, groups and policies are kept. Add --yes if the store key is permanently lost",
+            "this deletes all users, access keys and share links, even if the old key is found \
+             later; buckets, objects, groups and policies are kept. Add --yes if the store key is \
+             permanently lost",
         ));
     }
     settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
@@ -53,6 +54,7 @@ pub(crate) fn reset_store_key(settings: &Settings, yes: bool) -> Result<(), Fail
          {users} \
          (`coffer audit --topic identity` shows those that changed recently).\n\
          Access keys deleted: {}\n\
+         All share links were deleted.\n\
          The next start generates a new root key, unless one is configured.\n",
         access_keys.join(", ")
     ))

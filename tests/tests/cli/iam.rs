@@ -120,6 +120,8 @@ fn keys_are_restricted_rotated_and_disabled() {
     second.pipe("object list logs", b"", 1);
     assert_eq!(admin.json(&format!("key enable {id}"))["active"], true);
     assert_eq!(admin.json(&format!("key show {id}"))["user"], "shipper");
+    let rotated = admin.pipe(&format!("key rotate {id}"), b"", 0).stderr;
+    assert!(rotated.contains(", which expires 2") && rotated.contains("share links"), "{rotated}");
     assert_eq!(admin.json(&format!("key delete {id} --yes"))["deleted"], **id);
     second.pipe("object list logs", b"", 1);
     site.server.stop();

@@ -48,7 +48,7 @@ pub(crate) struct RestoreArgs {
     /// File with the passphrase that encrypts the store key in the backup
     #[arg(long, value_name = "FILE", group = "key")]
     passphrase_file: Option<PathBuf>,
-    /// Restore without the store key; users and access keys are listed, but not restored
+    /// Restore without the store key; users, access keys and share links are not restored
     #[arg(long, group = "key")]
     without_store_key: bool,
     /// Restore the readable part of a corrupt backup; `coffer check` then lists what is missing
@@ -144,7 +144,8 @@ fn ask_for_key(was_given: bool, is_in_backup: bool) -> Failure {
     let or = if is_in_backup { ", or the backup's passphrase with --passphrase-file" } else { "" };
     Failure::usage(format!(
         "{what}: pass your copy of store.key with --store-key-file{or}. If it is lost, \
-         --without-store-key restores everything except users and access keys. Nothing was changed"
+         --without-store-key restores everything except users, access keys and share links. \
+         Nothing was changed"
     ))
 }
 
@@ -167,8 +168,8 @@ fn describe_restore(
     list("Settings of the original server:", true);
     if !has_secrets {
         list(
-            "The store has a new store key, and gets a new root key at its first start. Create \
-             these again:",
+            "The store has a new store key, and gets a new root key at its first start. Share \
+             links were not restored. Create these again:",
             false,
         );
     }

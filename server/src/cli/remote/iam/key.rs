@@ -53,7 +53,8 @@ pub(crate) enum KeyCommand {
         #[arg(long, conflicts_with = "expires")]
         never_expires: bool,
     },
-    /// Replace an access key with a new one that has the same owner and permissions
+    /// Replace an access key with a new one that has the same owner, permissions and expiry; share
+    /// links created with the old key expire with it
     Rotate {
         #[command(flatten)]
         key: KeyArg,
@@ -134,7 +135,14 @@ impl Run for KeyCommand {
                 let printer = KeyPrinter::new(session)?;
                 let rotated = session.call(&id, &RotateAccessKey { overlap_seconds })?;
                 let (new, until) = (rotated.key.access_key, date_time(rotated.old_key_expires_at));
-                let sentence = format!("Created access key {new}; {id} expires {until}.");
+                let expiry = rotated.expires_at.map_or_else(
+                    || "never expires".to_owned(),
+                    |time| format!("expires {}", date_time(time)),
+                );
+                let sentence = format!(
+                    "Created access key {new}, which {expiry}. The old key {id} expires {until}, and \
+                     share links created with it stop working then."
+                );
                 printer.print(&rotated.key, &rotated, &sentence)
             }
             Self::Enable(KeyArg { id }) => set_active(session, id, true),
