@@ -10,7 +10,7 @@
 use std::io::IsTerminal;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
@@ -71,39 +71,53 @@ pub(crate) fn runtime() -> Result<Runtime, Failure> {
 pub(crate) fn run(settings: &Settings, log: &StreamWriter) -> Result<(), Failure> {
     check_directories(&settings.drives)?;
     let settings = &Settings { drives: new_store::drives_to_open(settings)?, ..settings.clone() };
-    run_on_drives(settings, None, log)
+    let stop = install_signal_handlers(settings, log, || {})?;
+    run_on_drives(settings, stop, false, log)
 }
 
 /// Serves from a new temporary directory until a signal asks to stop, and removes it.
 pub(crate) fn run_ephemeral(flags: &Flags, log: &StreamWriter) -> Result<(), Failure> {
-    let drive = Arc::new(EphemeralDrive::create().map_err(|error| {
-        let parent = std::env::temp_dir();
-        Failure::failed(format!(
-            "cannot create a temporary directory in {}: {error}; set TMPDIR to a writable one",
-            parent.display()
-        ))
-    })?);
+    // The directory is created only once a signal removes it, and the handlers need the settings.
+    let parent = std::env::temp_dir();
     let Loaded { settings, warnings, .. } =
-        config::load_ephemeral(flags, std::env::vars_os(), drive.path())
+        config::load_ephemeral(flags, std::env::vars_os(), &parent)
             .map_err(|problems| Failure::usage(config::lines(&problems)))?;
     logging::begin(settings.log_format, &settings.log_level, log)
         .map_err(|error| Failure::from_error(&error))?;
     for warning in &warnings {
         tracing::warn!("{warning}");
     }
-    run_on_drives(&settings, Some(Arc::downgrade(&drive)), log)
+
+    let drive = Arc::new(Mutex::new(None));
+    let shared = Arc::clone(&drive);
+    let remove = move || *shared.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    // Locked first, so that an early signal waits for the directory.
+    let mut slot = drive.lock().unwrap_or_else(PoisonError::into_inner);
+    let stop = install_signal_handlers(&settings, log, remove.clone())?;
+    let created = slot.insert(EphemeralDrive::create().map_err(|error| {
+        Failure::failed(format!(
+            "cannot create a temporary directory in {}: {error}; set TMPDIR to a writable one",
+            parent.display()
+        ))
+    })?);
+    let settings = Settings { drives: vec![created.path().to_owned()], ..settings };
+    drop(slot);
+
+    let served = run_on_drives(&settings, stop, true, log);
+    remove();
+    served
 }
 
-/// `ephemeral` is weak, so that the signal thread, which never ends, does not keep the drive alive.
 fn run_on_drives(
     settings: &Settings,
-    ephemeral: Option<Weak<EphemeralDrive>>,
+    stop: StopRequest,
+    is_ephemeral: bool,
     log: &StreamWriter,
 ) -> Result<(), Failure> {
     let shares = open_files::share(memory::connections(settings.limits.connections))?;
     memory::check();
     let runtime = runtime()?;
-    let served = runtime.block_on(serve(settings, shares, ephemeral, log));
+    let served = runtime.block_on(serve(settings, shares, stop, is_ephemeral, log));
     // The engine is closed by now, and the process ends after this call. Dropping the runtime would
     // take the timers away from writers that have not noticed that yet.
     std::mem::forget(runtime);
@@ -188,14 +202,9 @@ async fn listen(
 
 fn install_signal_handlers(
     settings: &Settings,
-    ephemeral: Option<Weak<EphemeralDrive>>,
     log: &StreamWriter,
+    before_exit: impl FnOnce() + Send + 'static,
 ) -> Result<StopRequest, Failure> {
-    let before_exit = move || {
-        if let Some(drive) = ephemeral.and_then(|drive| drive.upgrade()) {
-            drive.remove();
-        }
-    };
     handle_signals(settings.limits.shutdown_grace, settings.tls.is_some(), log.clone(), before_exit)
         .map_err(|error| Failure::failed(format!("cannot install signal handlers: {error}")))
 }
@@ -203,11 +212,11 @@ fn install_signal_handlers(
 async fn serve(
     settings: &Settings,
     shares: Shares,
-    ephemeral: Option<Weak<EphemeralDrive>>,
+    mut stop: StopRequest,
+    is_ephemeral: bool,
     log: &StreamWriter,
 ) -> Result<(), Failure> {
-    let (limits, is_ephemeral) = (settings.limits, ephemeral.is_some());
-    let mut stop = install_signal_handlers(settings, ephemeral, log)?;
+    let limits = settings.limits;
     let lifecycle = Arc::new(Lifecycle::begin().ephemeral(is_ephemeral));
     let Listening { endpoints, requests, s3_handler, api, s3, management } =
         listen(settings, shares, &lifecycle, log).await?;
