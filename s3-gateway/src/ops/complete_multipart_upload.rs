@@ -26,6 +26,10 @@ use crate::workarounds::document;
 use crate::xml::Document;
 use crate::{convert, listing, parts};
 
+/// Lifts the minimum part size, as a console session does. `coffer bucket import` reproduces the
+/// parts of console uploads with it, so that ETags are kept.
+const SMALL_PARTS: &str = "x-coffer-small-parts";
+
 pub(crate) async fn complete_multipart_upload(
     api: &Api,
     request: S3Request<CompleteMultipartUploadInput>,
@@ -44,7 +48,7 @@ pub(crate) async fn complete_multipart_upload(
         checksum: checksum::of_whole(&request.headers, listed.len())?,
         parts: listed,
         checksum_kind: kind,
-        small_parts: asked.state.visitor.is_some(),
+        small_parts: asked.state.visitor.is_some() || request.headers.contains_key(SMALL_PARTS),
         condition: convert::write_condition(input.if_match, input.if_none_match),
     };
     let complete = asked.may(action::PutObject, complete)?;
