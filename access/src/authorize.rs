@@ -24,7 +24,7 @@ use self::facts::Facts;
 pub use self::headers::{
     ApiHeaders, AuthType, Headers, ListingParameters, Signature, UNSIGNED_PAYLOAD,
 };
-use crate::action::{Action, BucketSetting, ChangePassword};
+use crate::action::{Action, BucketSetting, ChangePassword, ListBucket};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
 use crate::policy::Verdict;
@@ -57,6 +57,23 @@ pub enum Denied {
          bucket"
     )]
     Repository,
+}
+
+/// A denial that names its action, for requests that need more than one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("access denied for {action}: {cause}")]
+pub struct ActionDenied {
+    /// The action, as policies name it.
+    pub action: &'static str,
+    /// Why it is denied.
+    pub cause: Denied,
+}
+
+impl ActionDenied {
+    /// For a denial by [`Access::may_reveal`].
+    pub fn of_listing(cause: Denied) -> Self {
+        Self { action: ListBucket.name(), cause }
+    }
 }
 
 /// Proof that a principal may perform `A` on the resource that `T` names. Only
@@ -157,6 +174,19 @@ impl Access {
         }
         let (sent, headers) = (from.0.clone(), from.1.retain().map(Box::new));
         Ok(Authorized { action, principal: principal.clone(), sent, headers, input })
+    }
+
+    /// Like [`Self::authorize`], with an error that names the action.
+    pub fn require<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        principal: &Principal,
+        from: (&Sent, &dyn Headers),
+        action: A,
+        input: T,
+    ) -> Result<Authorized<A, T>, ActionDenied> {
+        let name = name_on(action, input.resource());
+        self.authorize(principal, from, action, input)
+            .map_err(|cause| ActionDenied { action: name, cause })
     }
 
     /// The same for what an answer has only for some. Nobody asked for it, so nothing is counted.

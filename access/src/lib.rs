@@ -51,8 +51,8 @@ mod tally;
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
 pub use audit::{Audit, AuditFilter, ListedEntry};
 pub use authorize::{
-    ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers, ListingParameters,
-    Place, Signature, UNSIGNED_PAYLOAD,
+    ActionDenied, ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers,
+    ListingParameters, Place, Signature, UNSIGNED_PAYLOAD,
 };
 pub use backup_state::{LastBackup, Remote};
 pub use backups::BackupBook;

@@ -129,7 +129,7 @@ async fn verify(
     let claim = Claim::read(&head, now)?;
     let found = access.key(claim.access_key());
     let count = |_: &Failure| {
-        let why = "the signature is wrong, or the access key does not get in";
+        let why = "the signature is wrong, or the access key is unknown, disabled or expired";
         access.count_failed_authentication(sent, claim.access_key(), why);
     };
     believe(&claim, found.as_ref().map(|key| &key.secret)).inspect_err(count)?;

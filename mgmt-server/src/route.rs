@@ -11,8 +11,8 @@ use axum::extract::{RawPathParams, Request, State};
 use axum::response::Response;
 use coffer_access::action::Action;
 use coffer_access::{
-    Access, Actor, ApiHeaders, AuthType, Authorized, Denied, Headers, Principal, Resource, Sent,
-    Signature, Subject, UNSIGNED_PAYLOAD, Visit,
+    Access, Actor, ApiHeaders, AuthType, Authorized, Denied, Headers, Principal, Sent, Signature,
+    Subject, UNSIGNED_PAYLOAD, Visit,
 };
 use coffer_mgmt_api::signature::{BODY_HEADER, DATE_HEADER, Refused};
 use coffer_mgmt_api::{At, Endpoint, Needs};
@@ -75,13 +75,12 @@ impl<E: Endpoint> Asked<E> {
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, Failure> {
-        let name = match input.resource() {
-            Resource::Object(_, _, Some(_)) => action.name_of_version(),
-            _ => action.name(),
-        };
-        self.access
-            .authorize(&self.principal, (&self.visit.sent, self.headers()), action, input)
-            .map_err(|denied| Failure::from(denied).for_action(name))
+        Ok(self.access.require(
+            &self.principal,
+            (&self.visit.sent, self.headers()),
+            action,
+            input,
+        )?)
     }
 
     /// The same for what an answer has only for some: a refusal is not counted.

@@ -268,7 +268,7 @@ impl From<PeopleError> for Failure {
     fn from(error: PeopleError) -> Self {
         match error {
             PeopleError::Store(error) => error.into(),
-            PeopleError::Denied(denied) => denied.into(),
+            PeopleError::Denied(denied) => denied.cause.into(),
             PeopleError::NeedsAllow(_) => Self::new(Kind::Denied, error.to_string()),
             PeopleError::Missing(_) => Self::not_found(error.to_string()),
             other => Self::new(Kind::Conflict, other.to_string()),

@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
+use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::ObjectError;
 use coffer_types::{AccountId, Clock};
 
 use crate::action::Action;
 use crate::identity::Who;
 use crate::{
-    Access, ApiHeaders, Authorized, Denied, Principal, Resource, Sent, Signature, Subject,
+    Access, ActionDenied, ApiHeaders, Authorized, Denied, Principal, Resource, Sent, Signature,
+    Subject,
 };
 
 /// Acts for the sender of a request, with the permissions that the sender has at each moment.
@@ -31,8 +33,8 @@ pub enum DelegateError {
     #[error("the user or access key was disabled, was deleted or has expired")]
     Revoked,
     /// The action is not allowed.
-    #[error("access denied: {0}")]
-    Denied(#[from] Denied),
+    #[error(transparent)]
+    Denied(#[from] ActionDenied),
 }
 
 impl Delegate {
@@ -98,22 +100,22 @@ impl Delegate {
         input: T,
     ) -> Result<Authorized<A, T>, DelegateError> {
         let (principal, sent) = self.now()?;
-        Ok(self.access.authorize(&principal, (&sent, &self.headers), action, input)?)
+        Ok(self.access.require(&principal, (&sent, &self.headers), action, input)?)
     }
 
-    /// See [`Access::if_allowed`].
-    pub fn if_allowed<A: Action, T: Subject<Of = A::Of>>(
-        &self,
-        action: A,
-        input: T,
-    ) -> Result<Authorized<A, T>, DelegateError> {
-        let (principal, sent) = self.now()?;
-        Ok(self.access.if_allowed(&principal, (&sent, &self.headers), action, input)?)
+    /// Whether an action is allowed. See [`Access::if_allowed`].
+    pub fn is_allowed<A: Action, T: Subject<Of = A::Of>>(&self, action: A, input: T) -> bool {
+        self.now().is_ok_and(|(principal, sent)| {
+            self.access.if_allowed(&principal, (&sent, &self.headers), action, input).is_ok()
+        })
     }
 
-    /// See [`Access::could`].
-    pub fn could(&self, action: &str) -> bool {
-        self.now().is_ok_and(|(principal, _)| self.access.could(&principal, action))
+    /// Whether an action may be allowed on any object of a bucket.
+    pub fn could(&self, action: &str, bucket: &BucketRef) -> bool {
+        self.now().is_ok_and(|(principal, sent)| {
+            let from = (&sent, &self.headers as _);
+            self.access.possible_actions(&principal, from, bucket, "").contains(&action)
+        })
     }
 
     /// See [`Access::may_reveal`].
@@ -123,7 +125,8 @@ impl Delegate {
         error: &ObjectError,
     ) -> Result<(), DelegateError> {
         let (principal, sent) = self.now()?;
-        Ok(self.access.may_reveal(&principal, (&sent, &self.headers), object, error)?)
+        let revealed = self.access.may_reveal(&principal, (&sent, &self.headers), object, error);
+        Ok(revealed.map_err(ActionDenied::of_listing)?)
     }
 
     /// The sender and the request as they are now.

@@ -18,7 +18,7 @@ use super::{Delegate, DelegateError, Job, Origin, Progress, Status};
 use crate::action::{self, Action};
 use crate::entry::{Entry, Properties, properties};
 use crate::record::job::{JOB, decode_job, encode_job};
-use crate::{Access, Denied, DocumentStore, PeopleOf, Resource, documents};
+use crate::{Access, DocumentStore, PeopleOf, Resource, documents};
 
 /// The most jobs that run at once.
 const RUNNING_MAX: usize = 16;
@@ -133,7 +133,7 @@ impl Jobs {
         work: impl FnOnce(Arc<Job>) -> BoxFuture<'static, Result<bool, String>> + Send + 'static,
     ) -> Result<Arc<Job>, StartError> {
         let (principal, sent) = new.creator.now()?;
-        let account = principal.account().ok_or(DelegateError::Denied(Denied::Anonymous))?.id;
+        let account = new.creator.account();
         let (topic, resource) = (AuditTopic::Objects, Resource::Bucket(&new.bucket));
         let mut entry =
             self.0.access.entry_of(topic, &principal, &sent, "coffer:CreateJob", resource);
@@ -167,7 +167,7 @@ impl Jobs {
     /// The jobs of an account that `viewer` started, or all of them with `coffer:ListJobs`. The
     /// newest comes first.
     pub fn visible_to(&self, viewer: &Delegate, account: AccountId) -> Vec<Arc<Job>> {
-        let sees_all = viewer.if_allowed(action::ListJobs, PeopleOf(account)).is_ok();
+        let sees_all = viewer.is_allowed(action::ListJobs, PeopleOf(account));
         let now = self.0.world.clock.wall();
         let is_visible = |job: &&Arc<Job>| {
             let is_own = job.origin.who == viewer.who;

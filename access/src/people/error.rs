@@ -8,7 +8,7 @@ use coffer_types::{BucketName, PolicyName};
 
 use super::hashing::Busy;
 use crate::policy::PolicyError;
-use crate::{Denied, RecordError};
+use crate::{ActionDenied, RecordError};
 
 /// Why nobody was signed in.
 #[derive(Debug, thiserror::Error)]
@@ -115,7 +115,7 @@ pub enum PeopleError {
     Policy(#[from] PolicyError),
     /// Whoever asks may not do all that the change does.
     #[error(transparent)]
-    Denied(#[from] Denied),
+    Denied(#[from] ActionDenied),
     /// The new password is refused.
     #[error(transparent)]
     Password(#[from] RefusedPassword),

@@ -263,7 +263,7 @@ impl<S: DocumentStore> Inner<S> {
         action: B,
         input: U,
     ) -> Result<(), PeopleError> {
-        self.access.authorize(
+        self.access.require(
             change.principal(),
             (change.sent(), change.headers()),
             action,

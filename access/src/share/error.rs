@@ -8,14 +8,17 @@ use coffer_storage_engine::object::ObjectError;
 
 use super::manage::{PASSWORD_BYTES_MAX, SHARES_PER_ACCOUNT, SHARES_PER_USER};
 use super::upload::NAME_BYTES_MAX;
-use crate::Denied;
+use crate::{ActionDenied, Denied};
 
 /// Why a share or a presigned URL could not be created, listed or revoked.
 #[derive(Debug, thiserror::Error)]
 pub enum ShareError {
-    /// The caller may not read or write what would be shared, or may not manage the share.
+    /// The request is anonymous.
     #[error(transparent)]
     Denied(#[from] Denied),
+    /// The caller may not read or write what would be shared, or may not manage the share.
+    #[error(transparent)]
+    ActionDenied(#[from] ActionDenied),
     /// A statement denies `coffer:CreateShare`.
     #[error("a policy denies coffer:CreateShare here")]
     SharingDenied,

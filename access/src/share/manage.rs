@@ -19,7 +19,7 @@ use crate::credentials::draw_secret;
 use crate::documents::{self, DocumentStore};
 use crate::entry::Entry;
 use crate::record::share::{SHARE, SHARE_GUARD};
-use crate::{ApiHeaders, Denied, PeopleOf, Principal, Resource, Secret, Sent};
+use crate::{ActionDenied, ApiHeaders, Denied, PeopleOf, Principal, Resource, Secret, Sent};
 
 /// The most unexpired shares of one user, or of one key of an account.
 pub(super) const SHARES_PER_USER: usize = 200;
@@ -160,7 +160,7 @@ impl Shares {
         let share = found.ok_or(ShareError::NotFound)?.share;
         if !is_own(&share, by.principal, &caller) {
             let (from, account) = ((by.sent, by.headers as _), PeopleOf(caller.account));
-            inner.access.authorize(by.principal, from, action::RevokeShare, account)?;
+            inner.access.require(by.principal, from, action::RevokeShare, account)?;
         }
         let entry = inner.audit_entry(by, action::RevokeShare.name(), &share);
         let entry = Entry { before: share.audit_properties(), ..entry };
@@ -206,12 +206,12 @@ impl Inner {
         let (access, from) = (&self.access, (by.sent, &headers as _));
         if matches!(scope, Scope::Upload { .. }) {
             let put = put_request(bucket, any_key.clone(), 0, Vec::new());
-            access.authorize(by.principal, from, action::PutObject, put)?;
+            access.require(by.principal, from, action::PutObject, put)?;
         } else {
             let list = list_request(bucket, prefix.clone(), "/", None);
-            access.authorize(by.principal, from, action::ListBucket, list)?;
+            access.require(by.principal, from, action::ListBucket, list)?;
             let get = get_request(bucket, any_key.clone(), None);
-            access.authorize(by.principal, from, action::GetObject, get)?;
+            access.require(by.principal, from, action::GetObject, get)?;
         }
         self.authorize_sharing(by, Resource::Object(bucket, &any_key, None))
     }
@@ -227,10 +227,12 @@ impl Inner {
         let headers = as_presigned(by.headers, by.sent.time);
         let (from, object) = ((by.sent, &headers as _), Resource::Object(bucket, key, version));
         let get = get_request(bucket, key.clone(), version);
-        let get = self.access.authorize(by.principal, from, action::GetObject, get)?;
+        let get = self.access.require(by.principal, from, action::GetObject, get)?;
         self.authorize_sharing(by, object)?;
         if let Err(error) = self.store.head_object(get).await {
-            self.access.may_reveal(by.principal, from, object, &error)?;
+            self.access
+                .may_reveal(by.principal, from, object, &error)
+                .map_err(ActionDenied::of_listing)?;
             return Err(error.into());
         }
         Ok(())

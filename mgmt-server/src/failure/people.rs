@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use coffer_access::policy::PolicyError;
-use coffer_access::{Denied, Missing, PeopleError, RefusedPassword, RulesError, SignInError};
+use coffer_access::{
+    ActionDenied, Denied, Missing, PeopleError, RefusedPassword, RulesError, SignInError,
+};
 use coffer_mgmt_api::signature::Refused;
 use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
@@ -78,7 +80,9 @@ impl From<PeopleError> for Failure {
             PeopleError::Wider(_) => {
                 conflict("wider-key", "Access key too permissive").code("KeyTooPermissive")
             }
-            PeopleError::NeedsAllow(hint) => Self::from(Denied::NotAllowed).hinting(hint),
+            PeopleError::NeedsAllow(detail) => {
+                Self { detail: detail.into(), ..Self::from(Denied::NotAllowed) }
+            }
             PeopleError::TooMany(..) => {
                 conflict("too-many", "Limit exceeded").code("LimitExceeded")
             }
@@ -147,6 +151,12 @@ impl From<RefusedPassword> for Failure {
         Self::bad_request("weak-password", "Password rejected", detail)
             .hinting("a passphrase of four unrelated words is strong and easy to remember")
             .at(Some("password".to_owned()))
+    }
+}
+
+impl From<ActionDenied> for Failure {
+    fn from(ActionDenied { action, cause }: ActionDenied) -> Self {
+        Self::from(cause).for_action(action)
     }
 }
 

@@ -24,6 +24,7 @@ impl From<ShareError> for Failure {
         let detail = error.to_string();
         match error {
             ShareError::Denied(denied) => denied.into(),
+            ShareError::ActionDenied(denied) => denied.into(),
             ShareError::SharingDenied => {
                 Self { detail: detail.into(), ..Self::from(Denied::ByPolicy) }
             }

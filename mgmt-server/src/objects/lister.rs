@@ -113,9 +113,9 @@ impl Lister {
     /// Whether the caller may list this. Unlike a denied listing, asking is not audited.
     pub(crate) fn is_allowed(&self, client: &BucketClient) -> bool {
         if self.view == View::Current {
-            client.caller.if_allowed(action::ListBucket, self.objects(client)).is_ok()
+            client.caller.is_allowed(action::ListBucket, self.objects(client))
         } else {
-            client.caller.if_allowed(action::ListBucketVersions, self.versions(client)).is_ok()
+            client.caller.is_allowed(action::ListBucketVersions, self.versions(client))
         }
     }
 

@@ -259,7 +259,7 @@ async fn whoever_may_change_users_cannot_make_administrators() {
         house.people.change_user(change.expect("may"), user_change(active, policies, None))
     };
     let made = change(&["administrator"], true).await;
-    assert!(matches!(made, Err(PeopleError::Denied(Denied::NotAllowed))));
+    assert!(matches!(made, Err(PeopleError::Denied(it)) if it.cause == Denied::NotAllowed));
     change(&[], false).await.expect("locked out");
 }
 
@@ -354,7 +354,7 @@ async fn a_denial_cannot_be_deleted_with_its_group_nor_shut_the_last_administrat
     let limited = house.group("limited");
     let delete = house.access.authorize(&eve, (&sent(), &()), action::DeleteGroup, limited);
     let deleted = house.people.delete_group(delete.expect("may")).await;
-    assert!(matches!(deleted, Err(PeopleError::Denied(Denied::NotAllowed))));
+    assert!(matches!(deleted, Err(PeopleError::Denied(it)) if it.cause == Denied::NotAllowed));
 
     house.add("boss").await.expect("created");
     let blind = deny.replace(r#""*", "R"#, r#""iam:List*", "R"#);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_access::action::{self, Action};
 use coffer_access::job::Jobs;
-use coffer_access::{Denied, ObjectsOf, Properties};
+use coffer_access::{ActionDenied, Denied, ObjectsOf, Properties};
 use coffer_mgmt_api::{CreateJob, JobDestination, JobKind, OnConflict};
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef, Versioning};
 use coffer_types::ObjectKey;
@@ -146,7 +146,10 @@ fn check_permissions(client: &BucketClient, request: &CreateJob) -> Result<(), F
 fn require(client: &BucketClient, action: impl Action<Of = action::Object>) -> Result<(), Failure> {
     // Without a key, this decides only whether the caller may do anything in the bucket.
     client.caller.authorize(action, ObjectsOf(client.bucket.clone()))?;
-    if client.caller.could(action.name()) { Ok(()) } else { Err(Denied::NotAllowed.into()) }
+    if client.caller.could(action.name(), &client.bucket) {
+        return Ok(());
+    }
+    Err(ActionDenied { action: action.name(), cause: Denied::NotAllowed }.into())
 }
 
 fn view(request: &CreateJob) -> Result<View, Failure> {
