@@ -70,9 +70,9 @@ pub use identity::{
 pub use lost_key::{Forgotten, forget_secrets};
 pub use pace::one_by_one;
 pub use people::{
-    BucketAccess, CreatedUser, Export, KeyInfo, Link, Missing, People, PeopleError, PolicyInfo,
-    RefusedPassword, RepositoryError, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError,
-    SignedIn, UserChange, UserInfo, Visit,
+    BucketAccess, CreatedUser, Export, KeyInfo, KeyPermissions, Link, Missing, People, PeopleError,
+    PolicyInfo, RefusedPassword, RepositoryError, Rotation, RulesError, SeenPolicy, SessionInfo,
+    SignInError, SignedIn, UserChange, UserInfo, Visit,
 };
 pub use principal::Principal;
 pub use record::RecordError;

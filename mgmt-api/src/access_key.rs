@@ -59,6 +59,25 @@ pub struct AccessKey {
     /// What may not work as the author of its policy expects, each with its line and column.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// What the caller may do to it.
+    #[serde(default)]
+    pub allowed: AccessKeyPermissions,
+}
+
+/// The changes that the caller may make to an access key.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+#[allow(clippy::struct_excessive_bools)] // independent facts, each a JSON field
+pub struct AccessKeyPermissions {
+    /// Deactivating it, or changing it without lifting a limit.
+    pub update: bool,
+    /// Activating it.
+    pub activate: bool,
+    /// Rotating it.
+    pub rotate: bool,
+    /// Deleting it.
+    pub delete: bool,
 }
 
 /// Where an access key comes from.

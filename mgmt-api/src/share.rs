@@ -145,10 +145,13 @@ pub struct Share {
     pub created_by: String,
     /// When it was created.
     pub created_at: Timestamp,
-    /// When it expires.
+    /// When it expires, at the latest with the access key that created it.
     pub expires_at: Timestamp,
     /// Whether visitors must enter a password.
     pub has_password: bool,
+    /// Whether the caller may revoke it.
+    #[serde(default)]
+    pub can_revoke: bool,
     /// Whether it works.
     pub status: ShareStatus,
     /// The downloads that were started. Only counted if there is a download limit.

@@ -6,8 +6,9 @@
 
 use super::decision::Decision;
 use super::facts::Facts;
-use super::{Authorized, Denied};
+use super::{Authorized, Denied, Headers};
 use crate::action::{self, Action};
+use crate::client::Sent;
 use crate::directory::{Access, Directory};
 use crate::policy::Verdict;
 use crate::principal::Principal;
@@ -23,15 +24,26 @@ impl Access {
         resource: Resource<'_>,
     ) -> Result<(), Denied> {
         let (principal, sent, headers) = (request.principal(), request.sent(), request.headers());
-        let directory = self.snapshot();
-        let facts = Facts { sent, headers, details: Details::default(), version: None };
-        let decision = Decision::new(&directory, principal, resource, None);
-        let verdict = decision.verdict(action.name(), resource, facts);
-        if principal.is_account() || matches!(verdict, Some(Verdict::Allowed(_))) {
+        if self.has_allow(principal, (sent, headers), action, resource) {
             return Ok(());
         }
         self.count_refusal(principal, sent, action.name(), resource, Denied::NotAllowed);
         Err(Denied::NotAllowed)
+    }
+
+    /// Like [`Self::require_allow`], but nothing is counted.
+    pub(crate) fn has_allow(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        action: impl Action,
+        resource: Resource<'_>,
+    ) -> bool {
+        let directory = self.snapshot();
+        let facts = Facts { sent, headers, details: Details::default(), version: None };
+        let decision = Decision::new(&directory, principal, resource, None);
+        let verdict = decision.verdict(action.name(), resource, facts);
+        principal.is_account() || matches!(verdict, Some(Verdict::Allowed(_)))
     }
 }
 

@@ -277,14 +277,17 @@ impl<S: DocumentStore> Inner<S> {
         target: &KeyOf,
         key: &AccessKey,
     ) -> Result<(), PeopleError> {
-        match request.principal() {
-            Principal::Holder(own) if own.id != key.id && outlives(&key.terms, &own.terms) => {
-                let allowed = self.access.require_allow(request, action, target.resource());
-                allowed.map_err(|_| PeopleError::NeedsAllow(OUTLIVING))
-            }
-            _ => Ok(()),
+        if !is_outlived_by(request.principal(), key) {
+            return Ok(());
         }
+        let allowed = self.access.require_allow(request, action, target.resource());
+        allowed.map_err(|_| PeopleError::NeedsAllow(OUTLIVING))
     }
+}
+
+/// Whether the caller signs with another key, which expires before `key`.
+pub(super) fn is_outlived_by(caller: &Principal, key: &AccessKey) -> bool {
+    matches!(caller, Principal::Holder(own) if own.id != key.id && outlives(&key.terms, &own.terms))
 }
 
 fn outlives(this: &KeyTerms, that: &KeyTerms) -> bool {

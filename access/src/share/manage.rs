@@ -6,7 +6,7 @@ use std::time::Duration;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use coffer_storage_engine::object::VersionId;
-use coffer_types::{AccountId, AuditTopic, BucketName, ObjectKey};
+use coffer_types::{AccountId, AuditTopic, BucketName, ObjectKey, Timestamp};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
@@ -83,6 +83,10 @@ pub struct ListedShare {
     pub share: Share,
     /// Whether it works.
     pub status: Status,
+    /// When it stops working, which is earlier than planned if its access key was rotated.
+    pub expires_at: Timestamp,
+    /// Whether the requester may revoke it.
+    pub can_revoke: bool,
 }
 
 impl Shares {
@@ -134,6 +138,9 @@ impl Shares {
         let (from, account) = ((by.sent, by.headers as _), PeopleOf(caller.account));
         let sees_all =
             inner.access.if_allowed(by.principal, from, action::ListShares, account).is_ok();
+        let account = PeopleOf(caller.account);
+        let revokes_all =
+            inner.access.if_allowed(by.principal, from, action::RevokeShare, account).is_ok();
         let mut shares = inner.load_all()?;
         shares.retain(|share| {
             let is_visible = is_own(share, by.principal, &caller)
@@ -147,7 +154,9 @@ impl Shares {
                 Ok(_) if share.is_used_up() => Status::UsedUp,
                 Ok(_) => Status::Active,
             };
-            ListedShare { share, status }
+            let expires_at = inner.effective_expiry(&share);
+            let can_revoke = revokes_all || is_own(&share, by.principal, &caller);
+            ListedShare { share, status, expires_at, can_revoke }
         };
         Ok(shares.into_iter().map(listed).collect())
     }

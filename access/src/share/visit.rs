@@ -11,6 +11,7 @@ use subtle::ConstantTimeEq;
 use super::headers::as_presigned;
 use super::{Credential, Inner, Share, ShareId, Shares, TOKEN_LIFETIME, VisitError, password};
 use crate::action::Action;
+use crate::identity::Who;
 use crate::{ApiHeaders, Authorized, Headers, Principal, Secret, Sent, Subject};
 
 /// A request whose link and password are valid. Its methods act as the share's creator, within the
@@ -52,6 +53,13 @@ impl Shares {
 }
 
 impl Inner {
+    /// The expiry of a share or of the access key that created it, whichever is earlier.
+    pub(super) fn effective_expiry(&self, share: &Share) -> Timestamp {
+        let Who::Key(id) = &share.creator.who else { return share.expires_at };
+        let key_expiry = self.access.glance().keys.get(id.as_str()).and_then(|key| key.terms.ends);
+        key_expiry.map_or(share.expires_at, |key_expiry| key_expiry.min(share.expires_at))
+    }
+
     /// Fails if the share has expired, or its creator or bucket is gone.
     pub(super) fn resolve(&self, share: &Share, now: Timestamp) -> Result<Resolved, VisitError> {
         if share.has_expired(now) {
@@ -73,6 +81,11 @@ impl Visit {
     /// The share, as it was when it was opened.
     pub fn share(&self) -> &Share {
         &self.share
+    }
+
+    /// When the link stops working.
+    pub fn expires_at(&self) -> Timestamp {
+        self.shares.effective_expiry(&self.share)
     }
 
     /// A token that replaces the password for [`TOKEN_LIFETIME`]; `None` if there is no password.

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_access::policy::WrittenPolicy;
-use coffer_access::{self as access, KeyInfo, KeyOrigin, KeyTerms, ListKeys, NewKey, action};
+use coffer_access::{
+    self as access, KeyInfo, KeyOrigin, KeyPermissions, KeyTerms, ListKeys, NewKey, action,
+};
 use coffer_mgmt_api::{
-    AccessKey, AccessKeys, ChangeAccessKey, CreateAccessKey, DeleteAccessKey, Hidden, KeySource,
-    ListAccessKeys, NewAccessKey, RotateAccessKey, RotatedAccessKey,
+    AccessKey, AccessKeyPermissions, AccessKeys, ChangeAccessKey, CreateAccessKey, DeleteAccessKey,
+    Endpoint, Hidden, KeySource, ListAccessKeys, NewAccessKey, RotateAccessKey, RotatedAccessKey,
 };
 use coffer_types::AccessKeyId;
 
@@ -30,7 +32,8 @@ impl Handled for ListAccessKeys {
         let keys = api.people.keys(&asked.may(action::ListAccessKeys, list)?).into_iter();
         let after = after.unwrap_or_default();
         let mut wanted = keys.filter(|info| info.key.id.as_str() > after.as_str());
-        let keys: Vec<AccessKey> = wanted.by_ref().take(PAGE).map(shown).collect();
+        let keys: Vec<AccessKey> =
+            wanted.by_ref().take(PAGE).map(|key| shown(api, &asked, key)).collect();
         let last = keys.last().filter(|_| wanted.next().is_some());
         let next = last.map(|key| key.id.to_string());
         Ok(Reply::new(AccessKeys { keys, next }))
@@ -73,9 +76,9 @@ impl Handled for ChangeAccessKey {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<AccessKey>, Failure> {
         let key = api.people.find_key(asked.account()?, asked.at);
         let change = asked.may(action::UpdateAccessKey, key)?;
-        let Self { active, about, ends, policy, seen } = asked.what;
+        let Self { active, about, ends, policy, seen } = asked.what.clone();
         let terms = KeyTerms { active, about: about.into(), ends, policy: limit(policy)? };
-        Ok(Reply::new(shown(api.people.change_access_key(change, terms, seen).await?)))
+        Ok(Reply::new(shown(api, &asked, api.people.change_access_key(change, terms, seen).await?)))
     }
 }
 
@@ -122,8 +125,10 @@ fn warnings(policy: Option<&WrittenPolicy>) -> Vec<String> {
 }
 
 /// Converts a key to the API's type.
-fn shown(info: KeyInfo) -> AccessKey {
+fn shown<E: Endpoint>(api: &Api, asked: &Asked<E>, info: KeyInfo) -> AccessKey {
     let KeyInfo { key, user, used } = info;
+    let KeyPermissions { update, activate, rotate, delete } =
+        api.people.key_permissions(&asked.principal, (&asked.visit.sent, asked.headers()), &key);
     let KeyTerms { active, about, ends, policy } = key.terms.clone();
     AccessKey {
         id: key.id,
@@ -141,5 +146,6 @@ fn shown(info: KeyInfo) -> AccessKey {
         ends,
         warnings: warnings(policy.as_deref()),
         policy: policy.map(|policy| policy.text().to_owned()),
+        allowed: AccessKeyPermissions { update, activate, rotate, delete },
     }
 }

@@ -34,8 +34,10 @@ impl Handled for CreateShare {
             limits: limits(request)?,
         };
         let created = api.shares.create(requester(&asked), new).await?;
+        let (expires_at, status) = (created.share.expires_at, Status::Active);
+        let listed = ListedShare { share: created.share, status, expires_at, can_revoke: true };
         Ok(Reply::new(NewShare {
-            share: to_api(&ListedShare { share: created.share, status: Status::Active }),
+            share: to_api(&listed),
             url: Hidden::new(format!("{}/s/{}", api.place.s3, created.secret.expose())),
             private_host: has_private_host(&api.place.s3),
         }))
@@ -143,7 +145,7 @@ fn limits(request: &CreateShare) -> Result<Limits, Failure> {
     Ok(Limits { count: request.max_downloads.or(request.max_files), bytes: request.max_bytes })
 }
 
-fn to_api(ListedShare { share, status }: &ListedShare) -> Share {
+fn to_api(ListedShare { share, status, expires_at, can_revoke }: &ListedShare) -> Share {
     let (kind, version) = match share.scope {
         Scope::File { version, .. } => (ShareKind::File, version),
         Scope::Folder { .. } => (ShareKind::Folder, None),
@@ -158,7 +160,8 @@ fn to_api(ListedShare { share, status }: &ListedShare) -> Share {
         version: version.map(|version| version.to_string()),
         created_by: share.creator_name().to_owned(),
         created_at: share.created_at,
-        expires_at: share.expires_at,
+        expires_at: *expires_at,
+        can_revoke: *can_revoke,
         has_password: share.has_password(),
         status: match status {
             Status::Active => ShareStatus::Active,

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use coffer_access::share::{FolderEntry, Scope, Share, Visit};
+use coffer_access::share::{FolderEntry, Scope, Visit};
 use coffer_http_common::budget::OBJECT_MAX;
 use coffer_storage_engine::object::VersionInfo;
 use coffer_types::Timestamp;
@@ -59,7 +59,7 @@ pub(super) fn file(
         size = units::bytes(info.size),
         modified = time(info.modified),
         root = Escaped(&request.root()),
-        terms = terms(visit.share()),
+        terms = terms(visit),
     );
     page(StatusCode::OK, last_segment(info.key.as_str(), "Shared file"), &content)
 }
@@ -92,7 +92,7 @@ pub(super) fn folder(
         content.extend(next.map(|next| button("btn", next, "Next page")));
         content.push_str("</p>");
     }
-    let _ = write!(content, r#"<p class="sub">{}</p>"#, terms(visit.share()));
+    let _ = write!(content, r#"<p class="sub">{}</p>"#, terms(visit));
     page(StatusCode::OK, last_segment(folder, shared), &content)
 }
 
@@ -144,13 +144,14 @@ pub(super) fn upload(request: &LinkRequest<'_>, visit: &Visit) -> Outcome {
 <script type="module">{UPLOAD_SCRIPT}</script>"#,
         root = Escaped(&request.root()),
         max_bytes = visit.share().remaining().bytes.unwrap_or(OBJECT_MAX).min(OBJECT_MAX),
-        terms = terms(visit.share()),
+        terms = terms(visit),
     );
     Ok(page(StatusCode::OK, "Upload files", &content))
 }
 
 /// The expiry, and what is left of the limits, as HTML.
-fn terms(share: &Share) -> String {
+fn terms(visit: &Visit) -> String {
+    let share = visit.share();
     let (mut left, remaining) = (String::new(), share.remaining());
     if let Some(count) = remaining.count {
         let noun = if matches!(share.scope, Scope::Upload { .. }) { "file" } else { "download" };
@@ -159,7 +160,7 @@ fn terms(share: &Share) -> String {
     if let Some(bytes) = remaining.bytes {
         let _ = write!(left, " · {} left", units::bytes(bytes));
     }
-    format!(r#"Expires {}<span id="remaining">{left}</span>"#, time(share.expires_at))
+    format!(r#"Expires {}<span id="remaining">{left}</span>"#, time(visit.expires_at()))
 }
 
 fn time(time: Timestamp) -> String {
