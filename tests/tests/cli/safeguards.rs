@@ -76,6 +76,8 @@ fn undelete_runs_as_a_job() {
     let shell = site.root();
     shell.fails("object restore docs/d/", 1, "no deleted objects");
     assert_eq!(shell.json("object delete docs/d/ --yes")["request"]["requireVersioning"], true);
+    shell.assert_table("object list docs --deleted", "LAST MODIFIED", "deleted  d/");
+    assert_eq!(shell.json("object list docs --deleted")["deleted"], true);
     let started = shell.json("object restore docs/d/ --no-wait");
     let id = started["id"].as_str().expect("an ID");
     assert_eq!(shell.json(&format!("job wait {id}"))["done"], 1);

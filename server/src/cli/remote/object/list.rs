@@ -1,7 +1,9 @@
 //! `coffer object list`, `show` and `versions`.
 
 use clap::Args;
-use coffer_mgmt_api::{Entry, GetObjectDetails, ListVersions, SearchObjects, Version, Versioning};
+use coffer_mgmt_api::{
+    Entry, GetObjectDetails, ListVersions, SearchObjects, SearchResults, Version, Versioning,
+};
 use coffer_types::Timestamp;
 use serde_json::json;
 
@@ -82,7 +84,8 @@ impl ListArgs {
                 Err(error) if error.is_denied() => return Err(session.denied(&self.path, &error)),
                 page => page?,
             };
-            let lines = page.iter().map(if session.json { json_line } else { text_line });
+            let line = if session.json { json_line } else { text_line };
+            let lines = page.entries.iter().map(|entry| line(entry, &page.deleted_folders));
             if print_page(&header.take().into_iter().chain(lines).collect::<String>())?.is_break() {
                 break;
             }
@@ -96,19 +99,19 @@ fn search_pages(
     session: &Session,
     path: &ObjectPath,
     first: SearchObjects,
-) -> impl Iterator<Item = Result<Vec<Entry>, CallError>> + Send {
+) -> impl Iterator<Item = Result<SearchResults, CallError>> + Send {
     let (mut next, mut scanned, mut progress) = (Some(first), 0, ProgressLine::new());
     std::iter::from_fn(move || {
         let request = next.take()?;
         let page = session.call(&path.bucket, &request);
         progress.clear();
-        Some(page.map(|page| {
+        Some(page.inspect(|page| {
             scanned += page.scanned;
-            next = page.next.map(|cursor| SearchObjects { cursor: Some(cursor), ..request });
+            next =
+                page.next.clone().map(|cursor| SearchObjects { cursor: Some(cursor), ..request });
             if page.entries.is_empty() && next.is_some() {
                 progress.show(&format!("Scanned {scanned} keys"));
             }
-            page.entries
         }))
     })
 }
@@ -117,8 +120,9 @@ fn row(modified: &str, size: &str, key: &str) -> String {
     format!("{modified:<23}  {size:>10}  {}\n", escape(key))
 }
 
-fn text_line(entry: &Entry) -> String {
+fn text_line(entry: &Entry, deleted_folders: &[String]) -> String {
     match entry {
+        Entry::Folder(prefix) if deleted_folders.contains(prefix) => row("-", "deleted", prefix),
         Entry::Folder(prefix) => row("-", "folder", prefix),
         Entry::Object(object) => {
             let size = if object.deleted { "deleted".to_owned() } else { bytes(object.size) };
@@ -127,8 +131,11 @@ fn text_line(entry: &Entry) -> String {
     }
 }
 
-fn json_line(entry: &Entry) -> String {
+fn json_line(entry: &Entry, deleted_folders: &[String]) -> String {
     match entry {
+        Entry::Folder(prefix) if deleted_folders.contains(prefix) => {
+            output::json(&json!({ "folder": prefix, "deleted": true }))
+        }
         Entry::Folder(prefix) => output::json(&json!({ "folder": prefix })),
         Entry::Object(object) => output::json(object),
     }
