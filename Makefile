@@ -40,6 +40,7 @@ TEST_DRIVE_SEEDS     ?= 80
 TEST_SCENARIO_SEEDS  ?= 42
 SOAK_SCENARIO_SEEDS  ?= 1400
 SOAK_DRIVE_SEEDS     ?= 2000
+SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000
 FUZZ_SECONDS         ?= 60
 FUZZ_GATEWAY_SECONDS ?= 600
@@ -175,8 +176,9 @@ LONG_SIMULATIONS := every_place_is_struck nothing_acknowledged_is_lost_and_nothi
 
 # Unit and property tests, the conformance suites, and real clients against the real binary.
 # Simulations do not depend on real time, so they run at low priority while the other tests wait.
+# The seeds below 120 are run by a test in simulator/tests/histories.rs.
 test: tools build-tests
-	@{ { $(call simulate,power cuts,--seeds 0..$(TEST_SEEDS)); \
+	@{ { $(call simulate,power cuts,--seeds 120..$(TEST_SEEDS)); \
 	     $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
 	     $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
 	   } > $(TARGET)/seeds.log 2>&1 & \
@@ -333,11 +335,12 @@ $(TOOLS)/oci/.installed: tests/clients/packages/go-programs.txt
 SOAK := cargo run --locked --release --package coffer-simulator --features planted-bugs -- --jobs $(JOBS)
 
 # Simulated power cuts, at least a twentieth of them in each place; then drives that come and go;
-# then full, copy-on-write and changing drives; then each planted bug; then the fuzz targets.
+# then full, copy-on-write and changing drives; then bit rot; then each planted bug; then fuzzing.
 soak: toolchain
 	$(SOAK) --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
 	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
 	$(SOAK) --seeds 0..$(SOAK_SCENARIO_SEEDS) --scenario all
+	$(SOAK) --seeds 0..$(SOAK_ROT_SEEDS) --ops 150 --cuts 2 --rot
 	$(SOAK) --seeds 0..200 --planted
 	$(MAKE) --no-print-directory fuzz
 

@@ -10,9 +10,17 @@ fn options(places: &[Place]) -> RunOptions {
 }
 
 /// Runs seeds and fails with what the first failing one saw, or if too many are undecided.
-fn seeds(seeds: std::ops::Range<u64>, options: &RunOptions) -> Summary {
+/// Stops early once `is_enough` holds.
+fn seeds(
+    seeds: std::ops::Range<u64>,
+    options: &RunOptions,
+    is_enough: impl Fn(&Summary) -> bool,
+) -> Summary {
     let mut summary = Summary::default();
     for seed in seeds {
+        if is_enough(&summary) {
+            break;
+        }
         let report = run(seed, options);
         let failure = report.failure.as_ref();
         if let Some(failure) = failure.filter(|failure| failure.kind != FailureKind::Undecided) {
@@ -27,7 +35,7 @@ fn seeds(seeds: std::ops::Range<u64>, options: &RunOptions) -> Summary {
 
 #[test]
 fn nothing_acknowledged_is_lost_and_nothing_torn() {
-    let summary = seeds(0..120, &options(&[]));
+    let summary = seeds(0..120, &options(&[]), |_| false);
     assert!(summary.cuts.values().sum::<u64>() > 100, "the power was hardly ever cut: {summary}");
     assert!(summary.operations > 120 * 150, "clients were hardly ever answered: {summary}");
 }
@@ -51,8 +59,9 @@ fn space_is_accounted_for_after_a_copy_of_one_of_two_equal_objects() {
 #[test]
 fn every_place_is_struck() {
     for place in Place::ALL {
-        let summary = seeds(1_000..1_030, &options(&[place]));
-        let struck = summary.cuts.get(&place).copied().unwrap_or_default();
+        let count = |summary: &Summary| summary.cuts.get(&place).copied().unwrap_or_default();
+        let summary = seeds(1_000..1_030, &options(&[place]), |summary| count(summary) >= 20);
+        let struck = count(&summary);
         assert!(struck >= 5, "{} was struck {struck} times: {summary}", place.name());
     }
 }
