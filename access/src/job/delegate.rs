@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::ObjectError;
-use coffer_types::{AccountId, Clock};
+use coffer_types::{AccountId, Clock, Timestamp, UserId};
 
 use crate::action::Action;
 use crate::identity::Who;
@@ -81,6 +81,11 @@ impl Delegate {
     /// The account of the sender.
     pub fn account(&self) -> AccountId {
         self.account
+    }
+
+    /// The current time.
+    pub fn time(&self) -> Timestamp {
+        self.clock.wall()
     }
 
     /// Whether both count against the same per-user limits. All keys of a user do.

@@ -58,7 +58,7 @@ impl Handled for UpdateMetadata {
                 Err(changed())
             }
             Err(error) => Err(error.into()),
-            Ok(()) => Ok(Reply::new(details(client.head(key, None).await?))),
+            Ok(_) => Ok(Reply::new(details(client.head(key, None).await?))),
         }
     }
 }

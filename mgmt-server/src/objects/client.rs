@@ -26,6 +26,9 @@ pub(crate) enum OperationError {
     /// The operation is not possible with this object.
     #[error("{0}")]
     Rejected(&'static str),
+    /// The operation relies on earlier versions being kept.
+    #[error("versioning is no longer enabled")]
+    VersioningSuspended,
     /// The job was told to stop before the object was changed.
     #[error("the operation was stopped")]
     Stopped,
@@ -62,7 +65,9 @@ impl From<OperationError> for Failure {
                 let detail = error.to_string();
                 Self::new(StatusCode::NOT_FOUND, "no-such-object", "Object not found", detail)
             }
-            OperationError::Rejected(_) | OperationError::Stopped => {
+            OperationError::Rejected(_)
+            | OperationError::VersioningSuspended
+            | OperationError::Stopped => {
                 Self::bad_request("invalid-request", "Invalid request", error.to_string())
             }
         }

@@ -10,7 +10,7 @@ use coffer_storage_engine::multipart::{
 use coffer_storage_engine::object::copy::{CopySource, CopyTarget, NewMetadata};
 use coffer_storage_engine::object::get::ByteRange;
 use coffer_storage_engine::object::{VersionId, VersionInfo, WriteCondition};
-use coffer_types::{ObjectKey, PartNumber};
+use coffer_types::{ObjectKey, PartNumber, Timestamp};
 
 use super::client::{BucketClient, OperationError, if_etag};
 
@@ -38,13 +38,19 @@ pub(crate) struct ObjectCopy<'a> {
     pub(crate) condition: WriteCondition,
 }
 
+/// The object that a copy created.
+pub(crate) struct Copied {
+    pub(crate) version: Option<VersionId>,
+    pub(crate) modified: Timestamp,
+}
+
 impl ObjectCopy<'_> {
     /// Makes the copy. A multipart copy checks `should_stop` between parts.
     pub(crate) async fn run(
         self,
         client: &BucketClient,
         should_stop: &(dyn Fn() -> bool + Sync),
-    ) -> Result<(), OperationError> {
+    ) -> Result<Copied, OperationError> {
         let source = format!("{}/{}", client.bucket.name(), self.source.key.as_str());
         let class = class_header(self.source);
         let caller = client.caller.copying_from(&source, class, self.metadata.is_some());
@@ -61,8 +67,9 @@ impl ObjectCopy<'_> {
             checksum: None,
             condition: self.condition,
         };
-        client.store.copy_object(source, caller.authorize(action::PutObject, target)?).await?;
-        Ok(())
+        let target = caller.authorize(action::PutObject, target)?;
+        let done = client.store.copy_object(source, target).await?;
+        Ok(Copied { version: done.version, modified: done.modified })
     }
 
     async fn in_parts(
@@ -70,7 +77,7 @@ impl ObjectCopy<'_> {
         client: &BucketClient,
         caller: &Delegate,
         should_stop: &(dyn Fn() -> bool + Sync),
-    ) -> Result<(), OperationError> {
+    ) -> Result<Copied, OperationError> {
         let NewMetadata { headers, user_metadata } =
             self.metadata.clone().unwrap_or_else(|| NewMetadata {
                 headers: self.source.headers.clone(),
@@ -94,7 +101,7 @@ impl ObjectCopy<'_> {
         caller: &Delegate,
         upload: &UploadRef,
         should_stop: &(dyn Fn() -> bool + Sync),
-    ) -> Result<(), OperationError> {
+    ) -> Result<Copied, OperationError> {
         let size = self.source.size;
         let part_size = PART_SIZE.max(size.div_ceil(PartNumber::MAX.into()));
         let (mut parts, mut first) = (Vec::new(), 0);
@@ -123,8 +130,10 @@ impl ObjectCopy<'_> {
             small_parts: false,
             condition: self.condition.clone(),
         };
-        client.store.complete_upload(caller.authorize(action::PutObject, complete)?).await?;
-        Ok(())
+        let complete = caller.authorize(action::PutObject, complete)?;
+        let done = client.store.complete_upload(complete).await?;
+        // A completion does not report its time.
+        Ok(Copied { version: done.version, modified: caller.time() })
     }
 
     fn source_in(&self, client: &BucketClient) -> CopySource {

@@ -3,6 +3,7 @@
 //! Invariant: an object that was touched is always counted, also when the job is canceled, so
 //! `total - done - skipped - failed` objects are untouched.
 
+mod dates;
 mod plan;
 mod step;
 
@@ -13,6 +14,7 @@ use coffer_access::one_by_one;
 use coffer_storage_engine::object::ObjectError;
 use futures::StreamExt;
 
+use self::dates::Dates;
 use self::plan::Operation;
 pub(crate) use self::plan::Plan;
 use self::step::Step;
@@ -45,11 +47,15 @@ struct Runner {
 impl Runner {
     async fn run(&self) -> Result<bool, OperationError> {
         let (mut walk, mut total) = (self.walk(), 0);
+        let mut dates = Dates::new(self.job.created_at());
         while let Some(row) = walk.next(&self.plan.client).await? {
             if self.should_stop() {
                 return Ok(false);
             }
-            total += u64::from(matches!(row, Row::Object(_)));
+            if let Row::Object(found) = row {
+                total += 1;
+                dates.observe(found.modified, self.plan.client.caller.time());
+            }
         }
         self.job.set_total(total);
 
@@ -67,8 +73,8 @@ impl Runner {
                 latest.extend(batch.extract_if(.., |found| found.is_latest));
                 deferred = latest.pop_if(|found| Some(&found.key) == open_key.as_ref());
             }
-            self.process_all(batch).await;
-            self.process_all(latest).await;
+            self.process_all(batch, dates).await;
+            self.process_all(latest, dates).await;
             if is_last {
                 return Ok(!self.should_stop());
             }
@@ -93,21 +99,22 @@ impl Runner {
         Ok((batch, false))
     }
 
-    async fn process_all(&self, batch: Vec<Found>) {
+    async fn process_all(&self, batch: Vec<Found>, dates: Dates) {
         let copies = !matches!(self.plan.operation, Operation::Delete | Operation::DeleteVersions);
         let (large, small): (Vec<_>, Vec<_>) =
             batch.into_iter().partition(|found| copies && found.size > SMALL_COPY_MAX);
         for (objects, concurrency) in [(small, CONCURRENCY), (large, LARGE_COPY_CONCURRENCY)] {
-            let steps: Vec<_> = objects.into_iter().map(|found| self.process(found)).collect();
+            let steps: Vec<_> =
+                objects.into_iter().map(|found| self.process(found, dates)).collect();
             one_by_one(steps).buffer_unordered(concurrency).collect::<()>().await;
         }
     }
 
-    async fn process(&self, found: Found) {
+    async fn process(&self, found: Found, dates: Dates) {
         if self.should_stop() {
             return;
         }
-        let step = Step { plan: &self.plan, job: &self.job, found: &found };
+        let step = Step { plan: &self.plan, job: &self.job, found: &found, dates };
         // Boxed, because a whole batch of these futures exists before any of them runs.
         match Box::pin(step.run()).await {
             Ok(outcome) => self.job.record(outcome),
@@ -132,6 +139,7 @@ fn is_fatal(error: &OperationError) -> bool {
     matches!(
         error,
         OperationError::Access(DelegateError::Revoked)
+            | OperationError::VersioningSuspended
             | OperationError::Object(ObjectError::NoSuchBucket(_) | ObjectError::Metadata(_))
     )
 }

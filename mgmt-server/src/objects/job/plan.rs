@@ -22,6 +22,8 @@ pub(crate) struct Plan {
     pub(super) operation: Operation,
     /// The bucket's log position at the start.
     pub(super) position: u64,
+    /// Whether the job must stop if versioning is suspended, which would replace null versions.
+    pub(super) requires_versioning: bool,
 }
 
 /// What to do with each object.
@@ -62,13 +64,8 @@ impl Plan {
             (JobKind::Move, Some(to)) => Operation::Move(destination(to)?),
             (JobKind::Delete, None) => Operation::Delete,
             (JobKind::DeleteVersions, None) => Operation::DeleteVersions,
-            (JobKind::Restore, None) if bucket.versioning == Versioning::Enabled => {
-                Operation::Restore { only_deleted: request.only_deleted || request.as_of.is_none() }
-            }
             (JobKind::Restore, None) => {
-                let (kind, title) = ("versioning-not-enabled", "Versioning is not enabled");
-                let detail = "a restore adds new versions: enable versioning on the bucket first";
-                return Err(Failure::new(StatusCode::CONFLICT, kind, title, detail));
+                Operation::Restore { only_deleted: request.only_deleted || request.as_of.is_none() }
             }
             _ => {
                 return Err(invalid(
@@ -77,11 +74,12 @@ impl Plan {
                 ));
             }
         };
+        let requires_versioning = check_versioning(bucket, request)?;
         // A caller who may not list the selection gets an error instead of a failed job.
         Walk::new(Arc::clone(&selected), WalkCursor::default()).next(&client).await?;
         let position = jobs.log_position(&client.bucket)?;
         client.caller = client.caller.detached();
-        Ok(Self { client, selected, operation, position })
+        Ok(Self { client, selected, operation, position, requires_versioning })
     }
 
     /// What the audit log says about a job.
@@ -150,6 +148,28 @@ fn require(client: &BucketClient, action: impl Action<Of = action::Object>) -> R
         return Ok(());
     }
     Err(ActionDenied { action: action.name(), cause: Denied::NotAllowed }.into())
+}
+
+/// Returns whether the job requires versioning, and fails if the bucket then lacks it.
+fn check_versioning(bucket: &BucketInfo, request: &CreateJob) -> Result<bool, Failure> {
+    let detail = match (request.kind, request.require_versioning) {
+        (JobKind::Restore, false) => {
+            "a restore adds new versions: enable versioning on the bucket first"
+        }
+        (JobKind::Delete | JobKind::Move, true) => {
+            "versioning is no longer enabled, so this could not be undone: nothing was changed"
+        }
+        (_, true) => {
+            let detail = "requireVersioning is valid only for delete and move";
+            return Err(invalid("requireVersioning", detail));
+        }
+        (_, false) => return Ok(false),
+    };
+    if bucket.versioning == Versioning::Enabled {
+        return Ok(true);
+    }
+    let (kind, title) = ("versioning-not-enabled", "Versioning is not enabled");
+    Err(Failure::new(StatusCode::CONFLICT, kind, title, detail))
 }
 
 fn view(request: &CreateJob) -> Result<View, Failure> {

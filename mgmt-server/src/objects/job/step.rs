@@ -10,18 +10,24 @@ use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::{VersionId, VersionInfo, WriteCondition};
 use coffer_types::{ObjectKey, Timestamp};
 
+use super::dates::{Dates, Written};
 use super::plan::{Destination, INVALID_DESTINATION_KEY, Operation, Plan};
-use crate::objects::client::{OperationError, if_absent, if_unchanged};
+use crate::objects::client::{BucketClient, OperationError, if_absent, if_unchanged};
 use crate::objects::copy::ObjectCopy;
 use crate::objects::lister::Found;
 
 const SOURCE_CHANGED: &str = "the object was copied, but not deleted because it changed meanwhile";
+const SOURCE_KEPT: &str =
+    "the object was copied, but not deleted because versioning is no longer enabled";
+const DATE_UNCLEAR: &str = "the object may have been written while the job ran, or earlier while \
+                            the server's clock was ahead: run the job again";
 
 /// One object of a job.
 pub(super) struct Step<'a> {
     pub(super) plan: &'a Plan,
     pub(super) job: &'a Job,
     pub(super) found: &'a Found,
+    pub(super) dates: Dates,
 }
 
 impl Step<'_> {
@@ -41,16 +47,34 @@ impl Step<'_> {
     }
 
     /// Whether a version was written after the job started. Null versions have no position.
-    fn is_new(&self, version: Option<VersionId>, modified: Timestamp) -> bool {
-        match version {
-            Some(VersionId::Seq(seq)) => seq.0 > self.plan.position,
-            Some(VersionId::Null) | None => modified > self.job.created_at(),
+    fn is_new(
+        &self,
+        version: Option<VersionId>,
+        modified: Timestamp,
+    ) -> Result<bool, OperationError> {
+        if let Some(VersionId::Seq(seq)) = version {
+            return Ok(seq.0 > self.plan.position);
         }
+        match self.dates.classify(modified, self.plan.client.caller.time()) {
+            Written::Before => Ok(false),
+            Written::After => Ok(true),
+            Written::Unknown => Err(OperationError::Rejected(DATE_UNCLEAR)),
+        }
+    }
+
+    /// Call this right before a write: the engine has no condition on the versioning state.
+    fn check_versioning(&self) -> Result<(), OperationError> {
+        let Plan { client, requires_versioning, .. } = self.plan;
+        let bucket = || client.store.bucket(client.bucket.name());
+        if *requires_versioning && bucket().is_ok_and(|it| it.versioning != Versioning::Enabled) {
+            return Err(OperationError::VersioningSuspended);
+        }
+        Ok(())
     }
 
     async fn delete(&self) -> Result<bool, OperationError> {
         let Found { version, is_delete_marker, size, modified, ref etag, .. } = *self.found;
-        if self.is_new(version, modified) {
+        if self.is_new(version, modified)? {
             return Ok(false);
         }
         let condition = match version {
@@ -58,6 +82,7 @@ impl Step<'_> {
             _ if is_delete_marker => if_absent(),
             _ => if_unchanged(etag, modified, size),
         };
+        self.check_versioning()?;
         self.plan.client.delete(self.deletion(condition)).await?;
         Ok(true)
     }
@@ -89,18 +114,45 @@ impl Step<'_> {
             return Err(OperationError::Rejected("the destination key is part of the selection"));
         }
         let condition = match to.on_conflict {
-            OnConflict::Skip => if_absent(),
+            OnConflict::Skip => self.unless_taken(source, to, &key).await?,
             OnConflict::Replace => WriteCondition::default(),
         };
         let (version, bucket) = (self.found.version, &to.bucket);
         let copy = ObjectCopy { source, version, bucket, key: &key, metadata: None, condition };
-        copy.run(client, &|| self.job.should_stop()).await
+        self.check_versioning()?;
+        copy.run(client, &|| self.job.should_stop()).await.map(drop)
+    }
+
+    /// The condition that keeps another object at the destination. A move may replace an equal one,
+    /// which an interrupted move leaves behind. It copies again rather than only deleting the
+    /// source, because the bytes at the destination have not been verified.
+    async fn unless_taken(
+        &self,
+        source: &VersionInfo,
+        to: &Destination,
+        key: &ObjectKey,
+    ) -> Result<WriteCondition, OperationError> {
+        if !matches!(self.plan.operation, Operation::Move(_)) {
+            return Ok(if_absent());
+        }
+        let client = BucketClient { bucket: to.bucket.clone(), ..self.plan.client.clone() };
+        if !client.caller.is_allowed(action::GetObject, client.read_of(key, None)) {
+            return Ok(if_absent());
+        }
+        match client.current(key).await {
+            Ok(Some(taken)) if is_same(&taken, source) => {
+                Ok(if_unchanged(&taken.etag, taken.modified, taken.size))
+            }
+            // The denial hides a missing key from a caller who may not list it.
+            Ok(_) | Err(OperationError::Access(_)) => Ok(if_absent()),
+            Err(error) => Err(error),
+        }
     }
 
     async fn move_to(&self, to: &Destination) -> Result<bool, OperationError> {
         let (client, key) = (&self.plan.client, &self.found.key);
         let source = client.head(key, None).await?;
-        if self.is_new(Some(source.version), source.modified) {
+        if self.is_new(Some(source.version), source.modified)? {
             return Ok(false);
         }
         let deletion = self.deletion(if_unchanged(&source.etag, source.modified, source.size));
@@ -113,6 +165,7 @@ impl Step<'_> {
             Some(now) if now != source => return Err(OperationError::Rejected(SOURCE_CHANGED)),
             Some(_) => {}
         }
+        self.check_versioning().map_err(|_| OperationError::Rejected(SOURCE_KEPT))?;
         match client.delete(deletion).await {
             Err(error) if error.is_conflict() => Err(OperationError::Rejected(SOURCE_CHANGED)),
             other => other.map(|()| true),
@@ -128,16 +181,14 @@ impl Step<'_> {
         let condition = match client.current(key).await? {
             None => if_absent(),
             Some(_) if only_deleted => return Ok(false),
-            Some(now) if self.is_new(Some(now.version), now.modified) || is_same(&now, &source) => {
+            Some(now)
+                if self.is_new(Some(now.version), now.modified)? || is_same(&now, &source) =>
+            {
                 return Ok(false);
             }
             Some(now) => if_unchanged(&now.etag, now.modified, now.size),
         };
-        // With versioning suspended, the copy would overwrite the null version.
-        let bucket = client.store.bucket(client.bucket.name());
-        if bucket.is_ok_and(|bucket| bucket.versioning != Versioning::Enabled) {
-            return Err(OperationError::Rejected("versioning is no longer enabled"));
-        }
+        self.check_versioning()?;
         let (source, version, bucket) = (&source, *version, &client.bucket);
         let copy = ObjectCopy { source, version, bucket, key, metadata: None, condition };
         copy.run(client, &|| self.job.should_stop()).await?;
