@@ -20,7 +20,7 @@ const SINGLE_COPY_MAX: u64 = 5 << 30;
 const PART_SIZE: u64 = 512 << 20;
 
 /// The `x-amz-storage-class` that an S3 client would send to keep the class of `source`.
-pub(crate) fn class_header(source: &VersionInfo) -> Option<&'static str> {
+fn class_header(source: &VersionInfo) -> Option<&'static str> {
     Some(storage_class(source.class)).filter(|class| *class != "STANDARD")
 }
 
