@@ -4,7 +4,7 @@
 
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
-use coffer_types::{AccountId, BucketName, Timestamp};
+use coffer_types::{AccountId, BucketName, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 
 use crate::identity::Who;
@@ -23,6 +23,16 @@ pub(crate) struct Origin {
     pub(crate) created_at: Timestamp,
     pub(crate) bucket: BucketName,
     pub(crate) request: String,
+    /// The user, also if `who` is one of the user's keys. It is stored at the end of the record.
+    #[serde(skip)]
+    pub(crate) user: Option<UserId>,
+}
+
+impl Origin {
+    /// Whether both were started by the same user, or by the same key of an account.
+    pub(crate) fn has_same_owner(&self, other: &Self) -> bool {
+        self.who == other.who || (self.user.is_some() && self.user == other.user)
+    }
 }
 
 /// The status of a job.

@@ -6,6 +6,7 @@ use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::ObjectError;
 use coffer_types::{AccountId, Clock, Timestamp, UserId};
 
+use super::Origin;
 use crate::action::Action;
 use crate::identity::Who;
 use crate::{
@@ -21,6 +22,7 @@ pub struct Delegate {
     pub(super) who: Who,
     /// The user, also if `who` is one of the user's keys. Otherwise the same as `who`.
     owner: Who,
+    is_limited_key: bool,
     account: AccountId,
     pub(super) sent: Sent,
     headers: ApiHeaders,
@@ -52,7 +54,9 @@ impl Delegate {
             Principal::Holder(key) => key.user.clone().map_or(Who::Key(key.id), Who::User),
             Principal::User(_) | Principal::Anonymous => who.clone(),
         };
-        Ok(Self { access, clock, who, owner, account, sent, headers })
+        let is_limited_key =
+            matches!(principal, Principal::Holder(key) if key.terms.policy.is_some());
+        Ok(Self { access, clock, who, owner, is_limited_key, account, sent, headers })
     }
 
     /// Stops the signature from aging, so that a limit on `s3:signatureAge` that the request met
@@ -132,6 +136,21 @@ impl Delegate {
         let (principal, sent) = self.now()?;
         let revealed = self.access.may_reveal(&principal, (&sent, &self.headers), object, error);
         Ok(revealed.map_err(ActionDenied::of_listing)?)
+    }
+
+    /// The sender's user; `None` for a key of the account itself.
+    pub(super) fn user(&self) -> Option<&UserId> {
+        match &self.owner {
+            Who::User(user) => Some(user),
+            Who::Key(_) => None,
+        }
+    }
+
+    /// Whether a job is the sender's own. As with share links, a key with its own policy owns only
+    /// what it started, not all of its user's jobs.
+    pub(super) fn owns(&self, job: &Origin) -> bool {
+        let is_same_user = job.user.is_some() && job.user.as_ref() == self.user();
+        job.who == self.who || (is_same_user && !self.is_limited_key)
     }
 
     /// The sender and the request as they are now.

@@ -22,6 +22,8 @@ use crate::{Access, DocumentStore, PeopleOf, Resource, documents};
 
 /// The most jobs that run at once.
 const RUNNING_MAX: usize = 16;
+/// Leaves room for others when one account is busy.
+const RUNNING_PER_ACCOUNT_MAX: usize = 12;
 /// The most jobs that one user, with all keys, or one key of an account runs at once.
 const RUNNING_PER_CREATOR_MAX: usize = 4;
 /// How long the record of an ended job is kept.
@@ -54,9 +56,16 @@ pub struct NewJob {
 /// Why a job was not started.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// A limit on running jobs is reached.
+    /// The creator runs too many jobs.
     #[error(
-        "at most {RUNNING_PER_CREATOR_MAX} jobs per user and {RUNNING_MAX} in total run at once"
+        "at most {RUNNING_PER_CREATOR_MAX} jobs per user run at once: wait for one to finish, or \
+         cancel one"
+    )]
+    TooManyForUser,
+    /// The account or the server runs too many jobs, which the creator may not be able to see.
+    #[error(
+        "at most {RUNNING_PER_ACCOUNT_MAX} jobs per account and {RUNNING_MAX} in total run at once: \
+         try again later"
     )]
     TooMany,
     /// The server is shutting down.
@@ -140,6 +149,7 @@ impl Jobs {
         let user = entry.actor.user.as_ref().map(ToString::to_string);
         let job = self.0.admit(Origin {
             account,
+            user: new.creator.user().cloned(),
             who: new.creator.who,
             created_by: user.or(entry.actor.key.map(|key| key.to_string())).unwrap_or_default(),
             created_at: sent.time,
@@ -170,7 +180,7 @@ impl Jobs {
         let sees_all = viewer.is_allowed(action::ListJobs, PeopleOf(account));
         let now = self.0.world.clock.wall();
         let is_visible = |job: &&Arc<Job>| {
-            let is_own = job.origin.who == viewer.who;
+            let is_own = viewer.owns(&job.origin);
             job.account() == account && (sees_all || is_own) && !is_expired(job, now)
         };
         self.0.table().jobs.values().rev().filter(is_visible).cloned().collect()
@@ -178,7 +188,7 @@ impl Jobs {
 
     /// Tells a job to stop. Canceling the job of another user requires `coffer:CancelJob`.
     pub async fn cancel(&self, job: &Job, by: &Delegate) -> Result<(), DelegateError> {
-        if job.origin.who != by.who {
+        if !by.owns(&job.origin) {
             by.authorize(action::CancelJob, PeopleOf(job.account()))?;
         }
         let (principal, sent) = by.now()?;
@@ -232,8 +242,13 @@ impl Shared {
         if table.is_stopping {
             return Err(StartError::Stopping);
         }
-        let own = table.running().filter(|job| job.created_by() == origin.created_by).count();
-        if own >= RUNNING_PER_CREATOR_MAX || table.running().count() >= RUNNING_MAX {
+        let of_account = || table.running().filter(|job| job.account() == origin.account);
+        let own = of_account().filter(|job| job.origin.has_same_owner(&origin));
+        if own.count() >= RUNNING_PER_CREATOR_MAX {
+            return Err(StartError::TooManyForUser);
+        }
+        if of_account().count() >= RUNNING_PER_ACCOUNT_MAX || table.running().count() >= RUNNING_MAX
+        {
             return Err(StartError::TooMany);
         }
         // The time keeps the ID of an expired record from being used again.

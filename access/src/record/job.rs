@@ -1,4 +1,5 @@
-//! `job`, named by its ID in hexadecimal, version 1: id · origin · progress · failures.
+//! `job`, named by its ID in hexadecimal, version 1: id · origin · progress · failures. Version 2
+//! adds: user: optional id.
 //!
 //! - origin: account · who · created by: text · created at · bucket: text · request: JSON text.
 //! - progress: status: enum · finished at, optional · total, optional · done · skipped · failed ·
@@ -29,15 +30,24 @@ pub(crate) fn encode_job(
     progress: &Progress,
     failures: &[ObjectFailure],
 ) -> Zeroizing<Vec<u8>> {
-    super::encode(1, &(id, origin, progress, failures))
+    super::encode(2, &(id, origin, progress, failures, &origin.user))
 }
 
 pub(crate) fn decode_job(bytes: &[u8]) -> Result<JobRecord, RecordError> {
-    super::decode(bytes)
+    match super::versioned(bytes, 2)? {
+        (1, record) => super::parse(record),
+        (_, record) => {
+            let (mut job, user): (JobRecord, _) = super::parse(record)?;
+            job.origin.user = user;
+            Ok(job)
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use coffer_types::UserId;
+
     use super::*;
     use crate::job_state::Status;
 
@@ -54,6 +64,11 @@ mod tests {
             [4, 2, 1, 7]
         );
         assert_eq!((&*failures[0].key, &*failures[0].error), ("k", "e"));
-        assert_eq!(*encode_job(id, &origin, &progress, &failures), golden);
+        assert_eq!(origin.user, None);
+
+        let golden = [&b"\x02"[..], &golden[1..], b"\x01\x14CU0123456789ABCDEFGH"].concat();
+        let user = decode_job(&golden).expect("version 2").origin.user;
+        assert_eq!(user.as_ref().map(UserId::as_str), Some("CU0123456789ABCDEFGH"));
+        assert_eq!(*encode_job(id, &Origin { user, ..origin }, &progress, &failures), golden);
     }
 }

@@ -20,7 +20,7 @@
 //! | `settings`, `last-start` | 1 | no |
 //! | `backup`, its target | 1 | no |
 //! | `backup_remote`, `s3` | 1 | yes |
-//! | `job`, its ID in hexadecimal | 1 | no |
+//! | `job`, its ID in hexadecimal | 2 | no |
 
 mod access_key;
 mod account;

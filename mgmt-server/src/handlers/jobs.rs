@@ -133,8 +133,8 @@ fn not_found() -> Failure {
 impl From<StartError> for Failure {
     fn from(error: StartError) -> Self {
         match error {
-            StartError::TooMany => {
-                let detail = format!("{error}: wait for one to finish, or cancel one");
+            StartError::TooManyForUser | StartError::TooMany => {
+                let detail = error.to_string();
                 Self::new(StatusCode::TOO_MANY_REQUESTS, "too-many-jobs", "Too many jobs", detail)
             }
             StartError::Stopping => Self::unavailable("the server is shutting down"),
