@@ -26,7 +26,7 @@ const RUNNING_MAX: usize = 16;
 const RUNNING_PER_ACCOUNT_MAX: usize = 12;
 /// The most jobs that one user, with all keys, or one key of an account runs at once.
 const RUNNING_PER_CREATOR_MAX: usize = 4;
-/// How long the record of an ended job is kept.
+/// How long an ended job is listed.
 const RETENTION: Duration = Duration::from_hours(7 * 24);
 /// The most records of ended jobs.
 const RECORDS_MAX: usize = 1_000;
@@ -266,7 +266,7 @@ impl Shared {
         job: &Job,
         entry: &Entry,
     ) -> Result<(), DocumentError> {
-        let obsolete = self.table().obsolete(job.created_at());
+        let obsolete = self.table().obsolete();
         let removals = obsolete.iter().map(|id| documents::remove(JOB, name(*id)));
         let puts = removals.chain([record(job, &job.progress())]).collect();
         let tick = self.world.runtime.sleep(CLOCK_TICK);
@@ -324,13 +324,14 @@ impl Table {
         self.jobs.values().filter(|job| job.is_running())
     }
 
-    /// The ended jobs that have expired or exceed a limit on records.
-    fn obsolete(&self, now: Timestamp) -> Vec<u64> {
+    /// The ended jobs that exceed a limit on records. Age only hides a record, so that a wrong
+    /// clock cannot erase the history.
+    fn obsolete(&self) -> Vec<u64> {
         let (mut kept, mut kept_by_creator) = (0, BTreeMap::<_, usize>::new());
         let mut obsolete = Vec::new();
         for job in self.jobs.values().rev().filter(|job| !job.is_running()) {
             let own = kept_by_creator.entry(job.created_by()).or_default();
-            if is_expired(job, now) || kept >= RECORDS_MAX || *own >= RECORDS_PER_CREATOR_MAX {
+            if kept >= RECORDS_MAX || *own >= RECORDS_PER_CREATOR_MAX {
                 obsolete.push(job.id);
             } else {
                 kept += 1;

@@ -4,8 +4,10 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use coffer_types::Timestamp;
+
 use super::Inner;
-use super::expired_shares::remove_expired;
+use super::expired_shares::{ClockHistory, remove_expired};
 use crate::record::{self, ACCESS_KEY, USER};
 use crate::{DocumentStore, documents};
 
@@ -17,10 +19,13 @@ const ROUNDS_PER_CLEANUP: u32 = 60;
 
 /// Runs until all clones of `People` are gone. Between its rounds it keeps nothing alive.
 pub(super) async fn look_after<S: DocumentStore>(people: Weak<Inner<S>>) {
+    let mut history = ClockHistory::default();
     for round in (0..ROUNDS_PER_CLEANUP).cycle() {
         let Some(inner) = people.upgrade() else { return };
         if round == 0 {
-            inner.in_order(Inner::remove_past).await;
+            let uptime = inner.world.clock.monotonic();
+            let cutoff = history.record(inner.now(), uptime);
+            inner.in_order(move |people| people.remove_past(cutoff)).await;
         }
         let pause = inner.world.runtime.sleep(PAUSE);
         drop(inner);
@@ -33,13 +38,15 @@ pub(super) async fn look_after<S: DocumentStore>(people: Weak<Inner<S>>) {
 
 impl<S: DocumentStore> Inner<S> {
     /// Removes what is past. Where that fails, the next round tries again.
-    async fn remove_past(self: Arc<Self>) {
+    async fn remove_past(self: Arc<Self>, share_cutoff: Option<Timestamp>) {
         for removed in [self.remove_past_sessions().await, self.remove_past_links().await] {
             if let Err(error) = removed {
                 tracing::debug!(%error, "sessions and links that are past are removed later");
             }
         }
-        if let Err(error) = remove_expired(&self.store, self.now()).await {
+        if let Some(cutoff) = share_cutoff
+            && let Err(error) = remove_expired(&self.store, cutoff).await
+        {
             tracing::debug!(%error, "expired share links are removed later");
         }
     }
