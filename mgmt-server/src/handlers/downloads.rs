@@ -94,7 +94,7 @@ fn respond(
         Failure::new(StatusCode::NOT_FOUND, "no-such-download", "Download not found", detail)
     })?;
     let busy = || Failure::unavailable("too many zip downloads are in progress: try again");
-    let slot = api.browser.zip_streams.take().ok_or_else(busy)?;
+    let slot = api.browser.zip_streams.take(&caller).ok_or_else(busy)?;
     let client = BucketClient { store: api.store.clone(), caller, bucket: download.bucket };
     let archive = download::archive(client, download.selected).inspect(move |chunk| {
         let _held_by_stream = &slot;

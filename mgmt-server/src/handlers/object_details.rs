@@ -69,7 +69,7 @@ impl Handled for ListArchive {
         let version = asked.what.version_id.as_deref().map(versions::parse).transpose()?;
         let object = client.head(&asked.what.key, version).await?;
         let busy = || Failure::unavailable("too many archives are being read: try again");
-        let slot = api.browser.archive_readers.take().ok_or_else(busy)?;
+        let slot = api.browser.archive_readers.take(&client.caller).ok_or_else(busy)?;
         let runtime = &*api.browser.world.runtime;
         let listing = archive::list(&client, runtime, &object, version, slot).await?;
         listing.map(Reply::new).ok_or_else(|| {

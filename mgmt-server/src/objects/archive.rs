@@ -14,8 +14,8 @@ use flate2::read::MultiGzDecoder;
 use futures::channel::{mpsc, oneshot};
 use futures::{StreamExt, TryStreamExt};
 
-use super::Slot;
 use super::client::{BucketClient, OperationError, if_etag};
+use super::slots::Slot;
 
 const ENTRIES_MAX: usize = 1_000;
 const NAME_MAX: usize = 1_024;
