@@ -5,6 +5,7 @@
 //! hyper and never reaches the handler; small packets are sent at once (`TCP_NODELAY`), and the
 //! head of a response is sent in one write with the part of the body that is ready.
 
+mod abortable;
 mod socket;
 
 use std::convert::Infallible;
@@ -18,7 +19,7 @@ use std::time::Duration;
 
 use coffer_access::TlsVersion;
 use hyper::body::{Body, Bytes, Incoming};
-use hyper::header::EXPECT;
+use hyper::header::{CONTENT_LENGTH, EXPECT};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, Version};
@@ -28,6 +29,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ProtocolVersion;
 
+use self::abortable::{AbortableStream, ResetSwitch};
 use crate::config::ListenerLimits;
 use crate::host::shutdown::{ShutdownWatch, Stage};
 use crate::http::body::BoxError;
@@ -108,6 +110,7 @@ impl Listener {
                 handler: Arc::clone(&handler),
                 stopping: stopping.clone(),
                 peer,
+                reset: ResetSwitch::default(),
             };
             tokio::spawn(connection.run(stream, slot));
         }
@@ -150,6 +153,10 @@ fn awaits_continue(request: &Request<Incoming>) -> bool {
         && request.body().is_end_stream()
 }
 
+fn has_known_length(response: &Response<impl Body>) -> bool {
+    response.headers().contains_key(CONTENT_LENGTH) || response.body().size_hint().exact().is_some()
+}
+
 struct Connection<H> {
     http: http1::Builder,
     tls: Option<TlsAcceptor>,
@@ -157,6 +164,7 @@ struct Connection<H> {
     handler: Arc<H>,
     stopping: ShutdownWatch,
     peer: SocketAddr,
+    reset: ResetSwitch,
 }
 
 impl<H: Handler> Connection<H> {
@@ -181,6 +189,7 @@ impl<H: Handler> Connection<H> {
 
     async fn handshake_and_serve(self, stream: TcpStream, slot: Arc<ConnectionSlot>) {
         let peer = self.peer;
+        let stream = AbortableStream::new(stream, self.reset.clone());
         let Some(tls) = self.tls.clone() else {
             return self.serve_http(stream, slot, None).await;
         };
@@ -208,6 +217,7 @@ impl<H: Handler> Connection<H> {
         let stream =
             TokioIo::new(TimedIo::new(stream, self.limits.idle_timeout, Arc::clone(&slot)));
         let (handler, watched_slot) = (Arc::clone(&self.handler), Arc::clone(&slot));
+        let reset = self.reset.clone();
         let service = service_fn(move |mut request: Request<Incoming>| {
             if let Some(version) = tls_version {
                 request.extensions_mut().insert(version);
@@ -216,8 +226,12 @@ impl<H: Handler> Connection<H> {
             if awaits_continue(&request) {
                 slot.owe_continue();
             }
+            let reset = (request.version() == Version::HTTP_10).then(|| reset.clone());
             async move {
                 let response = handler.handle(request, peer, &running).await;
+                if let Some(reset) = reset.filter(|_| !has_known_length(&response)) {
+                    reset.arm();
+                }
                 Ok::<_, Infallible>(response.map(|body| TrackedResponse::new(body, running)))
             }
         });
