@@ -13,9 +13,12 @@ use super::PATH;
 /// Everything is encoded except unreserved characters and slashes.
 const ENCODED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'/');
-/// Parts of the user agents that fetch a link to show its preview in a chat or a mail.
-const PREVIEW_AGENTS: [&str; 6] =
-    ["bot", "preview", "mozilla", "whatsapp", "facebookexternalhit", "synapse"];
+/// Parts of the user agents that fetch a link to show its preview in a chat or a mail. The last two
+/// match those that pose as a browser. "Mozilla" would also match PowerShell and many scripts.
+const PREVIEW_AGENTS: [&str; 7] =
+    ["bot", "preview", "whatsapp", "facebookexternalhit", "synapse", "gecko", "compatible"];
+/// The start of the `Accept` header that Java's `URLConnection` sends for any download.
+const JAVA_ACCEPT: &str = "text/html, image/gif, image/jpeg";
 
 /// The head of a request to a share link.
 pub(super) struct LinkRequest<'a> {
@@ -67,7 +70,8 @@ impl<'a> LinkRequest<'a> {
     }
 
     pub(super) fn accepts_html(&self) -> bool {
-        self.header(&header::ACCEPT).contains("text/html")
+        let accept = self.header(&header::ACCEPT);
+        accept.contains("text/html") && !accept.starts_with(JAVA_ACCEPT)
     }
 
     /// Whether the link of a file should show its page rather than send the file. Preview bots get

@@ -26,7 +26,7 @@ pub(super) enum Rejection {
     Visit(VisitError),
     #[error("Share links accept only GET, HEAD, POST and PUT.")]
     Method,
-    #[error("The password form is too long or incomplete.")]
+    #[error("This is not a valid password form. To upload a file, use `curl -T FILE LINK/`.")]
     InvalidForm,
     #[error("This page of the listing is no longer valid. Open the folder again.")]
     InvalidCursor,
@@ -47,8 +47,15 @@ pub(super) enum Rejection {
          Download its subfolders instead."
     )]
     ArchiveTooLarge,
-    #[error("The server cannot complete this request right now. Try again later.")]
+    #[error("{}", storage_message(*kind))]
     Storage { kind: ErrorKind, source: Box<dyn Error + Send + Sync> },
+}
+
+fn storage_message(kind: ErrorKind) -> &'static str {
+    match kind {
+        ErrorKind::Corrupt => "This file is damaged on the server. Tell the owner of this link.",
+        _ => "The server cannot complete this request right now. Try again later.",
+    }
 }
 
 impl From<VisitError> for Rejection {

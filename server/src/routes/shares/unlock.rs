@@ -40,7 +40,9 @@ pub(super) async fn read_form(body: &mut RequestBody) -> Result<Credential, Reje
     let form = Limited::new(body, FORM_BYTES_MAX).collect().await;
     let form = form.map_err(|_| Rejection::InvalidForm)?.to_bytes();
     let password = form_urlencoded::parse(&form).find(|(name, _)| name == "password");
-    Ok(password.map_or(Credential::None, |(_, text)| Credential::Password(Secret::new(text))))
+    // Anything else is probably a file, and a redirect would look as if it had been stored.
+    let (_, text) = password.ok_or(Rejection::InvalidForm)?;
+    Ok(Credential::Password(Secret::new(text)))
 }
 
 /// Sends a browser back to the page that asked for the password, with a cookie for this link only.
