@@ -141,7 +141,8 @@ impl Shared {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn write_to(&self, mut stream: &File) {
+    fn write_to(&self, stream: &File) {
+        let mut output = Output { stream, is_mid_line: false };
         self.lock().writer = Some(thread::current().id());
         loop {
             match self.next() {
@@ -149,7 +150,7 @@ impl Shared {
                     tracing::warn!(lines, "lines of the log are missing here: they were not read");
                 }
                 Next::Line(line) => {
-                    let written = write_all(&mut stream, &line);
+                    let written = output.write_lines(&line);
                     let mut queue = self.lock();
                     queue.closed = written.is_err();
                     if written.is_err() {
@@ -180,17 +181,36 @@ impl Shared {
     }
 }
 
-fn write_all(stream: &mut impl Write, mut rest: &[u8]) -> io::Result<()> {
-    while !rest.is_empty() {
-        match stream.write(rest) {
-            Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
-            Ok(written) => rest = &rest[written..],
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => thread::sleep(PAUSE),
-            Err(error) => return Err(error),
+/// A stream on which a write can fail halfway, as on a full file system.
+struct Output<W> {
+    stream: W,
+    is_mid_line: bool,
+}
+
+impl<W: Write> Output<W> {
+    /// Ends a torn line first, so that it does not also spoil the next one.
+    fn write_lines(&mut self, lines: &[u8]) -> io::Result<()> {
+        if self.is_mid_line {
+            self.write_all(b"\n")?;
         }
+        self.write_all(lines)
     }
-    Ok(())
+
+    fn write_all(&mut self, mut rest: &[u8]) -> io::Result<()> {
+        while !rest.is_empty() {
+            match self.stream.write(rest) {
+                Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
+                Ok(written) => {
+                    rest = &rest[written..];
+                    self.is_mid_line = !rest.is_empty();
+                }
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => thread::sleep(PAUSE),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]
@@ -252,6 +272,16 @@ mod tests {
         outlet.flush(LONG);
         assert!(!outlet.shared.lock().writing && outlet.shared.lock().lines.is_empty());
         assert_eq!(reading.join().expect("read").0, (0..200).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn a_torn_line_is_ended_before_the_next_one() {
+        let (mut full, mut freed) = ([0; 3], [0; 6]);
+        let mut output = Output { stream: &mut full[..], is_mid_line: false };
+        assert!(output.write_lines(b"torn\n").is_err() && output.write_lines(b"lost\n").is_err());
+        output.stream = &mut freed[..];
+        output.write_lines(b"next\n").expect("it fits");
+        assert_eq!((&full, &freed), (b"tor", b"\nnext\n"));
     }
 
     #[test]

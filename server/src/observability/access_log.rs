@@ -182,7 +182,7 @@ fn redacted(uri: &Uri) -> String {
         None => coffer_package_registries::redacted_path(&path).into_owned(),
     };
     let Some(query) = uri.query() else {
-        return target;
+        return without_embedded_signature(target);
     };
     let mut separator = '?';
     for pair in query.split('&') {
@@ -202,6 +202,23 @@ fn redacted(uri: &Uri) -> String {
                 target.push_str("=…");
             }
         }
+    }
+    without_embedded_signature(target)
+}
+
+/// Cuts off a presigned query that was percent-encoded into the path or into a public value. Such a
+/// request fails, but decoding it gives a URL that works.
+fn without_embedded_signature(mut target: String) -> String {
+    let lower_case = target.to_ascii_lowercase();
+    let ends = ["signature", "security-token"]
+        .into_iter()
+        .flat_map(|name| lower_case.match_indices(name).map(|(start, name)| start + name.len()));
+    let has_value = |end: &usize| {
+        let rest = &lower_case[*end..];
+        ["=", "%3d", "%25"].iter().any(|sign| rest.starts_with(sign)) && !rest.starts_with("=…")
+    };
+    if let Some(end) = ends.filter(has_value).min() {
+        target.replace_range(end.., "…");
     }
     target
 }
