@@ -101,3 +101,15 @@ fn a_garbled_share_link_is_logged_without_its_secret() {
         assert!(!line.contains(SECRET), "{line}");
     }
 }
+
+#[test]
+fn a_garbled_presigned_url_is_logged_without_its_signature() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let launch = Launch::on(&directory.path().join("drive"));
+    let server = launch.configured("[log]\naccess = true\n").start();
+    for start in ["%3FX-Amz-Signature%3D", "%253FSignature%253D", "?x-id=a%26X-Amz-Signature="] {
+        let response = plain_get(server.s3, &format!("/b/key{start}deadbeef")).expect("a response");
+        let line = line_of(&server, &response).to_string();
+        assert!(line.contains("/b/key") && !line.contains("deadbeef"), "{line}");
+    }
+}

@@ -57,6 +57,14 @@ impl Fixture {
         }
     }
 
+    /// Creates a user with a built-in policy, and returns clients for two of the user's keys.
+    pub(crate) fn user(&self, name: &str, policy: &str) -> [Client<'_>; 2] {
+        let user = json!({ "name": name, "policies": [policy] });
+        json_of(&self.root().send("POST", "users", &user), 201);
+        let key = || Keys::made(&self.server, &json!({ "user": name }));
+        [key(), key()].map(|keys| Client { server: &self.server, keys })
+    }
+
     pub(crate) fn put(&self, key: &str, body: impl AsRef<[u8]>) {
         self.put_with(key, body.as_ref(), &[]);
     }

@@ -2,5 +2,6 @@
 
 mod details;
 pub(crate) mod fixture;
+mod permissions;
 mod search;
 mod zip;

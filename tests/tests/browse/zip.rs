@@ -1,9 +1,11 @@
 //! Zip downloads, read back with Python's `zipfile`.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::process::Command;
 
 use coffer_tests::{
-    Keys, Response, Visitor, assert_problem, flip_a_byte, manage, pattern, try_manage,
+    Request, Response, Signer, Visitor, assert_problem, flip_a_byte, manage, pattern, try_manage,
 };
 use serde_json::{Value, json};
 
@@ -143,17 +145,37 @@ fn names_stay_distinct_on_windows_and_macos() {
 fn all_keys_of_a_user_share_one_limit_on_prepared_downloads() {
     let fixture = Fixture::new();
     fixture.put("a", "a");
-    let user = json!({ "name": "member", "policies": ["readonly"] });
-    json_of(&fixture.root().send("POST", "users", &user), 201);
-    let [first, second] = [(); 2].map(|()| {
-        let mut client = fixture.root();
-        client.keys = Keys::made(&fixture.server, &json!({ "user": "member" }));
-        client
-    });
+    let [first, second] = fixture.user("member", "readonly");
     let request = json!({ "selection": { "keys": ["a"] } });
     let oldest = prepare(&first, &request);
     for _ in 0..16 {
         prepare(&second, &request);
     }
     assert_eq!(manage(&fixture.server, &first.keys, "GET", &oldest, "").status, 404);
+}
+
+#[test]
+fn stalled_downloads_of_one_user_leave_room_for_others() {
+    let mut fixture = Fixture::new();
+    fixture.server.announce("the response was cut off");
+    // Larger than the socket buffers.
+    fixture.put("large", vec![0; 24 << 20]);
+    fixture.put("small", "x");
+    let [first, second] = fixture.user("member", "readonly");
+    let url = prepare(&first, &json!({ "selection": { "keys": ["large"] } }));
+    let address = fixture.server.management;
+    let signer = Signer::new(&first.keys, &address.to_string()).service("coffer");
+    let _stalled = [(); 8].map(|()| {
+        let mut download = TcpStream::connect(address).expect("connected");
+        download
+            .write_all(&signer.head(&Request::new("GET", &url).signed_body(b"")))
+            .expect("sent");
+        download.read_exact(&mut [0; 16]).expect("the start of the response");
+        download
+    });
+    let status = |client: &Client<'_>| {
+        let url = prepare(client, &json!({ "selection": { "keys": ["small"] } }));
+        manage(&fixture.server, &client.keys, "GET", &url, "").status
+    };
+    assert_eq!([status(&second), status(&fixture.root())], [503, 200]);
 }

@@ -102,6 +102,7 @@ fn rotation_keeps_the_terms_and_both_keys_work_during_the_overlap() {
 
     let rotated = fixture.rotate(&root, &old, 3_600).json();
     let new = keys(&rotated);
+    assert_eq!(rotated.get("expiresAt"), Some(&before["ends"]));
     fixture.kill_and_restart();
     let after = fixture.listed(&new);
     for field in ["user", "about", "ends", "policy", "used"] {
@@ -182,4 +183,18 @@ fn an_outgoing_key_cannot_lock_out_its_replacement() {
 fn an_empty_list_of_grants_creates_no_key() {
     let fixture = Fixture::start();
     assert_problem(&fixture.root("POST", KEYS, &json!({"grants": []})), 400, "invalid-grants");
+}
+
+#[test]
+fn a_listed_key_says_what_the_caller_may_do_to_it() {
+    let fixture = Fixture::start();
+    let own = fixture.user("member", &json!([]));
+    let auditor = fixture.user_with_policy("audit", &allow(&["iam:ListAccessKeys"]));
+    let allowed = |caller: &Keys| {
+        let list = fixture.api(caller, "GET", "/access-keys?user=member", &Value::Null).json();
+        ["update", "activate", "rotate", "delete"].map(|it| list["keys"][0]["allowed"][it].clone())
+    };
+    assert_eq!(allowed(&fixture.server.keys), [true; 4]);
+    assert_eq!(allowed(&own), [true, false, true, true]);
+    assert_eq!(allowed(&auditor), [false; 4]);
 }

@@ -28,13 +28,25 @@ fn cancel(client: &Client<'_>, path: &str) {
     json_of(&client.send("POST", &format!("{path}/cancel"), &Value::Null), 200);
 }
 
-fn assert_a_fifth_job_is_rejected(fixture: &Fixture) {
+fn assert_running_jobs_are_limited_per_user_and_account(fixture: &Fixture) {
     fixture.server.create_bucket("copies");
-    let (root, selection) = (fixture.root(), json!({ "prefixes": [""] }));
+    let root = fixture.root();
+    let [member, neighbor, latecomer] =
+        ["member", "neighbor", "latecomer"].map(|name| fixture.user(name, "readwrite"));
+    let destination = json!({ "bucket": "copies", "onConflict": "replace" });
     let copy =
-        json!({ "kind": "copy", "selection": selection, "destination": { "bucket": "copies" } });
-    let running = [(); 4].map(|()| root.start(&copy));
-    assert_problem(&root.try_start(&copy), 429, "too-many-jobs");
+        json!({ "kind": "copy", "selection": { "prefixes": [""] }, "destination": destination });
+    let assert_rejected = |client: &Client<'_>, limit: &str| {
+        let response = client.try_start(&copy);
+        assert_problem(&response, 429, "too-many-jobs");
+        assert!(response.text().contains(limit), "{}", response.text());
+    };
+    let mut running = Vec::new();
+    for [first, second] in [[&root; 2], member.each_ref(), neighbor.each_ref()] {
+        running.extend([first, second, first, second].map(|client| client.start(&copy)));
+        assert_rejected(second, "4 jobs per user");
+    }
+    assert_rejected(&latecomer[0], "12 jobs per account");
     for path in &running {
         cancel(&root, path);
     }
@@ -43,12 +55,26 @@ fn assert_a_fifth_job_is_rejected(fixture: &Fixture) {
     }
 }
 
+fn assert_a_reversible_delete_stops_when_versioning_is_suspended(fixture: &Fixture) {
+    let root = fixture.root();
+    fixture.set_versioning(true);
+    let selection = json!({ "prefixes": [""] });
+    let path =
+        root.start(&json!({ "kind": "delete", "selection": selection, "requireVersioning": true }));
+    root.wait_until(&path, |job| job["done"] != 0);
+    fixture.set_versioning(false);
+    assert_eq!(
+        assert_stopped(fixture, &path, "failed")["error"],
+        "versioning is no longer enabled"
+    );
+}
+
 /// One test, so that the bucket is filled only once.
 #[test]
 fn a_job_that_ends_early_says_why_and_counts_exactly() {
     let mut fixture = Fixture::new();
     fixture.fill("", 13);
-    assert_a_fifth_job_is_rejected(&fixture);
+    assert_running_jobs_are_limited_per_user_and_account(&fixture);
 
     let canceled = start_deleting(&fixture.root());
     cancel(&fixture.root(), &canceled);
@@ -61,6 +87,8 @@ fn a_job_that_ends_early_says_why_and_counts_exactly() {
     assert_eq!(fixture.root().send("DELETE", &key, &Value::Null).status, 204);
     let job = assert_stopped(&fixture, &revoked, "failed");
     assert!(job["error"].as_str().is_some_and(|error| error.contains("access key")), "{job}");
+
+    assert_a_reversible_delete_stops_when_versioning_is_suspended(&fixture);
 
     let stopped = start_deleting(&fixture.root());
     fixture.server.stop();

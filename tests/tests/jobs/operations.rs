@@ -1,6 +1,6 @@
 //! What each kind of job does, and the permissions that it needs.
 
-use coffer_tests::{Request, assert_problem, audit, pattern};
+use coffer_tests::{Keys, Request, assert_problem, audit, pattern};
 use serde_json::{Value, json};
 
 use super::assert_ended;
@@ -187,6 +187,9 @@ fn each_object_is_authorized_and_jobs_are_private() {
         (&failures["failures"][0]["key"], &failures["complete"]),
         (&json!("a/pinned"), &json!(true))
     );
+    let first = &job["firstFailure"];
+    assert_eq!(first, &failures["failures"][0]);
+    assert_eq!(first["error"], "access denied for s3:DeleteObject: a policy denies this");
 
     let other = fixture.restricted(&[allow(&["s3:*"], "*")]);
     assert_eq!(other.get("jobs")["jobs"], json!([]));
@@ -243,4 +246,56 @@ fn a_copy_takes_one_version_per_key() {
     assert_ended(&root.run(&copy(json!({ "versions": [first] }))), "succeeded", [1, 0, 0]);
     assert_eq!(fixture.get("to/a").text(), "first");
     fixture.server.stop();
+}
+
+#[test]
+fn a_reversible_job_is_rejected_while_versioning_is_suspended() {
+    let fixture = Fixture::new();
+    fixture.put("a/null-version", "x");
+    fixture.set_versioning(true);
+    fixture.set_versioning(false);
+    let reversible = |mut request: Value| {
+        request["requireVersioning"] = true.into();
+        fixture.root().try_start(&request)
+    };
+    for request in [on_prefix("delete", "a/"), transfer("move", "a/", "files", "b/")] {
+        assert_problem(&reversible(request), 409, "versioning-not-enabled");
+    }
+    assert_problem(&reversible(on_prefix("deleteVersions", "a/")), 400, "invalid-job");
+    assert_eq!(fixture.keys(), ["a/null-version"]);
+}
+
+#[test]
+fn repeating_a_move_removes_the_sources_that_were_already_copied() {
+    let fixture = Fixture::new();
+    for key in ["from/copied", "to/copied", "from/other-metadata"] {
+        fixture.put(key, "x");
+    }
+    fixture.put_with("to/other-metadata", b"x", &[("x-amz-meta-a", "b")]);
+    let run = |kind| fixture.root().run(&transfer(kind, "from/", "files", "to/"));
+    assert_ended(&run("copy"), "succeeded", [0, 2, 0]);
+    assert_ended(&run("move"), "succeeded", [1, 1, 0]);
+    assert_eq!(fixture.keys(), ["from/other-metadata", "to/copied", "to/other-metadata"]);
+}
+
+#[test]
+fn a_job_belongs_to_its_user_and_outlasts_the_key_that_started_it() {
+    let mut fixture = Fixture::new();
+    let [first, second] = fixture.user("member", "readwrite");
+    let job = first.run(&on_prefix("delete", "a/"));
+    let (path, keys) = (path_of(&job), second.keys.clone());
+    assert_eq!(second.send("POST", &format!("{path}/cancel"), &Value::Null).status, 200);
+    let key = format!("access-keys/{}", first.keys.access);
+    assert_eq!(fixture.root().send("DELETE", &key, &Value::Null).status, 204);
+    fixture.server.stop();
+    fixture.restart();
+
+    let mut client = fixture.root();
+    client.keys = keys;
+    assert_eq!(client.get("jobs")["jobs"], json!([job]));
+    let policy = json!({ "Statement": allow(&["s3:*"], "*") }).to_string();
+    client.keys = Keys::made(&fixture.server, &json!({ "user": "member", "policy": policy }));
+    for stranger in [&client, &fixture.user("neighbor", "readwrite")[0]] {
+        assert_problem(&stranger.try_get(&path), 404, "no-such-job");
+    }
 }

@@ -150,3 +150,14 @@ fn the_hosts_of_buckets_and_repositories_keep_their_paths() {
     assert_eq!(fixture.get(&link.path, &[("host", "npm.example.org")]).status, 404);
     assert_eq!(fixture.get(&link.path, &[("host", "s3.example.com")]).text(), REPORT);
 }
+
+#[test]
+fn scripts_get_the_file_and_link_scanners_get_the_page() {
+    let fixture = Fixture::start();
+    let link = fixture.share(&report(&json!({})));
+    let gets_file = |header| fixture.get(&link.path, &[header]).text() == REPORT;
+    let powershell = "Mozilla/5.0 (Windows NT; Windows NT 10.0; en-US) WindowsPowerShell/5.1";
+    assert!(gets_file(("user-agent", powershell)) && gets_file(("user-agent", "Mozilla/5.0")));
+    assert!(gets_file(("accept", "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2")));
+    assert!(!gets_file(("user-agent", "Mozilla/5.0 AppleWebKit/537.36 (KHTML, like Gecko)")));
+}

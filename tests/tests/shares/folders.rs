@@ -141,6 +141,29 @@ fn revoking_a_link_cuts_off_its_archive() {
 }
 
 #[test]
+fn only_an_archive_that_is_cut_off_resets_an_http_1_0_connection() {
+    let mut fixture = Fixture::start();
+    fixture.server.announce("the response was cut off");
+    fixture.put("docs/large.bin", &vec![0; 24 << 20]);
+    let link = fixture.share(&docs());
+    let begin = || {
+        let mut download = TcpStream::connect(fixture.server.s3).expect("connected");
+        let request = head("GET", &link.at("?zip"), &[]).replace("HTTP/1.1", "HTTP/1.0");
+        download.write_all(request.as_bytes()).expect("sent");
+        download.read_exact(&mut [0; 1_000]).expect("the start of the archive");
+        download
+    };
+    let mut received = Vec::new();
+    begin().read_to_end(&mut received).expect("an orderly end");
+    assert!(contains(&received, REPORT));
+
+    let mut download = begin();
+    fixture.api("DELETE", &format!("/shares/{}", link.id), &Value::Null);
+    let error = download.read_to_end(&mut received).expect_err("a reset");
+    assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset);
+}
+
+#[test]
 fn a_cursor_reveals_no_hidden_name() {
     let fixture = Fixture::start();
     for number in 0..199 {

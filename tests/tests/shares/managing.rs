@@ -120,3 +120,17 @@ fn a_user_has_at_most_200_links_and_lists_are_paged() {
     fixture.api("DELETE", &format!("/shares/{}", links[0].id), &Value::Null);
     assert_eq!(fixture.try_share(&reader, &request).status, 201);
 }
+
+#[test]
+fn a_listed_link_shows_its_rotated_expiry_and_who_may_revoke_it() {
+    let fixture = Fixture::start();
+    let (member, auditor) = (fixture.user("member", "readonly"), fixture.user("audit", "auditor"));
+    Link::from_response(&fixture.try_share(&member, &report(&json!({}))));
+    let path = format!("/access-keys/{}/rotate", member.access);
+    let rotated = fixture.api("POST", &path, &json!({"overlapSeconds": 600})).json();
+    for (viewer, can_revoke) in [(&member, true), (&fixture.server.keys, true), (&auditor, false)] {
+        let listed = &fixture.listed(viewer)[0];
+        assert_eq!(listed["expiresAt"], rotated["oldKeyExpiresAt"]);
+        assert_eq!(listed["canRevoke"], can_revoke);
+    }
+}

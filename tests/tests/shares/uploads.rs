@@ -116,3 +116,13 @@ fn a_name_cannot_disguise_its_extension() {
     let response = fixture.send("PUT", &link.at("/%E2%80%AEgnp.exe"), &[], b"x");
     assert_rejected(&response, 400, "control characters");
 }
+
+#[test]
+fn a_posted_file_is_rejected_with_the_command_that_uploads_it() {
+    let fixture = Fixture::start();
+    let link = fixture.share(&json!({"kind": "upload", "key": "inbox/"}));
+    for size in [10, 5_000] {
+        let response = fixture.send("POST", &link.at("/"), &[], &vec![b'x'; size]);
+        assert_rejected(&response, 400, "curl -T");
+    }
+}
