@@ -177,5 +177,6 @@ texts! {
     upload_skip = "Skip";
     too_large_for_proxy = "a proxy rejects requests of this size: raise its limit, such as \
         client_max_body_size in nginx";
+    upload_unreadable_entry = "the browser cannot read this file or folder";
     unreadable_file = "cannot read the file: it was changed or removed after you selected it";
 }

@@ -23,12 +23,13 @@ use leptos::task::spawn_local;
 use web_sys::File;
 
 use batch::{AT_ONCE, Batch};
-pub(crate) use pick::{Item, chosen, dropped};
+use pick::Item;
+pub(crate) use pick::{Picked, chosen, dropped};
 pub(crate) use tray::tray;
 
 use crate::live::Pulse;
 use crate::session::Session;
-use crate::{browser, plan};
+use crate::{browser, plan, text};
 
 /// All uploads of this tab. There is one, and every view finds it.
 #[derive(Clone, Copy)]
@@ -84,11 +85,15 @@ impl Uploads {
     }
 
     /// Sends files to a bucket, below a prefix.
-    pub(crate) fn begin(self, bucket: BucketName, prefix: &str, items: Vec<Item>) {
-        let Some(first) = items.first() else {
+    pub(crate) fn begin(self, bucket: BucketName, prefix: &str, picked: Picked) {
+        let Picked { items, unreadable } = picked;
+        let Some(first) = items.first().map(|item| &item.path).or(unreadable.first()) else {
             return;
         };
-        let batch = self.add_batch(bucket, plan::key(prefix, &first.path), items.len());
+        let files = items.len() + unreadable.len();
+        let batch = self.add_batch(bucket, plan::key(prefix, first), files);
+        let failure = |path: &String| (plan::key(prefix, path), text::upload_unreadable_entry());
+        batch.failed.set(unreadable.iter().map(failure).collect());
         let prefix = prefix.to_owned();
         spawn_local(async move {
             let jobs = batch.jobs(&prefix, items).await;

@@ -8,7 +8,7 @@ use web_sys::{
 };
 
 /// A file and its path, as `scans/2026/a.pdf`.
-pub(crate) struct Item {
+pub(super) struct Item {
     pub(super) file: File,
     pub(super) path: String,
 }
@@ -22,57 +22,76 @@ impl Item {
     }
 }
 
+/// The result of a file picker, a drop or a paste.
+#[derive(Default)]
+pub(crate) struct Picked {
+    pub(super) items: Vec<Item>,
+    /// The paths of dropped files and folders that the browser could not read.
+    pub(super) unreadable: Vec<String>,
+}
+
 /// Files of a file picker, or of the clipboard.
-pub(crate) fn chosen(files: Option<FileList>) -> Vec<Item> {
+pub(crate) fn chosen(files: Option<FileList>) -> Picked {
     let Some(files) = files else {
-        return Vec::new();
+        return Picked::default();
     };
-    (0..files.length()).filter_map(|at| files.get(at)).map(Item::new).collect()
+    let items = (0..files.length()).filter_map(|at| files.get(at)).map(Item::new).collect();
+    Picked { items, unreadable: Vec::new() }
 }
 
 /// Files that were dropped, and everything in folders that were. The browser forgets what was
 /// dropped after the event, so its entries are taken before the future begins.
-pub(crate) fn dropped(transfer: &DataTransfer) -> impl Future<Output = Vec<Item>> + use<> {
+pub(crate) fn dropped(transfer: &DataTransfer) -> impl Future<Output = Picked> + use<> {
+    let (mut picked, mut left) = (Picked::default(), Vec::new());
     let items = transfer.items();
-    let items = (0..items.length()).filter_map(|at| items.get(at));
-    let entries = items.filter_map(|item| item.webkit_get_as_entry().ok().flatten());
-    let mut left: Vec<FileSystemEntry> = entries.collect();
+    for item in (0..items.length()).filter_map(|at| items.get(at)) {
+        match item.webkit_get_as_entry().ok().flatten() {
+            Some(entry) => left.push(entry),
+            // A file that is not on a disk, such as an image from another page, has no entry.
+            None => picked.items.extend(item.get_as_file().ok().flatten().map(Item::new)),
+        }
+    }
     async move {
-        let mut found = Vec::new();
         while let Some(entry) = left.pop() {
-            if let Some(folder) = entry.dyn_ref::<FileSystemDirectoryEntry>() {
-                left.extend(entries_of(folder).await);
-            } else if let Some(file) = entry.dyn_ref::<FileSystemFileEntry>()
-                && let Some(file) = file_of(file).await
-            {
-                found.push(Item { file, path: entry.full_path() });
+            let path = entry.full_path();
+            // Chromium does not expose the classes of entries, so a checked cast always fails.
+            if entry.is_directory() {
+                match entries_of(entry.unchecked_ref()).await {
+                    Ok(entries) => left.extend(entries),
+                    Err(_) => picked.unreadable.push(path),
+                }
+            } else {
+                match file_of(entry.unchecked_ref()).await {
+                    Ok(file) => picked.items.push(Item { file, path }),
+                    Err(_) => picked.unreadable.push(path),
+                }
             }
         }
-        found
+        picked
     }
 }
 
-/// What is directly in a folder. The browser tells it in pieces; an empty one is the last.
-async fn entries_of(folder: &FileSystemDirectoryEntry) -> Vec<FileSystemEntry> {
+/// The direct children of a folder. The browser returns them in batches, and an empty one last.
+async fn entries_of(folder: &FileSystemDirectoryEntry) -> Result<Vec<FileSystemEntry>, JsValue> {
     let reader = folder.create_reader();
     let mut entries = Vec::new();
     loop {
-        let piece = Promise::new(&mut |resolve, reject| {
-            let _ = reader.read_entries_with_callback_and_callback(&resolve, &reject);
-        });
-        let piece = JsFuture::from(piece).await.map(|piece| Array::from(&piece));
-        match piece {
-            Ok(piece) if piece.length() > 0 => {
-                entries.extend(piece.iter().map(JsCast::unchecked_into::<FileSystemEntry>));
+        let batch = Promise::new(&mut |resolve, reject| {
+            if let Err(error) = reader.read_entries_with_callback_and_callback(&resolve, &reject) {
+                let _ = reject.call1(&JsValue::NULL, &error);
             }
-            _ => return entries,
+        });
+        let batch = Array::from(&JsFuture::from(batch).await?);
+        if batch.length() == 0 {
+            return Ok(entries);
         }
+        entries.extend(batch.iter().map(JsCast::unchecked_into::<FileSystemEntry>));
     }
 }
 
-async fn file_of(entry: &FileSystemFileEntry) -> Option<File> {
+async fn file_of(entry: &FileSystemFileEntry) -> Result<File, JsValue> {
     let file = Promise::new(&mut |resolve, reject| {
         entry.file_with_callback_and_callback(&resolve, &reject);
     });
-    JsFuture::from(file).await.ok()?.dyn_into().ok()
+    JsFuture::from(file).await?.dyn_into()
 }

@@ -8,6 +8,9 @@ use crate::icon::{self, icon};
 use crate::parts;
 use crate::{format, text};
 
+/// How many failures of a batch are listed.
+const FAILURES_SHOWN: usize = 20;
+
 /// The tray; nothing while there are no uploads.
 pub(crate) fn tray(uploads: Uploads) -> AnyView {
     let view = move || {
@@ -116,25 +119,29 @@ fn below(batch: &Batch) -> AnyView {
         return question(batch, format::name(&first), more);
     }
     let failed = batch.failed.get();
-    if !failed.is_empty() {
-        let lines = failed.into_iter().take(20).map(|(key, why)| {
+    let failures = (!failed.is_empty()).then(|| {
+        let more = failed.len().saturating_sub(FAILURES_SHOWN);
+        let more = (more > 0).then(|| view! { <li>{text::and_more(more)}</li> });
+        let lines = failed.into_iter().take(FAILURES_SHOWN).map(|(key, why)| {
             view! { <li data-server="">{format::name(&key)}": "{format::sentence(&why)}</li> }
         });
-        return view! { <ul class="wrong" role="alert">{lines.collect::<Vec<_>>()}</ul> }
-            .into_any();
-    }
+        view! { <ul class="wrong" role="alert">{lines.collect::<Vec<_>>()}{more}</ul> }
+    });
     if batch.shows_over() {
-        return ().into_any();
+        return failures.into_any();
     }
     let stop = {
         let batch = batch.clone();
         move |_| batch.stop()
     };
-    let said = match batch.trouble.get() {
+    // A closure, so that progress does not rebuild the list of failures.
+    let batch = batch.clone();
+    let said = move || match batch.trouble.get() {
         Some(why) => text::upload_retrying(format::sentence(&why)),
-        None => speed(batch),
+        None => speed(&batch),
     };
     view! {
+        {failures}
         <div>
             <span class="sub grow">{said}</span>
             <button class="link" type="button" on:click=stop>{text::cancel()}</button>

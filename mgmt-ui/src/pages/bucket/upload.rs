@@ -7,15 +7,15 @@ use web_sys::{DragEvent, HtmlInputElement};
 
 use super::Place;
 use crate::icon::{self, icon};
-use crate::uploads::{self, Item, Uploads};
+use crate::uploads::{self, Picked, Uploads};
 use crate::{parts, text};
 
 /// The upload buttons. While they are on the page, dropped and pasted files are uploaded too.
 pub(super) fn buttons(place: Memo<Place>) -> AnyView {
     let uploads: Uploads = expect_context();
-    let begin = move |items: Vec<Item>| {
+    let begin = move |picked: Picked| {
         let place = place.get_untracked();
-        uploads.begin(place.bucket, &place.prefix, items);
+        uploads.begin(place.bucket, &place.prefix, picked);
     };
     let chosen = move |event: ev::Event| {
         let input: HtmlInputElement = event_target(&event);
@@ -25,8 +25,10 @@ pub(super) fn buttons(place: Memo<Place>) -> AnyView {
     };
     let over = RwSignal::new(false);
     let dragged = window_event_listener(ev::dragover, move |event: DragEvent| {
-        event.prevent_default();
-        over.set(true);
+        if has_files(&event) {
+            event.prevent_default();
+            over.set(true);
+        }
     });
     let left = window_event_listener(ev::dragleave, move |event: DragEvent| {
         // The related target is missing only when the pointer leaves the window.
@@ -35,11 +37,13 @@ pub(super) fn buttons(place: Memo<Place>) -> AnyView {
         }
     });
     let drop = window_event_listener(ev::drop, move |event: DragEvent| {
-        event.prevent_default();
         over.set(false);
-        if let Some(transfer) = event.data_transfer() {
-            let items = uploads::dropped(&transfer);
-            spawn_local(async move { begin(items.await) });
+        if let Some(transfer) = event.data_transfer().filter(|_| has_files(&event)) {
+            event.prevent_default();
+            // Reading a large folder takes a while, in which the user may open another page.
+            let (Place { bucket, prefix, .. }, picked) =
+                (place.get_untracked(), uploads::dropped(&transfer));
+            spawn_local(async move { uploads.begin(bucket, &prefix, picked.await) });
         }
     });
     let paste = window_event_listener(ev::paste, move |event| {
@@ -64,4 +68,9 @@ pub(super) fn buttons(place: Memo<Place>) -> AnyView {
         {parts::anew(move || over.get().then(|| view! { <p class="drop">{text::drop_here()}</p> }))}
     }
     .into_any()
+}
+
+/// Whether files are dragged, rather than text or a link.
+fn has_files(event: &DragEvent) -> bool {
+    event.data_transfer().is_some_and(|transfer| transfer.types().includes(&"Files".into(), 0))
 }

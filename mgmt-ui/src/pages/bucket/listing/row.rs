@@ -124,7 +124,7 @@ fn symbol(place: &Place, layout: &Layout, row: &Row) -> AnyView {
     }
     let version = row.item.version.as_deref().map(|id| ("versionId", id));
     let url = s3::url(&place.bucket, &row.item.key, version.as_slice());
-    view! { <img class="thumbnail" alt="" loading="lazy" src=url /> }.into_any()
+    view! { <img class="thumbnail" alt="" loading="lazy" draggable="false" src=url /> }.into_any()
 }
 
 fn deleted_marks(page: BucketPage, item: &Item, name: &str) -> AnyView {

@@ -103,7 +103,11 @@ fn media(kind: Kind, url: String) -> AnyView {
                     on:error=fail></video>
             }
             .into_any(),
-            _ => view! { <img class="preview" src=url alt=label on:error=fail /> }.into_any(),
+            // Dropping the image on this page would upload it again.
+            _ => {
+                view! { <img class="preview" src=url alt=label draggable="false" on:error=fail /> }
+                    .into_any()
+            }
         }
     })
 }
