@@ -10,6 +10,14 @@ use pulldown_cmark::{Alignment, Event, LinkType, Options, Parser, Tag, TagEnd};
 /// Elements nested deeper than this are dropped; their text is kept.
 const MAX_DEPTH: usize = 32;
 
+/// The most elements and texts in a preview. A browser needs seconds to lay out many more.
+const PREVIEW_NODES_MAX: usize = 20_000;
+/// The most table cells, by a rough upper estimate, in the text that the parser is given.
+const PARSED_CELLS_MAX: usize = 200_000;
+
+const OPTIONS: Options =
+    Options::ENABLE_TABLES.union(Options::ENABLE_STRIKETHROUGH).union(Options::ENABLE_TASKLISTS);
+
 /// Returns the URL for a link that has no scheme, or `None` to show only its text.
 pub(crate) type Resolve<'a> = &'a dyn Fn(&str) -> Option<String>;
 
@@ -48,10 +56,8 @@ pub(crate) fn is_heading(tag: &str) -> bool {
 
 /// Parses `source` as `CommonMark` with GitHub's tables, task lists and strikethrough.
 pub(crate) fn parse(source: &str, resolve: Resolve<'_>) -> Vec<Step> {
-    let options =
-        Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH | Options::ENABLE_TASKLISTS;
     let mut builder = Builder::default();
-    for event in Parser::new_ext(source, options) {
+    for event in Parser::new_ext(source, OPTIONS) {
         match event {
             Event::Start(tag) => builder.start(tag, resolve),
             Event::End(tag) => builder.end(tag),
@@ -65,11 +71,38 @@ pub(crate) fn parse(source: &str, resolve: Resolve<'_>) -> Vec<Step> {
             Event::HardBreak => builder.empty("br"),
             Event::Rule => builder.empty("hr"),
             Event::TaskListMarker(is_done) => builder.text(if is_done { "☑ " } else { "☐ " }),
-            // Not enabled in `options`.
+            // Not enabled in `OPTIONS`.
             Event::InlineMath(_) | Event::DisplayMath(_) | Event::FootnoteReference(_) => {}
         }
     }
     builder.steps
+}
+
+/// The start of `source` that can be rendered without freezing the page.
+pub(crate) fn excerpt(source: &str) -> &str {
+    let source = with_bounded_tables(source);
+    let events = Parser::new_ext(source, OPTIONS).into_offset_iter();
+    let mut nodes = events.filter(|(event, _)| !matches!(event, Event::End(_)));
+    nodes.nth(PREVIEW_NODES_MAX).and_then(|(_, range)| source.get(..range.start)).unwrap_or(source)
+}
+
+/// The parser pads the short rows of all tables before it yields its first event, so a small text
+/// can make it allocate gigabytes. This counts each line as wide as the widest one of its block.
+fn with_bounded_tables(source: &str) -> &str {
+    let (mut end, mut columns, mut cells) = (0, 0, 0);
+    for line in source.split_inclusive(['\n', '\r']) {
+        let ends_crlf = line == "\n" && source[..end].ends_with('\r');
+        if !ends_crlf {
+            let is_blank = line.trim_matches([' ', '\t', '\n', '\r']).is_empty();
+            columns = if is_blank { 0 } else { line.matches('|').count().max(columns) };
+            cells += columns;
+        }
+        if cells > PARSED_CELLS_MAX {
+            break;
+        }
+        end += line.len();
+    }
+    &source[..end]
 }
 
 #[derive(Default)]
@@ -232,6 +265,24 @@ mod tests {
     fn nesting_is_bounded() {
         let expected = format!("{}deep{}", "blockquote(".repeat(MAX_DEPTH), ")".repeat(MAX_DEPTH));
         assert_eq!(shape(&format!("{} deep", ">".repeat(5_000))), expected);
+    }
+
+    #[test]
+    fn an_excerpt_has_a_bounded_number_of_elements() {
+        let padded =
+            format!("{}|\n{}|\n{}\n", "|a".repeat(250), "|-".repeat(250), "x\n".repeat(250));
+        for source in
+            [padded.repeat(600), padded.replace('\n', "\r\n").repeat(600), "*é* ".repeat(20_000)]
+        {
+            let steps = parse(excerpt(&source), &|_| None);
+            let elements = steps.iter().filter(|step| matches!(step, Step::Open(_))).count();
+            assert!(
+                (PREVIEW_NODES_MAX / 4..PREVIEW_NODES_MAX * 2).contains(&elements),
+                "{elements}"
+            );
+        }
+        let ordinary = "# A\n\n|a|b|\n|-|-|\n|c|d|\n\n".repeat(500);
+        assert_eq!(excerpt(&ordinary), ordinary);
     }
 
     #[test]

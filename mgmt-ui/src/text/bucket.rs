@@ -164,6 +164,7 @@ texts! {
     preview_compressed = "this compressed object is too large to preview; download it instead";
     preview_empty = "This object has no text.";
     preview_truncated = "Only the first 1 MiB was read.";
+    preview_excerpt = "Only the start of this document is formatted. Show source has the rest.";
     preview_guessed_encoding = "The text is not UTF-8, and is shown as Windows-1252.";
     preview_source = "Show source";
     preview_invalid_json(line) = "Shown as text because of invalid JSON on line {line}.";

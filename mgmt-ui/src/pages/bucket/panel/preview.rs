@@ -12,7 +12,7 @@ use crate::api::{self, Failed};
 use crate::encoding::Decoded;
 use crate::kind::{self, Kind, Syntax};
 use crate::pages::buckets::controls::{button_for, disabled_button, load_once};
-use crate::{browser, parts, tabular, text};
+use crate::{browser, markdown, parts, tabular, text};
 
 type Editing = RwSignal<Option<Edit>>;
 
@@ -157,8 +157,12 @@ fn rendered(text: &str, syntax: Syntax, truncated: bool) -> AnyView {
             Err(invalid) => (note(text::preview_invalid_json(invalid.line)), plain()).into_any(),
         },
         Syntax::Markdown => {
-            view! { <div class="preview framed" tabindex="0">{parts::markdown(text)}</div> }
-                .into_any()
+            let shown = markdown::excerpt(text);
+            view! {
+                <div class="preview framed" tabindex="0">{parts::markdown(shown)}</div>
+                {(shown.len() < text.len()).then(|| note(text::preview_excerpt()))}
+            }
+            .into_any()
         }
     }
 }
