@@ -16,7 +16,7 @@ use super::{Action, BucketPage, OpenDialog, Selected};
 use crate::pages::jobs::{Tracker, Undo};
 use crate::pages::shares::{self, ShareTarget};
 use crate::parts::{self, Sending, Sheet};
-use crate::{address, format, text};
+use crate::{address, format, text, unsaved};
 
 /// How many names a dialog lists.
 const NAMES_SHOWN: usize = 5;
@@ -87,6 +87,9 @@ impl Form {
         let removes =
             requests.iter().any(|it| !matches!(it.kind, JobKind::Copy | JobKind::Restore));
         let closes_panel = removes && place.key.as_ref().is_some_and(|key| target.contains(key));
+        if closes_panel && !unsaved::confirm_leaving() {
+            return;
+        }
         let started = tracker.start(place.bucket.clone(), requests, undo);
         sending.send(started, Vec::new(), move |()| {
             if closes_panel && page.place.try_get_untracked().as_ref() == Some(&place) {

@@ -80,7 +80,8 @@ fn search(place: Memo<Place>) -> AnyView {
         if typed.try_get_value().as_ref() != Some(&text) {
             return;
         }
-        let mut next = place.with_untracked(Place::first_page);
+        // The panel stays open, because it may hold an unsaved edit.
+        let mut next = Place { after: None, ..place.get_untracked() };
         let is_uri = text.trim_start().strip_prefix("s3://").is_some_and(|it| it.contains('/'));
         if let Some(there) = next.at_path(&text).filter(|_| is_uri) {
             return go(&there.link(), false);
@@ -177,7 +178,7 @@ fn toggle(
 /// "Show deleted" and "Rewind".
 fn history(page: BucketPage) -> AnyView {
     let denied = controls::denied(&[controls::LIST_VERSIONS]);
-    let toggled = |place: &Place| Place { deleted: !place.deleted, ..place.first_page() };
+    let toggled = |place: &Place| Place { deleted: !place.deleted, after: None, ..place.clone() };
     let deleted = denied
         .is_none()
         .then(|| toggle(page.place, text::show_deleted(), |it| it.deleted, toggled));

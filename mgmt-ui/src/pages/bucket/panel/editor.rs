@@ -1,12 +1,12 @@
 //! Edits a text object in place.
 
-use coffer_mgmt_api::ObjectDetails;
+use coffer_mgmt_api::{GetObjectDetails, ObjectDetails};
 use gloo_net::http::Method;
 use leptos::html;
 use leptos::prelude::*;
 
-use super::Panel;
-use crate::api::Failed;
+use super::{Panel, Target};
+use crate::api::{self, Failed};
 use crate::encoding::Layout;
 use crate::parts::{self, Sending};
 use crate::{s3, text, unsaved};
@@ -19,7 +19,7 @@ pub(super) struct Edit {
     pub(super) layout: Layout,
 }
 
-/// The editor. Saving fails if the object has changed since it was read.
+/// The editor. Saving fails if the text has changed since it was read.
 pub(super) fn view(panel: Panel, edit: Edit, close: impl Fn() + Copy + 'static) -> AnyView {
     let Edit { details, text: original, layout } = edit;
     let (typed, sending) = (RwSignal::new(original.clone()), Sending::new());
@@ -27,15 +27,15 @@ pub(super) fn view(panel: Panel, edit: Edit, close: impl Fn() + Copy + 'static) 
     let element = NodeRef::<html::Textarea>::new();
     element.on_load(|element| _ = element.focus());
     let save = move |_| {
-        let (url, headers) = (panel.target.get_value().url(&[]), headers(&details));
+        let (target, etag) = (panel.target.get_value(), details.etag.clone());
         let body = typed.with_untracked(|typed| layout.encode(typed));
         let saved = async move {
-            s3::call(Method::PUT, &url, &headers, &body).await.map_err(|why| match why.status() {
+            write(target, &etag, &body).await.map_err(|why| match why.status() {
                 404 | 412 => Failed::told(text::preview_edit_conflict()),
                 _ => why,
             })
         };
-        sending.send(saved, Vec::new(), move |_| {
+        sending.send(saved, Vec::new(), move |()| {
             // The old details would make the preview request an ETag that no longer exists.
             panel.live.value.try_set(None);
             panel.live.pulse.now();
@@ -48,7 +48,7 @@ pub(super) fn view(panel: Panel, edit: Edit, close: impl Fn() + Copy + 'static) 
     };
     view! {
         <textarea class="preview" aria-label=text::preview_content() spellcheck="false"
-            node_ref=element bind:value=typed></textarea>
+            readonly=move || sending.works.get() node_ref=element bind:value=typed></textarea>
         {panel.page.suspended_warning()}
         {parts::alert(sending.failed)}
         <div class="row">
@@ -60,7 +60,16 @@ pub(super) fn view(panel: Panel, edit: Edit, close: impl Fn() + Copy + 'static) 
     .into_any()
 }
 
-/// The precondition, and everything that the new version keeps.
+/// Replaces the text that has `etag`. The metadata is read again, because it may have been edited
+/// meanwhile, which does not change the ETag.
+async fn write(target: Target, etag: &str, body: &str) -> Result<(), Failed> {
+    let request = GetObjectDetails { key: target.key.clone(), version_id: None };
+    let mut headers = headers(&api::call(&target.bucket, &request).await?);
+    headers.push(("if-match".to_owned(), format!("\"{etag}\"")));
+    s3::call(Method::PUT, &target.url(&[]), &headers, body).await.map(drop)
+}
+
+/// Everything that the new version keeps.
 fn headers(details: &ObjectDetails) -> Vec<(String, String)> {
     let metadata =
         details.metadata.iter().map(|(name, value)| (format!("x-amz-meta-{name}"), value));
@@ -68,6 +77,8 @@ fn headers(details: &ObjectDetails) -> Vec<(String, String)> {
     let mut headers: Vec<_> =
         content.chain(metadata).map(|(name, value)| (name, s3::header_value(value))).collect();
     headers.push(("x-amz-storage-class".to_owned(), details.storage_class.clone()));
-    headers.push(("if-match".to_owned(), format!("\"{}\"", details.etag)));
+    if let Some(location) = &details.redirect_location {
+        headers.push(("x-amz-website-redirect-location".to_owned(), s3::header_value(location)));
+    }
     headers
 }
