@@ -19,6 +19,7 @@ texts! {
     no_objects = "No objects";
     allowed_folders = "Folders you have access to";
     how_to_upload = "Drop files or folders on this page, or upload them with the AWS CLI:";
+    upload_only = "You can upload to this bucket, but not list its objects.";
     needs_permission(action) = "Requires the {action} permission.";
 
     // Search.
@@ -80,6 +81,7 @@ texts! {
     rename_new_name = "New name";
     rename_help = "Previous versions stay under the old name.";
     rename_unchanged = "Enter a different name.";
+    rename_exists = "An object with this name already exists.";
     move_action = "Move";
     move_objects = "Move objects";
     copy_objects = "Copy objects";
@@ -126,13 +128,15 @@ texts! {
     restore_objects = "Restore objects";
     restore_as_of(time) = "The versions from {time} become the current versions. Objects created \
         since then are kept.";
-    restore_deleted = "Deleted objects are restored from their most recent version. Other objects \
-        are not changed.";
+    restore_deleted = "All deleted objects in this selection are restored from their most recent \
+        version, however long ago they were deleted. To revert only one delete, use Undo on the \
+        Jobs page.";
 
     // Jobs.
     jobs = "Jobs";
     jobs_about = "Copy, move, delete and restore operations. They continue if you close the console.";
     jobs_none = "No jobs found. Copying, moving, deleting or restoring objects starts one.";
+    jobs_invalid_bucket = "Enter the full name of a bucket.";
     jobs_any = "All";
     jobs_view_all = "View all";
     job_column = "Job";
@@ -141,15 +145,22 @@ texts! {
     job_delete_versions = "Permanently delete";
     job_running = "Running";
     job_succeeded = "Completed";
+    job_changed_nothing = "Nothing changed";
     job_canceled = "Canceled";
     job_interrupted = "Interrupted";
     job_to(source, destination) = "{source} to {destination}";
+    job_to_replacing(source, destination) = "{source} to {destination}, replacing existing objects";
+    job_at_least(count) = "At least {count}";
     job_as_of(source, time) = "{source} as of {time}";
     job_done_count(count) = "{count} done";
     job_skipped(count) = "{count} unchanged";
-    job_skipped_existing(count) = "{count} skipped (already at the destination)";
+    job_skipped_existing(count) = "{count} skipped (name already in use, or source changed)";
     job_failed_count(count) = "{count} failed";
     job_undo = "Undo";
+    job_undo_id(id) = "Undo job {id}";
+    job_undo_title = "Undo this delete?";
+    job_undo_about = "Objects that existed when the job started and are deleted now are restored. \
+        Objects that were uploaded since are not changed.";
     job_cancel_id(id) = "Cancel job {id}";
     job_failures = "Download failures";
     job_failures_id(id) = "Download failures of job {id}";
@@ -157,6 +168,10 @@ texts! {
     job_repeat_id(id) = "Repeat job {id}";
     job_repeat_title = "Repeat this job?";
     job_repeat_about = "It runs on the objects that match now, including any added since.";
+    job_replaces = "Objects with the same names at the destination are replaced. Unless versioning \
+        is enabled there, this cannot be undone.";
+    job_destination_suspended = "Versioning is suspended at the destination. Each object that is \
+        written there permanently replaces its version with the ID null.";
 
     // Uploads.
     upload_folder = "Upload folder";

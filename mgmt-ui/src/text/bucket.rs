@@ -34,6 +34,9 @@ texts! {
     bucket_versioning_suspended = "Suspended";
     bucket_enable_versioning = "Enable versioning";
     bucket_suspend_versioning = "Suspend versioning";
+    bucket_suspend_title(name) = "Suspend versioning for {name}?";
+    bucket_suspend_about = "Existing versions are kept. Objects that you upload from now on cannot \
+        be restored after they are overwritten or deleted.";
     bucket_versioning_about = "Versioning keeps overwritten and deleted objects so that you can \
         restore them. Once enabled, it can be suspended but not disabled.";
     bucket_versioning_enabled_about = "Overwritten and deleted objects are kept as noncurrent \
@@ -189,7 +192,7 @@ texts! {
     version_current = "Current";
     version_marker = "Delete marker";
     version_marker_about = "A delete marker holds no data. While it is the current version, the \
-        object appears deleted. To get the object back, restore a version or delete the marker.";
+        object appears deleted. To get the object back, restore a version.";
     version_newest = "Newest versions";
     version_older = "Older versions";
     version_select(time) = "Select the version of {time}";

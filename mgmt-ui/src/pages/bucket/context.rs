@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use coffer_mgmt_api::{Bucket, Versioning};
 use leptos::prelude::*;
 
-use super::Place;
 use super::place::parent;
 use super::target::{Item, Target};
+use super::{Place, controls};
 use crate::live::Live;
 use crate::parts::{self, Mood};
 use crate::text;
@@ -47,11 +47,41 @@ pub(super) struct BucketPage {
     pub(super) bucket: Live<Bucket>,
     /// What the last listing reported, which such a user does get.
     pub(super) listed_versioning: RwSignal<Option<Versioning>>,
+    /// The actions that the user may not use in this bucket.
+    pub(super) denied_actions: Memo<Vec<&'static str>>,
     pub(super) dialog: RwSignal<Option<OpenDialog>>,
     pub(super) selected: RwSignal<Selected>,
 }
 
 impl BucketPage {
+    /// Names the first of `actions` that the user may not use in this bucket.
+    pub(super) fn denied(self, actions: &[&str]) -> Option<String> {
+        self.denied_actions.with(|denied| {
+            actions.iter().find(|action| denied.contains(action)).map(text::needs_permission)
+        })
+    }
+
+    /// Makes the calling view render again when the user's permissions turn out to be different.
+    pub(super) fn track_permissions(self) {
+        self.denied_actions.with(|_| ());
+    }
+
+    /// A button that is disabled, and says why, unless the user may use all of `actions` here.
+    pub(super) fn button(
+        self,
+        class: &'static str,
+        label: String,
+        actions: &'static [&'static str],
+        on_click: impl Fn() + 'static,
+    ) -> AnyView {
+        controls::guarded(
+            class,
+            label,
+            Signal::derive(move || self.denied(actions)),
+            Box::new(on_click),
+        )
+    }
+
     /// Opens the dialog of `action` for the current version of one object.
     pub(super) fn open_dialog(self, action: Action, key: &str) {
         self.open_for(action, Target::one(parent(key), Item::object(key)));

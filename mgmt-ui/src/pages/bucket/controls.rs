@@ -1,24 +1,8 @@
 //! Buttons that say why they are disabled.
 
-use coffer_mgmt_api::Needs;
 use leptos::prelude::*;
 
 use crate::icon::icon;
-use crate::session::Session;
-use crate::text;
-
-pub(super) const READ: &str = "s3:GetObject";
-pub(super) const WRITE: &str = "s3:PutObject";
-pub(super) const DELETE: &str = "s3:DeleteObject";
-pub(super) const DELETE_VERSION: &str = "s3:DeleteObjectVersion";
-pub(super) const LIST_VERSIONS: &str = "s3:ListBucketVersions";
-
-/// Names the first of `actions` that no policy of the user allows.
-pub(super) fn denied(actions: &[&'static str]) -> Option<String> {
-    let session = Session::get();
-    let missing = actions.iter().find(|action| !session.meets(Needs::Action(action)));
-    missing.map(text::needs_permission)
-}
 
 /// A button with an icon. It is disabled if there is a reason, which becomes its tooltip.
 pub(super) fn button(
@@ -40,6 +24,21 @@ fn erased(
     view! {
         <button class="btn" type="button" disabled=is_disabled title=reason
             on:click=move |_| on_click()>{icon(outline)}{label}</button>
+    }
+    .into_any()
+}
+
+/// A button without an icon that is disabled while there is a reason.
+pub(super) fn guarded(
+    class: &'static str,
+    label: String,
+    reason: Signal<Option<String>>,
+    on_click: Box<dyn Fn()>,
+) -> AnyView {
+    let is_disabled = move || reason.with(Option::is_some);
+    view! {
+        <button class=class type="button" disabled=is_disabled title=move || reason.get()
+            on:click=move |_| on_click()>{label}</button>
     }
     .into_any()
 }

@@ -6,6 +6,7 @@ mod controls;
 mod dialogs;
 mod listing;
 mod panel;
+mod permissions;
 mod place;
 mod query;
 mod settings;
@@ -36,11 +37,13 @@ pub(crate) fn page() -> AnyView {
 fn view(place: Memo<Place>) -> AnyView {
     let name = place.with(|place| place.bucket.clone());
     let title = name.to_string();
-    let bucket = live::follow::<GetBucket>(move || (name.clone(), GetBucket {}));
+    let followed = name.clone();
+    let bucket = live::follow::<GetBucket>(move || (followed.clone(), GetBucket {}));
     let page = BucketPage {
         place,
         bucket,
         listed_versioning: RwSignal::new(None),
+        denied_actions: permissions::denied_actions(name, bucket),
         dialog: RwSignal::new(None),
         selected: RwSignal::new(Selected::default()),
     };
@@ -49,7 +52,7 @@ fn view(place: Memo<Place>) -> AnyView {
         Memo::new(move |_| tab.get() == Tab::Objects && place.with(|place| place.as_of.is_none()));
     let summary = move || {
         let content = bucket.value.with(|bucket| bucket.as_ref()?.content)?;
-        let summary = target::objects_and_size(content.objects, content.bytes);
+        let summary = pages::jobs::objects_and_size(content.objects, content.bytes);
         let has_previous = content.versions > content.objects;
         Some(if has_previous { text::with_previous_versions(summary) } else { summary })
     };
@@ -58,6 +61,10 @@ fn view(place: Memo<Place>) -> AnyView {
         Tab::Objects => untrack(|| split::view(page)),
         Tab::Settings => untrack(|| settings::view(page)),
     };
+    let create = move || {
+        page.track_permissions();
+        is_writable.get().then(|| untrack(|| create_buttons(page)))
+    };
     view! {
         <div class="head">
             <div class="grow">
@@ -65,7 +72,7 @@ fn view(place: Memo<Place>) -> AnyView {
                 <div class="bucket-summary"><span class="sub">{summary}</span>{parts::anew(badges)}</div>
             </div>
             {parts::age(bucket)}
-            {parts::anew(move || is_writable.get().then(|| untrack(|| create_buttons(page))))}
+            {parts::anew(create)}
         </div>
         {tabs(place, tab)}
         {parts::anew(content)}
@@ -75,7 +82,7 @@ fn view(place: Memo<Place>) -> AnyView {
 }
 
 fn create_buttons(page: BucketPage) -> AnyView {
-    let denied = controls::denied(&[controls::WRITE]);
+    let denied = page.denied(&[permissions::WRITE]);
     let upload = denied.is_none().then(|| upload::buttons(page.place));
     let open = move || page.dialog.set(Some(OpenDialog::NewFolder));
     let new_folder = controls::button(icon::NEW_FOLDER, text::new_folder(), denied.clone(), open);

@@ -1,13 +1,11 @@
-//! The objects and folders that an action applies to, and how the server counts them.
+//! The objects and folders that an action applies to.
 
-use coffer_mgmt_api::{BODY_MAX, CountObjects, ObjectCount, SELECTION_ITEMS_MAX, Selection};
+use coffer_mgmt_api::{BODY_MAX, CountObjects, SELECTION_ITEMS_MAX, Selection};
 use coffer_types::ObjectKey;
 use leptos::prelude::*;
-use leptos::task::spawn_local;
 
 use super::Place;
-use crate::api::{self, Failed};
-use crate::{format, text};
+use crate::pages::jobs::Tally;
 
 /// The most bytes of keys in one request, which leaves room for the request's other fields.
 const KEY_BYTES_MAX: usize = BODY_MAX * 3 / 4;
@@ -54,6 +52,13 @@ impl Target {
         self.items.iter().any(|it| it.key == key || (it.is_folder && key.starts_with(&it.key)))
     }
 
+    /// Starts to count the target as it is at `place`.
+    pub(super) fn count(&self, place: &Place, all_versions: bool) -> RwSignal<Tally> {
+        let request =
+            |selection| CountObjects { selection, all_versions, as_of: place.as_of, cursor: None };
+        Tally::start(place.bucket.clone(), self.selections().into_iter().map(request).collect())
+    }
+
     /// The target in as many selections as the limits of a request call for.
     pub(super) fn selections(&self) -> Vec<Selection> {
         let mut selections: Vec<Selection> = Vec::new();
@@ -73,81 +78,5 @@ impl Target {
             }
         }
         selections
-    }
-}
-
-/// A count in progress.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Tally {
-    pub(super) count: ObjectCount,
-    pub(super) is_complete: bool,
-    pub(super) failed: Option<Failed>,
-}
-
-impl Tally {
-    /// Counts `target` on the server, until it is done or the calling view is gone.
-    pub(super) fn start(place: &Place, target: &Target, all_versions: bool) -> RwSignal<Self> {
-        let tally = RwSignal::new(Self::default());
-        let (bucket, as_of, selections) = (place.bucket.clone(), place.as_of, target.selections());
-        spawn_local(async move {
-            for selection in selections {
-                let mut request = CountObjects { selection, all_versions, as_of, cursor: None };
-                loop {
-                    let response = api::call(&bucket, &request).await;
-                    if tally.try_update(|tally| tally.add(&response)) != Some(true) {
-                        return;
-                    }
-                    request.cursor = response.ok().and_then(|count| count.next);
-                    if request.cursor.is_none() {
-                        break;
-                    }
-                }
-            }
-            tally.update(|tally| tally.is_complete = true);
-        });
-        tally
-    }
-
-    /// Adds a response, and returns whether counting can continue.
-    fn add(&mut self, response: &Result<ObjectCount, Failed>) -> bool {
-        match response {
-            Ok(more) => {
-                self.count.objects += more.objects;
-                self.count.versions += more.versions;
-                self.count.delete_markers += more.delete_markers;
-                self.count.bytes += more.bytes;
-            }
-            Err(failed) => self.failed = Some(failed.clone()),
-        }
-        response.is_ok()
-    }
-
-    /// The number of objects and their size.
-    pub(super) fn objects(&self) -> String {
-        self.describe(objects_and_size(self.count.objects, self.count.bytes))
-    }
-
-    /// The number of versions and delete markers, and their size.
-    pub(super) fn versions(&self) -> String {
-        let ObjectCount { versions, delete_markers, bytes, .. } = self.count;
-        let (versions, markers) = (format::count(versions), format::count(delete_markers));
-        self.describe(text::count_of_versions(versions, markers, format::bytes(bytes)))
-    }
-
-    fn describe(&self, figures: String) -> String {
-        match &self.failed {
-            Some(failed) => text::count_failed(failed.words().0),
-            None if self.is_complete => figures,
-            None if self.count.versions == 0 => text::counting(),
-            None => text::counted_so_far(figures),
-        }
-    }
-}
-
-/// A count with its size, such as `3 objects, 1.2 MiB`.
-pub(super) fn objects_and_size(objects: u64, bytes: u64) -> String {
-    match objects {
-        1 => text::count_of_one_object(format::bytes(bytes)),
-        _ => text::count_of_objects(format::count(objects), format::bytes(bytes)),
     }
 }

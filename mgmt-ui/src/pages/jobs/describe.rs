@@ -28,10 +28,15 @@ pub(super) fn status(status: JobStatus) -> String {
 }
 
 pub(super) fn badge(job: &Job) -> AnyView {
+    if job.status == JobStatus::Succeeded && job.done == 0 {
+        return parts::badge(Mood::Warning, text::job_changed_nothing());
+    }
+    // A restore is expected to skip the objects that are already as they were.
+    let is_partial = job.skipped > 0 && job.request.kind != JobKind::Restore;
     let mood = match job.status {
         JobStatus::Running | JobStatus::Canceled => Mood::Plain,
-        JobStatus::Succeeded => Mood::Good,
-        JobStatus::Interrupted => Mood::Warning,
+        JobStatus::Succeeded if !is_partial => Mood::Good,
+        JobStatus::Succeeded | JobStatus::Interrupted => Mood::Warning,
         JobStatus::Failed => Mood::Bad,
     };
     parts::badge(mood, status(job.status))
@@ -50,7 +55,11 @@ pub(super) fn subject(job: &Job) -> String {
     };
     match (&job.request.destination, job.request.as_of) {
         (Some(to), _) => {
-            text::job_to(source, format::name(&format!("{}/{}", to.bucket, to.prefix)))
+            let destination = format::name(&format!("{}/{}", to.bucket, to.prefix));
+            match to.on_conflict {
+                OnConflict::Skip => text::job_to(source, destination),
+                OnConflict::Replace => text::job_to_replacing(source, destination),
+            }
         }
         (None, Some(time)) => text::job_as_of(source, browser::local(time)),
         (None, None) => source,
@@ -59,7 +68,11 @@ pub(super) fn subject(job: &Job) -> String {
 
 /// The job's counts, such as `8 of 10 done, 2 skipped`.
 pub(super) fn counts(job: &Job) -> String {
-    let done = format::count(job.done);
+    let mut done = format::count(job.done);
+    // After a crash, the counts are those that were last saved.
+    if job.status == JobStatus::Interrupted && job.finished_at.is_none() {
+        done = text::job_at_least(done);
+    }
     let mut counts = vec![match job.total {
         Some(total) => text::done_of_total(done, format::count(total)),
         None if job.status == JobStatus::Running => text::counting(),
@@ -80,15 +93,20 @@ pub(super) fn counts(job: &Job) -> String {
     counts.join(", ")
 }
 
-/// The counts, with a progress bar while the job runs and the error that stopped it.
+/// The counts, with a progress bar while the job runs, and its errors.
 pub(super) fn progress(job: &Job) -> AnyView {
     let bar = (job.status == JobStatus::Running).then(|| {
         let processed = job.done + job.skipped + job.failed;
         let percent = job.total.map(|total| format::share(processed, total, 100).to_string());
         view! { <progress max="100" value=percent aria-label=text::job_progress()></progress> }
     });
+    let first_failure = job.first_failure.as_ref().map(|failure| {
+        let key =
+            view! { <bdi title=format::name(&failure.key)>{format::name(&failure.key)}</bdi> };
+        view! { <p class="job-error" data-server="">{key}" "{format::sentence(&failure.error)}</p> }
+    });
     let error = job.error.as_ref().map(|error| {
         view! { <p class="job-error" data-server="">{format::sentence(error)}</p> }
     });
-    view! { <p class="sub num">{counts(job)}</p>{bar}{error} }.into_any()
+    view! { <p class="sub num">{counts(job)}</p>{bar}{first_failure}{error} }.into_any()
 }

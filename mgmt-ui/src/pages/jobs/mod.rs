@@ -1,8 +1,11 @@
 //! The Jobs page, and the tray that shows running jobs on every page.
 
+mod confirmation;
 mod describe;
+mod dialogs;
 mod failures;
 mod table;
+mod tally;
 mod tracker;
 mod tray;
 
@@ -10,12 +13,14 @@ use coffer_mgmt_api::{Job, JobKind, JobStatus, ListJobs};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
-pub(crate) use self::tracker::{Tracker, Undo};
+pub(crate) use self::confirmation::{DeleteConfirmation, blocked_while, delete_consequence};
+pub(crate) use self::tally::{Tally, objects_and_size};
+pub(crate) use self::tracker::Tracker;
 pub(crate) use self::tray::tray;
 use crate::address::Address;
 use crate::api::Failed;
-use crate::parts::{self, Dialog};
-use crate::{live, text};
+use crate::session::Session;
+use crate::{live, parts, text};
 
 pub(crate) const PATH: &str = "/jobs";
 
@@ -37,10 +42,13 @@ const STATUSES: [(&str, JobStatus); 5] = [
 /// What the rows of the page act on.
 #[derive(Clone, Copy)]
 struct JobsPage {
+    session: Session,
     tracker: Tracker,
     failed: RwSignal<Option<Failed>>,
     /// The job that the user is asked about repeating.
     repeating: RwSignal<Option<Job>>,
+    /// The job that the user is asked about undoing.
+    undoing: RwSignal<Option<Job>>,
 }
 
 /// The Jobs page.
@@ -55,8 +63,20 @@ pub(crate) fn page() -> AnyView {
         };
         ((), request)
     });
-    let (failed, repeating) = (RwSignal::new(None), RwSignal::new(None));
-    let page = JobsPage { tracker: expect_context(), failed, repeating };
+    let (failed, repeating, undoing) =
+        (RwSignal::new(None), RwSignal::new(None), RwSignal::new(None));
+    let page =
+        JobsPage { session: Session::get(), tracker: expect_context(), failed, repeating, undoing };
+    let is_invalid_bucket = Memo::new(move |_| {
+        address.value("bucket").is_some_and(|name| BucketName::parse(name.as_str()).is_err())
+    });
+    let table = move || {
+        if is_invalid_bucket.get() {
+            parts::nothing(text::jobs_invalid_bucket())
+        } else {
+            parts::kept(live, move || table::view(page, live.value))
+        }
+    };
     view! {
         {parts::head(text::jobs(), text::jobs_about(), parts::age(live))}
         <div class="filters">
@@ -65,8 +85,9 @@ pub(crate) fn page() -> AnyView {
             {parts::filter_among("status", text::state(), options(&STATUSES, describe::status))}
         </div>
         {parts::alert(failed)}
-        <section class="card">{parts::kept(live, move || table::view(page, live.value))}</section>
-        {parts::anew(move || repeating.get().map(|job| confirm_repeat(page, job)))}
+        <section class="card">{parts::anew(table)}</section>
+        {parts::anew(move || repeating.get().map(|job| untrack(|| dialogs::repeat(page, job))))}
+        {parts::anew(move || undoing.get().map(|job| untrack(|| dialogs::undo(page, job))))}
     }
     .into_any()
 }
@@ -79,26 +100,4 @@ fn chosen<T: Copy>(choices: &[(&str, T)], parameter: Option<String>) -> Option<T
 fn options<T: Copy>(choices: &[(&str, T)], label: fn(T) -> String) -> Vec<(String, String)> {
     let choices = choices.iter().map(|(name, value)| ((*name).to_owned(), label(*value)));
     [(String::new(), text::jobs_any())].into_iter().chain(choices).collect()
-}
-
-fn confirm_repeat(page: JobsPage, job: Job) -> AnyView {
-    let kind = describe::kind(job.request.kind);
-    let inside = view! {
-        <p class="target"><b>{kind}</b>" "<bdi data-server="">{describe::subject(&job)}</bdi></p>
-        <p>{text::job_repeat_about()}</p>
-        {(job.request.kind == JobKind::Delete).then(|| view! { <p>{text::delete_may_be_final()}</p> })}
-    };
-    let dialog = Dialog {
-        title: text::job_repeat_title(),
-        inside: inside.into_any(),
-        does: Some(text::job_repeat()),
-    };
-    parts::ask(
-        dialog,
-        move || page.repeating.set(None),
-        page.failed,
-        move || {
-            page.tracker.start(job.bucket.clone(), vec![job.request.clone()], Undo::Unavailable)
-        },
-    )
 }

@@ -1,14 +1,18 @@
 //! The table of the Jobs page.
 
-use coffer_mgmt_api::{Job, JobKind, JobStatus, Jobs};
+use coffer_mgmt_api::{Job, JobKind, JobStatus, Jobs, Me, Needs};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::tracker::can_undo;
 use super::{JobsPage, describe, failures};
 use crate::address;
 use crate::address::Address;
+use crate::pages::buckets::controls::disabled_button;
 use crate::pages::buckets::path_of;
 use crate::{browser, format, parts, text};
+
+const CANCEL: &str = "coffer:CancelJob";
 
 pub(super) fn view(page: JobsPage, jobs: RwSignal<Option<Jobs>>) -> AnyView {
     let address = Address::get();
@@ -60,6 +64,9 @@ fn row(page: JobsPage, jobs: RwSignal<Option<Jobs>>, job: Job) -> AnyView {
 fn actions(page: JobsPage, job: Job) -> AnyView {
     let id = job.id.clone();
     if job.status == JobStatus::Running {
+        if is_foreign(page, &job) && !may(page, CANCEL) {
+            return disabled_button("link", text::cancel(), text::needs_permission(CANCEL));
+        }
         return parts::act(text::cancel(), text::job_cancel_id(&id), true, move || {
             let canceled = page.tracker.cancel(id.clone());
             spawn_local(async move { page.failed.set(canceled.await.err()) });
@@ -71,11 +78,47 @@ fn actions(page: JobsPage, job: Job) -> AnyView {
             spawn_local(async move { page.failed.set(saved.await.err()) });
         })
     });
-    // A permanent delete needs its count and typed confirmation, which the bucket's page asks for.
-    let repeat = (job.request.kind != JobKind::DeleteVersions).then(|| {
-        parts::act(text::job_repeat(), text::job_repeat_id(&job.id), false, move || {
-            page.repeating.set(Some(job.clone()));
-        })
+    let open = |dialog: RwSignal<Option<Job>>| {
+        let job = job.clone();
+        move || dialog.set(Some(job.clone()))
+    };
+    let undo = can_undo(&job).then(|| match denied(page, JobKind::Restore) {
+        Some(reason) => disabled_button("link", text::job_undo(), reason),
+        None => parts::act(text::job_undo(), text::job_undo_id(&job.id), false, open(page.undoing)),
     });
-    (failures, repeat).into_any()
+    // Deleting versions needs their count, which the bucket's page shows.
+    let repeat = (job.request.kind != JobKind::DeleteVersions).then(|| {
+        match denied(page, job.request.kind) {
+            Some(reason) => disabled_button("link", text::job_repeat(), reason),
+            None => parts::act(
+                text::job_repeat(),
+                text::job_repeat_id(&job.id),
+                false,
+                open(page.repeating),
+            ),
+        }
+    });
+    (failures, undo, repeat).into_any()
+}
+
+/// Why the user cannot start a job of this kind in any bucket.
+fn denied(page: JobsPage, kind: JobKind) -> Option<String> {
+    let actions: &[&'static str] = match kind {
+        JobKind::Delete => &["s3:DeleteObject"],
+        JobKind::DeleteVersions => &["s3:DeleteObjectVersion"],
+        JobKind::Copy => &["s3:GetObject", "s3:PutObject"],
+        JobKind::Move => &["s3:GetObject", "s3:PutObject", "s3:DeleteObject"],
+        JobKind::Restore => &["s3:ListBucketVersions", "s3:PutObject"],
+    };
+    actions.iter().find(|action| !may(page, action)).map(text::needs_permission)
+}
+
+fn may(page: JobsPage, action: &'static str) -> bool {
+    untrack(|| page.session.meets(Needs::Action(action)))
+}
+
+/// Whether the job is certainly another user's. One that names an access key may be the user's own.
+fn is_foreign(page: JobsPage, job: &Job) -> bool {
+    let has_name = |me: &Option<Me>| me.as_ref().is_some_and(|me| me.name == job.created_by);
+    !page.session.me.with_untracked(has_name) && denied(page, job.request.kind).is_some()
 }

@@ -13,24 +13,18 @@ use crate::session::Session;
 /// Polling starts fast, because most jobs are short, and slows down to the second value.
 const POLL_MILLIS: (i32, i32) = (50, 1_000);
 
-/// Whether the tray offers to undo a delete job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Undo {
-    Offered,
-    Unavailable,
-}
-
-/// A job in the tray.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) struct Tracked {
-    pub(super) job: Job,
-    pub(super) undo: Undo,
+/// Whether a job has ended after adding delete markers, which [`Tracker::undo`] reverts.
+pub(super) fn can_undo(job: &Job) -> bool {
+    let is_reversible = job.request.kind == JobKind::Delete && job.request.require_versioning;
+    // An interrupted job may have deleted more than it has recorded.
+    let has_deleted = job.done > 0 || job.status == JobStatus::Interrupted;
+    is_reversible && has_deleted && job.status != JobStatus::Running
 }
 
 /// The jobs that were started in this tab.
 #[derive(Clone, Copy)]
 pub(crate) struct Tracker {
-    pub(super) jobs: RwSignal<Vec<Tracked>>,
+    pub(super) jobs: RwSignal<Vec<Job>>,
     /// Why the last action in the tray failed.
     pub(super) failed: RwSignal<Option<Failed>>,
     pulse: Pulse,
@@ -51,28 +45,27 @@ impl Tracker {
         self,
         bucket: BucketName,
         requests: Vec<CreateJob>,
-        undo: Undo,
     ) -> Result<(), Failed> {
-        self.jobs.update(|jobs| jobs.retain(|it| it.job.status != JobStatus::Succeeded));
+        self.jobs.update(|jobs| jobs.retain(|it| it.status != JobStatus::Succeeded));
         for request in requests {
-            self.follow(api::call(&bucket, &request).await?, undo);
+            // A rejection may mean that the page is out of date, for example about versioning.
+            self.follow(api::call(&bucket, &request).await.inspect_err(|_| self.pulse.now())?);
         }
         Ok(())
     }
 
     /// Restores the objects of a delete job that existed at its start and are deleted now.
-    pub(super) fn undo(self, deletion: Job) {
-        // A job's delete markers are always later than its start.
-        let as_of = Some(deletion.created_at);
-        let request =
-            CreateJob { kind: JobKind::Restore, as_of, only_deleted: true, ..deletion.request };
-        spawn_local(async move {
-            let started = api::call(&deletion.bucket, &request).await.map(|job| {
-                self.jobs.update(|jobs| jobs.retain(|it| it.job.id != deletion.id));
-                self.follow(job, Undo::Unavailable);
-            });
-            self.failed.set(started.err());
-        });
+    pub(super) async fn undo(self, deletion: Job) -> Result<(), Failed> {
+        let request = CreateJob {
+            // A job's delete markers are always later than its start.
+            as_of: Some(deletion.created_at),
+            only_deleted: true,
+            ..CreateJob::new(JobKind::Restore, deletion.request.selection)
+        };
+        let job = api::call(&deletion.bucket, &request).await?;
+        self.jobs.update(|jobs| jobs.retain(|it| it.id != deletion.id));
+        self.follow(job);
+        Ok(())
     }
 
     pub(super) async fn cancel(self, id: JobId) -> Result<(), Failed> {
@@ -87,9 +80,9 @@ impl Tracker {
         self.failed.set(None);
     }
 
-    fn follow(self, job: Job, undo: Undo) {
+    fn follow(self, job: Job) {
         let id = job.id.clone();
-        self.jobs.update(|jobs| jobs.push(Tracked { job, undo }));
+        self.jobs.update(|jobs| jobs.push(job));
         spawn_local(async move {
             let mut pause = POLL_MILLIS.0;
             loop {
@@ -111,9 +104,9 @@ impl Tracker {
             Err(failed) => matches!(failed.status(), 0 | 429 | 500..),
         };
         let shown = self.jobs.try_update(|jobs| {
-            let index = jobs.iter().position(|it| it.job.id == *id)?;
+            let index = jobs.iter().position(|it| it.id == *id)?;
             match job {
-                Ok(job) => jobs[index].job = job,
+                Ok(job) => jobs[index] = job,
                 Err(_) if is_running => {}
                 Err(_) => drop(jobs.remove(index)),
             }

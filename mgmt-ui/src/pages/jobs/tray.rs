@@ -4,7 +4,7 @@ use coffer_mgmt_api::{Job, JobId, JobStatus};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::tracker::{Tracked, Tracker, Undo};
+use super::tracker::{Tracker, can_undo};
 use super::{PATH, describe};
 use crate::icon::{self, icon};
 use crate::{parts, text};
@@ -13,7 +13,7 @@ use crate::{parts, text};
 pub(crate) fn tray() -> AnyView {
     let tracker: Tracker = expect_context();
     let ids = Memo::new(move |_| {
-        tracker.jobs.with(|jobs| jobs.iter().map(|it| it.job.id.clone()).collect::<Vec<_>>())
+        tracker.jobs.with(|jobs| jobs.iter().map(|it| it.id.clone()).collect::<Vec<_>>())
     });
     parts::anew(move || {
         let lines: Vec<_> = ids.get().into_iter().map(|id| untrack(|| line(tracker, id))).collect();
@@ -35,35 +35,38 @@ pub(crate) fn tray() -> AnyView {
 }
 
 fn line(tracker: Tracker, id: JobId) -> AnyView {
-    let tracked = Memo::new(move |_| {
-        tracker.jobs.with(|jobs| jobs.iter().find(|it| it.job.id == id).cloned())
-    });
+    let tracked =
+        Memo::new(move |_| tracker.jobs.with(|jobs| jobs.iter().find(|it| it.id == id).cloned()));
     // Buttons follow the status alone, so that progress does not replace them under the pointer.
-    let status = Memo::new(move |_| tracked.with(|it| it.as_ref().map(|it| it.job.status)));
+    let status = Memo::new(move |_| tracked.with(|it| it.as_ref().map(|it| it.status)));
     let summary = move || {
         status.get()?;
-        let Tracked { job, undo } = tracked.get_untracked()?;
+        let job = tracked.get_untracked()?;
         Some(view! {
-            <span class="grow">
+            <span class="grow" title=describe::subject(&job) data-server="">
                 <b>{describe::kind(job.request.kind)}</b>" "
                 <bdi data-server="">{describe::subject(&job)}</bdi>
             </span>
             {describe::badge(&job)}
-            {action(tracker, job, undo)}
+            {action(tracker, job)}
         })
     };
-    let progress = move || tracked.with(|it| it.as_ref().map(|it| describe::progress(&it.job)));
-    view! { <li><div aria-live="polite">{parts::anew(summary)}</div>{parts::anew(progress)}</li> }
+    let progress = move || tracked.with(|it| it.as_ref().map(describe::progress));
+    view! { <li><div class="job-summary" aria-live="polite">{parts::anew(summary)}</div>{parts::anew(progress)}</li> }
         .into_any()
 }
 
-fn action(tracker: Tracker, job: Job, undo: Undo) -> Option<AnyView> {
+fn action(tracker: Tracker, job: Job) -> Option<AnyView> {
     if job.status == JobStatus::Running {
         return Some(parts::button("btn", text::cancel(), move || {
             let canceled = tracker.cancel(job.id.clone());
             spawn_local(async move { tracker.failed.set(canceled.await.err()) });
         }));
     }
-    (undo == Undo::Offered && job.done > 0)
-        .then(|| parts::button("btn", text::job_undo(), move || tracker.undo(job.clone())))
+    can_undo(&job).then(|| {
+        parts::button("btn", text::job_undo(), move || {
+            let started = tracker.undo(job.clone());
+            spawn_local(async move { tracker.failed.set(started.await.err()) });
+        })
+    })
 }

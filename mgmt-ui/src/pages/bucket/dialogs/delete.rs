@@ -1,72 +1,73 @@
-//! The delete dialog. Deleting versions for good is a separate choice with a typed confirmation.
+//! The delete dialog. A permanent delete of more than one object or version waits for its count,
+//! and needs a typed confirmation.
 
-use coffer_mgmt_api::{JobKind, Versioning};
+use coffer_mgmt_api::{CreateJob, JobKind, Versioning};
 use leptos::prelude::*;
 
 use super::{Form, requests, summary};
-use crate::pages::bucket::controls;
-use crate::pages::bucket::target::{Tally, Target};
-use crate::pages::jobs::Undo;
-use crate::parts::{self, Field, Input, Sheet};
+use crate::pages::bucket::target::Target;
+use crate::pages::bucket::{BucketPage, permissions};
+use crate::pages::jobs::{DeleteConfirmation, Tally, delete_consequence};
+use crate::parts::{self, Sheet};
 use crate::text;
-
-/// What the user types to confirm. It is the phrase of the AWS console.
-const CONFIRMATION: &str = "permanently delete";
 
 pub(super) fn view(form: Form, target: Target) -> AnyView {
     let page = form.page;
-    let tally = Tally::start(&page.place.get(), &target, false);
+    let tally = target.count(&page.place.get(), false);
     let versioning = Memo::new(move |_| page.versioning());
-    let (is_permanent, confirmation) = (RwSignal::new(false), Field::new());
-    let consequence = move || match (is_permanent.get(), versioning.get()) {
-        (true, _) => text::delete_versions_warning(),
-        (false, Some(Versioning::Enabled)) => text::delete_adds_markers(),
-        (false, Some(Versioning::Suspended)) => text::delete_while_suspended(),
-        (false, Some(Versioning::Off)) => text::delete_is_final(),
-        (false, None) => text::delete_may_be_final(),
+    let (all_versions, confirmation) = (RwSignal::new(false), DeleteConfirmation::new());
+    let is_reversible =
+        move || !all_versions.get() && versioning.get() == Some(Versioning::Enabled);
+    // A user who has read that the delete is reversible must notice when it no longer is.
+    let was_reversible = is_reversible();
+    let is_one_object = target.single().is_some_and(|item| !item.is_folder);
+    let needs_phrase = Memo::new(move |_| {
+        !is_reversible() && (all_versions.get() || was_reversible || !is_one_object)
+    });
+    let consequence = move || {
+        if all_versions.get() {
+            text::delete_versions_warning()
+        } else {
+            delete_consequence(versioning.get())
+        }
     };
-    let choice = move || (versioning.get()? != Versioning::Off).then(|| choice(is_permanent));
-    let details = {
-        let target = target.clone();
-        move || is_permanent.get().then(|| untrack(|| permanent(page, &target, confirmation)))
+    let choice = move || (versioning.get()? != Versioning::Off).then(|| choice(page, all_versions));
+    let counted = target.clone();
+    let versions = Memo::new(move |_| {
+        all_versions.get().then(|| counted.count(&page.place.get_untracked(), true))
+    });
+    let version_count = move || {
+        let versions = versions.get()?;
+        Some(view! { <p role="status"><b>{versions.try_with(Tally::versions)}</b></p> })
     };
     let inside = view! {
         {summary(&target, move || tally.with(Tally::objects))}
         <p class="destructive">{consequence}</p>
         {parts::anew(choice)}
-        {parts::anew(details)}
+        {parts::anew(version_count)}
+        {confirmation.view(needs_phrase)}
     };
     let sheet =
         Sheet { title: text::delete_objects(), inside: inside.into_any(), does: text::delete() };
-    form.show(sheet, move |form| {
-        let (kind, undo) = match (is_permanent.get_untracked(), versioning.get_untracked()) {
-            (true, _) if confirmation.trimmed() != CONFIRMATION => {
-                return confirmation.wrong.set(Some(text::delete_confirm_mismatch()));
-            }
-            (true, _) => (JobKind::DeleteVersions, Undo::Unavailable),
-            (false, Some(Versioning::Enabled)) => (JobKind::Delete, Undo::Offered),
-            (false, _) => (JobKind::Delete, Undo::Unavailable),
-        };
-        form.start(&target, requests(&target, kind).collect(), undo);
+    let is_counting =
+        move || needs_phrase.get() && versions.get().unwrap_or(tally).with(Tally::is_running);
+    form.show_blocked(sheet, is_counting, move |form| {
+        if needs_phrase.get_untracked() && !confirmation.check() {
+            return;
+        }
+        let kind =
+            if all_versions.get_untracked() { JobKind::DeleteVersions } else { JobKind::Delete };
+        let require_versioning = untrack(is_reversible);
+        let jobs = requests(&target, kind).map(|job| CreateJob { require_versioning, ..job });
+        form.start(&target, jobs.collect());
     })
 }
 
-fn choice(is_permanent: RwSignal<bool>) -> AnyView {
-    match controls::denied(&[controls::DELETE_VERSION]) {
-        None => parts::checkbox(text::delete_all_versions(), is_permanent),
+fn choice(page: BucketPage, all_versions: RwSignal<bool>) -> AnyView {
+    match page.denied(&[permissions::DELETE_VERSION]) {
+        None => parts::checkbox(text::delete_all_versions(), all_versions),
         Some(reason) => {
             view! { <p class="sub">{text::delete_versions_denied(reason)}</p> }.into_any()
         }
     }
-}
-
-/// The count of all versions, and the confirmation field.
-fn permanent(page: super::BucketPage, target: &Target, confirmation: Field) -> AnyView {
-    let tally = Tally::start(&page.place.get(), target, true);
-    let input = Input::new("confirmation", text::delete_confirm(CONFIRMATION));
-    view! {
-        <p role="status"><b>{move || tally.with(Tally::versions)}</b></p>
-        {parts::field(confirmation, input)}
-    }
-    .into_any()
 }

@@ -1,5 +1,6 @@
 //! The dialogs of the object browser. Those that change many objects start a job.
 
+mod clock;
 mod delete;
 mod naming;
 mod rewind;
@@ -7,13 +8,13 @@ mod transfer;
 
 use std::rc::Rc;
 
-use coffer_mgmt_api::{CreateJob, JobKind};
+use coffer_mgmt_api::{CreateJob, JobKind, Versioning};
 use coffer_types::ObjectKey;
 use leptos::prelude::*;
 
 use super::target::Target;
 use super::{Action, BucketPage, OpenDialog, Selected};
-use crate::pages::jobs::{Tracker, Undo};
+use crate::pages::jobs::{Tracker, blocked_while};
 use crate::pages::shares::{self, ShareTarget};
 use crate::parts::{self, Sending, Sheet};
 use crate::{address, format, text, unsaved};
@@ -74,14 +75,30 @@ impl Form {
 
     /// Shows the dialog, with the server's error above its fields.
     fn show(self, sheet: Sheet, submit: impl Fn(&Self) + 'static) -> AnyView {
+        self.show_blocked(sheet, || false, submit)
+    }
+
+    /// Like [`Self::show`], but the dialog cannot be submitted while `is_blocked` returns true.
+    fn show_blocked(
+        self,
+        sheet: Sheet,
+        is_blocked: impl Fn() -> bool + 'static,
+        submit: impl Fn(&Self) + 'static,
+    ) -> AnyView {
         let (page, sending) = (self.page, self.sending);
+        let blocked = blocked_while(move || sending.works.get() || is_blocked());
         let inside = (parts::alert(sending.failed), sheet.inside).into_any();
         let close = move || page.dialog.set(None);
-        parts::sheet(Sheet { inside, ..sheet }, sending.works, move || submit(&self), close)
+        parts::sheet(Sheet { inside, ..sheet }, blocked, move || submit(&self), close)
+    }
+
+    /// Whether the page tells the user that the bucket keeps previous versions.
+    fn is_versioned(&self) -> bool {
+        untrack(|| self.page.versioning()) == Some(Versioning::Enabled)
     }
 
     /// Starts jobs on `target` and closes the dialog. The panel closes too if its object goes away.
-    fn start(&self, target: &Target, requests: Vec<CreateJob>, undo: Undo) {
+    fn start(&self, target: &Target, requests: Vec<CreateJob>) {
         let Self { page, sending, tracker, go } = self.clone();
         let place = page.place.get_untracked();
         let removes =
@@ -90,7 +107,7 @@ impl Form {
         if closes_panel && !unsaved::confirm_leaving() {
             return;
         }
-        let started = tracker.start(place.bucket.clone(), requests, undo);
+        let started = tracker.start(place.bucket.clone(), requests);
         sending.send(started, Vec::new(), move |()| {
             if closes_panel && page.place.try_get_untracked().as_ref() == Some(&place) {
                 go(&place.object(None).link(), true);

@@ -1,17 +1,17 @@
 //! The dialogs that ask for a name: "New folder" and "Rename".
 
-use coffer_mgmt_api::{CreateJob, JobDestination, JobKind};
-use coffer_types::ObjectKey;
+use coffer_mgmt_api::{CreateJob, Entry, JobDestination, JobKind, ListObjects, OnConflict};
+use coffer_types::{BucketName, ObjectKey};
 use gloo_net::http::Method;
 use leptos::prelude::*;
+use leptos::task::spawn_local;
 
 use super::transfer::ConflictChoice;
 use super::{Form, requests};
 use crate::pages::bucket::place::parent;
 use crate::pages::bucket::target::{Item, Target};
-use crate::pages::jobs::Undo;
 use crate::parts::{self, Field, Input, Sheet};
-use crate::{format, s3, text};
+use crate::{api, format, s3, text};
 
 /// Creates the empty object with a trailing slash that S3 consoles use as a folder.
 pub(super) fn new_folder(form: Form) -> AnyView {
@@ -62,12 +62,40 @@ pub(super) fn rename(form: Form, item: Item) -> AnyView {
         if prefix == item.key {
             return name.wrong.set(Some(text::rename_unchanged()));
         }
-        let bucket = form.page.place.get_untracked().bucket;
-        let destination = Some(JobDestination { bucket, prefix, on_conflict: conflict.get() });
-        let moves = requests(&target, JobKind::Move)
-            .map(|request| CreateJob { destination: destination.clone(), ..request });
-        form.start(&target, moves.collect(), Undo::Unavailable);
+        let (bucket, on_conflict) = (form.page.place.get_untracked().bucket, conflict.get());
+        let to = JobDestination { bucket, prefix, on_conflict };
+        let require_versioning = form.is_versioned();
+        let moves = requests(&target, JobKind::Move).map(|job| CreateJob {
+            destination: Some(to.clone()),
+            require_versioning,
+            ..job
+        });
+        let moves = moves.collect();
+        if item.is_folder || on_conflict == OnConflict::Replace {
+            return form.start(&target, moves);
+        }
+        let (form, target) = (form.clone(), target.clone());
+        form.sending.works.set(true);
+        spawn_local(async move {
+            let is_taken = exists(&to.bucket, &to.prefix).await;
+            if form.sending.works.is_disposed() {
+                return;
+            }
+            form.sending.works.set(false);
+            if is_taken {
+                name.wrong.set(Some(text::rename_exists()));
+            } else {
+                form.start(&target, moves);
+            }
+        });
     })
+}
+
+/// Whether an object is known to have this key. If the listing fails, the job reports a conflict.
+async fn exists(bucket: &BucketName, key: &str) -> bool {
+    let request = ListObjects { prefix: key.to_owned(), ..Default::default() };
+    let has_key = |entry: &Entry| matches!(entry, Entry::Object(it) if it.key.as_str() == key);
+    api::call(bucket, &request).await.is_ok_and(|listing| listing.entries.iter().any(has_key))
 }
 
 /// The key for the typed name in `folder`. If there is none, the field says why.

@@ -3,12 +3,14 @@
 use coffer_mgmt_api::{CreateJob, JobKind};
 use coffer_types::Timestamp;
 use leptos::prelude::*;
+use leptos::task::spawn_local;
 
+use super::clock::Skew;
 use super::{Form, requests, summary};
 use crate::api::Failed;
 use crate::pages::bucket::Place;
-use crate::pages::bucket::target::{Tally, Target};
-use crate::pages::jobs::Undo;
+use crate::pages::bucket::target::Target;
+use crate::pages::jobs::Tally;
 use crate::parts::{self, Sheet};
 use crate::{browser, text};
 
@@ -16,11 +18,23 @@ const MINUTE_MILLIS: u64 = 60_000;
 
 pub(super) fn choose_time(form: Form) -> AnyView {
     let field_value = |time| browser::local(time).replace(' ', "T");
-    let minutes_ago = |minutes: u64| {
-        Timestamp::from_millis(browser::now().as_millis().saturating_sub(minutes * MINUTE_MILLIS))
+    // Versions are dated by the server, whose clock may differ from the browser's.
+    let skew = RwSignal::new(None::<Skew>);
+    let now = move || skew.get_untracked().unwrap_or_default().server_time();
+    let minutes_ago = move |minutes: u64| {
+        Timestamp::from_millis(now().as_millis().saturating_sub(minutes * MINUTE_MILLIS))
     };
-    let initial = form.page.place.get().as_of.unwrap_or_else(|| minutes_ago(5));
-    let time = RwSignal::new(field_value(initial));
+    let as_of = form.page.place.get().as_of;
+    let default_value = move || field_value(as_of.unwrap_or_else(|| minutes_ago(5)));
+    let initial = default_value();
+    let time = RwSignal::new(initial.clone());
+    spawn_local(async move {
+        let measured = Skew::measure().await;
+        if skew.try_set(Some(measured)).is_none() && time.get_untracked() == initial {
+            time.set(default_value());
+        }
+    });
+    let is_measuring = move || skew.with(Option::is_none);
     let presets = [
         (1, text::minutes(1)),
         (60, text::hours(1)),
@@ -28,7 +42,12 @@ pub(super) fn choose_time(form: Form) -> AnyView {
         (10_080, text::days(7)),
     ];
     let presets = presets.map(|(minutes, span)| {
-        parts::button("btn", text::ago(span), move || time.set(field_value(minutes_ago(minutes))))
+        let choose = move || time.set(field_value(minutes_ago(minutes)));
+        view! {
+            <button class="btn" type="button" disabled=is_measuring on:click=move |_| choose()>
+                {text::ago(span)}
+            </button>
+        }
     });
     let inside = view! {
         <p>{text::rewind_about()}</p>
@@ -39,8 +58,8 @@ pub(super) fn choose_time(form: Form) -> AnyView {
         {parts::within("row", Vec::from(presets).into_any())}
     };
     let sheet = Sheet { title: text::rewind(), inside: inside.into_any(), does: text::rewind() };
-    form.show(sheet, move |form| {
-        let now = browser::now();
+    form.show_blocked(sheet, is_measuring, move |form| {
+        let now = now();
         let Some(chosen) = browser::time_in(&time.get_untracked()).filter(|it| *it <= now) else {
             return form.sending.failed.set(Some(Failed::told(text::rewind_future())));
         };
@@ -56,7 +75,7 @@ pub(super) fn choose_time(form: Form) -> AnyView {
 pub(super) fn restore(form: Form, target: Target) -> AnyView {
     let place = form.page.place.get();
     let as_of = place.as_of;
-    let tally = as_of.map(|_| Tally::start(&place, &target, false));
+    let tally = as_of.map(|_| target.count(&place, false));
     let about = match as_of {
         Some(time) => text::restore_as_of(browser::local(time)),
         None => text::restore_deleted(),
@@ -67,7 +86,7 @@ pub(super) fn restore(form: Form, target: Target) -> AnyView {
         Sheet { title: text::restore_objects(), inside, does: text::restore() },
         move |form| {
             let jobs = requests(&target, JobKind::Restore).map(|job| CreateJob { as_of, ..job });
-            form.start(&target, jobs.collect(), Undo::Unavailable);
+            form.start(&target, jobs.collect());
         },
     )
 }

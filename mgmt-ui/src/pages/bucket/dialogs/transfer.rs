@@ -13,8 +13,8 @@ use crate::icon;
 use crate::pages::bucket::context::suspended_warning;
 use crate::pages::bucket::controls;
 use crate::pages::bucket::place::parent;
-use crate::pages::bucket::target::{Tally, Target};
-use crate::pages::jobs::Undo;
+use crate::pages::bucket::target::Target;
+use crate::pages::jobs::Tally;
 use crate::parts::{self, Field, Input, Sheet};
 use crate::{api, format, text};
 
@@ -39,7 +39,7 @@ impl ConflictChoice {
 
 pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
     let source = form.page.place.get();
-    let tally = Tally::start(&source, &target, false);
+    let tally = target.count(&source, false);
     let (bucket, folder, conflict) = (Field::new(), Field::new(), ConflictChoice::new());
     bucket.value.set(source.bucket.to_string());
     folder.value.set(target.base.clone());
@@ -84,9 +84,13 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
             return folder.wrong.set(Some(text::destination_is_source()));
         }
         let destination = Some(JobDestination { bucket, prefix, on_conflict: conflict.get() });
-        let jobs = requests(&target, kind)
-            .map(|request| CreateJob { destination: destination.clone(), ..request });
-        form.start(&target, jobs.collect(), Undo::Unavailable);
+        let require_versioning = kind == JobKind::Move && form.is_versioned();
+        let jobs = requests(&target, kind).map(|request| CreateJob {
+            destination: destination.clone(),
+            require_versioning,
+            ..request
+        });
+        form.start(&target, jobs.collect());
     })
 }
 

@@ -1,14 +1,15 @@
 //! The bar that says what is selected and offers what can be done with it.
 
-use coffer_mgmt_api::{CreateShare, CreateZipDownload, Endpoint, Needs};
+use coffer_mgmt_api::CreateZipDownload;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use crate::api::{self, Failed};
 use crate::icon::{self, icon};
-use crate::pages::bucket::controls::{self, DELETE, READ, WRITE, denied};
-use crate::pages::bucket::target::{Tally, Target};
-use crate::pages::bucket::{Action, BucketPage, Place, Selected};
+use crate::pages::bucket::permissions::{DELETE, READ, SHARE, WRITE};
+use crate::pages::bucket::target::Target;
+use crate::pages::bucket::{Action, BucketPage, Place, Selected, controls};
+use crate::pages::jobs::Tally;
 use crate::{browser, format, parts, s3, text};
 
 /// How much is selected.
@@ -39,21 +40,16 @@ pub(super) fn bar(page: BucketPage) -> AnyView {
         let (is_rewound, shows_deleted) = page.place.with(|it| (it.as_of.is_some(), it.deleted));
         Some(Offer { extent, is_rewound, shows_deleted })
     });
-    // "Everything" must not outlive the filter under which it was chosen.
-    let filters = Memo::new(move |_| page.place.with(|place| place.filters.clone()));
-    Effect::new(move |_| {
-        filters.with(|_| ());
-        if page.selected.with_untracked(|selected| selected.everything_under.is_some()) {
-            page.selected.set(Selected::default());
-        }
-    });
     Effect::new(move |_| {
         page.selected.track();
         failed.set(None);
     });
     let content = move || match offer.get() {
         None => view! { <span class="sub hint">{text::selection_hint()}</span> }.into_any(),
-        Some(offer) => untrack(|| (summary(page, offer), buttons(page, offer, failed)).into_any()),
+        Some(offer) => {
+            page.track_permissions();
+            untrack(|| (summary(page, offer), buttons(page, offer, failed)).into_any())
+        }
     };
     view! {
         <div class="selection" role="group" aria-label=text::selection()>
@@ -65,7 +61,7 @@ pub(super) fn bar(page: BucketPage) -> AnyView {
 
 fn summary(page: BucketPage, offer: Offer) -> AnyView {
     let is_everything = offer.extent == Extent::Everything;
-    let tally = is_everything.then(|| Tally::start(&page.place.get(), &page.target(), false));
+    let tally = is_everything.then(|| page.target().count(&page.place.get(), false));
     let status = move || match tally {
         Some(tally) => text::selected_everything(tally.with(Tally::objects)),
         None => text::selected_rows(page.selected.with(|selected| selected.items.len())),
@@ -89,6 +85,7 @@ fn summary(page: BucketPage, offer: Offer) -> AnyView {
 }
 
 fn buttons(page: BucketPage, offer: Offer, failed: RwSignal<Option<Failed>>) -> AnyView {
+    let denied = move |actions: &[&str]| page.denied(actions);
     let open = move |action| move || page.open_for(action, untrack(|| page.target()));
     let button =
         |action, outline, label, reason| controls::button(outline, label, reason, open(action));
@@ -107,11 +104,7 @@ fn buttons(page: BucketPage, offer: Offer, failed: RwSignal<Option<Failed>>) -> 
     let not_single = (offer.extent != Extent::One).then(text::select_exactly_one);
     let is_whole_folder = offer.extent == Extent::Everything
         && page.place.with(|place| place.listed() == place.prefix);
-    let no_share = match CreateShare::LINE.needs {
-        Needs::Action(action) => denied(&[action]),
-        Needs::Nothing | Needs::Sender => None,
-    };
-    let no_share = no_share.or_else(|| not_single.clone().filter(|_| !is_whole_folder));
+    let no_share = denied(&[SHARE]).or_else(|| not_single.clone().filter(|_| !is_whole_folder));
     let (no_move, no_delete) = (denied(&[READ, WRITE, DELETE]), denied(&[DELETE]));
     let (is_delete_disabled, delete) = (no_delete.is_some(), open(Action::Delete));
     buttons.extend([

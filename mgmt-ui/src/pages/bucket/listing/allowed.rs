@@ -1,12 +1,11 @@
 //! Leads a user who may list only some prefixes of a bucket to them.
 
-use coffer_mgmt_api::ListBuckets;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use crate::api::{self, Failed};
+use crate::api::Failed;
 use crate::icon;
-use crate::pages::bucket::Place;
+use crate::pages::bucket::{Place, permissions};
 use crate::{address, format, parts, text};
 
 /// The prefixes under the open folder that the user may list, once the folder itself is denied. If
@@ -22,9 +21,7 @@ pub(super) fn folders(place: Memo<Place>, failed: RwSignal<Option<Failed>>) -> M
         }
         let (denied, go) = (place.get_untracked(), go.clone());
         spawn_local(async move {
-            let request = ListBuckets { prefix: denied.bucket.to_string(), ..Default::default() };
-            let buckets = api::call(&(), &request).await.map(|it| it.buckets).unwrap_or_default();
-            let bucket = buckets.into_iter().find(|bucket| bucket.name == denied.bucket);
+            let bucket = permissions::list_entry(&denied.bucket).await;
             let folders = bucket.map(|bucket| bucket.folders).unwrap_or_default();
             if place.try_get_untracked().as_ref() != Some(&denied) {
                 return;

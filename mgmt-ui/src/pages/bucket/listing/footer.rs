@@ -6,7 +6,7 @@ use coffer_mgmt_api::SortBy;
 use leptos::prelude::*;
 
 use super::{Context, Listing, Scan};
-use crate::pages::bucket::{Place, controls};
+use crate::pages::bucket::{BucketPage, Place, permissions};
 use crate::{format, parts, text};
 
 /// The previous page of each page that was reached with "Next page", both as URLs. Cursors only
@@ -27,7 +27,7 @@ pub(super) fn view(context: Context, listing: Memo<Listing>) -> AnyView {
     let next = Memo::new(move |_| listing.with(|listing| listing.next.clone()));
     let scan = Memo::new(move |_| listing.with(|listing| listing.scan.clone()));
     let has_versions = Memo::new(move |_| page.has_versions());
-    let empty = move || is_empty.get().then(|| empty(&place.get(), has_versions.get()));
+    let empty = move || is_empty.get().then(|| empty(page, &place.get(), has_versions.get()));
     let progress = move || scan.get().and_then(|scan| progress(&place.get(), &scan));
     let pages = move || {
         let is_partial = scan.with(|scan| scan.as_ref().is_some_and(|scan| !scan.is_complete));
@@ -68,7 +68,7 @@ fn progress(place: &Place, scan: &Scan) -> Option<AnyView> {
     Some(view! { <p class="scan sub" role="status">{message}</p> }.into_any())
 }
 
-fn empty(place: &Place, has_versions: bool) -> AnyView {
+fn empty(page: BucketPage, place: &Place, has_versions: bool) -> AnyView {
     if !place.filters.text.is_empty() || place.filters.has_range() || place.after.is_some() {
         let wider = (!place.filters.recursive).then(|| {
             let mut wider = place.first_page();
@@ -81,12 +81,12 @@ fn empty(place: &Place, has_versions: bool) -> AnyView {
     if place.as_of.is_some() {
         return parts::nothing(text::rewind_empty());
     }
-    let may_list_versions = controls::denied(&[controls::LIST_VERSIONS]).is_none();
+    let may_list_versions = page.denied(&[permissions::LIST_VERSIONS]).is_none();
     let deleted = (has_versions && may_list_versions && !place.deleted).then(|| {
         let link = Place { deleted: true, ..place.clone() }.link();
         view! { <p><a href=link>{text::look_for_deleted()}</a></p> }
     });
-    let upload = controls::denied(&[controls::WRITE]).is_none().then(|| {
+    let upload = page.denied(&[permissions::WRITE]).is_none().then(|| {
         let target = format::shell(&format!("s3://{}/{}", place.bucket, place.prefix));
         let command = parts::aws(&format!("cp --recursive . {target}"));
         view! { <p>{text::how_to_upload()}</p>{parts::lines(text::lines_for_your_shell(), command)} }

@@ -2,6 +2,7 @@
 
 mod actions;
 mod allowed;
+mod focus;
 mod footer;
 mod row;
 mod table;
@@ -12,9 +13,11 @@ use leptos::prelude::*;
 
 pub(super) use toolbar::rewind_banner;
 
+use self::focus::FocusTarget;
 use self::footer::Trail;
 use self::row::Row;
-use super::{BucketPage, Selected, query};
+use super::{BucketPage, Selected, permissions, query};
+use crate::api::Failed;
 use crate::live::{self, Live};
 use crate::{parts, text};
 
@@ -62,16 +65,20 @@ fn rows(entries: Vec<Entry>, deleted_folders: &[String], folder: &str) -> Vec<Ro
 /// The card with the listing. `last_opened` is the key whose row gets the focus back.
 pub(super) fn view(page: BucketPage, last_opened: Memo<Option<String>>) -> AnyView {
     let place = page.place;
-    let scope = Memo::new(move |_| place.with(|place| (place.prefix.clone(), place.as_of)));
+    // An action must not apply to rows that another folder, search or time no longer lists.
+    let scope = Memo::new(move |_| {
+        place.with(|it| (it.prefix.clone(), it.filters.clone(), it.deleted, it.as_of))
+    });
     Effect::watch(move || scope.get(), move |_, _, _| page.selected.set(Selected::default()), true);
-    let context = Context { page, last_opened, trail: Trail::new() };
+    let context = Context { page, last_opened, trail: Trail::new(), focus: FocusTarget::new() };
     let needs_search = Memo::new(move |_| place.with(query::needs_search));
     let content = move || {
         let needs_search = needs_search.get();
         untrack(|| if needs_search { searched(context) } else { listed(context) })
     };
     view! {
-        <section class="card listing" aria-label=text::objects()>
+        <section class="card listing" aria-label=text::objects()
+            on:click=move |event| context.focus.remember(&event)>
             {toolbar::view(page)}{actions::bar(page)}{parts::anew(content)}
         </section>
     }
@@ -84,6 +91,7 @@ struct Context {
     page: BucketPage,
     last_opened: Memo<Option<String>>,
     trail: Trail,
+    focus: FocusTarget,
 }
 
 fn listed(context: Context) -> AnyView {
@@ -118,8 +126,17 @@ fn content<T: Clone + Send + Sync>(
         }
     });
     let allowed = allowed::folders(place, live.failed);
-    let rows = move || (table::view(context, listing), footer::view(context, listing)).into_any();
+    let rows = move || {
+        context.focus.restore();
+        (table::view(context, listing), footer::view(context, listing)).into_any()
+    };
+    let is_upload_only = Memo::new(move |_| {
+        live.failed.with(|failed| failed.as_ref().map(Failed::status)) == Some(403)
+            && context.page.denied(&[permissions::LIST]).is_some()
+            && context.page.denied(&[permissions::WRITE]).is_none()
+    });
     parts::anew(move || match allowed.get().as_slice() {
+        [] if is_upload_only.get() => parts::nothing(text::upload_only()),
         [] => parts::kept(live, rows),
         folders => allowed::view(&place.get(), folders),
     })

@@ -8,7 +8,7 @@ use super::Context;
 use crate::icon::{self, icon};
 use crate::pages::bucket::query::{Column, Layout};
 use crate::pages::bucket::target::{Item, Target};
-use crate::pages::bucket::{Action, BucketPage, Place, controls};
+use crate::pages::bucket::{Action, BucketPage, Place, permissions};
 use crate::parts::{self, Mood};
 use crate::{browser, format, s3, text};
 
@@ -129,12 +129,14 @@ fn symbol(place: &Place, layout: &Layout, row: &Row) -> AnyView {
 
 fn deleted_marks(page: BucketPage, item: &Item, name: &str) -> AnyView {
     let target = Target::one(&page.place.with_untracked(|it| it.prefix.clone()), item.clone());
-    let restore = controls::denied(&[controls::WRITE]).is_none().then(|| {
-        parts::act(text::restore(), text::restore_row(name), false, move || {
-            page.open_for(Action::Restore, target.clone());
-        })
-    });
-    (parts::badge(Mood::Plain, text::deleted()), restore).into_any()
+    let spoken = text::restore_row(name);
+    let restore = move || {
+        let target = target.clone();
+        let open = move || page.open_for(Action::Restore, target.clone());
+        let is_allowed = page.denied(&[permissions::WRITE]).is_none();
+        is_allowed.then(|| parts::act(text::restore(), spoken.clone(), false, open))
+    };
+    (parts::badge(Mood::Plain, text::deleted()), parts::anew(restore)).into_any()
 }
 
 /// The cells after the name.

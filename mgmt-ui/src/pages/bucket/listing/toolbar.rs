@@ -8,7 +8,7 @@ use crate::icon::{self, icon};
 use crate::pages::bucket::place::parent;
 use crate::pages::bucket::query::{Column, Filters};
 use crate::pages::bucket::target::{Item, Target};
-use crate::pages::bucket::{Action, BucketPage, OpenDialog, Place, controls};
+use crate::pages::bucket::{Action, BucketPage, OpenDialog, Place, controls, permissions};
 use crate::{address, browser, format, parts, size_input, text};
 
 /// A search is a scan on the server, so it waits for a pause in typing.
@@ -49,7 +49,7 @@ pub(super) fn view(page: BucketPage) -> AnyView {
             {disclosure(text::search_filters(), shows_filters)}
             {disclosure(text::choose_columns(), shows_columns)}
             <span class="spacer"></span>
-            {parts::anew(move || offers_history.get().then(|| untrack(|| history(page))))}
+            {parts::anew(move || offers_history.get().then(|| history(page)))}
         </header>
         {parts::anew(move || shows_filters.get().then(|| untrack(|| filters(place))))}
         {parts::anew(move || shows_columns.get().then(|| untrack(|| columns(place))))}
@@ -177,7 +177,7 @@ fn toggle(
 
 /// "Show deleted" and "Rewind".
 fn history(page: BucketPage) -> AnyView {
-    let denied = controls::denied(&[controls::LIST_VERSIONS]);
+    let denied = page.denied(&[permissions::LIST_VERSIONS]);
     let toggled = |place: &Place| Place { deleted: !place.deleted, after: None, ..place.clone() };
     let deleted = denied
         .is_none()
@@ -197,7 +197,7 @@ pub(in crate::pages::bucket) fn rewind_banner(page: BucketPage) -> AnyView {
     let exit = move || page.place.with(|it| Place { as_of: None, ..it.first_page() }.link());
     parts::anew(move || {
         let time = browser::local(as_of.get()?);
-        let denied = controls::denied(&[controls::WRITE]);
+        let denied = page.denied(&[permissions::WRITE]);
         Some(view! {
             <section class="rewound" aria-label=text::rewind()>
                 <p role="status"><b>{text::rewound_to(time)}</b>" "{text::rewound_read_only()}</p>

@@ -1,13 +1,13 @@
 //! The Details tab: an object's properties, its addresses, and its metadata.
 
-use coffer_mgmt_api::{ObjectDetails, UpdateMetadata};
+use coffer_mgmt_api::ObjectDetails;
 use leptos::html;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
 use super::{Panel, Target, metadata, note};
 use crate::icon::{self, icon};
-use crate::pages::buckets::controls::button_for;
+use crate::pages::bucket::permissions::WRITE;
 use crate::session::Session;
 use crate::{browser, format, parts, text};
 
@@ -95,10 +95,15 @@ fn copyable(name: String, value: String) -> AnyView {
     let status =
         move || copied.get().map(|done| if done { text::copied() } else { text::not_copied() });
     let label = text::panel_copy(&name);
+    // Invisible characters are shown escaped, but copied as they are.
+    let escaped = Some(format::name(&value)).filter(|escaped| *escaped != value);
+    let is_hidden = escaped.is_some();
     view! {
         <dt>{name}</dt>
         <dd class="copyable">
-            <code data-server="" node_ref=element>{value}</code>
+            {escaped.map(|escaped| view! { <code data-server="">{escaped}</code> })}
+            <code class:sr=is_hidden aria-hidden=is_hidden.then_some("true") data-server=""
+                node_ref=element>{value}</code>
             <button class="icon" type="button" aria-label=label on:click=copy
                 on:blur=move |_| _ = copied.try_set(None)>{icon(icon::COPY)}</button>
             <span class="sub" aria-live="polite">{status}</span>
@@ -125,7 +130,7 @@ fn metadata_list(
     };
     let edit = panel.is_current().then(|| {
         let open = move || editing.set(Some(details.clone()));
-        button_for::<UpdateMetadata>("link", text::panel_edit_metadata(), open)
+        panel.page.button("link", text::panel_edit_metadata(), &[WRITE], open)
     });
     view! {
         <section aria-label=text::panel_metadata()>

@@ -10,16 +10,16 @@ mod preview;
 mod table;
 mod versions;
 
-use coffer_mgmt_api::{DeleteObjects, GetObjectDetails, ObjectDetails, UpdateMetadata};
+use coffer_mgmt_api::{GetObjectDetails, ObjectDetails};
 use coffer_types::{BucketName, ObjectKey};
 use leptos::prelude::*;
 use web_sys::MouseEvent;
 
+use super::permissions::{DELETE, READ, SHARE, WRITE};
 use super::{Action, BucketPage, Place};
 use crate::api::Failed;
 use crate::icon::{self, icon};
 use crate::live::{self, Live};
-use crate::pages::buckets::controls::{button_for, missing_permission};
 use crate::pages::shares::{self, ShareTarget};
 use crate::{address, format, parts, s3, text};
 
@@ -198,10 +198,10 @@ fn actions(panel: Panel) -> AnyView {
     let open =
         move |action| move || panel.page.open_dialog(action, panel.target.get_value().key.as_str());
     let changes = panel.is_current().then(|| {
-        let denied = missing_permission::<DeleteObjects>();
-        let (is_denied, delete) = (denied.is_some(), open(Action::Delete));
+        let denied = move || panel.page.denied(&[DELETE]);
+        let (is_denied, delete) = (move || denied().is_some(), open(Action::Delete));
         view! {
-            {button_for::<UpdateMetadata>("btn", text::panel_rename(), open(Action::Rename))}
+            {panel.page.button("btn", text::panel_rename(), &[READ, WRITE, DELETE], open(Action::Rename))}
             <button class="btn bad" type="button" aria-keyshortcuts="Delete" disabled=is_denied
                 title=denied on:click=move |_| delete()>{text::delete()}</button>
         }
@@ -211,7 +211,7 @@ fn actions(panel: Panel) -> AnyView {
             <a class="btn" href=target.url(&[]) download=target.file_name().to_owned()>
                 {text::download()}
             </a>
-            {parts::button("btn", text::panel_share(), move || sharing.set(true))}
+            {panel.page.button("btn", text::panel_share(), &[SHARE], move || sharing.set(true))}
             {changes}
         </div>
         {parts::anew(share_dialog)}

@@ -3,7 +3,7 @@
 //! Nothing in an object can run in the console: HTML and SVG are shown as text, and the server
 //! sends media and PDFs with a sandbox policy.
 
-use coffer_mgmt_api::{GetObjectDetails, ListArchive, ObjectDetails, UpdateMetadata};
+use coffer_mgmt_api::{GetObjectDetails, ListArchive, ObjectDetails};
 use leptos::prelude::*;
 
 use super::editor::{self, Edit};
@@ -11,7 +11,8 @@ use super::{Panel, Target, content, note, table};
 use crate::api::{self, Failed};
 use crate::encoding::Decoded;
 use crate::kind::{self, Kind, Syntax};
-use crate::pages::buckets::controls::{button_for, disabled_button, load_once};
+use crate::pages::bucket::permissions::WRITE;
+use crate::pages::buckets::controls::{disabled_button, load_once};
 use crate::{browser, markdown, parts, tabular, text};
 
 type Editing = RwSignal<Option<Edit>>;
@@ -123,7 +124,7 @@ fn text_preview(panel: Panel, details: ObjectDetails, syntax: Syntax, editing: E
             Some(layout) => {
                 let edit = Edit { details: details.clone(), text: text.clone(), layout };
                 let start = move || editing.set(Some(edit.clone()));
-                button_for::<UpdateMetadata>("link", text::preview_edit(), start)
+                panel.page.button("link", text::preview_edit(), &[WRITE], start)
             }
         });
         let source = RwSignal::new(false);

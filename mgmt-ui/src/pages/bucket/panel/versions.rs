@@ -9,9 +9,8 @@ use leptos::prelude::*;
 use super::{Panel, Target, note, preview};
 use crate::api::{self, Failed};
 use crate::kind::Kind;
-use crate::pages::buckets::controls::{
-    self, Confirmation, DELETE_PHRASE, button_for, load_once, missing_permission,
-};
+use crate::pages::bucket::permissions::{DELETE_VERSION, LIST_VERSIONS, WRITE};
+use crate::pages::buckets::controls::{self, Confirmation, DELETE_PHRASE, load_once};
 use crate::parts::{self, Mood, Sending};
 use crate::{address, browser, format, live, text};
 
@@ -19,8 +18,6 @@ use crate::{address, browser, format, live, text};
 #[derive(Clone, Copy)]
 struct History {
     panel: Panel,
-    /// The cursor of the page; `None` for the newest versions.
-    after: RwSignal<Option<String>>,
     selected: RwSignal<Vec<Version>>,
     question: RwSignal<Option<Question>>,
     restoring: Sending,
@@ -35,19 +32,20 @@ enum Question {
 }
 
 pub(super) fn view(panel: Panel) -> AnyView {
-    if let Some(why) = missing_permission::<ListVersions>() {
+    if let Some(why) = panel.page.denied(&[LIST_VERSIONS]) {
         return note(why);
     }
     let history = History {
         panel,
-        after: RwSignal::new(None),
         selected: RwSignal::default(),
         question: RwSignal::new(None),
         restoring: Sending::new(),
     };
+    // The cursor of the page; `None` for the newest versions.
+    let cursor = RwSignal::new(None::<String>);
     let Target { bucket, key, .. } = panel.target.get_value();
     let live = live::follow::<ListVersions>(move || {
-        (bucket.clone(), ListVersions { key: key.clone(), after: history.after.get() })
+        (bucket.clone(), ListVersions { key: key.clone(), after: cursor.get() })
     });
     let is_off = Memo::new(move |_| panel.page.versioning() == Some(Versioning::Off));
     let bulk_actions = move || {
@@ -55,7 +53,7 @@ pub(super) fn view(panel: Panel) -> AnyView {
         (!selected.is_empty()).then(|| {
             let label = text::version_delete_selected(selected.len());
             let ask = move || history.question.set(Some(Question::Delete(selected.clone())));
-            button_for::<DeleteObjects>("btn bad", label, ask)
+            panel.page.button("btn bad", label, &[DELETE_VERSION], ask)
         })
     };
     let dialog =
@@ -64,7 +62,7 @@ pub(super) fn view(panel: Panel) -> AnyView {
         <section aria-label=text::versions()>
             {parts::anew(move || is_off.get().then(|| note(text::version_not_enabled())))}
             {parts::alert(history.restoring.failed)}
-            {parts::loaded(live, move |page| untrack(|| list(history, page)))}
+            {parts::loaded(live, move |page| untrack(|| list(history, cursor, page)))}
             {parts::anew(bulk_actions)}
             {parts::anew(dialog)}
         </section>
@@ -72,8 +70,12 @@ pub(super) fn view(panel: Panel) -> AnyView {
     .into_any()
 }
 
-fn list(history: History, Versions { versions, next }: Versions) -> AnyView {
-    let is_first = history.after.with(Option::is_none);
+fn list(
+    history: History,
+    cursor: RwSignal<Option<String>>,
+    Versions { versions, next }: Versions,
+) -> AnyView {
+    let is_first = cursor.with(Option::is_none);
     let total = if is_first && next.is_none() {
         let stored = versions.iter().filter(|version| !version.delete_marker);
         summary(stored.clone().count() as u64, stored.map(|version| version.size).sum())
@@ -85,7 +87,7 @@ fn list(history: History, Versions { versions, next }: Versions) -> AnyView {
     let page_button = move |label, after: Option<String>| {
         parts::button("btn", label, move || {
             history.selected.update(Vec::clear);
-            history.after.set(after.clone());
+            cursor.set(after.clone());
         })
     };
     let newest = (!is_first).then(|| page_button(text::version_newest(), None));
@@ -201,7 +203,7 @@ fn actions(history: History, version: Version, is_open: bool) -> Vec<AnyView> {
     }
     if !version.delete_marker && !version.latest {
         let version = version.clone();
-        actions.push(button_for::<RestoreVersion>("link", text::restore(), move || {
+        actions.push(panel.page.button("link", text::restore(), &[WRITE], move || {
             if untrack(|| panel.page.versioning()) == Some(Versioning::Suspended) {
                 history.question.set(Some(Question::Overwrite(version.clone())));
             } else if !history.restoring.works.get_untracked() {
@@ -210,7 +212,7 @@ fn actions(history: History, version: Version, is_open: bool) -> Vec<AnyView> {
             }
         }));
     }
-    actions.push(button_for::<DeleteObjects>("link bad", text::delete(), move || {
+    actions.push(panel.page.button("link bad", text::delete(), &[DELETE_VERSION], move || {
         history.question.set(Some(Question::Delete(vec![version.clone()])));
     }));
     actions

@@ -6,8 +6,9 @@ use leptos::prelude::*;
 
 use super::{Settings, section};
 use crate::api::{self, Failed};
+use crate::pages::bucket::permissions::{DELETE_BUCKET, EMPTY_BUCKET};
 use crate::pages::buckets::PATH;
-use crate::pages::buckets::controls::{self, Confirmation, button_for};
+use crate::pages::buckets::controls::{self, Confirmation};
 use crate::parts::{self, Dialog};
 use crate::session::Session;
 use crate::{address, format, live, text};
@@ -34,16 +35,20 @@ pub(super) fn card(settings: Settings) -> AnyView {
         })
     };
     let ask = move |asked| move || question.set(Some(asked));
+    let page = settings.page;
+    let empty = page.button("btn bad", text::bucket_empty(), &[EMPTY_BUCKET], ask(Question::Empty));
+    let delete =
+        page.button("btn bad", text::bucket_delete(), &[DELETE_BUCKET], ask(Question::Delete));
     let inside = view! {
         <p>{move || content.get().map(controls::content_summary)}</p>
         {parts::anew(progress)}
         <div class="setting">
             <p class="sub">{text::bucket_empty_about()}</p>
-            {button_for::<EmptyBucket>("btn bad", text::bucket_empty(), ask(Question::Empty))}
+            {empty}
         </div>
         <div class="setting">
             <p class="sub">{text::bucket_delete_about()}</p>
-            {button_for::<DeleteBucket>("btn bad", text::bucket_delete(), ask(Question::Delete))}
+            {delete}
         </div>
         {parts::anew(dialog)}
     };

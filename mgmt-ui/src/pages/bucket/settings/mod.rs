@@ -22,6 +22,7 @@ const SECTIONS: [fn(Settings) -> AnyView; 5] =
 /// What the cards share.
 #[derive(Clone, Copy)]
 struct Settings {
+    page: BucketPage,
     name: StoredValue<BucketName>,
     bucket: Live<Bucket>,
     /// `None` if the user may not read the bucket's access status.
@@ -34,6 +35,7 @@ struct Settings {
 pub(super) fn view(page: BucketPage) -> AnyView {
     let bucket = page.bucket;
     let settings = Settings {
+        page,
         name: StoredValue::new(page.place.with_untracked(|place| place.bucket.clone())),
         bucket,
         access: Memo::new(move |_| bucket.value.with(|bucket| bucket.as_ref()?.access.clone())),

@@ -4,7 +4,8 @@ use coffer_mgmt_api::{SetVersioning, Versioning};
 use leptos::prelude::*;
 
 use super::{Settings, note, section};
-use crate::pages::buckets::controls::missing_permission;
+use crate::pages::bucket::permissions::SET_VERSIONING;
+use crate::pages::buckets::controls::{self, Confirmation};
 use crate::pages::buckets::versioning_label;
 use crate::parts::{self, Sending};
 use crate::{api, text};
@@ -14,12 +15,26 @@ pub(super) fn card(settings: Settings) -> AnyView {
         let bucket = settings.bucket.value;
         bucket.with(|bucket| bucket.as_ref().map_or(Versioning::Off, |bucket| bucket.versioning))
     });
-    let sending = Sending::new();
-    let toggle = move |_| {
+    let (sending, is_asking) = (Sending::new(), RwSignal::new(false));
+    let set = move |enabled| {
         let name = settings.name.get_value();
-        let request = SetVersioning { enabled: state.get_untracked() != Versioning::Enabled };
-        let sent = async move { api::call(&name, &request).await };
-        sending.send(sent, Vec::new(), move |()| settings.bucket.pulse.now());
+        async move { api::call(&name, &SetVersioning { enabled }).await }
+    };
+    let toggle = move || {
+        if state.get_untracked() == Versioning::Enabled {
+            is_asking.set(true);
+        } else {
+            sending.send(set(true), Vec::new(), move |()| settings.bucket.pulse.now());
+        }
+    };
+    let dialog = move || {
+        let confirmation = Confirmation {
+            title: text::bucket_suspend_title(settings.name.get_value()),
+            inside: view! { <p>{text::bucket_suspend_about()}</p> }.into_any(),
+            phrase: None,
+            action: text::bucket_suspend_versioning(),
+        };
+        controls::confirm(confirmation, move || set(false), move || _ = is_asking.try_set(false))
     };
     let about = move || match state.get() {
         Versioning::Off => text::bucket_versioning_about(),
@@ -30,7 +45,7 @@ pub(super) fn card(settings: Settings) -> AnyView {
         Versioning::Enabled => text::bucket_suspend_versioning(),
         Versioning::Off | Versioning::Suspended => text::bucket_enable_versioning(),
     };
-    let missing = missing_permission::<SetVersioning>();
+    let missing = settings.page.denied(&[SET_VERSIONING]);
     let is_denied = missing.is_some();
     let inside = view! {
         {parts::alert(sending.failed)}
@@ -39,9 +54,12 @@ pub(super) fn card(settings: Settings) -> AnyView {
                 <p role="status">{move || text::bucket_versioning_is(versioning_label(state.get()))}</p>
                 <p class="sub">{about}</p>
             </div>
-            <button class="btn" type="button" disabled=is_denied on:click=toggle>{label}</button>
+            <button class="btn" type="button" disabled=is_denied on:click=move |_| toggle()>
+                {label}
+            </button>
         </div>
         {missing.map(note)}
+        {parts::anew(move || is_asking.get().then(|| untrack(dialog)))}
     };
     section(text::bucket_versioning(), inside)
 }

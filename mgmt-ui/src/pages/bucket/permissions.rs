@@ -1,0 +1,64 @@
+//! What the user may do in the open bucket.
+
+use coffer_mgmt_api::{Bucket, ListBuckets, Needs};
+use coffer_types::BucketName;
+use leptos::prelude::*;
+use leptos::task::spawn_local;
+
+use crate::api::{self, Failed};
+use crate::live::Live;
+use crate::session::Session;
+
+pub(super) const LIST: &str = "s3:ListBucket";
+pub(super) const READ: &str = "s3:GetObject";
+pub(super) const WRITE: &str = "s3:PutObject";
+pub(super) const DELETE: &str = "s3:DeleteObject";
+pub(super) const DELETE_VERSION: &str = "s3:DeleteObjectVersion";
+pub(super) const LIST_VERSIONS: &str = "s3:ListBucketVersions";
+pub(super) const SHARE: &str = "coffer:CreateShare";
+pub(super) const SET_VERSIONING: &str = "s3:PutBucketVersioning";
+pub(super) const EMPTY_BUCKET: &str = "coffer:EmptyBucket";
+pub(super) const DELETE_BUCKET: &str = "s3:DeleteBucket";
+
+const ALL: [&str; 10] = [
+    LIST,
+    READ,
+    WRITE,
+    DELETE,
+    DELETE_VERSION,
+    LIST_VERSIONS,
+    SHARE,
+    SET_VERSIONING,
+    EMPTY_BUCKET,
+    DELETE_BUCKET,
+];
+
+/// The actions that the user may not use anywhere in the bucket. Until the server has reported
+/// them, these are the actions that the user may not use in any bucket.
+pub(super) fn denied_actions(name: BucketName, bucket: Live<Bucket>) -> Memo<Vec<&'static str>> {
+    // A user who may use only a prefix cannot read the bucket, but finds it in the bucket list.
+    let listed = RwSignal::new(None::<Bucket>);
+    let is_unreadable =
+        Memo::new(move |_| bucket.failed.with(|it| it.as_ref().map(Failed::status)) == Some(403));
+    Effect::new(move |_| {
+        if is_unreadable.get() {
+            let name = name.clone();
+            spawn_local(async move { _ = listed.try_set(list_entry(&name).await) });
+        }
+    });
+    let session = Session::get();
+    Memo::new(move |_| {
+        let allowed = bucket.value.get().or_else(|| listed.get()).map(|it| it.allowed_actions);
+        let is_allowed = |action: &'static str| match &allowed {
+            Some(allowed) => allowed.iter().any(|it| it == action),
+            None => session.meets(Needs::Action(action)),
+        };
+        ALL.into_iter().filter(|action| !is_allowed(action)).collect()
+    })
+}
+
+/// The bucket's entry in the user's bucket list.
+pub(super) async fn list_entry(name: &BucketName) -> Option<Bucket> {
+    let request = ListBuckets { prefix: name.to_string(), ..Default::default() };
+    api::call(&(), &request).await.ok()?.buckets.into_iter().find(|bucket| bucket.name == *name)
+}
