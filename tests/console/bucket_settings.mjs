@@ -113,6 +113,9 @@ walk("a bucket is created with versioning, and deleted from the list", async (op
   await go(page, "/buckets/notes?tab=settings");
   await card(page, "Versioning").getByText("Versioning: Enabled").waitFor();
   await button(page, "Suspend versioning").click();
+  await dialog.getByText("Existing versions are kept.").waitFor();
+  assert.equal((await call(page, "GET", "/api/v1/buckets/notes")).versioning, "enabled");
+  await button(dialog, "Suspend versioning").click();
   await card(page, "Versioning").getByText("Versioning: Suspended").waitFor();
 
   await go(page, "/buckets");

@@ -4,9 +4,11 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 
 import {
-  ANNA, CONSOLE, PHONE, becomes, call, go, heading, look, openAs, paste, until, walk,
+  ANNA, CONSOLE, PHONE, becomes, call, expect, go, heading, look, openAs, paste, until, walk,
 } from "./browser.mjs";
-import { act, button, closeTray, completed, count, get, link, names, put, runJob } from "./listing.mjs";
+import {
+  act, button, closeTray, completed, confirmDelete, count, get, link, names, put, runJob,
+} from "./listing.mjs";
 
 /** A PNG of one pixel. */
 const DOT = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGP4DwABAQEAsTj2FAAAAABJRU5ErkJggg==";
@@ -46,8 +48,13 @@ walk("the listing is paged, sorted, searched and counted by the server", async (
   await page.goto(`${CONSOLE}/buckets/photos`);
   const shows = (...expected) => becomes(() => names(page), expected);
   await shows("2026/", "dot.png", "harbour.jpg");
-  await link(page, "Size").click();
-  await link(page, "Size").click();
+  const focused = () => page.evaluate(() => document.activeElement.textContent);
+  await link(page, "2026/").press("Enter");
+  await becomes(focused, "bridge.jpg");
+  await page.goBack();
+  await link(page, "Size").press("Enter");
+  await page.locator("th.size[aria-sort=ascending] a:focus").waitFor();
+  await page.keyboard.press("Enter");
   await shows("2026/", "harbour.jpg", "dot.png");
   assert.match(page.url(), /sort=size&desc=yes/);
 
@@ -57,10 +64,14 @@ walk("the listing is paged, sorted, searched and counted by the server", async (
   const panel = page.getByRole("complementary", { name: "dot.png" });
   assert.ok((await panel.boundingBox()).y < PHONE.height / 2);
   await page.keyboard.press("Escape");
-  await becomes(() => page.evaluate(() => document.activeElement.textContent), "dot.png");
+  await becomes(focused, "dot.png");
 
+  // A search hides rows, so it ends their selection.
+  await page.getByLabel("Select dot.png").check();
+  await page.getByText("1 selected").waitFor();
   await page.getByRole("searchbox").fill("RIDGE");
   await link(page, "Search subfolders too").click();
+  await page.getByText("1 selected").waitFor({ state: "detached" });
   await shows("2026/bridge.jpg");
   await page.getByText("Keys scanned: 3.").waitFor();
   await page.getByRole("searchbox").fill("");
@@ -100,12 +111,17 @@ walk("the listing is paged, sorted, searched and counted by the server", async (
   assert.deepEqual(await turn("Previous page"), second);
   const bar = page.locator(".selection");
   await bar.getByText("201 selected").waitFor();
+  await page.locator("tbody tr").nth(100).scrollIntoViewIfNeeded();
+  assert.ok((await bar.boundingBox()).y >= 0, "the selection bar stays in view");
   await button(bar, "Select all under this prefix").click();
   await bar.getByText("All selected: 512 objects, 512 B").waitFor();
   await button(bar, "Delete").click();
   const dialog = page.locator("dialog");
   await dialog.getByText("This bucket has no versioning. Deleting cannot be undone.").waitFor();
+  await dialog.getByLabel("To confirm").fill("yes");
   await button(dialog, "Delete").click();
+  await dialog.getByText("The text does not match.").waitFor();
+  await confirmDelete(dialog);
   await completed(page, "512 of 512 done");
   assert.equal((await count(page, "backups", "")).objects, 1);
 });
@@ -129,6 +145,13 @@ walk("objects and folders are downloaded, renamed, copied and moved", async (ope
   await button(dialog, "Create").click();
   await shows("a.txt", "b.txt", "docs/", "inbox/");
 
+  await act(page, "Rename", "a.txt");
+  await dialog.getByLabel("New name").fill("b.txt");
+  await button(dialog, "Rename").click();
+  await dialog.getByText("An object with this name already exists.").waitFor();
+  await button(dialog, "Cancel").click();
+  await button(page, "Clear").click();
+
   await act(page, "Rename", "docs/");
   await dialog.getByLabel("New name").fill("manuals");
   await button(dialog, "Rename").click();
@@ -151,7 +174,7 @@ walk("objects and folders are downloaded, renamed, copied and moved", async (ope
   await dialog.getByLabel("Destination bucket").fill("backups");
   await dialog.getByLabel("If an object already exists").selectOption("Replace it");
   await button(dialog, "Copy").click();
-  await completed(page, /^Copy/);
+  await completed(page, /^Copy.*replacing existing objects/);
   assert.equal(await get(page, "backups", "saved/b.txt"), "two");
   await closeTray(page, "Jobs");
 
@@ -189,7 +212,15 @@ walk("a deleted folder comes back with Rewind or Show deleted, until it is delet
   assert.deepEqual({ versions, deleteMarkers }, { versions: 3, deleteMarkers: 3 });
   await closeTray(page, "Jobs");
 
+  // The presets follow the server's clock, even if the browser's is an hour ahead.
+  await page.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() + 3_600_000;
+  });
   await button(page, "Rewind").click();
+  await button(dialog, "1 min ago").click();
+  const isPast = async () => Date.parse(await dialog.getByLabel("Date and time").inputValue()) < Date.now() - 59_000;
+  await until("a time at least a minute ago", isPast);
   // The field has local time, and drops seconds that are zero.
   const local = new Date(second - new Date(second).getTimezoneOffset() * 60_000);
   await dialog.getByLabel("Date and time").fill(local.toISOString().slice(0, 19).replace(/:00$/, ""));
@@ -221,28 +252,84 @@ walk("a deleted folder comes back with Rewind or Show deleted, until it is delet
   await button(dialog, "Delete").click();
   await dialog.getByText("The text does not match.").waitFor();
   await look(page, "delete");
-  await dialog.getByLabel("To confirm").fill("permanently delete");
-  await button(dialog, "Delete").click();
+  await confirmDelete(dialog);
   await shows("keep.txt");
   assert.equal((await count(page, "history", "trip/", true)).versions, 0);
+
+  // Undo on the Jobs page leaves alone both an earlier delete and a later upload.
+  for (const name of ["earlier", "later", "restored"]) await put(page, "history", `undo/${name}`, "old");
+  await call(page, "POST", "/api/v1/buckets/history/delete", { objects: [{ key: "undo/earlier" }] });
+  await go(page, "/buckets/history");
+  await act(page, "Delete", "undo/");
+  await button(dialog, "Delete").click();
+  await completed(page, /^Delete.*2 of 2 done/);
+  await put(page, "history", "undo/later", "new");
+  await link(page, "View all").click();
+  await closeTray(page, "Jobs");
+  await page.getByRole("button", { name: /^Undo job/ }).first().click();
+  await button(dialog, "Restore").click();
+  await completed(page, /^Restore.*1 of 2 done, 1 unchanged/);
+  assert.equal(await get(page, "history", "undo/later"), "new");
+  assert.equal(await get(page, "history", "undo/restored"), "old");
+  assert.equal((await count(page, "history", "undo/")).objects, 2);
+
+  // Another client suspends versioning just as a reversible delete is confirmed.
+  expect(page, /status of 409 .*\/jobs$/);
+  await page.route("**/buckets/history/jobs", async (route) => {
+    await call(page, "PUT", "/api/v1/buckets/history/versioning", { enabled: false });
+    await route.continue();
+  }, { times: 1 });
+  await go(page, "/buckets/history");
+  await act(page, "Delete", "keep.txt");
+  await dialog.getByText("only adds delete markers").waitFor();
+  await button(dialog, "Delete").click();
+  await dialog.getByRole("alert").getByText(/versioning/i).first().waitFor();
+  await dialog.getByLabel("To confirm").waitFor();
+  assert.equal(await get(page, "history", "keep.txt"), "first keep.txt");
 });
+
+/** Runs in the page: presses Cancel in the tray as soon as the running job has made progress. */
+function cancelAfterProgress() {
+  new MutationObserver(async (_, observer) => {
+    if (!document.querySelector(".tray progress")) return;
+    observer.disconnect();
+    const cancel = document.querySelector(".tray li button");
+    for (;;) {
+      const response = await fetch("/api/v1/jobs?status=running", { headers: { "x-coffer-console": "1" } });
+      const { jobs: [job] } = await response.json();
+      if (!job) return;
+      if (job.done > 0) return cancel.click();
+    }
+  }).observe(document.body, { childList: true, subtree: true });
+}
+
+/**
+ * Deletes a folder of 10,240 objects, and returns the job after canceling it midway. Nothing can
+ * hold a job back, so one that ends before the request arrives is tried again.
+ */
+async function cancelMidway(page) {
+  for (let attempt = 1; attempt <= 3; attempt += 1) {
+    await fill(page, "photos", "bulk/", 40);
+    await page.goto(`${CONSOLE}/buckets/photos`);
+    const dialog = await act(page, "Delete", "bulk/");
+    await dialog.getByText("10,240 objects").waitFor();
+    await page.evaluate(cancelAfterProgress);
+    await confirmDelete(dialog);
+    await page.getByRole("region", { name: "Jobs" }).getByText(/^(Canceled|Completed)$/).waitFor();
+    const { jobs: [job] } = await call(page, "GET", "/api/v1/jobs?kind=delete");
+    console.log(`# attempt ${attempt}: ${job.status} after ${job.done} of ${job.total}`);
+    if (job.done < job.total) return job;
+  }
+  assert.fail("Cancel did not stop any of three jobs");
+}
 
 walk("a job is canceled and repeated, and its failures are downloaded", async (open) => {
   const page = await openAs(open, ANNA);
-  await fill(page, "photos", "bulk/", 24);
-  await page.goto(`${CONSOLE}/buckets/photos`);
-  const dialog = await act(page, "Delete", "bulk/");
-  await dialog.getByText("6,144 objects").waitFor();
-  // The page presses Cancel itself, because the job could end during a round trip to this script.
-  await page.evaluate(() => new MutationObserver((_, observer) => {
-    if (!document.querySelector(".tray progress")) return;
-    observer.disconnect();
-    document.querySelector(".tray li button").click();
-  }).observe(document.body, { childList: true, subtree: true }));
-  await button(dialog, "Delete").click();
-  await page.getByRole("region", { name: "Jobs" }).getByText("Canceled").waitFor();
-  const { jobs: [canceled] } = await call(page, "GET", "/api/v1/jobs?status=canceled");
-  const left = 6_144 - canceled.done;
+  const dialog = page.getByRole("dialog");
+  const canceled = await cancelMidway(page);
+  assert.deepEqual([canceled.status, canceled.total], ["canceled", 10_240]);
+  assert.ok(canceled.done > 0, "the job had made progress");
+  const left = canceled.total - canceled.done;
   assert.equal((await count(page, "photos", "bulk/")).objects, left);
 
   // The destination key would be longer than 1,024 bytes.
@@ -256,11 +343,14 @@ walk("a job is canceled and repeated, and its failures are downloaded", async (o
   ]);
   const { failures } = JSON.parse(await readFile(await file.path(), "utf8"));
   assert.deepEqual(failures.map(({ key }) => key), ["2026/bridge.jpg"]);
+  await page.locator(".jobs").getByText(/2026\/bridge\.jpg The destination key must have/).waitFor();
 
   await page.getByLabel("Status").selectOption("All");
   await page.getByLabel("Type").selectOption("Delete");
   await button(page, `Repeat job ${canceled.id}`).click();
-  await button(dialog, "Repeat").click();
+  await dialog.getByText("Deleting cannot be undone.").waitFor();
+  await dialog.getByText(new RegExp(`^${left.toLocaleString("en-US")} objects?,`)).waitFor();
+  await confirmDelete(dialog, "Repeat");
   await completed(page, `${left.toLocaleString("en-US")} done`);
   assert.equal((await count(page, "photos", "bulk/")).objects, 0);
   await look(page, "jobs");

@@ -51,6 +51,12 @@ export async function act(page, action, ...rows) {
   return page.getByRole("dialog");
 }
 
+/** Types the phrase that a permanent delete asks for, and presses the dialog's button. */
+export async function confirmDelete(dialog, action = "Delete") {
+  await dialog.getByLabel("To confirm").fill("permanently delete");
+  await button(dialog, action).click();
+}
+
 /** Waits until the jobs tray shows a completed job whose line matches `pattern`. */
 export function completed(page, pattern) {
   const lines = page.getByRole("region", { name: "Jobs" }).getByRole("listitem");

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import {
   ANNA, CONSOLE, becomes, call, expect, go, heading, look, openAs, secretField, signIn, walk,
 } from "./browser.mjs";
-import { act, button, closeTray, completed, get, link, names } from "./listing.mjs";
+import { act, button, closeTray, completed, confirmDelete, get, link, names } from "./listing.mjs";
 
 const PASSWORD = "four blue lamps tonight";
 
@@ -91,6 +91,22 @@ walk("a new user of one bucket uploads a folder, shares a file, deletes the fold
   await completed(page, /^Restore.*2 of 2 done/);
   await becomes(() => names(page), ["report/"]);
   assert.equal(await get(page, "team", "report/data/figures.csv"), "1,2");
+
+  // What the user may not do is disabled: deleting versions, and writing to another bucket.
+  await go(page, "/buckets/team?key=report/summary.txt&section=versions");
+  const versions = page.getByRole("region", { name: "Versions" });
+  assert.ok(await button(versions, "Delete").first().isDisabled());
+  const Statement = [{
+    Effect: "Allow", Principal: { AWS: `arn:aws:iam::${(await call(admin, "GET", "/api/v1/me")).accountNumber}:user/editor` },
+    Action: ["s3:ListBucket", "s3:GetObject"], Resource: ["arn:aws:s3:::logs", "arn:aws:s3:::logs/*"],
+  }];
+  await call(admin, "PUT", "/s3/logs?policy", JSON.stringify({ Version: "2012-10-17", Statement }));
+  await go(page, "/buckets/logs");
+  await page.getByLabel("Select 2026-12-01.txt").check();
+  for (const name of ["New folder", "Rename", "Move", "Delete"]) {
+    await page.getByRole("button", { name, exact: true, disabled: true }).waitFor();
+  }
+  assert.ok(await button(page, "Download").isEnabled());
 });
 
 walk("a user with one folder lands there, and works there", async (open) => {
@@ -137,7 +153,7 @@ walk("a user with one folder lands there, and works there", async (open) => {
   await page.getByRole("searchbox").fill("");
   await act(page, "Delete", "film.mov", "minutes.txt");
   await dialog.getByText("This bucket has no versioning.").waitFor();
-  await button(dialog, "Delete").click();
+  await confirmDelete(dialog);
   await page.getByText("No objects", { exact: true }).waitFor();
   assert.equal(await button(page, "Undo").count(), 0);
   await link(page, "View all").click();

@@ -46,8 +46,8 @@ function objectsOf(page, bucket) {
     path,
     show: (key, more) => go(page, path(key, more)),
     get: async (key) => (await (await page.request.get(url(key))).body()).toString(),
-    put: async (key, data, type = "text/plain") => {
-      const headers = { "x-coffer-console": "1", "content-type": type };
+    put: async (key, data, type = "text/plain", more = {}) => {
+      const headers = { "x-coffer-console": "1", "content-type": type, ...more };
       const response = await page.request.put(url(key), { data: Buffer.from(data), headers });
       assert.equal(response.status(), 200, key);
     },
@@ -61,7 +61,7 @@ walk("details, metadata and text edits", async (open) => {
   const page = await openAs(open, ANNA, undefined, { permissions: ["clipboard-read", "clipboard-write"] });
   const [logs, panel, dialog] = [objectsOf(page, "logs"), panelOf(page), page.getByRole("dialog")];
   const key = "notes/to do.txt";
-  await logs.put(key, "\ufeffa\r\nb\r\n");
+  await logs.put(key, "\ufeffa\r\nb\r\n", "text/plain", { "x-amz-website-redirect-location": "/next" });
   await page.goto(CONSOLE + logs.path(key));
   const { etag } = await call(page, "GET", `/api/v1/buckets/logs/object?key=${key}`);
   await panel.getByText(etag).waitFor();
@@ -79,15 +79,23 @@ walk("details, metadata and text edits", async (open) => {
   await panel.getByRole("region", { name: "Metadata" }).getByText("<b>Zürich €</b>").waitFor();
   await look(page, "details");
 
-  // An edit keeps the byte order mark, the line endings and the metadata.
+  // An edit survives a search. It keeps the byte order mark, the line endings and the metadata,
+  // even if that has changed meanwhile.
   const content = panel.getByRole("textbox", { name: "Content" });
   await button(panel, "Edit text").click();
   await content.fill("a\nb\nc");
+  await page.getByRole("searchbox").fill("02");
+  await page.waitForURL(/q=02/);
+  await button(panel, "Edit metadata").click();
+  await dialog.getByRole("textbox", { name: "Cache-Control" }).fill("max-age=90");
+  await button(dialog, "Save").click();
+  await dialog.waitFor({ state: "detached" });
   await button(panel, "Save").click();
   await panel.locator("pre", { hasText: "c" }).waitFor();
   assert.equal(await logs.get(key), "\ufeffa\r\nb\r\nc");
-  const { headers, metadata } = await call(page, "GET", `/api/v1/buckets/logs/object?key=${key}`);
-  assert.deepEqual([headers["cache-control"], metadata], ["max-age=60", { city: "<b>Zürich €</b>" }]);
+  const { headers, metadata, redirectLocation } = await call(page, "GET", `/api/v1/buckets/logs/object?key=${key}`);
+  assert.deepEqual([headers["cache-control"], metadata], ["max-age=90", { city: "<b>Zürich €</b>" }]);
+  assert.equal(redirectLocation, "/next");
 
   expect(page, /status of 412 /);
   await button(panel, "Edit text").click();
@@ -113,6 +121,9 @@ walk("details, metadata and text edits", async (open) => {
     await logs.show(odd);
     await becomes(() => panel.locator("pre.preview").textContent(), `in ${odd}`);
   }
+  await panel.getByText("s3://logs/tab\\u{9}here").waitFor();
+  await button(panel, "Copy Key").click();
+  await becomes(() => page.evaluate(() => navigator.clipboard.readText()), "tab\there");
 });
 
 walk("previews show objects without running them", async (open) => {

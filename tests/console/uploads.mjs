@@ -5,8 +5,8 @@ import { mkdir, mkdtemp, open as openFile, rm, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { ANNA, becomes, call, expect, heading, openAs, please, until, walk } from "./browser.mjs";
-import { button, get, names } from "./listing.mjs";
+import { ANNA, becomes, call, expect, go, heading, openAs, please, until, walk } from "./browser.mjs";
+import { button, closeTray, get, names } from "./listing.mjs";
 
 const MIB = 1 << 20;
 const SIZE = 200 * MIB;
@@ -32,6 +32,29 @@ async function film(path) {
     await file.write(Buffer.alloc(MIB, `${at} `), 0, MIB, at);
   }
   await file.close();
+}
+
+/** Drops files and folders from the disk on the page, as a file manager does. */
+async function drop(page, ...files) {
+  const tools = await page.context().newCDPSession(page);
+  const data = { items: [], files, dragOperationsMask: 1 };
+  for (const type of ["dragEnter", "dragOver", "drop"]) {
+    await tools.send("Input.dispatchDragEvent", { type, x: 600, y: 400, data });
+  }
+}
+
+/** Runs in the page: delays reading dropped folders until `release()`, and fails that of `locked`. */
+function holdFolders() {
+  const released = new Promise((resolve) => { globalThis.release = resolve; });
+  addEventListener("drop", ({ dataTransfer }) => {
+    const folder = Object.getPrototypeOf(dataTransfer.items[0].webkitGetAsEntry());
+    const { createReader } = folder;
+    folder.createReader = function () {
+      const reader = createReader.call(this);
+      const read = (done, fail) => (this.name === "locked" ? fail(new Error()) : reader.readEntries(done, fail));
+      return { readEntries: (done, fail) => released.then(() => read(done, fail)) };
+    };
+  }, { capture: true, once: true });
 }
 
 // These uploads take longer than the usual 30 s if the cores are busy.
@@ -130,6 +153,40 @@ walk("2,000 files of a folder keep their paths, and the page its speed", async (
     console.log(`# scrolling: worst frame ${await page.evaluate(() => globalThis.worst.toFixed(0))} ms`);
   });
 }, { timeout: 2 * UPLOAD_TIMEOUT });
+
+walk("dropped and pasted files go to the folder that was open", async (open) => {
+  await withFolder(async (folder) => {
+    const [album, single] = [join(folder, "album"), join(folder, "single.txt")];
+    for (const name of ["day", "locked"]) await mkdir(join(album, name), { recursive: true });
+    await writeFile(join(album, "day/nested.txt"), "nested");
+    await writeFile(single, "single");
+    const page = await openAs(open, ANNA, "/buckets/backups?prefix=dropped/");
+    await page.getByText("No objects", { exact: true }).waitFor();
+    await drop(page, album, single);
+    await becomes(async () => (await names(page)).sort(), ["album/", "single.txt"]);
+    assert.equal(await get(page, "backups", "dropped/album/day/nested.txt"), "nested");
+
+    await page.evaluate(() => {
+      const clipboardData = new DataTransfer();
+      clipboardData.items.add(new File(["pasted"], "pasted.txt"));
+      dispatchEvent(new ClipboardEvent("paste", { clipboardData }));
+    });
+    await becomes(async () => (await names(page)).sort(), ["album/", "pasted.txt", "single.txt"]);
+    await closeTray(page, "Uploads");
+
+    // The user leaves the page while a folder is being read, and a part of it cannot be read.
+    await go(page, "/buckets/backups?prefix=slow/");
+    await page.getByText("No objects", { exact: true }).waitFor();
+    await page.evaluate(holdFolders);
+    await drop(page, album);
+    await go(page, "/jobs");
+    await heading(page, "Jobs");
+    await page.evaluate(() => globalThis.release());
+    await done(page);
+    await page.getByText("slow/album/locked: The browser cannot read").waitFor();
+    assert.equal(await get(page, "backups", "slow/album/day/nested.txt"), "nested");
+  });
+});
 
 walk("conflicts are asked about once, requests can be limited, and failures retried", async (open) => {
   const page = await openAs(open, ANNA, "/buckets/backups?prefix=notes/");

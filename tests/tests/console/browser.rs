@@ -9,7 +9,7 @@ fn object_browser_and_jobs() {
 
 #[test]
 fn uploads() {
-    plays("uploads", 3);
+    plays("uploads", 4);
 }
 
 #[test]
