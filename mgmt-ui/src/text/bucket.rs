@@ -34,6 +34,9 @@ texts! {
     bucket_versioning_suspended = "Suspended";
     bucket_enable_versioning = "Enable versioning";
     bucket_suspend_versioning = "Suspend versioning";
+    bucket_suspend_title(name) = "Suspend versioning for {name}?";
+    bucket_suspend_about = "Existing versions are kept. Objects that you upload from now on cannot \
+        be restored after they are overwritten or deleted.";
     bucket_versioning_about = "Versioning keeps overwritten and deleted objects so that you can \
         restore them. Once enabled, it can be suspended but not disabled.";
     bucket_versioning_enabled_about = "Overwritten and deleted objects are kept as noncurrent \
@@ -164,6 +167,7 @@ texts! {
     preview_compressed = "this compressed object is too large to preview; download it instead";
     preview_empty = "This object has no text.";
     preview_truncated = "Only the first 1 MiB was read.";
+    preview_excerpt = "Only the start of this document is formatted. Show source has the rest.";
     preview_guessed_encoding = "The text is not UTF-8, and is shown as Windows-1252.";
     preview_source = "Show source";
     preview_invalid_json(line) = "Shown as text because of invalid JSON on line {line}.";
@@ -188,7 +192,7 @@ texts! {
     version_current = "Current";
     version_marker = "Delete marker";
     version_marker_about = "A delete marker holds no data. While it is the current version, the \
-        object appears deleted. To get the object back, restore a version or delete the marker.";
+        object appears deleted. To get the object back, restore a version.";
     version_newest = "Newest versions";
     version_older = "Older versions";
     version_select(time) = "Select the version of {time}";
