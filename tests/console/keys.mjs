@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 
 import {
-  ANNA, ROOT, look, paste, please, session, openAs, walk,
+  ANNA, ROOT, becomes, look, paste, please, session, openAs, walk,
 } from "./browser.mjs";
 
 walk("a key for one folder reads and lists there, and nothing else", async (open) => {
@@ -53,6 +53,9 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   await row.getByRole("button", { name: `Edit ${id}` }).click();
   const change = page.getByRole("dialog", { name: `Edit ${id}` });
   const policy = change.getByRole("textbox", { name: "Policy" });
+  // With nothing ticked, the text still allows List.
+  for (const name of ["Read", "List"]) await change.getByRole("checkbox", { name }).uncheck();
+  await becomes(() => change.getByRole("button", { name: "Save" }).isDisabled(), true);
   await policy.fill((await policy.inputValue()).replace("Allow", "Alow"));
   await change.getByText(/^Line \d+, column \d+:/).waitFor();
   assert.ok(await change.getByRole("button", { name: "Save" }).isDisabled());

@@ -21,6 +21,12 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
   await dialog.getByRole("textbox", { name: "Username" }).fill("editor");
   await secretField(dialog, "Password").fill(FIRST);
   await dialog.getByRole("checkbox", { name: "Create an access key" }).check();
+  await dialog.getByText("the user has no permissions").waitFor();
+  await dialog.getByRole("checkbox", { name: "Write", exact: true }).check();
+  await dialog.getByRole("button", { name: "Create", exact: true }).click();
+  await dialog.getByText("Enter a bucket name").waitFor();
+  await dialog.getByRole("combobox", { name: "Bucket" }).fill("fotos");
+  await dialog.getByText("Bucket fotos was not found.").waitFor();
   for (const [number, prefix] of [[1, "2026/"], [2, "drafts/"]]) {
     if (number > 1) await dialog.getByRole("button", { name: "Add bucket" }).click();
     const grant = dialog.getByRole("group", { name: `Grant ${number}` });

@@ -21,6 +21,11 @@ walk("a policy is written, and the second of two people sees both versions", asy
 
   // The form and the text follow each other.
   const bucket = editor.getByRole("combobox", { name: "Bucket", exact: true });
+  // The text still has the last valid input, which is the whole bucket. It must not be saved.
+  await bucket.fill("logs");
+  await bucket.fill("logs/reports");
+  await becomes(() => editor.getByRole("button", { name: "Create" }).isDisabled(), true);
+  await editor.getByText("Enter the folder under Prefix.").waitFor();
   await bucket.fill("logs");
   await becomes(async () => (await draft.inputValue()).includes(":::logs/*"), true);
   const example = (await draft.inputValue()).replaceAll("logs", "photos");

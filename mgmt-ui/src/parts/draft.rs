@@ -26,6 +26,8 @@ pub(crate) struct Draft {
     pub(crate) saved: RwSignal<String>,
     /// What is wrong with it.
     pub(crate) mistake: RwSignal<Option<Mistake>>,
+    /// Whether the grants form shows input that is not in the text, because it is invalid.
+    pub(super) form_is_invalid: RwSignal<bool>,
     /// What may not work as its author expects.
     warnings: RwSignal<Vec<String>>,
     /// The actions that can be inserted.
@@ -36,8 +38,8 @@ impl Draft {
     /// One that begins with this text.
     pub(crate) fn new(text: String, actions: RwSignal<Vec<String>>) -> Self {
         let (mistake, warnings) = (RwSignal::new(None), RwSignal::new(Vec::new()));
-        let saved = RwSignal::new(text.clone());
-        Self { text: RwSignal::new(text), saved, mistake, warnings, actions }
+        let (saved, form_is_invalid) = (RwSignal::new(text.clone()), RwSignal::new(false));
+        Self { text: RwSignal::new(text), saved, mistake, form_is_invalid, warnings, actions }
     }
 
     /// Whether the text differs from the saved one. Reactive.
@@ -45,9 +47,9 @@ impl Draft {
         self.text.with(|text| self.saved.with(|saved| text != saved))
     }
 
-    /// Whether no error is known. Reactive.
+    /// Whether no error is known, in the text or in its grants form. Reactive.
     pub(crate) fn is_valid(self) -> bool {
-        self.mistake.with(Option::is_none)
+        self.mistake.with(Option::is_none) && !self.form_is_invalid.get()
     }
 
     /// Goes back to the saved text.
@@ -153,10 +155,10 @@ impl Draft {
     /// The field that suggests actions and bucket ARNs. The one that is chosen goes where the cursor is in the text.
     fn completion(self, element: NodeRef<html::Textarea>) -> AnyView {
         let action = Field::new();
-        let (buckets, names) = (super::grants::bucket_names(), RwSignal::new(Vec::new()));
+        let (buckets, names) = (super::grants::BucketNames::load(), RwSignal::new(Vec::new()));
         Effect::new(move |_| {
             let arns = |bucket| [format!("{ARN}{bucket}"), format!("{ARN}{bucket}/*")];
-            let resources = buckets.get().into_iter().flat_map(arns);
+            let resources = buckets.names.get().into_iter().flat_map(arns);
             names.set(self.actions.get().into_iter().chain(resources).collect::<Vec<_>>());
         });
         let take = move || {

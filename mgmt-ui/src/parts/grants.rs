@@ -33,13 +33,20 @@ impl Row {
         Self { bucket: bucket.to_string(), prefix, read, write, list }
     }
 
+    /// Whether it asks for nothing. Read and List are ticked in a new row, but Write is a choice.
     fn is_blank(&self) -> bool {
-        self.bucket.trim().is_empty() && self.prefix.is_empty()
+        self.bucket.trim().is_empty() && self.prefix.is_empty() && !self.write
     }
 
     /// The grant, or the message for the user.
     fn grant(&self) -> Result<BucketGrant, String> {
         let Self { bucket, prefix, read, write, list } = self.clone();
+        if bucket.trim().is_empty() {
+            return Err(text::grant_bucket_required());
+        }
+        if bucket.contains('/') {
+            return Err(text::grant_bucket_is_path());
+        }
         let bucket = BucketName::parse(bucket.trim());
         let bucket = bucket.map_err(|error| format::sentence(&error.to_string()))?;
         let grant = BucketGrant { bucket, prefix, read, write, list };
@@ -53,8 +60,8 @@ pub(crate) struct GrantsForm {
     rows: RwSignal<Vec<Row>>,
     /// Redraws the rows. Typing does not trigger it, so the focus stays.
     layout: Trigger,
-    /// A policy text that follows every valid edit.
-    policy: Option<RwSignal<String>>,
+    /// A policy whose text follows every valid edit.
+    policy: Option<Draft>,
     /// Holds the error, also one that the server reports for the field `grants`.
     pub(crate) field: Field,
 }
@@ -73,6 +80,11 @@ impl GrantsForm {
         grants.ok()
     }
 
+    /// Whether no row is filled in. Reactive.
+    pub(crate) fn is_blank(self) -> bool {
+        self.rows.with(|rows| rows.iter().all(Row::is_blank))
+    }
+
     fn grants(self) -> Result<Vec<BucketGrant>, String> {
         let filled =
             |rows: &Vec<Row>| rows.iter().filter(|it| !it.is_blank()).map(Row::grant).collect();
@@ -82,24 +94,38 @@ impl GrantsForm {
     fn edit(self, change: impl FnOnce(&mut Vec<Row>)) {
         self.rows.update(change);
         self.field.wrong.set(None);
-        if let Some(policy) = self.policy
-            && let Some(grants) = self.read()
-        {
-            policy.set(policy_from_grants(&grants));
+        let Some(draft) = self.policy else { return };
+        let policy = self.policy_text(draft);
+        // After an invalid edit the text is out of date, and may allow more than the form shows.
+        draft.form_is_invalid.set(policy.is_err());
+        match policy {
+            Ok(policy) => draft.text.set(policy),
+            Err(error) => self.field.wrong.set(Some(error)),
         }
+    }
+
+    /// The policy that the rows stand for, or the message for the user.
+    fn policy_text(self, draft: Draft) -> Result<String, String> {
+        let grants = self.grants()?;
+        if !grants.is_empty() {
+            return Ok(policy_from_grants(&grants));
+        }
+        // No policy means no restriction, so an empty form must not remove an existing one.
+        let had_none = draft.saved.with_untracked(String::is_empty);
+        if had_none { Ok(String::new()) } else { Err(text::grant_required()) }
     }
 
     /// The fields.
     pub(crate) fn view(self) -> AnyView {
-        let buckets = bucket_names();
+        let buckets = BucketNames::load();
         let options = move || {
             let option = |name: String| view! { <option value=name></option> }.into_any();
-            buckets.get().into_iter().map(option).collect::<Vec<_>>()
+            buckets.names.get().into_iter().map(option).collect::<Vec<_>>()
         };
         let rows = move || {
             self.layout.track();
             let rows = self.rows.get_untracked().into_iter().enumerate();
-            rows.map(|(index, row)| self.row(index, row)).collect::<Vec<_>>()
+            rows.map(|(index, row)| self.row(index, row, buckets)).collect::<Vec<_>>()
         };
         let add = move |_| {
             self.rows.update(|rows| rows.push(Row::blank()));
@@ -123,7 +149,7 @@ impl GrantsForm {
         .into_any()
     }
 
-    fn row(self, index: usize, row: Row) -> AnyView {
+    fn row(self, index: usize, row: Row, buckets: BucketNames) -> AnyView {
         let input = |label: String,
                      value: String,
                      list: Option<&'static str>,
@@ -156,6 +182,11 @@ impl GrantsForm {
             rows.get(index).is_some_and(|row| !row.prefix.is_empty() && !row.prefix.ends_with('/'))
         };
         let hint = move || self.rows.with(is_partial).then(text::grant_not_a_folder);
+        let unknown = move || {
+            let name =
+                self.rows.with(|rows| BucketName::parse(rows.get(index)?.bucket.trim()).ok());
+            name.filter(|name| buckets.lacks(name)).map(text::grant_bucket_unknown)
+        };
         view! {
             <div class="grant" role="group" aria-label=text::grant_number(index + 1)>
                 {input(text::bucket(), row.bucket, Some(BUCKET_LIST), |row, it| row.bucket = it)}
@@ -166,6 +197,7 @@ impl GrantsForm {
                     {checkbox(text::grant_list(), row.list, |row, it| row.list = it)}
                     {button("link bad spacer", text::grant_remove(), remove)}
                 </div>
+                <p class="sub caution">{anew(unknown)}</p>
                 <p class="sub">{anew(hint)}</p>
             </div>
         }
@@ -175,7 +207,7 @@ impl GrantsForm {
     /// A form that stays in step with the text of a draft, in both directions, as long as the policy
     /// can be expressed as grants.
     pub(crate) fn for_policy(draft: Draft) -> AnyView {
-        let form = Self { policy: Some(draft.text), ..Self::new(Vec::new()) };
+        let form = Self { policy: Some(draft), ..Self::new(Vec::new()) };
         let grants = Memo::new(move |_| {
             let parse = |text: &String| {
                 if text.trim().is_empty() { Some(Vec::new()) } else { grants_from_policy(text) }
@@ -183,12 +215,15 @@ impl GrantsForm {
             draft.text.with(parse)
         });
         Effect::new(move |_| {
+            // Any new text is either the form's own, or replaces what the form shows, errors too.
+            draft.text.track();
+            draft.form_is_invalid.set(false);
+            form.field.wrong.set(None);
             let Some(grants) = grants.get() else { return };
             // After an edit in the form the rows are right already, and keep their order.
             let shown = form.grants().map(|shown| policy_from_grants(&shown));
             if shown != Ok(policy_from_grants(&grants)) {
                 form.rows.set(rows_of(grants));
-                form.field.wrong.set(None);
                 form.layout.notify();
             }
         });
@@ -211,12 +246,28 @@ fn rows_of(grants: Vec<BucketGrant>) -> Vec<Row> {
 }
 
 /// The first page of bucket names, for suggestions. Any other name can be typed.
-pub(super) fn bucket_names() -> RwSignal<Vec<String>> {
-    let names = RwSignal::new(Vec::new());
-    spawn_local(async move {
-        if let Ok(page) = api::call(&(), &ListBuckets::default()).await {
-            names.set(page.buckets.iter().map(|bucket| bucket.name.to_string()).collect());
-        }
-    });
-    names
+#[derive(Clone, Copy)]
+pub(super) struct BucketNames {
+    pub(super) names: RwSignal<Vec<String>>,
+    /// Whether the page has arrived, and is the only one.
+    is_complete: RwSignal<bool>,
+}
+
+impl BucketNames {
+    pub(super) fn load() -> Self {
+        let (names, is_complete) = (RwSignal::new(Vec::new()), RwSignal::new(false));
+        spawn_local(async move {
+            if let Ok(page) = api::call(&(), &ListBuckets::default()).await {
+                names.set(page.buckets.iter().map(|bucket| bucket.name.to_string()).collect());
+                is_complete.set(page.next.is_none());
+            }
+        });
+        Self { names, is_complete }
+    }
+
+    /// Whether the user is known to have no such bucket. Reactive.
+    fn lacks(self, bucket: &BucketName) -> bool {
+        let is_listed = self.names.with(|names| names.iter().any(|name| name == bucket.as_str()));
+        self.is_complete.get() && !is_listed
+    }
 }

@@ -9,6 +9,7 @@ texts! {
     user_name = "Username";
     console_access = "Console password";
     with_access_key = "Create an access key";
+    user_without_access = "Without bucket access, a group or a policy, the user has no permissions.";
     user_is_active = "Active: the user can sign in and use access keys";
     permissions = "Permissions";
     iam_none = "None";
@@ -71,6 +72,10 @@ texts! {
     grant_whole_bucket = "Entire bucket";
     grant_not_a_folder = "This matches every key that starts with it. For a folder, end it with /.";
     grant_empty(bucket) = "Choose Read, Write or List for {bucket}.";
+    grant_bucket_required = "Enter a bucket name, or remove the grant.";
+    grant_bucket_is_path = "A bucket name cannot contain /. Enter the folder under Prefix.";
+    grant_bucket_unknown(bucket) =
+        "Bucket {bucket} was not found. Check the spelling, or create it later.";
     grant_required = "Choose at least one bucket.";
     no_grants = "No bucket access has been granted directly. Choose Edit to add some.";
     grants_in_policy(policy) = "Bucket access is defined by the policy {policy}. Edit it there.";

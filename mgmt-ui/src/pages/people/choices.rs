@@ -73,6 +73,11 @@ impl Chosen {
         boxes(text::policies(), &choices.policies, self.policies)
     }
 
+    /// Whether nothing is ticked. Reactive.
+    pub(super) fn is_empty(self) -> bool {
+        self.groups.with(BTreeSet::is_empty) && self.policies.with(BTreeSet::is_empty)
+    }
+
     /// The groups that are ticked.
     pub(super) fn groups(self) -> Vec<GroupName> {
         let names = self.groups.get_untracked();

@@ -36,6 +36,8 @@ pub(super) fn create(acts: Acts, choices: &Choices) -> AnyView {
             parts::field(password, input)
         })
     };
+    let no_access =
+        move || (grants.is_blank() && chosen.is_empty()).then(text::user_without_access);
     let inside = view! {
         {parts::alert(sending.failed)}
         {parts::field(name, named)}
@@ -47,6 +49,7 @@ pub(super) fn create(acts: Acts, choices: &Choices) -> AnyView {
         {session.may::<CreatePolicy>().then(|| grants.view())}
         {chosen.of_groups(choices)}
         {chosen.of_policies(choices)}
+        <p class="sub caution">{parts::anew(no_access)}</p>
     };
     let sheet = Sheet { title: text::new_user(), inside: inside.into_any(), does: text::create() };
     let send = move || {
