@@ -133,16 +133,27 @@ pub(crate) fn pieces(text: &str) -> Vec<(bool, String)> {
 }
 
 /// A name as it can be read: what is invisible in it, or turns the direction of the text, is written
-/// as its number.
+/// as its number. That includes spaces at either end.
 pub(crate) fn name(text: &str) -> String {
     let odd = |c: char| {
         c.is_control()
             || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}')
     };
-    let is_blank = text.trim().is_empty();
+    let inner = text.len() - text.trim_start().len()..text.trim_end().len();
+    escaped(text, &|at, letter| !inner.contains(&at) || odd(letter))
+}
+
+/// Free text with its bidirectional controls escaped, so that it reads in the order in which it is
+/// stored. Line breaks and joiners stay, because prose and emoji need them.
+pub(crate) fn without_bidi(text: &str) -> String {
+    escaped(text, &|_, letter| matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'))
+}
+
+/// Escapes the characters that `needs_escape` selects by byte offset and value.
+fn escaped(text: &str, needs_escape: &dyn Fn(usize, char) -> bool) -> String {
     let mut shown = String::with_capacity(text.len());
-    for letter in text.chars() {
-        if is_blank || odd(letter) {
+    for (at, letter) in text.char_indices() {
+        if needs_escape(at, letter) {
             shown.extend(letter.escape_unicode());
         } else {
             shown.push(letter);
@@ -223,6 +234,8 @@ mod tests {
         assert_eq!(pieces.len(), 3);
         assert_eq!(pieces[1], (true, "coffer signin".to_owned()));
         assert_eq!(name("a b\u{e9}"), "a b\u{e9}");
+        assert_eq!(name(" a b "), "\\u{20}a b\\u{20}");
+        assert_eq!(without_bidi("if \u{202e}x\u{200d}\n"), "if \\u{202e}x\u{200d}\n");
         assert_eq!(name("exe\u{202e}gnp.\n"), "exe\\u{202e}gnp.\\u{a}");
         assert_eq!(shell("s3://photos/2026/"), "s3://photos/2026/");
         assert_eq!(shell("it's $5"), r"'it'\''s $5'");

@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 
 use crate::diff::{Change, Diff, LINES_MAX, Line};
-use crate::text;
+use crate::{format, text};
 
 /// A unified diff from `old` to `new`, or a sentence if they are equal.
 pub(crate) fn view(old: &str, new: &str) -> AnyView {
@@ -27,6 +27,7 @@ pub(crate) fn view(old: &str, new: &str) -> AnyView {
 
 fn line(Line { change, old, new, text }: Line) -> AnyView {
     let number = |number: Option<usize>| number.map(|it| it.to_string()).unwrap_or_default();
+    let text = format::without_bidi(&text);
     let content = match change {
         Change::Unchanged => view! { <span>{text}</span> }.into_any(),
         Change::Gap => view! { <span>{"⋯".to_owned()}</span> }.into_any(),

@@ -2,6 +2,7 @@
 
 use leptos::prelude::*;
 
+use crate::format;
 use crate::icon::icon;
 
 /// A table. Each column has its classes and its heading.
@@ -27,7 +28,8 @@ pub(crate) fn cell(class: &'static str, inside: AnyView) -> AnyView {
 }
 
 /// A cell with something that the server says.
-pub(crate) fn datum(class: &'static str, text: String) -> AnyView {
+pub(crate) fn datum(class: &'static str, mut text: String) -> AnyView {
+    text = format::without_bidi(&text);
     view! { <td class=class data-server="">{text}</td> }.into_any()
 }
 
@@ -47,12 +49,15 @@ pub(crate) fn name(outline: &'static str, name: String) -> AnyView {
 }
 
 /// A second line of a cell, with what stands in the columns that a phone has no room for.
-pub(crate) fn narrow(text: String) -> AnyView {
+pub(crate) fn narrow(mut text: String) -> AnyView {
+    text = format::without_bidi(&text);
     view! { <p class="narrow" data-below=text></p> }.into_any()
 }
 
 /// Names, each with what the server says about it.
 pub(crate) fn facts(facts: Vec<(String, String)>) -> AnyView {
-    let fact = |(name, value)| view! { <dt>{name}</dt><dd data-server="">{value}</dd> }.into_any();
+    let fact = |(name, value): (String, String)| {
+        view! { <dt>{name}</dt><dd data-server="">{format::without_bidi(&value)}</dd> }.into_any()
+    };
     view! { <dl class="facts">{facts.into_iter().map(fact).collect::<Vec<_>>()}</dl> }.into_any()
 }

@@ -10,7 +10,8 @@ use crate::icon::{self, icon};
 
 /// A sentence of the server, with its commands set as such.
 pub(crate) fn words(text: &str) -> AnyView {
-    let pieces = format::pieces(&format::sentence(text)).into_iter().map(|(command, piece)| {
+    let sentence = format::sentence(&format::without_bidi(text));
+    let pieces = format::pieces(&sentence).into_iter().map(|(command, piece)| {
         if command { view! { <code>{piece}</code> }.into_any() } else { piece.into_any() }
     });
     view! { <span data-server="">{pieces.collect::<Vec<_>>()}</span> }.into_any()

@@ -7,7 +7,7 @@ use super::acts::{Acts, same};
 use super::ends::{self, Ends};
 use crate::api::{self, CHANGED};
 use crate::parts::{self, Dialog, Draft, Field, GrantsForm, Input, Sending, Sheet};
-use crate::{browser, text};
+use crate::{browser, format, text};
 
 /// The form.
 pub(super) fn sheet(acts: Acts, key: AccessKey) -> AnyView {
@@ -87,7 +87,7 @@ fn facts(key: AccessKey) -> Vec<(String, String)> {
 /// The question about deleting.
 pub(super) fn delete(acts: Acts, key: &AccessKey) -> AnyView {
     let id = key.id;
-    let about = key.about.clone();
+    let about = format::without_bidi(&key.about);
     let inside = view! { <p data-server="">{about}</p><p>{text::key_goes()}</p> };
     let question = Dialog {
         title: text::delete_this(id),

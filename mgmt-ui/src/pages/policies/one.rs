@@ -12,7 +12,7 @@ use crate::live::{self, Live};
 use crate::pages::{not_found, people};
 use crate::parts::{self, Dialog, Draft, GrantsForm, Mood, Sending, Sheet};
 use crate::session::Session;
-use crate::{address, text};
+use crate::{address, format, text};
 
 /// The page.
 pub(crate) fn page() -> AnyView {
@@ -177,7 +177,7 @@ impl Editor {
     }
 
     fn read_only(self) -> AnyView {
-        let text = move || self.live.value.get().map(|policy| policy.text);
+        let text = move || self.live.value.get().map(|policy| format::without_bidi(&policy.text));
         view! { <pre class="preview" tabindex="0" data-server="">{text}</pre> }.into_any()
     }
 
@@ -227,7 +227,7 @@ impl Editor {
         let inside = view! {
             <div class="in form">
                 <p class="sub">{text::save_again()}</p>
-                <pre class="preview" tabindex="0" data-server="">{theirs}</pre>
+                <pre class="preview" tabindex="0" data-server="">{format::without_bidi(&theirs)}</pre>
                 {parts::button("btn", text::take_this(), take)}
             </div>
         };
