@@ -48,7 +48,12 @@ walk("keys lead to pages, through rows, and to the question before deleting", as
   await page.keyboard.type("gb");
   await page.getByRole("link", { name: "backups", exact: true }).press("ArrowDown");
   await page.keyboard.press("Enter");
-  await page.getByRole("link", { name: "2026-12-01.txt" }).press("ArrowDown");
+  const first = page.getByRole("link", { name: "2026-12-01.txt" });
+  await first.waitFor();
+  await page.evaluate(() => document.activeElement.blur());
+  await page.keyboard.press("ArrowDown");
+  await page.locator("tbody a:focus").waitFor();
+  await first.press("ArrowDown");
   await page.keyboard.press("Space");
   await page.getByText("1 selected").waitFor();
   await page.keyboard.press("Delete");

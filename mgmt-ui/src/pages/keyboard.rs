@@ -14,6 +14,9 @@ use crate::{address, browser, text};
 /// Where keys mean something else.
 const TYPING: &str = "input:not([type=checkbox], [type=file]), textarea, select, video, audio";
 
+/// Where the focus is after opening a page or sorting. From there, the down arrow enters the table.
+const ABOVE_ROWS: &str = "body, .side a, .crumbs a, thead *";
+
 /// Listens to keys. Returns the button of the palette, and what keys open.
 pub(crate) fn listen(session: Session) -> AnyView {
     let (finds, helps, goes) = (RwSignal::new(false), RwSignal::new(false), RwSignal::new(false));
@@ -61,6 +64,9 @@ fn on_the_page(key: &str, focus: &Element) -> Option<()> {
     };
     let kind = focus.tag_name();
     match key {
+        "ArrowDown" if focus.matches(ABOVE_ROWS).ok()? => {
+            browser::find("main tbody a.name")?.focus().ok()?;
+        }
         "ArrowDown" => within(row()?.next_element_sibling()?, &kind)?.focus().ok()?,
         "ArrowUp" => within(row()?.previous_element_sibling()?, &kind)?.focus().ok()?,
         " " if kind == "A" => within(row()?, "[type=checkbox]")?.click(),
