@@ -2,6 +2,7 @@
 // cannot change.
 
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 
 import {
   ANNA, ROOT, becomes, look, paste, please, session, openAs, walk,
@@ -25,6 +26,13 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   assert.match(await paste(lines), / bridge\.jpg$/m);
   const [, id] = /AWS_ACCESS_KEY_ID=(\S+)/.exec(lines);
   const [, secret] = /AWS_SECRET_ACCESS_KEY=(\S+)/.exec(lines);
+  await made.getByRole("group", { name: "Secret key" }).getByText(secret).waitFor();
+  await made.getByText(/^This key expires on \d{4}-/).waitFor();
+  const [file] = await Promise.all([
+    page.waitForEvent("download"), made.getByRole("button", { name: "Download .csv file" }).click(),
+  ]);
+  const [, record] = (await readFile(await file.path(), "utf8")).split("\n");
+  assert.deepEqual(record.split(",").slice(0, 2), [id, secret]);
   await made.getByRole("button", { name: "I saved it" }).click();
   const row = page.getByRole("row", { name: new RegExp(id) });
   await row.getByText("the slide show").waitFor();
@@ -69,6 +77,7 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   await page.getByRole("combobox", { name: "Old key expires" }).selectOption("in 1 h");
   await page.getByRole("dialog").getByRole("button", { name: "Rotate" }).click();
   const rotated = await made.locator("pre").innerText();
+  await made.getByText("This key does not expire.").waitFor();
   const [name, password] = [...rotated.matchAll(/_(?:ID|KEY)=(\S+)/g)].map((found) => found[1]);
   await made.getByRole("button", { name: "I saved it" }).click();
   await row.getByText(/in (\d+ min|1 h)/).waitFor();

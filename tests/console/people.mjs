@@ -50,7 +50,7 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
   await go(editor, "/keys");
   await editor.getByRole("link", { name: "Create access key" }).click();
   await editor.getByRole("dialog").getByRole("button", { name: "Create" }).click();
-  await editor.getByRole("button", { name: "I saved it" }).waitFor();
+  await editor.getByRole("region", { name: "Shell commands" }).getByText("ls s3://photos/").waitFor();
   await editor.close();
 
   await page.getByRole("link", { name: "editor", exact: true }).click();

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 
 import {
-  ANNA, CONSOLE, expect, heading, look, paste, please, secretField, walk,
+  ANNA, CONSOLE, becomes, call, expect, heading, look, paste, please, secretField, walk,
 } from "./browser.mjs";
 
 const LINK = process.env.LINK;
@@ -55,9 +55,12 @@ walk("the link leads to the first object, and works once", async (open) => {
   console.log(`# from the link to the first object: ${(took / 1000).toFixed(1)} s`);
   assert.ok(took < LIMIT);
 
+  await page.getByRole("group", { name: "Secret key" }).getByRole("button").click();
+  const [, secret] = /AWS_SECRET_ACCESS_KEY=(\S+)/.exec(lines);
+  await becomes(() => page.evaluate(() => navigator.clipboard.readText()), secret);
+
   await page.getByRole("link", { name: "Continue to the console" }).click();
   await heading(page, "Healthy");
-  const [, secret] = /AWS_SECRET_ACCESS_KEY=(\S+)/.exec(lines);
   await page.goBack();
   assert.ok(!(await page.content()).includes(secret), "the secret is shown once");
   const texts = await Promise.all(answers);

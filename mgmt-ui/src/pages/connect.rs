@@ -14,6 +14,7 @@ pub(crate) const PATH: &str = "/connect";
 /// The page.
 pub(crate) fn page() -> AnyView {
     let session = Session::get();
+    let tries = parts::own_tries();
     let view = move || {
         let me = session.me.get()?;
         let key = match me.kind {
@@ -26,13 +27,13 @@ pub(crate) fn page() -> AnyView {
             session.may::<CreateAccessKey>().then(|| (keys::path_of_new(), text::new_key()))
         };
         let more = more.map(|(to, label)| view! { <a class="btn" href=to>{label}</a> });
-        let tries = parts::tries("YOUR-BUCKET/", true, true);
         let facts = parts::facts(vec![
             (text::address(), me.server.s3.clone()),
             (text::region(), me.server.region.clone()),
             (text::account(), me.account.to_string()),
         ]);
-        let lines = parts::connect(&me.server, &key, "YOUR-SECRET", &tries);
+        let place = me.server.clone();
+        let lines = parts::anew(move || parts::connect(&place, &key, "YOUR-SECRET", &tries.get()));
         let cards = vec![
             parts::card("c7", text::try_it(), ().into_any(), parts::within("in", lines)),
             parts::card("c5", text::any_client(), ().into_any(), parts::within("in exact", facts)),

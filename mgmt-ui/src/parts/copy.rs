@@ -1,20 +1,20 @@
-//! Lines to paste into a shell.
+//! Values and shell commands with a button that copies them.
 
-use coffer_mgmt_api::Place;
+use coffer_mgmt_api::{ListBuckets, Place};
 use leptos::html;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
+use web_sys::Element;
 
 use crate::icon::{self, icon};
 use crate::session::Session;
-use crate::{browser, format, text};
+use crate::{api, browser, format, text};
 
-/// Lines with a button that copies them.
-pub(crate) fn lines(title: String, lines: String) -> AnyView {
-    let element = NodeRef::<html::Pre>::new();
+/// A button that copies the text of an element.
+fn copy_button(element: Box<dyn Fn() -> Option<Element>>) -> AnyView {
     let copied = RwSignal::new(None::<bool>);
     let copy = move |_| {
-        let Some(element) = element.get_untracked() else {
+        let Some(element) = element() else {
             return;
         };
         spawn_local(async move { copied.set(Some(browser::copy(&element).await)) });
@@ -24,14 +24,37 @@ pub(crate) fn lines(title: String, lines: String) -> AnyView {
         Some(true) => text::copied(),
         Some(false) => text::not_copied(),
     };
+    view! {
+        <button class="btn" type="button" on:click=copy>
+            {icon(icon::COPY)}<span aria-live="polite">{label}</span>
+        </button>
+    }
+    .into_any()
+}
+
+/// A labelled value with a button that copies it.
+pub(crate) fn copy_field(label: String, value: String) -> AnyView {
+    let element = NodeRef::<html::Code>::new();
+    let named = label.clone();
+    view! {
+        <div class="copy-field" role="group" aria-label=named>
+            <span>{label}</span>
+            <code node_ref=element>{value}</code>
+            {copy_button(Box::new(move || element.get_untracked().map(Into::into)))}
+        </div>
+    }
+    .into_any()
+}
+
+/// Lines with a button that copies them.
+pub(crate) fn lines(title: String, lines: String) -> AnyView {
+    let element = NodeRef::<html::Pre>::new();
     let named = title.clone();
     view! {
         <section class="lines" aria-label=named>
             <header>
                 <h3>{title}</h3>
-                <button class="btn" type="button" on:click=copy>
-                    {icon(icon::COPY)}<span aria-live="polite">{label}</span>
-                </button>
+                {copy_button(Box::new(move || element.get_untracked().map(Into::into)))}
             </header>
             <pre data-server="" node_ref=element>{lines}</pre>
         </section>
@@ -61,6 +84,26 @@ pub(crate) fn tries(target: &str, writes: bool, lists: bool) -> String {
     let write = || format!("echo \"It works\" | aws s3 cp - {}\n", address("hello.txt"));
     let list = || format!("aws s3 ls {}\n", address(""));
     [writes.then(write), lists.then(list)].into_iter().flatten().collect()
+}
+
+/// [`tries`] for a bucket that the user has to fill in.
+pub(crate) fn placeholder_tries() -> String {
+    tries("YOUR-BUCKET/", true, true)
+}
+
+/// [`tries`] for the signed-in user. They name the user's bucket if there is exactly one.
+pub(crate) fn own_tries() -> RwSignal<String> {
+    let commands = RwSignal::new(placeholder_tries());
+    spawn_local(async move {
+        let request = ListBuckets { limit: Some(2), ..ListBuckets::default() };
+        let buckets = api::call(&(), &request).await.map(|page| page.buckets);
+        if let Ok([only]) = buckets.as_deref() {
+            let target = format!("{}/{}", only.name, only.folder.as_deref().unwrap_or_default());
+            let writes = only.allowed_actions.iter().any(|action| action == "s3:PutObject");
+            commands.set(tries(&target, writes, only.content.is_some() || only.folder.is_some()));
+        }
+    });
+    commands
 }
 
 /// A line of `aws s3` that names this store: without that, a shell that is not set up sends to AWS.

@@ -29,7 +29,7 @@ pub(crate) use card::{
 };
 pub(crate) use chart::{Chart, Series, Unit};
 pub(crate) use choose::{choose, picks};
-pub(crate) use copy::{aws, connect, lines, tries};
+pub(crate) use copy::{aws, connect, copy_field, lines, own_tries, placeholder_tries, tries};
 pub(crate) use dialog::{Dialog, ask, dialog};
 pub(crate) use draft::{Draft, actions, warnings};
 pub(crate) use filter::{filter, filter_among};

@@ -23,7 +23,8 @@ texts! {
     user_disable = "Disable";
     user_enable = "Enable";
     user_switch_question(action, name) = "{action} {name}?";
-    user_disable_effect = "The user is signed out, and the user's access keys stop working.";
+    user_disable_effect =
+        "The user is signed out, and the user's access keys and share links stop working.";
     user_enable_effect = "The user's password and active access keys work again.";
     effective_policies = "Effective policies";
     no_effective_policies = "No policies are attached.";
@@ -47,7 +48,7 @@ texts! {
     delete_one(name) = "Delete {name}";
     user_goes(keys) =
         "This also deletes the user's access keys ({keys}). Applications that use them lose access \
-        immediately.";
+        immediately, and the user's share links stop working.";
     set_password = "Set password";
     password_of(name) = "Set password of {name}";
     password_why = "The user is signed out of all sessions.";
@@ -109,6 +110,10 @@ texts! {
     specific_buckets = "Specific buckets";
     custom_policy = "Custom policy";
     key_expires(time) = "expires {time}";
+    key_expires_on(time) = "This key expires on {time}.";
+    key_never_expires = "This key does not expire.";
+    secret_access_key = "Secret key";
+    key_download = "Download .csv file";
     key_inactive = "Inactive";
     key_deactivate = "Deactivate";
     key_activate = "Activate";
@@ -118,6 +123,7 @@ texts! {
     rotate_this(id) = "Rotate {id}";
     rotate_help = "Creates a key with the same owner, permissions and expiry. Both keys work \
         until the old one expires.";
+    rotate_ends_shares = "Share links that were created with the old key expire with it.";
     rotate_old_expires = "Old key expires";
     rotate_immediately = "Immediately";
     keys_why = "Credentials for S3 clients, package tools and the command line.";
@@ -127,7 +133,8 @@ texts! {
     ended = "Expired";
     from_the_start = "Root key";
     from_the_settings = "From settings file";
-    key_goes = "Applications that use this key lose access immediately.";
+    key_goes = "Applications that use this key lose access immediately, and share links that were \
+        created with it stop working.";
     key_policy_why = "With an empty policy, the key has all permissions of its owner.";
     such_as_backups = "For example: nightly backups.";
     empty_for_yours = "Leave empty to create a key for yourself.";

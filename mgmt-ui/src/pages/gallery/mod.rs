@@ -78,6 +78,7 @@ fn buttons() -> AnyView {
             {parts::badge(Mood::Bad, text::failed())}
         </div>
         {parts::meter(text::percent_used(43), 415, 19)}
+        {parts::copy_field(text::access_key(), "CF0123456789ABCDEF01".to_owned())}
         {parts::lines(text::create_bucket(), "aws s3 mb s3://photos\n".to_owned())}
     };
     shelf(text::buttons(), inside.into_any())

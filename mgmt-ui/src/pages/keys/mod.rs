@@ -2,6 +2,7 @@
 
 mod acts;
 mod change;
+mod credentials;
 mod ends;
 mod new;
 mod rotate;
@@ -15,6 +16,7 @@ use coffer_types::UserName;
 use leptos::prelude::*;
 
 pub(crate) use acts::Acts;
+pub(crate) use credentials::{Credentials, Usage};
 pub(crate) use secret::Secret;
 pub(crate) use table::{PATH, table};
 

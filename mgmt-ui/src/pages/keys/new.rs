@@ -5,6 +5,7 @@ use coffer_types::UserName;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::credentials::Usage;
 use super::ends::Ends;
 use super::secret::{Close, Secret};
 use crate::parts::{self, Field, GrantsForm, Input, Sending, Sheet};
@@ -57,8 +58,9 @@ pub(super) fn sheet(owner: Option<UserName>, secret: Secret, close: Close) -> An
                 ("about", form.description),
                 ("grants", form.grants.field),
             ];
-            let tries = super::secret::tries(&create.grants);
-            secret.create(create, Some(tries), sending, fields, done.clone());
+            let is_own = create.user.is_none() && create.grants.is_empty();
+            let usage = if is_own { Usage::Own } else { Usage::Grants(create.grants.clone()) };
+            secret.create(create, usage, sending, fields, done.clone());
         }
     };
     parts::sheet(sheet, sending.works, send, move || close())

@@ -2,27 +2,18 @@
 
 use std::rc::Rc;
 
-use coffer_mgmt_api::{BucketGrant, CreateAccessKey, NewAccessKey};
+use coffer_mgmt_api::CreateAccessKey;
 use leptos::html;
 use leptos::prelude::*;
 
+use super::credentials::{Credentials, Usage};
 use super::ends::Ends;
 use crate::parts::{self, Field, Sending, Sheet};
-use crate::session::Session;
 use crate::{api, text};
-
-/// What was created.
-#[derive(Clone)]
-pub(super) struct Made {
-    /// The key.
-    key: NewAccessKey,
-    /// Lines that try what it may do; `None` if it is for package tools, which take a token.
-    tries: Option<String>,
-}
 
 /// The secret of a new key is only here: whoever leaves the page has seen it for the last time.
 #[derive(Clone, Copy)]
-pub(crate) struct Secret(pub(super) RwSignal<Option<Made>>);
+pub(crate) struct Secret(pub(super) RwSignal<Option<Credentials>>);
 
 impl Secret {
     /// There is none yet.
@@ -30,14 +21,14 @@ impl Secret {
         Self(RwSignal::new(None))
     }
 
-    /// Shows a key for S3 clients. `grants` are what it may do, if that is known.
-    pub(crate) fn show(self, key: NewAccessKey, grants: &[BucketGrant]) {
-        self.0.set(Some(Made { key, tries: Some(tries(grants)) }));
+    /// Shows a new key.
+    pub(crate) fn show(self, credentials: Credentials) {
+        self.0.set(Some(credentials));
     }
 
     /// Its card, while there is one.
     pub(crate) fn view(self) -> AnyView {
-        parts::anew(move || self.0.get().map(|made| card(&made, self)))
+        parts::anew(move || self.0.get().map(|credentials| card(&credentials, self)))
     }
 
     /// The form for a key with this policy, which has to end. `close` takes it off the page.
@@ -67,7 +58,7 @@ impl Secret {
                 policy,
                 ..Default::default()
             };
-            self.create(create, None, sending, Vec::new(), Rc::clone(&done));
+            self.create(create, Usage::Packages, sending, Vec::new(), Rc::clone(&done));
         };
         parts::sheet(sheet, sending.works, send, move || close())
     }
@@ -76,38 +67,23 @@ impl Secret {
     pub(super) fn create(
         self,
         create: CreateAccessKey,
-        tries: Option<String>,
+        usage: Usage,
         sending: Sending,
         fields: Vec<(&'static str, Field)>,
         close: Close,
     ) {
+        let expires_at = create.ends;
         sending.send(async move { api::call(&(), &create).await }, fields, move |key| {
-            self.0.set(Some(Made { key, tries }));
+            self.show(Credentials { key, expires_at, usage });
             close();
         });
-    }
-}
-
-/// Shell commands that try the first grant.
-pub(super) fn tries(grants: &[BucketGrant]) -> String {
-    match grants.first() {
-        Some(first) => {
-            parts::tries(&format!("{}/{}", first.bucket, first.prefix), first.write, first.list)
-        }
-        None => parts::tries("YOUR-BUCKET/", true, true),
     }
 }
 
 /// What takes a form off the page.
 pub(super) type Close = Rc<dyn Fn()>;
 
-fn card(made: &Made, secret: Secret) -> AnyView {
-    let Made { key: NewAccessKey { access_key, secret_key, .. }, tries } = made;
-    let (key, secret_key) = (access_key.as_str(), secret_key.expose());
-    let token = tries.is_none().then(|| parts::lines(text::token(), format!("{key}:{secret_key}")));
-    let tries = tries.as_deref().unwrap_or_default();
-    let place = Session::get().me.with_untracked(|me| me.as_ref().map(|me| me.server.clone()));
-    let lines = place.map(|place| parts::connect(&place, key, secret_key, tries));
+fn card(credentials: &Credentials, secret: Secret) -> AnyView {
     let element = NodeRef::<html::Section>::new();
     element.on_load(|element| {
         let _ = element.focus();
@@ -117,9 +93,11 @@ fn card(made: &Made, secret: Secret) -> AnyView {
             <header><h2>{text::your_key()}</h2></header>
             <div class="in parts">
                 <p class="sub">{text::your_key_why()}</p>
-                {token}
-                {lines}
-                {parts::button("btn main go", text::saved_it(), move || secret.0.set(None))}
+                {credentials.view()}
+                <div class="row">
+                    {parts::button("btn main", text::saved_it(), move || secret.0.set(None))}
+                    {credentials.download_button()}
+                </div>
             </div>
         </section>
     }

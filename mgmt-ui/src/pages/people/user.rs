@@ -10,6 +10,7 @@ use super::detail;
 use crate::address::{self, Address};
 use crate::api::{self, CHANGED};
 use crate::live::Pulse;
+use crate::pages::keys::{Credentials, Usage};
 use crate::parts::{self, Dialog, Field, GrantsForm, Input, Sending, Sheet};
 use crate::session::Session;
 use crate::{format, policy, text};
@@ -68,7 +69,8 @@ pub(super) fn create(acts: Acts, choices: &Choices) -> AnyView {
         let fields = vec![("name", name), ("password", password), ("grants", grants.field)];
         sending.send(async move { api::call(&(), &create).await }, fields, move |created| {
             if let Some(key) = created.key {
-                acts.secret.show(key, &granted);
+                let usage = Usage::Grants(granted);
+                acts.secret.show(Credentials { key, expires_at: None, usage });
             }
             acts.close();
             pulse.now();

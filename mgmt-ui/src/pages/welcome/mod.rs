@@ -6,7 +6,7 @@
 
 mod steps;
 
-use coffer_mgmt_api::{NewAccessKey, PersonKind};
+use coffer_mgmt_api::{BucketGrant, NewAccessKey, PersonKind};
 use coffer_types::{BucketName, UserName};
 use leptos::ev;
 use leptos::prelude::*;
@@ -14,6 +14,7 @@ use leptos::task::spawn_local;
 
 use crate::api::Failed;
 use crate::icon::mark;
+use crate::pages::keys::{Credentials, Usage};
 use crate::parts::{self, Field, Input};
 use crate::session::Session;
 use crate::text;
@@ -119,17 +120,17 @@ impl Form {
     /// The new key. Its secret is only on this page, and gone with it.
     fn key(self) -> AnyView {
         let Done { bucket, key, .. } = self.done.get_untracked();
-        let place = self.session.me.with_untracked(|me| me.as_ref().map(|me| me.server.clone()));
-        let lines = key.zip(bucket).zip(place).map(|((key, bucket), place)| {
-            let NewAccessKey { access_key, secret_key, .. } = key;
-            let tries = parts::tries(&format!("{bucket}/"), true, true);
-            parts::connect(&place, access_key.as_str(), secret_key.expose(), &tries)
-        });
+        let (Some(key), Some(bucket)) = (key, bucket) else { return ().into_any() };
+        let usage = Usage::Grants(vec![BucketGrant::read_write(bucket, String::new())]);
+        let credentials = Credentials { key, expires_at: None, usage };
         view! {
             <section class="card roomy">
                 <div><h1>{text::your_key()}</h1><p class="sub">{text::your_key_why()}</p></div>
-                {lines}
-                <a class="btn main go" href="/">{text::saved()}</a>
+                {credentials.view()}
+                <div class="row">
+                    <a class="btn main" href="/">{text::saved()}</a>
+                    {credentials.download_button()}
+                </div>
             </section>
         }
         .into_any()
