@@ -37,6 +37,7 @@ walk("the link leads to the first object, and works once", async (open) => {
   expect(page, /status of 400 .*\/api\/v1\/users$/);
   await password.fill("password1234");
   await bucket.fill("photos");
+  await page.getByRole("checkbox", { name: "Enable versioning" }).check();
   await create.click();
   await page.getByText("the password is too common").waitFor();
   await look(page, "weak-password");
@@ -61,6 +62,7 @@ walk("the link leads to the first object, and works once", async (open) => {
 
   await page.getByRole("link", { name: "Continue to the console" }).click();
   await heading(page, "Healthy");
+  assert.equal((await call(page, "GET", "/api/v1/buckets/photos")).versioning, "enabled");
   await page.goBack();
   assert.ok(!(await page.content()).includes(secret), "the secret is shown once");
   const texts = await Promise.all(answers);

@@ -25,13 +25,8 @@ pub(super) fn dialog(open: RwSignal<bool>) -> AnyView {
         first: true,
         ..Input::new("bucket-name", text::bucket_name_label())
     };
-    let versioning_option = Session::get().may::<SetVersioning>().then(|| {
-        view! {
-            {parts::checkbox(text::bucket_enable_versioning(), versioning)}
-            <p class="sub">{text::bucket_versioning_about()}</p>
-        }
-    });
-    let inside = (parts::alert(sending.failed), parts::field(name, input), versioning_option);
+    let inside =
+        (parts::alert(sending.failed), parts::field(name, input), versioning_option(versioning));
     let sheet =
         Sheet { title: text::new_bucket(), inside: inside.into_any(), does: text::create() };
     let submit = move || {
@@ -40,6 +35,19 @@ pub(super) fn dialog(open: RwSignal<bool>) -> AnyView {
         sending.send(created, vec![("name", name)], move |bucket| go(&path_of(&bucket), false));
     };
     parts::sheet(sheet, sending.works, submit, move || open.set(false))
+}
+
+/// The checkbox that enables versioning on a new bucket, for users who may do that.
+pub(crate) fn versioning_option(enabled: RwSignal<bool>) -> Option<AnyView> {
+    untrack(|| Session::get().may::<SetVersioning>()).then(|| {
+        view! {
+            <div>
+                {parts::checkbox(text::bucket_enable_versioning(), enabled)}
+                <p class="sub">{text::bucket_versioning_about()}</p>
+            </div>
+        }
+        .into_any()
+    })
 }
 
 async fn create(name: BucketName, versioning: bool) -> Result<BucketName, Failed> {

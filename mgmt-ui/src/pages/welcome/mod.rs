@@ -14,6 +14,7 @@ use leptos::task::spawn_local;
 
 use crate::api::Failed;
 use crate::icon::mark;
+use crate::pages::buckets;
 use crate::pages::keys::{Credentials, Usage};
 use crate::parts::{self, Field, Input};
 use crate::session::Session;
@@ -26,6 +27,7 @@ struct Form {
     name: Field,
     password: Field,
     bucket: Field,
+    versioning: RwSignal<bool>,
     works: RwSignal<bool>,
     failed: RwSignal<Option<Failed>>,
     done: RwSignal<Done>,
@@ -47,6 +49,7 @@ pub(crate) fn page() -> AnyView {
         name: Field::new(),
         password: Field::new(),
         bucket: Field::new(),
+        versioning: RwSignal::new(false),
         works: RwSignal::new(false),
         failed: RwSignal::new(None),
         done: RwSignal::new(Done::default()),
@@ -95,6 +98,7 @@ impl Form {
                 <form class="form" on:submit=submit>
                     {parts::anew(move || asks_person.get().then(|| self.person()))}
                     {parts::field(self.bucket, bucket)}
+                    {buckets::versioning_option(self.versioning)}
                     {parts::submit(text::create(), self.works)}
                 </form>
             </section>

@@ -1,7 +1,8 @@
 //! What the button of the first page does, step by step.
 
 use coffer_mgmt_api::{
-    ALREADY_YOURS, CreateAccessKey, CreateBucket, CreateUser, Endpoint, Hidden, SignIn,
+    ALREADY_YOURS, CreateAccessKey, CreateBucket, CreateUser, Endpoint, Hidden, SetVersioning,
+    SignIn,
 };
 use coffer_types::{BucketName, PolicyName, UserName};
 use leptos::prelude::*;
@@ -37,7 +38,10 @@ impl Form {
         }
         if self.done.with_untracked(|done| done.bucket.as_ref() != Some(&bucket)) {
             self.make(&bucket).await?;
-            self.done.update(|done| done.bucket = Some(bucket));
+            self.done.update(|done| done.bucket = Some(bucket.clone()));
+        }
+        if self.versioning.get_untracked() {
+            self.show(api::call(&bucket, &SetVersioning { enabled: true }).await, &[])?;
         }
         let key = self.call(&CreateAccessKey::default(), &[]).await?;
         self.done.update(|done| done.key = Some(key));
