@@ -5,7 +5,7 @@ use coffer_mgmt_api::{Endpoint, Me, Needs};
 use leptos::prelude::*;
 
 use crate::api::Failed;
-use crate::{browser, way};
+use crate::{browser, text, way};
 
 /// What all pages share.
 #[derive(Clone, Copy)]
@@ -35,6 +35,12 @@ impl Session {
     /// The one of this console.
     pub(crate) fn get() -> Self {
         expect_context()
+    }
+
+    /// Names the account, unless it is the default one: "root" would read as the root user.
+    pub(crate) fn account_label(self) -> Option<String> {
+        let account = self.me.with(|me| me.as_ref().map(|me| me.account.to_string()));
+        account.filter(|account| account != "root").map(text::in_account)
     }
 
     /// Whether it is worth offering what this endpoint does.

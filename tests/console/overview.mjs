@@ -44,6 +44,8 @@ walk("another account sees its own lines and no state of the server", async (ope
   const asked = [];
   page.on("request", (request) => asked.push(new URL(request.url()).pathname));
   await signIn(page, TENANT);
+  await heading(page, "Buckets");
+  await page.getByRole("link", { name: "Connect", exact: true }).click();
   await heading(page, `Signed in as ${TENANT.name}`);
   const lines = page.getByRole("region", { name: "Shell commands" });
   await lines.getByText("YOUR-SECRET").waitFor();

@@ -140,7 +140,7 @@ walk("a user gets policies from a group, is changed by two, locked and deleted",
 walk("somebody gets a password, and then chooses another", async (open) => {
   const page = await at(open, "/buckets");
   await heading(page, "Buckets");
-  const body = { name: "reader", password: FIRST, policies: ["readonly"] };
+  const body = { name: "reader", password: FIRST, policies: [] };
   await call(page, "POST", "/api/v1/users", body);
   await page.getByRole("link", { name: "Users" }).click();
   await page.getByRole("button", { name: "Set password of reader" }).click();
@@ -149,8 +149,9 @@ walk("somebody gets a password, and then chooses another", async (open) => {
   await set.getByRole("button", { name: "Save" }).click();
   await set.waitFor({ state: "detached" });
 
-  const reader = await at(open, "/buckets", { name: "reader", password: SECOND });
+  const reader = await at(open, "/", { name: "reader", password: SECOND });
   await heading(reader, "Buckets");
+  await reader.getByText("You do not have access to any bucket.").waitFor();
   await reader.getByRole("button", { name: "Account" }).click();
   await reader.keyboard.press("ArrowDown");
   await reader.keyboard.press("ArrowUp");

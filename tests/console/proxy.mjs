@@ -19,6 +19,7 @@ for (const [what, url] of [["behind nginx", PROXY], ["without a proxy", NAMED]])
     await page.goto(url);
     assert.equal(await page.evaluate(() => isSecureContext), false);
     await signIn(page, TENANT);
+    await page.getByRole("link", { name: "Connect", exact: true }).click();
     await heading(page, `Signed in as ${TENANT.name}`);
     assert.deepEqual([...encodings], ["gzip"]);
 

@@ -30,7 +30,7 @@ pub(crate) fn page() -> AnyView {
         let facts = parts::facts(vec![
             (text::address(), me.server.s3.clone()),
             (text::region(), me.server.region.clone()),
-            (text::account(), me.account.to_string()),
+            (text::own_account_id(), me.account_number.clone()),
         ]);
         let place = me.server.clone();
         let lines = parts::anew(move || parts::connect(&place, &key, "YOUR-SECRET", &tries.get()));

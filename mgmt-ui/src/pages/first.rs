@@ -1,11 +1,11 @@
 //! The first page of whoever may not see the state of the server: the one bucket that they may use,
-//! or else how to connect.
+//! or else the list of buckets.
 
 use coffer_mgmt_api::ListBuckets;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use crate::pages::{buckets, connect};
+use crate::pages::buckets;
 use crate::{address, api, parts};
 
 /// The page, until it is known where to go.
@@ -15,7 +15,7 @@ pub(crate) fn page() -> AnyView {
         let buckets = api::call(&(), &ListBuckets::default()).await.map(|page| page.buckets);
         match buckets.as_deref() {
             Ok([only]) => go(&buckets::path_of(&only.name), true),
-            _ => go(connect::PATH, true),
+            _ => go(buckets::PATH, true),
         }
     });
     parts::coming()

@@ -73,7 +73,7 @@ fn link(to: &'static str, outline: &'static str, label: String) -> AnyView {
 
 fn top(session: Session) -> AnyView {
     let name = move || session.me.with(|me| me.as_ref().map(|me| me.name.clone()));
-    let account = move || session.me.with(|me| me.as_ref().map(|me| text::in_account(&me.account)));
+    let account = move || session.account_label();
     let letters = move || format::initials(&name().unwrap_or_default());
     // What is said has to contain what is seen: people who speak to their computer say it.
     let spoken = move || text::in_account(letters());

@@ -11,6 +11,7 @@ texts! {
     path = "Breadcrumb";
     theme = "Theme";
     account = "Account";
+    own_account_id = "Account ID";
     in_account(name) = "Account {name}";
     sign_out = "Sign out";
     sign_out_question = "Sign out?";
@@ -87,6 +88,7 @@ texts! {
     objects = "Objects";
     size = "Size";
     no_buckets = "No buckets yet.";
+    no_accessible_buckets = "You do not have access to any bucket. Ask an administrator for access.";
     create_bucket = "Create bucket";
     buckets = "Buckets";
 

@@ -15,6 +15,7 @@ use self::controls::button_for;
 pub(crate) use self::create::versioning_option;
 use self::table::Selected;
 use crate::address::{self, Address};
+use crate::session::Session;
 use crate::{live, parts, text};
 
 /// The path of this page.
@@ -59,13 +60,16 @@ pub(crate) fn page() -> AnyView {
             button_for::<DeleteBucket>("btn bad", label, move || deleting.set(true))
         })
     };
+    let may_create = Session::get().may::<CreateBucket>();
     let listing = move |page: Buckets| {
         let is_filtered = request.with_untracked(|request| {
             *request != ListBuckets { limit: request.limit, ..ListBuckets::default() }
         });
         let pages = untrack(|| pages(address, page.next.as_deref()));
         let rows = match (page.buckets.is_empty(), is_filtered) {
-            (true, false) => parts::nothing(text::no_buckets()),
+            (true, false) if may_create => parts::nothing(text::no_buckets()),
+            // The account may well have buckets.
+            (true, false) => parts::nothing(text::no_accessible_buckets()),
             (true, true) if page.next.is_some() => parts::nothing(text::buckets_no_match_yet()),
             (true, true) => parts::nothing(text::buckets_no_match()),
             (false, _) => table::view(page.buckets, selected),

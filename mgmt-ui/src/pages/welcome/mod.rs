@@ -65,12 +65,6 @@ impl Form {
         self.session.me.with(|me| me.as_ref().map(|me| me.kind)) != Some(PersonKind::User)
     }
 
-    /// In whose account everything is created, if it is not the one that every store has.
-    fn account(self) -> Option<String> {
-        let account = self.session.me.with(|me| me.as_ref().map(|me| me.account.to_string()));
-        account.filter(|account| account != "root").map(|account| text::in_account(&account))
-    }
-
     fn questions(self) -> AnyView {
         let submit = move |event: ev::SubmitEvent| {
             event.prevent_default();
@@ -92,7 +86,7 @@ impl Form {
                 <div>
                     <h1>{text::welcome()}</h1>
                     <p class="sub">{why}</p>
-                    <p class="sub">{parts::anew(move || self.account())}</p>
+                    <p class="sub">{parts::anew(move || self.session.account_label())}</p>
                 </div>
                 {parts::alert(self.failed)}
                 <form class="form" on:submit=submit>
