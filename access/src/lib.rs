@@ -51,8 +51,8 @@ mod tally;
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
 pub use audit::{Audit, AuditFilter, ListedEntry};
 pub use authorize::{
-    ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers, ListingParameters,
-    Place, Signature, UNSIGNED_PAYLOAD,
+    ActionDenied, ApiHeaders, AuthType, Authorized, Decided, Denied, Explanation, Headers,
+    ListingParameters, Place, Signature, UNSIGNED_PAYLOAD,
 };
 pub use backup_state::{LastBackup, Remote};
 pub use backups::BackupBook;
@@ -70,9 +70,9 @@ pub use identity::{
 pub use lost_key::{Forgotten, forget_secrets};
 pub use pace::one_by_one;
 pub use people::{
-    BucketAccess, CreatedUser, Export, KeyInfo, Link, Missing, People, PeopleError, PolicyInfo,
-    RefusedPassword, RepositoryError, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError,
-    SignedIn, UserChange, UserInfo, Visit,
+    BucketAccess, CreatedUser, Export, KeyInfo, KeyPermissions, Link, Missing, People, PeopleError,
+    PolicyInfo, RefusedPassword, RepositoryError, Rotation, RulesError, SeenPolicy, SessionInfo,
+    SignInError, SignedIn, UserChange, UserInfo, Visit,
 };
 pub use principal::Principal;
 pub use record::RecordError;
