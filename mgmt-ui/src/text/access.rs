@@ -117,6 +117,7 @@ texts! {
     key_inactive = "Inactive";
     key_deactivate = "Deactivate";
     key_activate = "Activate";
+    key_activate_denied = "Activating a key requires iam:UpdateAccessKey. Ask an administrator.";
     key_deactivate_this(id) = "Deactivate {id}";
     key_activate_this(id) = "Activate {id}";
     rotate_key = "Rotate";

@@ -1,16 +1,13 @@
 //! The table of access keys.
 
-use coffer_mgmt_api::{
-    AccessKey, AccessKeys, ChangeAccessKey, DeleteAccessKey, KeySource, RotateAccessKey,
-    grants_from_policy,
-};
+use coffer_mgmt_api::{AccessKey, AccessKeys, KeySource, grants_from_policy};
 use coffer_types::UserName;
 use leptos::prelude::*;
 
 use super::acts::{Acts, Open};
 use super::ends;
+use crate::pages::buckets::controls::disabled_button;
 use crate::parts::{self, Mood};
-use crate::session::Session;
 use crate::{address, browser, format, policy, text};
 
 /// The path of the page.
@@ -91,28 +88,31 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
 }
 
 fn buttons(key: AccessKey, has_ended: bool, acts: Acts) -> AnyView {
-    let session = Session::get();
-    let id = key.id;
-    let change = session.may::<ChangeAccessKey>().then(|| {
+    let (id, allowed) = (key.id, key.allowed);
+    let change = allowed.update.then(|| {
         let (switched, changed) = (key.clone(), key.clone());
         let (label, spoken) = if key.active {
             (text::key_deactivate(), text::key_deactivate_this(id))
         } else {
             (text::key_activate(), text::key_activate_this(id))
         };
-        let switch = parts::act(label, spoken, false, move || acts.switch(&switched));
+        let switch = if key.active || allowed.activate {
+            parts::act(label, spoken, false, move || acts.switch(&switched))
+        } else {
+            disabled_button("link", label, text::key_activate_denied())
+        };
         let change = parts::act(text::change(), text::change_this(id), false, move || {
             acts.open.set(Some(Open::Change(changed.clone())));
         });
         (switch, change)
     });
-    let rotate = (session.may::<RotateAccessKey>() && !has_ended).then(|| {
+    let rotate = (allowed.rotate && !has_ended).then(|| {
         let key = key.clone();
         parts::act(text::rotate_key(), text::rotate_this(id), false, move || {
             acts.open.set(Some(Open::Rotate(key.clone())));
         })
     });
-    let delete = session.may::<DeleteAccessKey>().then(|| {
+    let delete = allowed.delete.then(|| {
         parts::act(text::delete(), text::delete_one(id), true, move || {
             acts.open.set(Some(Open::Delete(key.clone())));
         })
