@@ -21,6 +21,12 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
   await dialog.getByRole("textbox", { name: "Username" }).fill("editor");
   await secretField(dialog, "Password").fill(FIRST);
   await dialog.getByRole("checkbox", { name: "Create an access key" }).check();
+  await dialog.getByText("the user has no permissions").waitFor();
+  await dialog.getByRole("checkbox", { name: "Write", exact: true }).check();
+  await dialog.getByRole("button", { name: "Create", exact: true }).click();
+  await dialog.getByText("Enter a bucket name").waitFor();
+  await dialog.getByRole("combobox", { name: "Bucket" }).fill("fotos");
+  await dialog.getByText("Bucket fotos was not found.").waitFor();
   for (const [number, prefix] of [[1, "2026/"], [2, "drafts/"]]) {
     if (number > 1) await dialog.getByRole("button", { name: "Add bucket" }).click();
     const grant = dialog.getByRole("group", { name: `Grant ${number}` });
@@ -44,7 +50,7 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
   await go(editor, "/keys");
   await editor.getByRole("link", { name: "Create access key" }).click();
   await editor.getByRole("dialog").getByRole("button", { name: "Create" }).click();
-  await editor.getByRole("button", { name: "I saved it" }).waitFor();
+  await editor.getByRole("region", { name: "Shell commands" }).getByText("ls s3://photos/").waitFor();
   await editor.close();
 
   await page.getByRole("link", { name: "editor", exact: true }).click();
@@ -134,7 +140,7 @@ walk("a user gets policies from a group, is changed by two, locked and deleted",
 walk("somebody gets a password, and then chooses another", async (open) => {
   const page = await at(open, "/buckets");
   await heading(page, "Buckets");
-  const body = { name: "reader", password: FIRST, policies: ["readonly"] };
+  const body = { name: "reader", password: FIRST, policies: [] };
   await call(page, "POST", "/api/v1/users", body);
   await page.getByRole("link", { name: "Users" }).click();
   await page.getByRole("button", { name: "Set password of reader" }).click();
@@ -143,8 +149,9 @@ walk("somebody gets a password, and then chooses another", async (open) => {
   await set.getByRole("button", { name: "Save" }).click();
   await set.waitFor({ state: "detached" });
 
-  const reader = await at(open, "/buckets", { name: "reader", password: SECOND });
+  const reader = await at(open, "/", { name: "reader", password: SECOND });
   await heading(reader, "Buckets");
+  await reader.getByText("You do not have access to any bucket.").waitFor();
   await reader.getByRole("button", { name: "Account" }).click();
   await reader.keyboard.press("ArrowDown");
   await reader.keyboard.press("ArrowUp");

@@ -9,6 +9,7 @@ texts! {
     user_name = "Username";
     console_access = "Console password";
     with_access_key = "Create an access key";
+    user_without_access = "Without bucket access, a group or a policy, the user has no permissions.";
     user_is_active = "Active: the user can sign in and use access keys";
     permissions = "Permissions";
     iam_none = "None";
@@ -22,7 +23,8 @@ texts! {
     user_disable = "Disable";
     user_enable = "Enable";
     user_switch_question(action, name) = "{action} {name}?";
-    user_disable_effect = "The user is signed out, and the user's access keys stop working.";
+    user_disable_effect =
+        "The user is signed out, and the user's access keys and share links stop working.";
     user_enable_effect = "The user's password and active access keys work again.";
     effective_policies = "Effective policies";
     no_effective_policies = "No policies are attached.";
@@ -46,7 +48,7 @@ texts! {
     delete_one(name) = "Delete {name}";
     user_goes(keys) =
         "This also deletes the user's access keys ({keys}). Applications that use them lose access \
-        immediately.";
+        immediately, and the user's share links stop working.";
     set_password = "Set password";
     password_of(name) = "Set password of {name}";
     password_why = "The user is signed out of all sessions.";
@@ -71,6 +73,10 @@ texts! {
     grant_whole_bucket = "Entire bucket";
     grant_not_a_folder = "This matches every key that starts with it. For a folder, end it with /.";
     grant_empty(bucket) = "Choose Read, Write or List for {bucket}.";
+    grant_bucket_required = "Enter a bucket name, or remove the grant.";
+    grant_bucket_is_path = "A bucket name cannot contain /. Enter the folder under Prefix.";
+    grant_bucket_unknown(bucket) =
+        "Bucket {bucket} was not found. Check the spelling, or create it later.";
     grant_required = "Choose at least one bucket.";
     no_grants = "No bucket access has been granted directly. Choose Edit to add some.";
     grants_in_policy(policy) = "Bucket access is defined by the policy {policy}. Edit it there.";
@@ -104,15 +110,21 @@ texts! {
     specific_buckets = "Specific buckets";
     custom_policy = "Custom policy";
     key_expires(time) = "expires {time}";
+    key_expires_on(time) = "This key expires on {time}.";
+    key_never_expires = "This key does not expire.";
+    secret_access_key = "Secret key";
+    key_download = "Download .csv file";
     key_inactive = "Inactive";
     key_deactivate = "Deactivate";
     key_activate = "Activate";
+    key_activate_denied = "Activating a key requires iam:UpdateAccessKey. Ask an administrator.";
     key_deactivate_this(id) = "Deactivate {id}";
     key_activate_this(id) = "Activate {id}";
     rotate_key = "Rotate";
     rotate_this(id) = "Rotate {id}";
     rotate_help = "Creates a key with the same owner, permissions and expiry. Both keys work \
         until the old one expires.";
+    rotate_ends_shares = "Share links that were created with the old key expire with it.";
     rotate_old_expires = "Old key expires";
     rotate_immediately = "Immediately";
     keys_why = "Credentials for S3 clients, package tools and the command line.";
@@ -122,7 +134,8 @@ texts! {
     ended = "Expired";
     from_the_start = "Root key";
     from_the_settings = "From settings file";
-    key_goes = "Applications that use this key lose access immediately.";
+    key_goes = "Applications that use this key lose access immediately, and share links that were \
+        created with it stop working.";
     key_policy_why = "With an empty policy, the key has all permissions of its owner.";
     such_as_backups = "For example: nightly backups.";
     empty_for_yours = "Leave empty to create a key for yourself.";

@@ -10,6 +10,7 @@ use super::detail;
 use crate::address::{self, Address};
 use crate::api::{self, CHANGED};
 use crate::live::Pulse;
+use crate::pages::keys::{Credentials, Usage};
 use crate::parts::{self, Dialog, Field, GrantsForm, Input, Sending, Sheet};
 use crate::session::Session;
 use crate::{format, policy, text};
@@ -36,6 +37,8 @@ pub(super) fn create(acts: Acts, choices: &Choices) -> AnyView {
             parts::field(password, input)
         })
     };
+    let no_access =
+        move || (grants.is_blank() && chosen.is_empty()).then(text::user_without_access);
     let inside = view! {
         {parts::alert(sending.failed)}
         {parts::field(name, named)}
@@ -47,6 +50,7 @@ pub(super) fn create(acts: Acts, choices: &Choices) -> AnyView {
         {session.may::<CreatePolicy>().then(|| grants.view())}
         {chosen.of_groups(choices)}
         {chosen.of_policies(choices)}
+        <p class="sub caution">{parts::anew(no_access)}</p>
     };
     let sheet = Sheet { title: text::new_user(), inside: inside.into_any(), does: text::create() };
     let send = move || {
@@ -65,7 +69,8 @@ pub(super) fn create(acts: Acts, choices: &Choices) -> AnyView {
         let fields = vec![("name", name), ("password", password), ("grants", grants.field)];
         sending.send(async move { api::call(&(), &create).await }, fields, move |created| {
             if let Some(key) = created.key {
-                acts.secret.show(key, &granted);
+                let usage = Usage::Grants(granted);
+                acts.secret.show(Credentials { key, expires_at: None, usage });
             }
             acts.close();
             pulse.now();

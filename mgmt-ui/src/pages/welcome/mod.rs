@@ -6,7 +6,7 @@
 
 mod steps;
 
-use coffer_mgmt_api::{NewAccessKey, PersonKind};
+use coffer_mgmt_api::{BucketGrant, NewAccessKey, PersonKind};
 use coffer_types::{BucketName, UserName};
 use leptos::ev;
 use leptos::prelude::*;
@@ -14,6 +14,8 @@ use leptos::task::spawn_local;
 
 use crate::api::Failed;
 use crate::icon::mark;
+use crate::pages::buckets;
+use crate::pages::keys::{Credentials, Usage};
 use crate::parts::{self, Field, Input};
 use crate::session::Session;
 use crate::text;
@@ -25,6 +27,7 @@ struct Form {
     name: Field,
     password: Field,
     bucket: Field,
+    versioning: RwSignal<bool>,
     works: RwSignal<bool>,
     failed: RwSignal<Option<Failed>>,
     done: RwSignal<Done>,
@@ -46,6 +49,7 @@ pub(crate) fn page() -> AnyView {
         name: Field::new(),
         password: Field::new(),
         bucket: Field::new(),
+        versioning: RwSignal::new(false),
         works: RwSignal::new(false),
         failed: RwSignal::new(None),
         done: RwSignal::new(Done::default()),
@@ -59,12 +63,6 @@ impl Form {
     /// Whether there is nobody yet who can sign in with a name. A user needs only a bucket.
     fn needs_user(self) -> bool {
         self.session.me.with(|me| me.as_ref().map(|me| me.kind)) != Some(PersonKind::User)
-    }
-
-    /// In whose account everything is created, if it is not the one that every store has.
-    fn account(self) -> Option<String> {
-        let account = self.session.me.with(|me| me.as_ref().map(|me| me.account.to_string()));
-        account.filter(|account| account != "root").map(|account| text::in_account(&account))
     }
 
     fn questions(self) -> AnyView {
@@ -88,12 +86,13 @@ impl Form {
                 <div>
                     <h1>{text::welcome()}</h1>
                     <p class="sub">{why}</p>
-                    <p class="sub">{parts::anew(move || self.account())}</p>
+                    <p class="sub">{parts::anew(move || self.session.account_label())}</p>
                 </div>
                 {parts::alert(self.failed)}
                 <form class="form" on:submit=submit>
                     {parts::anew(move || asks_person.get().then(|| self.person()))}
                     {parts::field(self.bucket, bucket)}
+                    {buckets::versioning_option(self.versioning)}
                     {parts::submit(text::create(), self.works)}
                 </form>
             </section>
@@ -119,17 +118,17 @@ impl Form {
     /// The new key. Its secret is only on this page, and gone with it.
     fn key(self) -> AnyView {
         let Done { bucket, key, .. } = self.done.get_untracked();
-        let place = self.session.me.with_untracked(|me| me.as_ref().map(|me| me.server.clone()));
-        let lines = key.zip(bucket).zip(place).map(|((key, bucket), place)| {
-            let NewAccessKey { access_key, secret_key, .. } = key;
-            let tries = parts::tries(&format!("{bucket}/"), true, true);
-            parts::connect(&place, access_key.as_str(), secret_key.expose(), &tries)
-        });
+        let (Some(key), Some(bucket)) = (key, bucket) else { return ().into_any() };
+        let usage = Usage::Grants(vec![BucketGrant::read_write(bucket, String::new())]);
+        let credentials = Credentials { key, expires_at: None, usage };
         view! {
             <section class="card roomy">
                 <div><h1>{text::your_key()}</h1><p class="sub">{text::your_key_why()}</p></div>
-                {lines}
-                <a class="btn main go" href="/">{text::saved()}</a>
+                {credentials.view()}
+                <div class="row">
+                    <a class="btn main" href="/">{text::saved()}</a>
+                    {credentials.download_button()}
+                </div>
             </section>
         }
         .into_any()
