@@ -180,10 +180,16 @@ walk("previews show objects without running them", async (open) => {
     canvas.drawImage(image, -image.width * 0.6, -image.height / 2);
     return [...canvas.getImageData(0, 0, 1, 1).data].join();
   };
-  await until("the red page", async () => {
+  const isRendered = async () => {
     const png = (await panel.locator("iframe").screenshot()).toString("base64");
     return (await page.evaluate(centerOf, png)) === "255,0,0,255";
-  });
+  };
+  await until("the red page", isRendered);
+  // The second time, the browser revalidates its cached copy.
+  await photos.show("dot.png", { preview: "yes" });
+  await panel.locator("img").waitFor();
+  await photos.show("red.pdf", { preview: "yes" });
+  await until("the red page again", isRendered);
   assert.deepEqual(alerts, []);
 });
 

@@ -9,7 +9,7 @@ use coffer_mgmt_api::{CONSOLE_HEADER, S3_PATH};
 use coffer_s3_gateway::Visitor;
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 use hyper::http::uri::{Parts, PathAndQuery};
-use hyper::{Request, Uri};
+use hyper::{Request, StatusCode, Uri};
 
 /// Headers that belong to the console or to the management port. Without `Host`, no bucket is taken
 /// from a host name.
@@ -52,9 +52,17 @@ pub(crate) fn to_s3_request<B>(mut request: Request<B>, visitor: Visitor) -> Req
 
 /// Adds what keeps a response from being more than bytes. Only media keep their type: browsers take
 /// a script or a style from nothing else than its own type.
-pub(crate) fn add_security_headers(headers: &mut HeaderMap) {
+pub(crate) fn add_security_headers(status: StatusCode, headers: &mut HeaderMap) {
     for (name, value) in SECURITY_HEADERS {
         headers.insert(name, value);
+    }
+    // Browsers copy the headers of a 304 onto their cached response, which has the right ones for
+    // its type already.
+    if status == StatusCode::NOT_MODIFIED {
+        headers.remove(header::CONTENT_DISPOSITION);
+        headers.remove(header::CONTENT_SECURITY_POLICY);
+        headers.remove(header::CONTENT_TYPE);
+        return;
     }
     // The PDF viewer only loads an inline response in a frame. The type must match exactly:
     // browsers use the last one of a list.
@@ -117,7 +125,7 @@ mod tests {
     fn what_the_object_says_about_itself_does_not_count() {
         let inline = HeaderValue::from_static("inline");
         let mut headers = HeaderMap::from_iter([(header::CONTENT_DISPOSITION, inline)]);
-        add_security_headers(&mut headers);
+        add_security_headers(StatusCode::OK, &mut headers);
         let all: Vec<_> = headers.get_all(header::CONTENT_DISPOSITION).iter().collect();
         assert_eq!(all, ["attachment"]);
 
@@ -127,7 +135,7 @@ mod tests {
             ("Image/png", "Image/png"),
         ] {
             headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
-            add_security_headers(&mut headers);
+            add_security_headers(StatusCode::OK, &mut headers);
             assert_eq!(headers[header::CONTENT_TYPE], sent);
         }
     }

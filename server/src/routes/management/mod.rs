@@ -130,7 +130,7 @@ impl<F: Backend> ManagementHandler<F> {
                 let request = console_s3::to_s3_request(request, Visitor(visitor, session));
                 let mut response = self.s3.serve(request, client).await;
                 if !reads_headers {
-                    console_s3::add_security_headers(response.headers_mut());
+                    console_s3::add_security_headers(response.status(), response.headers_mut());
                 }
                 response.map(BodyExt::boxed_unsync)
             }
