@@ -62,13 +62,13 @@ pub(crate) async fn call(
     Err(failure(response.status(), &response.text().await.unwrap_or_default()))
 }
 
-/// Sends bytes. `progress` learns how many have gone.
+/// Sends bytes, and returns their ETag. `progress` learns how many have gone.
 pub(crate) async fn put(
     url: &str,
     headers: &[(String, String)],
     body: &Uint8Array,
     progress: impl FnMut(u64) + 'static,
-) -> Result<(), Failed> {
+) -> Result<String, Failed> {
     let request = XmlHttpRequest::new().map_err(|_| Failed::Away)?;
     request.open("PUT", url).map_err(|_| Failed::Away)?;
     request.set_request_header(CONSOLE_HEADER, CONSOLE_ACTS).map_err(|_| Failed::Away)?;
@@ -87,7 +87,7 @@ pub(crate) async fn put(
     let _ = JsFuture::from(ended).await;
     match request.status().unwrap_or_default() {
         0 => Err(Failed::Away),
-        200..300 => Ok(()),
+        200..300 => Ok(request.get_response_header("etag").ok().flatten().unwrap_or_default()),
         status => Err(failure(status, &request.response_text().ok().flatten().unwrap_or_default())),
     }
 }

@@ -1,7 +1,7 @@
 //! One file on its way: in one piece if it is small, else in parts.
 
-use std::cell::{Cell, RefCell};
-use std::collections::HashMap;
+use std::cell::Cell;
+use std::collections::{BTreeMap, HashMap};
 use std::fmt::Write as _;
 use std::rc::Rc;
 use std::sync::LazyLock;
@@ -57,6 +57,8 @@ pub(super) enum Stop {
 struct Open {
     id: String,
     part_size: u64,
+    /// The parts that an earlier attempt has stored.
+    stored: HashMap<u16, Part>,
 }
 
 impl Sender<'_> {
@@ -112,7 +114,7 @@ impl Sender<'_> {
         let (bytes, sum) = read(&self.job.file).await?;
         let mut headers = self.described(self.condition());
         headers.push(sum_header(sum));
-        self.bytes(&self.url(&[]), &headers, &bytes).await
+        self.bytes(&self.url(&[]), &headers, &bytes).await.map(drop)
     }
 
     async fn in_parts(&self) -> Result<(), Stop> {
@@ -125,33 +127,20 @@ impl Sender<'_> {
         };
         let parts = plan::parts(self.size(), open.part_size);
         let parts = parts.ok_or_else(|| Stop::Failed(text::too_large_for_proxy()))?;
-        let sums = RefCell::new(HashMap::new());
-        // What the server has is compared with the file, at the end as well.
-        for round in 0.. {
-            let have = self.have(&open.id).await?;
-            let mut missing = Vec::new();
-            for (number, first, end) in &parts {
-                let part = have.get(number).filter(|part| part.size == end - first);
-                let known = match part.and_then(|part| part.crc64nvme.as_ref()) {
-                    Some(theirs) => {
-                        *theirs == hex(self.sum_of(&sums, (*number, *first, *end)).await?)
-                    }
-                    None => false,
-                };
-                if !known {
-                    missing.push((*number, *first, *end));
-                } else if round == 0 {
-                    self.batch.sent.update(|sent| *sent += end - first);
-                    self.batch.found.update(|found| *found += end - first);
+        let (mut etags, mut missing) = (BTreeMap::new(), Vec::new());
+        for (number, first, end) in parts {
+            match open.stored.get(&number).filter(|part| part.size == end - first) {
+                Some(part) if part.crc64nvme == Some(hex(self.sum(first, end).await?)) => {
+                    etags.insert(number, part.etag.clone());
+                    self.batch.sent.update(|sent| *sent += part.size);
+                    self.batch.found.update(|found| *found += part.size);
                 }
+                _ => missing.push((number, first, end)),
             }
-            if missing.is_empty() {
-                return self.complete(&open.id, &parts, &have).await;
-            }
-            let send = stream::iter(missing).map(|part| self.part(&open.id, &sums, part));
-            send.buffer_unordered(AT_ONCE).try_collect::<()>().await?;
         }
-        unreachable!("the rounds do not end by themselves")
+        let sending = stream::iter(missing).map(|part| self.part(&open.id, part));
+        etags.extend(sending.buffer_unordered(AT_ONCE).try_collect::<Vec<_>>().await?);
+        self.complete(&open.id, &etags).await
     }
 
     async fn is_taken(&self) -> Result<bool, Stop> {
@@ -183,7 +172,7 @@ impl Sender<'_> {
                 && first + part.size <= self.size()
                 && (part.size <= plan::SMALL_PART || !self.is_small());
             if fits && part.crc64nvme == Some(hex(self.sum(first, first + part.size).await?)) {
-                return Ok(Some(Open { id, part_size: part.size }));
+                return Ok(Some(Open { id, part_size: part.size, stored: have }));
             }
         }
         Ok(None)
@@ -202,15 +191,20 @@ impl Sender<'_> {
             let text = begun.text().await.map_err(|_| Failed::Away)?;
             s3_error::element(&text, "UploadId").ok_or(Failed::Away)
         };
-        Ok(Open { id: self.insist(begin).await?, part_size })
+        Ok(Open { id: self.insist(begin).await?, part_size, stored: HashMap::new() })
     }
 
-    /// The parts that the server has.
+    /// The stored parts of an upload. There are none if it has just ended, or if the user may not
+    /// list them: uploading needs only `s3:PutObject`.
     async fn have(&self, upload: &str) -> Result<HashMap<u16, Part>, Stop> {
         let mut have = HashMap::new();
         let mut list = ListParts { key: self.key()?, upload: upload.to_owned(), after: 0 };
         loop {
-            let page = self.insist(async || api::call(&self.batch.bucket, &list).await).await?;
+            let request = async || match api::call(&self.batch.bucket, &list).await {
+                Err(failed) if matches!(failed.status(), 403 | 404) => Ok(None),
+                page => page.map(Some),
+            };
+            let Some(page) = self.insist(request).await? else { return Ok(HashMap::new()) };
             list.after = page.parts.last().map_or(list.after, |part| part.number);
             have.extend(page.parts.into_iter().map(|part| (part.number, part)));
             if !page.more {
@@ -219,31 +213,20 @@ impl Sender<'_> {
         }
     }
 
-    async fn part(
-        &self,
-        upload: &str,
-        sums: &RefCell<HashMap<u16, u64>>,
-        part: (u16, u64, u64),
-    ) -> Result<(), Stop> {
+    /// Uploads a part, and returns its number and ETag.
+    async fn part(&self, upload: &str, part: (u16, u64, u64)) -> Result<(u16, String), Stop> {
         let (number, first, end) = part;
         let (bytes, sum) = read(&slice(&self.job.file, first, end)?).await?;
-        sums.borrow_mut().insert(number, sum);
-        let number = number.to_string();
-        let url = self.url(&[("partNumber", &number), ("uploadId", upload)]);
-        self.bytes(&url, &[sum_header(sum)], &bytes).await
+        let url = self.url(&[("partNumber", &number.to_string()), ("uploadId", upload)]);
+        Ok((number, self.bytes(&url, &[sum_header(sum)], &bytes).await?))
     }
 
-    async fn complete(
-        &self,
-        upload: &str,
-        parts: &[(u16, u64, u64)],
-        have: &HashMap<u16, Part>,
-    ) -> Result<(), Stop> {
+    /// The ETags make this fail if another client has replaced a part meanwhile.
+    async fn complete(&self, upload: &str, etags: &BTreeMap<u16, String>) -> Result<(), Stop> {
         let mut list = String::from("<CompleteMultipartUpload>");
-        for (number, ..) in parts {
-            let tag = have.get(number).map(|part| part.etag.as_str()).unwrap_or_default();
+        for (number, etag) in etags {
             let _ =
-                write!(list, "<Part><PartNumber>{number}</PartNumber><ETag>{tag}</ETag></Part>");
+                write!(list, "<Part><PartNumber>{number}</PartNumber><ETag>{etag}</ETag></Part>");
         }
         list.push_str("</CompleteMultipartUpload>");
         let url = self.url(&[("uploadId", upload)]);
@@ -252,13 +235,13 @@ impl Sender<'_> {
         self.insist(complete).await.map(drop)
     }
 
-    /// Sends bytes, and counts them while they go.
+    /// Sends bytes, and counts them while they go. Returns their ETag.
     async fn bytes(
         &self,
         url: &str,
         headers: &[(String, String)],
         body: &Uint8Array,
-    ) -> Result<(), Stop> {
+    ) -> Result<String, Stop> {
         let length = u64::from(body.length());
         self.insist(async || {
             let (gone, sent) = (Rc::new(Cell::new(0)), self.batch.sent.clone());
@@ -310,21 +293,6 @@ impl Sender<'_> {
             browser::sleep(wait).await;
             wait = (wait * 2).min(8_000);
         }
-    }
-
-    /// The checksum of a part, computed once.
-    async fn sum_of(
-        &self,
-        sums: &RefCell<HashMap<u16, u64>>,
-        (number, first, end): (u16, u64, u64),
-    ) -> Result<u64, Stop> {
-        let known = sums.borrow().get(&number).copied();
-        if let Some(sum) = known {
-            return Ok(sum);
-        }
-        let sum = self.sum(first, end).await?;
-        sums.borrow_mut().insert(number, sum);
-        Ok(sum)
     }
 
     async fn sum(&self, first: u64, end: u64) -> Result<u64, Stop> {
