@@ -88,7 +88,23 @@ fn preamble_length(sample: &[csv::StringRecord]) -> usize {
     let mut widths: Vec<_> = sample.iter().map(filled).collect();
     widths.sort_unstable();
     let typical = widths.get(widths.len() / 2).copied().unwrap_or_default();
-    sample.iter().position(|record| filled(record) * 2 > typical).unwrap_or_default()
+    let Some(first_wide) = sample.iter().position(|record| filled(record) * 2 > typical) else {
+        return 0;
+    };
+    // If the first wide record is data, the one before it is a header that lacks some names.
+    let is_data = first_wide + 1 == sample.len() || sample[first_wide].iter().any(is_figure);
+    match first_wide.checked_sub(1) {
+        Some(previous) if is_data && filled(&sample[previous]) > 0 => previous,
+        _ => first_wide,
+    }
+}
+
+/// Whether a value starts with a digit and is not a year, which often names a column.
+fn is_figure(value: &str) -> bool {
+    let value = value.trim();
+    let is_year =
+        value.get(..4).is_some_and(|start| matches!(start.parse::<u16>(), Ok(1900..2100)));
+    value.starts_with(|first: char| first.is_ascii_digit()) && !is_year
 }
 
 /// The delimiter of a leading `sep=` line, and the text after that line.
@@ -118,21 +134,49 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = csv::StringRecord>
     builder.delimiter(delimiter).has_headers(false).flexible(true);
     // Reading cannot fail: the text is UTF-8, in memory, and records may have any length.
     let records =
-        builder.from_reader(Cursor::new(unpad_quotes(text, delimiter))).into_records().flatten();
+        builder.from_reader(Cursor::new(repair_quotes(text, delimiter))).into_records().flatten();
     records.filter(|record| record.iter().any(|value| !value.trim().is_empty()))
 }
 
-/// Removes spaces between a delimiter and an opening quote. The reader would take such a quote
-/// literally, and split the field at the delimiters in it.
-fn unpad_quotes(text: &str, delimiter: u8) -> String {
-    let mut pieces: Vec<_> = text.split('"').collect();
-    for unquoted in pieces.iter_mut().step_by(2) {
-        let trimmed = unquoted.trim_end_matches(' ');
-        if trimmed.as_bytes().last() == Some(&delimiter) {
-            *unquoted = trimmed;
+/// Rewrites the two kinds of field that the reader gets wrong. After spaces, it takes an opening
+/// quote literally. And it lets a quote that is only text, as in TSV, swallow the rows after it.
+fn repair_quotes(text: &str, delimiter: u8) -> String {
+    let ends = [char::from(delimiter), '\n', '\r'];
+    let is_padding = |letter| letter == ' ' && delimiter != b' ';
+    // Any delimiter counts, so that a wrong guess of it does not split quoted fields.
+    let is_end = |byte: u8| DELIMITERS.contains(&byte) || ends.contains(&char::from(byte));
+    let (mut rest, mut repaired) = (text, String::with_capacity(text.len()));
+    while !rest.is_empty() {
+        let unpadded = rest.trim_start_matches(is_padding);
+        let quoted = quoted_length(unpadded).filter(|length| {
+            unpadded[*length..].trim_start_matches(is_padding).bytes().next().is_none_or(is_end)
+        });
+        if quoted.is_some() {
+            rest = unpadded;
         }
+        let skipped = quoted.unwrap_or_default();
+        let (field, after) =
+            rest.split_at(rest[skipped..].find(ends).map_or(rest.len(), |at| skipped + at));
+        if quoted.is_none() && field.starts_with('"') {
+            repaired.extend(["\"", &field.replace('"', "\"\""), "\""]);
+        } else {
+            repaired.push_str(field);
+        }
+        let mut after = after.chars();
+        repaired.extend(after.next());
+        rest = after.as_str();
     }
-    pieces.join("\"")
+    repaired
+}
+
+/// The length of the quoted value at the start of `text`, with both of its quotes.
+fn quoted_length(text: &str) -> Option<usize> {
+    let mut rest = text;
+    // An escaped quote is two quotes, so it reads like one quoted value after another.
+    while let Some(inside) = rest.strip_prefix('"') {
+        rest = inside.split_once('"')?.1;
+    }
+    (rest.len() < text.len()).then_some(text.len() - rest.len())
 }
 
 /// The text is neither JSON nor JSON Lines.

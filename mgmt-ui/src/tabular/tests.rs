@@ -47,6 +47,21 @@ fn titles_are_shown_above_the_table() {
 }
 
 #[test]
+fn a_header_that_lacks_names_is_not_a_title() {
+    let table = delimited("name,note\na,1,2,3\nb,1,2,3\n");
+    assert_eq!(lines(&table), ["name|note||", "a|1|2|3", "b|1|2|3"]);
+    assert_eq!(lines(&delimited("address\nMain St, Oslo\n")), ["address|", "Main St| Oslo"]);
+    assert_eq!(delimited("Sales\nregion,2025,2026\nnorth,1,2\n").preamble, ["Sales"]);
+}
+
+#[test]
+fn a_quote_that_does_not_enclose_a_field_is_text() {
+    let table = delimited("a\tb\n\"open\t1\n\"Hi\" again\t2\n\"x\ty\"\t3\n\"last\t4\n");
+    assert_eq!(lines(&table), ["a|b", "\"open|1", "\"Hi\" again|2", "x\ty|3", "\"last|4"]);
+    assert_eq!(lines(&delimited("\"a;b\",1\n\"c;d\",2\n")), ["a;b|1", "c;d|2"]);
+}
+
+#[test]
 fn ragged_rows_and_quoted_line_breaks_lose_nothing() {
     let table = delimited("a,b\n1\n\"x\ny\",\"\"\"\",3\n");
     assert_eq!(lines(&table), ["a|b|", "1||", "x\ny|\"|3"]);
