@@ -1,14 +1,9 @@
-// Users who may use one bucket or one folder: the console shows only that, and what it offers works.
+// A user who may use one folder: the console shows only that, and what it offers works.
 
 import assert from "node:assert/strict";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 
-import {
-  ANNA, CONSOLE, becomes, call, expect, go, heading, look, openAs, secretField, signIn, walk,
-} from "./browser.mjs";
-import { act, button, closeTray, completed, confirmDelete, get, link, names } from "./listing.mjs";
+import { ANNA, CONSOLE, becomes, call, expect, go, heading, look, openAs, walk } from "./browser.mjs";
+import { act, button, closeTray, confirmDelete, link, names } from "./listing.mjs";
 
 const PASSWORD = "four blue lamps tonight";
 
@@ -24,90 +19,11 @@ const OWN_FOLDER = {
     },
     {
       Effect: "Allow",
-      Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:ListMultipartUploadParts"],
+      Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"],
       Resource: `arn:aws:s3:::photos/${HOME}`,
     },
   ],
 };
-
-/** Uploads a folder `report` with two files, through the folder picker. */
-async function uploadFolder(page) {
-  const parent = await mkdtemp(join(tmpdir(), "coffer-narrow-"));
-  try {
-    await mkdir(join(parent, "report/data"), { recursive: true });
-    await writeFile(join(parent, "report/summary.txt"), "summary");
-    await writeFile(join(parent, "report/data/figures.csv"), "1,2");
-    await page.getByLabel("Upload folder").setInputFiles(join(parent, "report"));
-    await heading(page, "Uploads finished");
-  } finally {
-    await rm(parent, { recursive: true });
-  }
-}
-
-walk("a new user of one bucket uploads a folder, shares a file, deletes the folder and gets it back", async (open) => {
-  const admin = await openAs(open, ANNA, "/buckets");
-  const form = admin.getByRole("dialog");
-  await button(admin, "Create bucket").click();
-  await form.getByRole("textbox", { name: "Name" }).fill("team");
-  await form.getByRole("checkbox", { name: "Enable versioning" }).check();
-  await form.getByRole("button", { name: /^Create/ }).click();
-  await heading(admin, "team");
-  await link(admin, "Users").click();
-  await button(admin, "Create user").click();
-  await form.getByRole("textbox", { name: "Username" }).fill("editor");
-  await secretField(form, "Password").fill(PASSWORD);
-  await form.getByRole("combobox", { name: "Bucket" }).fill("team");
-  await form.getByRole("checkbox", { name: "Write", exact: true }).check();
-  await button(form, "Create").click();
-  await admin.getByRole("row", { name: /editor/ }).waitFor();
-
-  const page = await open("/");
-  await signIn(page, { name: "editor", password: PASSWORD });
-  await heading(page, "team");
-  await uploadFolder(page);
-  await closeTray(page, "Uploads");
-  await link(page, "report/").click();
-  const dialog = await act(page, "Share", "summary.txt");
-  await button(dialog, "Create link").click();
-  const shared = await dialog.locator("pre").innerText();
-  await button(dialog, "Close").click();
-  const recipient = await open(shared);
-  const [file] = await Promise.all([
-    recipient.waitForEvent("download"), recipient.getByRole("link", { name: /Download/ }).click(),
-  ]);
-  assert.equal(await readFile(await file.path(), "utf8"), "summary");
-
-  await link(page, "Parent folder").click();
-  // A selection does not follow the user to another folder.
-  await page.getByText("1 selected").waitFor({ state: "detached" });
-  await act(page, "Delete", "report/");
-  await dialog.getByText("2 objects").waitFor();
-  await dialog.getByText("You cannot delete versions permanently.").waitFor();
-  await button(dialog, "Delete").click();
-  await page.getByText("No objects", { exact: true }).waitFor();
-  await button(page, "Undo").waitFor();
-  await look(page, "undo");
-  await button(page, "Undo").click();
-  await completed(page, /^Restore.*2 of 2 done/);
-  await becomes(() => names(page), ["report/"]);
-  assert.equal(await get(page, "team", "report/data/figures.csv"), "1,2");
-
-  // What the user may not do is disabled: deleting versions, and writing to another bucket.
-  await go(page, "/buckets/team?key=report/summary.txt&section=versions");
-  const versions = page.getByRole("region", { name: "Versions" });
-  assert.ok(await button(versions, "Delete").first().isDisabled());
-  const Statement = [{
-    Effect: "Allow", Principal: { AWS: `arn:aws:iam::${(await call(admin, "GET", "/api/v1/me")).accountNumber}:user/editor` },
-    Action: ["s3:ListBucket", "s3:GetObject"], Resource: ["arn:aws:s3:::logs", "arn:aws:s3:::logs/*"],
-  }];
-  await call(admin, "PUT", "/s3/logs?policy", JSON.stringify({ Version: "2012-10-17", Statement }));
-  await go(page, "/buckets/logs");
-  await page.getByLabel("Select 2026-12-01.txt").check();
-  for (const name of ["New folder", "Rename", "Move", "Delete"]) {
-    await page.getByRole("button", { name, exact: true, disabled: true }).waitFor();
-  }
-  assert.ok(await button(page, "Download").isEnabled());
-});
 
 walk("a user with one folder lands there, and works there", async (open) => {
   const admin = await openAs(open, ANNA);
@@ -123,7 +39,7 @@ walk("a user with one folder lands there, and works there", async (open) => {
   await page.getByText("No objects", { exact: true }).waitFor();
   assert.match(page.url(), /\/buckets\/photos\?prefix=intern%2F$/);
   const sections = page.getByRole("complementary", { name: "Sections" }).getByRole("link");
-  assert.deepEqual(await sections.allInnerTexts(), ["Buckets", "Shared links", "Jobs", "Connect", "Access keys", "Manual"]);
+  assert.deepEqual(await sections.allInnerTexts(), ["Buckets", "Share links", "Jobs", "Connect", "Access keys", "Manual"]);
 
   // A multipart upload first looks for an earlier attempt and for an existing object.
   expect(page, /status of 403 .*\/uploads\?.*$/);
@@ -132,6 +48,7 @@ walk("a user with one folder lands there, and works there", async (open) => {
   const film = { name: "film.mov", mimeType: "video/quicktime", buffer: Buffer.alloc(9 << 20, 7) };
   await page.getByLabel("Upload", { exact: true }).setInputFiles([file, film]);
   await heading(page, "Uploads finished");
+  await page.getByText("2 of 2 done").waitFor();
   await closeTray(page, "Uploads");
   await link(page, "notes.txt").click();
   const panel = page.getByRole("complementary", { name: "notes.txt" });

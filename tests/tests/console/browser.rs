@@ -13,6 +13,6 @@ fn uploads() {
 }
 
 #[test]
-fn users_with_one_bucket_or_one_folder() {
-    plays("narrow", 2);
+fn a_user_with_one_folder() {
+    plays("narrow", 1);
 }

@@ -21,6 +21,7 @@ use crate::console::stage::{Stage, browser};
 
 /// How many tests each script has. If fewer run, the script has lost some.
 const WELCOME_TESTS: usize = 1;
+const FIRST_USER_TESTS: usize = 1;
 const SIGN_IN_TESTS: usize = 6;
 const SHELL_TESTS: usize = 6;
 const OVERVIEW_TESTS: usize = 4;
@@ -59,10 +60,25 @@ fn the_link_of_the_command_leads_to_the_first_object() {
     stage.server().until_said("  Console");
     let log = stage.server().log();
     assert!(!log.contains("/signin#") && log.contains("coffer signin"), "{log}");
-    let printed = coffer().arg("signin").arg(&stage.server().drive).output().expect("it runs");
-    let link = String::from_utf8(printed.stdout).expect("text");
-    let script = browser.script("welcome", "command", stage.server()).text("LINK", link.trim());
+    let link = new_link(&stage);
+    let script = browser.script("welcome", "command", stage.server()).text("LINK", &link);
     stage.play(script, WELCOME_TESTS);
+}
+
+#[test]
+fn a_first_user_uploads_shares_deletes_and_restores() {
+    let Some(browser) = browser() else { return };
+    let mut stage = Stage::empty(|launch| launch);
+    stage.server().until_said("  Console");
+    let link = new_link(&stage);
+    let script = browser.script("first_user", "first_user", stage.server()).text("LINK", &link);
+    stage.play(script, FIRST_USER_TESTS);
+}
+
+/// The link that `coffer signin` prints.
+fn new_link(stage: &Stage) -> String {
+    let printed = coffer().arg("signin").arg(&stage.server().drive).output().expect("it runs");
+    String::from_utf8(printed.stdout).expect("text").trim().to_owned()
 }
 
 /// The link in what a start printed.
