@@ -49,9 +49,11 @@ pub(crate) fn verdict(tried: &TriedAccess) -> String {
     }
 }
 
-/// Those whom a bucket's policy names, in a line.
-pub(crate) fn principals(names: Vec<String>) -> String {
-    let in_words = |name| if name == "*" { text::whoever_fits() } else { name };
+/// Those whom a bucket's policy names, in a line. Unless the policy is public, its `*` has
+/// conditions.
+pub(crate) fn principals(names: Vec<String>, is_public: bool) -> String {
+    let anyone = if is_public { text::everyone_public } else { text::whoever_fits };
+    let in_words = |name| if name == "*" { anyone() } else { name };
     names.into_iter().map(in_words).collect::<Vec<_>>().join(", ")
 }
 

@@ -71,6 +71,7 @@ walk("public access changes one statement of the policy", async (open) => {
   await redBadge(page.locator(".head")).waitFor();
   assert.deepEqual([await anonymous("2026-12-01.txt"), await anonymous("2026-12-02.txt")], [200, 403]);
   await card(page, "Who has access").getByRole("row", { name: "anna List, Read, Write, Delete" }).waitFor();
+  await card(page, "Who has access").getByText("everyone (public access)").waitFor();
   await look(page, "public");
   await go(page, "/buckets?access=public");
   await redBadge(page.getByRole("row", { name: "logs" })).waitFor();

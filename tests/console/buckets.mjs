@@ -73,7 +73,7 @@ walk("the listing is paged, sorted, searched and counted by the server", async (
   await link(page, "Search subfolders too").click();
   await page.getByText("1 selected").waitFor({ state: "detached" });
   await shows("2026/bridge.jpg");
-  await page.getByText("Keys scanned: 3.").waitFor();
+  await page.getByText("Objects searched: 3.").waitFor();
   await page.getByRole("searchbox").fill("");
   await shows("2026/bridge.jpg", "harbour.jpg", "dot.png");
   await page.getByLabel("Maximum size").fill("0.5 MB");
@@ -315,7 +315,7 @@ async function cancelMidway(page) {
     await dialog.getByText("10,240 objects").waitFor();
     await page.evaluate(cancelAfterProgress);
     await confirmDelete(dialog);
-    await page.getByRole("region", { name: "Jobs" }).getByText(/^(Canceled|Completed)$/).waitFor();
+    await page.getByRole("region", { name: "Jobs" }).getByText(/^(Canceled|Succeeded)$/).waitFor();
     const { jobs: [job] } = await call(page, "GET", "/api/v1/jobs?kind=delete");
     console.log(`# attempt ${attempt}: ${job.status} after ${job.done} of ${job.total}`);
     if (job.done < job.total) return job;

@@ -20,7 +20,7 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   await look(page, "new");
   await dialog.getByRole("button", { name: "Create" }).click();
 
-  const made = page.getByRole("region", { name: "Your access key" });
+  const made = page.getByRole("region", { name: "Access key created" });
   const lines = await made.locator("pre").innerText();
   await look(page, "secret");
   assert.match(await paste(lines), / bridge\.jpg$/m);
@@ -33,7 +33,7 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   ]);
   const [, record] = (await readFile(await file.path(), "utf8")).split("\n");
   assert.deepEqual(record.split(",").slice(0, 2), [id, secret]);
-  await made.getByRole("button", { name: "I saved it" }).click();
+  await made.getByRole("button", { name: "Done" }).click();
   const row = page.getByRole("row", { name: new RegExp(id) });
   await row.getByText("the slide show").waitFor();
   await row.getByText("photos/2026/ (Read, List)").waitFor();
@@ -79,7 +79,7 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   const rotated = await made.locator("pre").innerText();
   await made.getByText("This key does not expire.").waitFor();
   const [name, password] = [...rotated.matchAll(/_(?:ID|KEY)=(\S+)/g)].map((found) => found[1]);
-  await made.getByRole("button", { name: "I saved it" }).click();
+  await made.getByRole("button", { name: "Done" }).click();
   await row.getByText(/in (\d+ min|1 h)/).waitFor();
   await page.getByRole("row", { name: new RegExp(`${name}.*Never`) }).waitFor();
   await look(page, "list");

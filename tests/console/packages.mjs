@@ -196,7 +196,7 @@ walk("a key for one package publishes that, and no other", async (open) => {
   const shown = page.getByRole("region", { name: "Token for package tools" });
   const token = await shown.locator("pre").innerText();
   const [id, secret] = token.split(":");
-  await press(page, "I saved it");
+  await press(page, "Done");
   await shown.waitFor({ state: "detached" });
   await must("PUT", "/r/builds/app/1.1/app.zip", { body: "second", token });
   const refused = await ask("PUT", "/r/builds/other/1.0/other.zip", { body: "third", token });
@@ -213,7 +213,7 @@ walk("a key for one package publishes that, and no other", async (open) => {
   await press(page, "Read-only key: builds");
   await press(page.getByRole("dialog", { name: "Read-only key" }), "Create");
   const reader = await shown.locator("pre").innerText();
-  await press(page, "I saved it");
+  await press(page, "Done");
   await must("GET", "/r/builds/app/1.1/app.zip", { token: reader });
   const denied = await ask("PUT", "/r/builds/app/1.2/app.zip", { body: "fourth", token: reader });
   assert.equal(denied.status, 403, denied.text);

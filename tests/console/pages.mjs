@@ -44,7 +44,7 @@ walk("whoever has a bucket gets another access key for it", async (open) => {
   expect(page, /status of 409 .*\/api\/v1\/buckets$/);
   await page.getByRole("textbox", { name: "Bucket name" }).fill("photos");
   await page.getByRole("button", { name: "Create", exact: true }).click();
-  await heading(page, "Your access key");
+  await heading(page, "Access key created");
 });
 
 // A page that is not in the list would have no picture, and nobody would notice.

@@ -36,9 +36,9 @@ walk("a user gets folders in one dialog, and the grants are edited later", async
   }
   await look(page, "new");
   await dialog.getByRole("button", { name: "Create", exact: true }).click();
-  const key = page.getByRole("region", { name: "Your access key" });
+  const key = page.getByRole("region", { name: "Access key created" });
   assert.match(await paste(await key.locator("pre").innerText()), / hello\.txt$/m);
-  await key.getByRole("button", { name: "I saved it" }).click();
+  await key.getByRole("button", { name: "Done" }).click();
 
   // Both folders can be reached, although the bucket itself cannot be listed.
   const editor = await at(open, "/buckets", { name: "editor", password: FIRST });

@@ -4,7 +4,7 @@ export const ROUTES = [
   ["overview", "/", "Healthy"],
   ["buckets", "/buckets", "Buckets"],
   ["bucket", "/buckets/photos", "photos"],
-  ["shares", "/shares", "Shared links"],
+  ["shares", "/shares", "Share links"],
   ["jobs", "/jobs", "Jobs"],
   ["packages", "/packages", "Packages"],
   ["package", "/packages/tools/greeter", "greeter"],

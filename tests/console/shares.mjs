@@ -106,6 +106,10 @@ walk("a link works in another browser until it is revoked", async (open) => {
   const listed = await owner.content();
   assert.ok(!listed.includes(link.split("/s/")[1]) && !listed.includes(PASSWORD));
   await look(owner, "list");
+  const auditor = { name: "auditor", password: PASSWORD };
+  await call(owner, "POST", "/api/v1/users", { ...auditor, policies: ["auditor"] });
+  const audit = await openAs(open, auditor, "/shares");
+  await audit.getByRole("button", { name: "Revoke", exact: true, disabled: true }).first().waitFor();
   const revoke = owner.getByRole("button", { name: "Revoke the link to photos/harbour.jpg" });
   await revoke.click();
   await owner.getByRole("dialog").getByRole("button", { name: "Revoke link" }).click();

@@ -44,7 +44,7 @@ walk("the link leads to the first object, and works once", async (open) => {
   await password.fill(ANNA.password);
   await create.click();
 
-  await heading(page, "Your access key");
+  await heading(page, "Access key created");
   const region = page.getByRole("region", { name: "Shell commands" });
   await region.waitFor();
   await look(page, "key");

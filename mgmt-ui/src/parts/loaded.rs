@@ -4,7 +4,7 @@
 use coffer_types::Timestamp;
 use leptos::prelude::*;
 
-use super::{anew, words};
+use super::{anew, button, words};
 use crate::api::Failed;
 use crate::icon::{self, icon};
 use crate::live::{Live, Pulse};
@@ -59,13 +59,19 @@ pub(crate) fn coming() -> AnyView {
 fn broken(failed: &Failed, pulse: Pulse) -> AnyView {
     let (what, hint) = failed.words();
     let hint = hint.map(|hint| view! { <p>{words(&hint)}</p> });
+    let retry = || button("btn", text::try_again(), move || pulse.now());
+    let (title, retry) = match failed.status() {
+        403 => (text::load_denied(), None),
+        404 => (text::load_not_found(), None),
+        _ => (text::not_loaded(), Some(retry())),
+    };
     view! {
         <section class="card">
-            <header><h2>{text::not_loaded()}</h2></header>
+            <header><h2>{title}</h2></header>
             <div class="empty">
                 <p>{words(&what)}</p>
                 {hint}
-                <button class="btn" on:click=move |_| pulse.now()>{text::try_again()}</button>
+                {retry}
             </div>
         </section>
     }

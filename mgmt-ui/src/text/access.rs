@@ -107,6 +107,7 @@ texts! {
     // Access keys.
     key_owner = "Owner";
     same_as_owner = "Same as owner";
+    key_full_access = "Full access";
     specific_buckets = "Specific buckets";
     custom_policy = "Custom policy";
     key_expires(time) = "expires {time}";
@@ -139,7 +140,7 @@ texts! {
     key_policy_why = "With an empty policy, the key has all permissions of its owner.";
     such_as_backups = "For example: nightly backups.";
     empty_for_yours = "Leave empty to create a key for yourself.";
-    saved_it = "I saved it";
+    saved_it = "Done";
 
     // Policies.
     simulate = "Simulate";
@@ -197,6 +198,7 @@ texts! {
 
     // Who may read an object.
     whoever_fits = "anyone who meets its conditions";
+    everyone_public = "everyone (public access)";
 
     // Times.
     within(time) = "in {time}";

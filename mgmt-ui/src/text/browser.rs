@@ -40,10 +40,10 @@ texts! {
     search_modified_from = "Modified from";
     search_modified_to = "Modified until";
     search_no_match = "No objects match your search.";
-    search_scanned(count) = "Keys scanned: {count}.";
-    search_stopped(count, key) = "Scanned {count} keys, up to {key}. There may be more matches.";
+    search_scanned(count) = "Objects searched: {count}.";
+    search_stopped(count, key) = "Searched {count} objects, up to {key}. There may be more matches.";
     search_sorted_in_part(count, key) =
-        "Only the {count} keys up to {key} are sorted here. The rest follow on later pages.";
+        "Only the {count} objects up to {key} are sorted here. The rest follow on later pages.";
     search_continue = "Continue search";
 
     // Selecting and counting.
@@ -144,7 +144,7 @@ texts! {
     job_started = "Started";
     job_delete_versions = "Permanently delete";
     job_running = "Running";
-    job_succeeded = "Completed";
+    job_succeeded = "Succeeded";
     job_changed_nothing = "Nothing changed";
     job_canceled = "Canceled";
     job_interrupted = "Interrupted";
@@ -185,8 +185,8 @@ texts! {
     upload_speed(rate, left) = "{rate}/s, {left} left";
     upload_retrying(why) = "{why} Retrying.";
     upload_retry_failed = "Retry failed uploads";
-    upload_conflict(names) = "Already in the bucket: {names}. Without versioning, replaced objects \
-        cannot be restored.";
+    upload_conflict(names) = "Already in the bucket: {names}. Replaced objects can be restored only \
+        if versioning is enabled.";
     upload_keep_both = "Keep both";
     upload_replace = "Replace";
     upload_skip = "Skip";

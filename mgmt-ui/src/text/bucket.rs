@@ -61,7 +61,7 @@ texts! {
     bucket_block_public = "Block public access";
     bucket_block_public_title(name) = "Block public access to {name}?";
     bucket_block_public_about = "Anonymous requests will be denied. Block public access is turned \
-        on, and the policy changes as follows. Shared links and public repositories keep working.";
+        on, and the policy changes as follows. Share links and public repositories keep working.";
     bucket_others_blocked = "Other statements that allow access to any principal are kept. While \
         one of them is public, the policy grants nothing outside this account.";
 
@@ -145,12 +145,12 @@ texts! {
     panel_anyone = "Anyone, without signing in";
     panel_possible_readers(names) = "The bucket policy may also allow: {names}.";
     panel_readers_about = "Root keys can too, unless the bucket policy denies it, and so can anyone \
-        with a shared link. This applies to the current version; conditions are evaluated for \
+        with a share link. This applies to the current version; conditions are evaluated for \
         your address and the current time.";
     panel_events = "Events";
     panel_no_events = "No recent events for this object.";
     panel_more_events = "The audit log may have older events.";
-    panel_events_about = "Events include shared links and denied requests. Successful reads and \
+    panel_events_about = "Events include share links and denied requests. Successful reads and \
         writes are recorded only in the access log, if it is enabled.";
     panel_open_audit = "Open the audit log";
     panel_anonymous = "Anonymous";
@@ -165,7 +165,7 @@ texts! {
     preview_unsupported = "Your browser cannot display this file. Download it instead.";
     preview_binary = "This object contains binary data. Download it instead.";
     preview_compressed = "this compressed object is too large to preview; download it instead";
-    preview_empty = "This object has no text.";
+    preview_empty = "This object is empty.";
     preview_truncated = "Only the first 1 MiB was read.";
     preview_excerpt = "Only the start of this document is formatted. Show source has the rest.";
     preview_guessed_encoding = "The text is not UTF-8, and is shown as Windows-1252.";

@@ -44,7 +44,8 @@ texts! {
     by_link = "Sign in with this link?";
     by_link_why = "You will be signed in as the user who created the link. Continue only if you \
         trust its source.";
-    lost_password = "Forgot your password, or need one? On the server, run";
+    lost_password = "Forgot your password? Ask an administrator. To sign in as the root user, run \
+        this on the server:";
 
     // The first start.
     welcome = "Welcome";
@@ -57,7 +58,7 @@ texts! {
     first_bucket = "Bucket name";
     bucket_rules = "3 to 63 lowercase letters, digits, dots and hyphens, for example photos.";
     create = "Create";
-    your_key = "Your access key";
+    your_key = "Access key created";
     your_key_why = "This is the only time the secret key is shown. Copy it and store it securely.";
     saved = "Continue to the console";
 
@@ -207,6 +208,8 @@ texts! {
     gone = "Cannot reach the server. Retrying.";
     no_answer = "cannot reach the server";
     not_loaded = "Failed to load";
+    load_denied = "Access denied";
+    load_not_found = "Not found";
     try_again = "Retry";
     as_of(time) = "As of {time}";
     cancel = "Cancel";

@@ -11,8 +11,7 @@ texts! {
     server_online = "Online";
     no_news = "Unreachable";
     up(time) = "Uptime: {time}";
-    last_start(milliseconds, changes) = "last startup took {milliseconds} ms, {changes} log \
-        entries replayed";
+    last_start(milliseconds) = "last startup took {milliseconds} ms";
 
     // Figures.
     capacity = "Raw capacity";
@@ -170,7 +169,7 @@ texts! {
     show_drives = "View drives";
     drive_path = "Path";
     redundancy_degraded = "Degraded: redundancy is reduced";
-    usable_space_why = "with full parity and excluding reserved space";
+    usable_space_why = "after any parity and reserved space";
     drain_needs_no_space = "The other drives need no additional space.";
     protection = "Redundancy";
     may_be_lost(count) = "Drives that can fail without data loss: {count}.";
@@ -233,7 +232,7 @@ texts! {
     scrubbing = "Verifying all data.";
     scrubbed(when) = "Last full scrub: {when}.";
     not_scrubbed = "No scrub has completed yet.";
-    scrub_found(count) = "Corrupted extents: {count}.";
+    scrub_found(count) = "Corruption errors found: {count}.";
 
     // Backups.
     backups_why = "Incremental point-in-time backups of the entire server.";

@@ -1,9 +1,9 @@
 //! Texts for share links.
 
 texts! {
-    shared_links = "Shared links";
+    shared_links = "Share links";
     shared_links_about = "Links that let people without an account download or upload files.";
-    shared_links_empty = "No shared links. Open a bucket and choose Share on a file or a folder.";
+    shared_links_empty = "No share links. Open a bucket and choose Share on a file or a folder.";
     shared_links_open_buckets = "Go to buckets";
     share_action = "Share";
     share_title(name) = "Share {name}";
@@ -28,7 +28,7 @@ texts! {
     share_created = "Link created";
     share_link = "Share link";
     share_shown_once(time) = "Copy the link now: it is not shown again. It expires on {time}.";
-    share_manage = "Manage shared links";
+    share_manage = "Manage share links";
     share_qr_code = "QR code of the link";
     share_private_host = "This link uses a private address.";
     share_private_host_why = "It only works on this machine or network. To share with others, an \
@@ -59,6 +59,7 @@ texts! {
     share_unavailable = "Unavailable";
     share_revoke = "Revoke";
     share_revoke_named(name) = "Revoke the link to {name}";
+    share_revoke_denied = "You do not have permission to revoke this link.";
     share_revoke_question = "Revoke this link?";
     share_revoke_why = "It stops working immediately. This cannot be undone. No files are deleted.";
     share_revoke_confirm = "Revoke link";

@@ -21,6 +21,7 @@ pub(crate) use breadcrumb::crumbs;
 use context::{Action, BucketPage, OpenDialog, Selected};
 pub(crate) use place::{Place, Tab};
 
+use crate::api::Failed;
 use crate::{icon, live, pages, parts, text};
 
 /// The page.
@@ -48,8 +49,11 @@ fn view(place: Memo<Place>) -> AnyView {
         selected: RwSignal::new(Selected::default()),
     };
     let tab = Memo::new(move |_| place.with(|place| place.tab));
-    let is_writable =
-        Memo::new(move |_| tab.get() == Tab::Objects && place.with(|place| place.as_of.is_none()));
+    let exists =
+        Memo::new(move |_| bucket.failed.with(|it| it.as_ref().map(Failed::status)) != Some(404));
+    let is_writable = Memo::new(move |_| {
+        exists.get() && tab.get() == Tab::Objects && place.with(|place| place.as_of.is_none())
+    });
     let summary = move || {
         let content = bucket.value.with(|bucket| bucket.as_ref()?.content)?;
         let summary = pages::jobs::objects_and_size(content.objects, content.bytes);
@@ -74,7 +78,7 @@ fn view(place: Memo<Place>) -> AnyView {
             {parts::age(bucket)}
             {parts::anew(create)}
         </div>
-        {tabs(place, tab)}
+        {parts::anew(move || exists.get().then(|| untrack(|| tabs(place, tab))))}
         {parts::anew(content)}
         {dialogs::view(page)}
     }

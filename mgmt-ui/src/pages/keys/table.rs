@@ -60,6 +60,9 @@ fn row(key: AccessKey, acts: Acts) -> AnyView {
         parts::badge(Mood::Warning, text::key_inactive())
     };
     let permissions = match key.policy.as_deref().map(grants_from_policy) {
+        None if key.user.is_none() => {
+            parts::cell("wrap dim wider", text::key_full_access().into_any())
+        }
         None => parts::cell("wrap dim wider", text::same_as_owner().into_any()),
         Some(None) => parts::cell("wrap dim wider", text::custom_policy().into_any()),
         Some(Some(grants)) => parts::datum("wrap dim wider", policy::summary(&grants)),

@@ -36,9 +36,7 @@ pub(crate) fn view(
     };
     let Overview { began, start, drive, traffic, stored, backup, scrubbed, needs, .. } = overview;
     let up = browser::now().as_millis().saturating_sub(began.as_millis());
-    let start = start.map(|start| {
-        text::last_start(format::count(start.milliseconds), format::count(start.replayed))
-    });
+    let start = start.map(|start| text::last_start(format::count(start.milliseconds)));
     view! {
         <div class="head">
             <div class="grow">

@@ -5,6 +5,7 @@ use leptos::prelude::*;
 
 use super::PATH;
 use crate::pages::buckets;
+use crate::pages::buckets::controls::disabled_button;
 use crate::parts::{self, Mood};
 use crate::{address, browser, format, text};
 
@@ -49,10 +50,13 @@ fn row(share: Share, revoking: RwSignal<Option<Share>>) -> AnyView {
     let expiry = text::share_expires_on(&expires);
     let summary = parts::narrow(format!("{status} · {kind} · {usage} · {expiry}"));
     let creator = share.created_by.clone();
-    let revoke =
+    let revoke = if share.can_revoke {
         parts::act(text::share_revoke(), text::share_revoke_named(&name), true, move || {
             revoking.set(Some(share.clone()));
-        });
+        })
+    } else {
+        disabled_button("link", text::share_revoke(), text::share_revoke_denied())
+    };
     parts::row(vec![
         parts::cell("wrap", parts::data("", vec![name.into_any(), summary].into_any())),
         parts::cell("dim wide", kind.into_any()),

@@ -40,9 +40,11 @@ pub(super) fn view(form: Form, target: Target) -> AnyView {
         let versions = versions.get()?;
         Some(view! { <p role="status"><b>{versions.try_with(Tally::versions)}</b></p> })
     };
+    // Otherwise the checkbox gets the focus, and Space, which has just selected rows, would tick it.
+    let has_choice = versioning.get() != Some(Versioning::Off);
     let inside = view! {
         {summary(&target, move || tally.with(Tally::objects))}
-        <p class="destructive">{consequence}</p>
+        <p class="destructive" tabindex=has_choice.then_some("-1") autofocus=has_choice>{consequence}</p>
         {parts::anew(choice)}
         {parts::anew(version_count)}
         {confirmation.view(needs_phrase)}

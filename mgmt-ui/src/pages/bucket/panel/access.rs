@@ -29,7 +29,7 @@ fn list(Readers { readers, more, perhaps }: Readers) -> AnyView {
     view! {
         <ul class="timeline">{readers.into_iter().map(item).collect::<Vec<_>>()}</ul>
         {(more > 0).then(|| note(text::and_more(format::count(more))))}
-        {(!perhaps.is_empty()).then(|| note(text::panel_possible_readers(policy::principals(perhaps))))}
+        {(!perhaps.is_empty()).then(|| note(text::panel_possible_readers(policy::principals(perhaps, false))))}
         {note(text::panel_readers_about())}
     }
     .into_any()

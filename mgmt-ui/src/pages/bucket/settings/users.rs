@@ -10,9 +10,11 @@ use crate::{api, format, icon, parts, policy, text};
 pub(super) fn card(settings: Settings) -> AnyView {
     let inside = move || {
         settings.policy_saved.track();
-        let principals = settings.access.get().map(|access| access.shared_with).unwrap_or_default();
-        let principals = (!principals.is_empty())
-            .then(|| note(text::bucket_policy_grants(policy::principals(principals))));
+        let access = settings.access.get().filter(|access| !access.shared_with.is_empty());
+        let principals = access.map(|access| {
+            let names = policy::principals(access.shared_with, access.public_policy);
+            note(text::bucket_policy_grants(names))
+        });
         let name = settings.name.get_value();
         // The server evaluates every user's policies for this, so it is not polled.
         let users = match missing_permission::<ListBucketUsers>() {
