@@ -5,7 +5,8 @@ use std::net::TcpStream;
 use std::process::Command;
 
 use coffer_tests::{
-    Request, Response, Signer, Visitor, assert_problem, flip_a_byte, manage, pattern, try_manage,
+    Keys, Request, Response, Signer, Visitor, assert_problem, flip_a_byte, manage, pattern,
+    try_manage,
 };
 use serde_json::{Value, json};
 
