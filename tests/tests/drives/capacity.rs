@@ -43,6 +43,8 @@ fn grown_when_full() -> Option<(Site, Volumes)> {
     let volumes =
         Volumes::mount(&folder, &[("a", 80), ("b", 80), ("c", 80), ("d", 400), ("e", 400)])?;
     let mut site = Site::within(folder, "a b c", "");
+    // Until the first count has finished, the redundancy check fails too.
+    site.until_healthy(3);
     expect_rejections(&mut site);
     let stored = (0..300).take_while(|number| accepts(&site, &format!("old{number}"))).count();
     assert!((50..200).contains(&stored), "{stored}");
