@@ -17,10 +17,17 @@ struct Totals {
     failed: usize,
     ignored: usize,
     failures: BTreeSet<String>,
+    /// Where and why each thread panicked. The harness names a test's thread after the test.
+    causes: BTreeMap<String, String>,
+    /// The thread whose panic message is on the next line.
+    panicking: Option<String>,
     /// The reason for each skipped test.
     skipped: BTreeMap<String, String>,
     not_run: Vec<String>,
 }
+
+/// Panic messages can hold a whole server log.
+const MAX_CAUSE_CHARS: usize = 400;
 
 /// Returns whether tests ran and none failed.
 pub(crate) fn run(input: impl BufRead, mut output: impl Write) -> io::Result<bool> {
@@ -40,7 +47,22 @@ pub(crate) fn run(input: impl BufRead, mut output: impl Write) -> io::Result<boo
 }
 
 impl Totals {
+    fn record_panic(&mut self, line: &str) {
+        if let Some(cause) = self.panicking.take().and_then(|name| self.causes.get_mut(&name)) {
+            cause.push(' ');
+            cause.extend(line.chars().take(MAX_CAUSE_CHARS));
+        } else if let Some((name, rest)) =
+            line.strip_prefix("thread '").and_then(|rest| rest.split_once('\''))
+            && let Some((_, location)) = rest.split_once(" panicked at ")
+            && !self.causes.contains_key(name)
+        {
+            self.causes.insert(name.to_owned(), location.to_owned());
+            self.panicking = Some(name.to_owned());
+        }
+    }
+
     fn count(&mut self, line: &str) {
+        self.record_panic(line);
         // A test writes this itself, so it may land in the middle of a line of the harness.
         if let Some((_, skip)) = line.split_once("SKIPPED: ") {
             let (test, reason) = skip.split_once(": ").unwrap_or((skip, ""));
@@ -72,6 +94,9 @@ impl Totals {
         }
         for failure in &self.failures {
             writeln!(output, "FAILED: {failure}")?;
+            if let Some(cause) = self.causes.get(failure) {
+                writeln!(output, "  {cause}")?;
+            }
         }
         let passed = self.passed.saturating_sub(self.skipped.len());
         let skipped = self.skipped.len() + self.ignored;
@@ -110,6 +135,19 @@ mod tests {
             summary,
             "NOT RUN: the soak\nSKIPPED: clients::mc: no mc\ntotal: 13 passed, 0 failed, 2 skipped\n"
         );
+    }
+
+    #[test]
+    fn a_failure_is_listed_with_its_first_panic() {
+        let (_, summary) = summarize(
+            "test a::b ... FAILED\n\
+             thread 'a::b' (7) panicked at a.rs:1:2:\n\
+             wrong status\n\
+             thread 'a::b' (7) panicked at drop.rs:3:4:\n\
+             a later panic\n\
+             test result: FAILED. 0 passed; 1 failed; 0 ignored\n",
+        );
+        assert!(summary.starts_with("FAILED: a::b\n  a.rs:1:2: wrong status\ntotal"), "{summary}");
     }
 
     #[test]
