@@ -1,6 +1,6 @@
 //! What each kind of job does, and the permissions that it needs.
 
-use coffer_tests::{Keys, Request, assert_problem, audit, pattern};
+use coffer_tests::{Keys, Request, assert_problem, audit, flip_a_byte, pattern};
 use serde_json::{Value, json};
 
 use super::assert_ended;
@@ -298,4 +298,19 @@ fn a_job_belongs_to_its_user_and_outlasts_the_key_that_started_it() {
     for stranger in [&client, &fixture.user("neighbor", "readwrite")[0]] {
         assert_problem(&stranger.try_get(&path), 404, "no-such-job");
     }
+}
+
+#[test]
+fn a_move_does_not_replace_an_intact_duplicate_with_a_damaged_source() {
+    let mut fixture = Fixture::new();
+    let data = pattern(1, 3 << 20);
+    fixture.put("from/a", &data);
+    fixture.server.stop();
+    flip_a_byte(&fixture.drive(), &data[3_000_000..3_000_064]);
+    fixture.restart();
+    fixture.server.announce("damaged");
+    fixture.put("to/a", &data);
+    let job = fixture.root().run(&transfer("move", "from/", "files", "to/"));
+    assert_ended(&job, "failed", [0, 0, 1]);
+    assert!(fixture.get("to/a").body == data);
 }

@@ -9,6 +9,7 @@ use coffer_storage_engine::bucket::Versioning;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::{VersionId, VersionInfo, WriteCondition};
 use coffer_types::{ObjectKey, Timestamp};
+use futures::TryStreamExt;
 
 use super::dates::{Dates, Written};
 use super::plan::{Destination, INVALID_DESTINATION_KEY, Operation, Plan};
@@ -141,12 +142,26 @@ impl Step<'_> {
         }
         match client.current(key).await {
             Ok(Some(taken)) if is_same(&taken, source) => {
+                self.verify_source().await?;
                 Ok(if_unchanged(&taken.etag, taken.modified, taken.size))
             }
             // The denial hides a missing key from a caller who may not list it.
             Ok(_) | Err(OperationError::Access(_)) => Ok(if_absent()),
             Err(error) => Err(error),
         }
+    }
+
+    /// A copy shares the source's data without reading it, so a damaged source would take the place
+    /// of an intact duplicate.
+    async fn verify_source(&self) -> Result<(), OperationError> {
+        let client = &self.plan.client;
+        let mut read = client.get(client.read_of(&self.found.key, None)).await?;
+        while read.body.try_next().await?.is_some() {
+            if self.job.should_stop() {
+                return Err(OperationError::Stopped);
+            }
+        }
+        Ok(())
     }
 
     async fn move_to(&self, to: &Destination) -> Result<bool, OperationError> {
