@@ -283,7 +283,9 @@ impl Shared {
         let result = loop {
             match future::select(work.as_mut(), self.world.runtime.sleep(SAVE_INTERVAL)).await {
                 Either::Left((result, _)) => break result,
-                Either::Right(_) => self.save(job, &job.progress()).await,
+                Either::Right(_) => {
+                    self.save(job, &job.progress()).await;
+                }
             }
         };
         let mut progress = job.progress();
@@ -300,17 +302,34 @@ impl Shared {
                 Status::Failed
             }
         };
-        self.save(job, &progress).await;
-        let mut table = self.table();
-        table.ended.done += progress.done;
-        table.ended.failed += progress.failed;
-        job.set_progress(progress);
+        let is_stored = self.save(job, &progress).await;
+        self.table().end(job, progress);
+        if !is_stored {
+            self.save_later(job).await;
+        }
     }
 
-    async fn save(&self, job: &Job, progress: &Progress) {
+    /// Returns whether the record was stored.
+    async fn save(&self, job: &Job, progress: &Progress) -> bool {
+        let stored = Engine::urgent(&self.engine).put_document(record(job, progress)).await;
         // A drive that is full or has failed raises its own alert.
-        if let Err(error) = Engine::urgent(&self.engine).put_document(record(job, progress)).await {
+        if let Err(error) = &stored {
             tracing::info!(job = name(job.id), %error, "the progress of a job was not stored");
+        }
+        stored.is_ok()
+    }
+
+    /// Stores the result of a job once writes work again. What made the job fail can also have
+    /// kept its record from being written.
+    async fn save_later(&self, job: &Job) {
+        let engine = Engine::urgent(&self.engine);
+        loop {
+            self.world.runtime.sleep(SAVE_INTERVAL).await;
+            if self.table().is_stopping
+                || engine.put_document(record(job, &job.progress())).await.is_ok()
+            {
+                return;
+            }
         }
     }
 
@@ -322,6 +341,12 @@ impl Shared {
 impl Table {
     fn running(&self) -> impl Iterator<Item = &Arc<Job>> {
         self.jobs.values().filter(|job| job.is_running())
+    }
+
+    fn end(&mut self, job: &Job, progress: Progress) {
+        self.ended.done += progress.done;
+        self.ended.failed += progress.failed;
+        job.set_progress(progress);
     }
 
     /// The ended jobs that exceed a limit on records. Age only hides a record, so that a wrong
