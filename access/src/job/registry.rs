@@ -242,15 +242,7 @@ impl Shared {
         if table.is_stopping {
             return Err(StartError::Stopping);
         }
-        let of_account = || table.running().filter(|job| job.account() == origin.account);
-        let own = of_account().filter(|job| job.origin.has_same_owner(&origin));
-        if own.count() >= RUNNING_PER_CREATOR_MAX {
-            return Err(StartError::TooManyForUser);
-        }
-        if of_account().count() >= RUNNING_PER_ACCOUNT_MAX || table.running().count() >= RUNNING_MAX
-        {
-            return Err(StartError::TooMany);
-        }
+        table.check_limits(&origin)?;
         // The time keeps the ID of an expired record from being used again.
         let next = table.jobs.last_key_value().map_or(0, |(id, _)| id + 1);
         let id = next.max(origin.created_at.as_millis() << 16);
@@ -343,6 +335,19 @@ impl Table {
         self.jobs.values().filter(|job| job.is_running())
     }
 
+    fn check_limits(&self, new: &Origin) -> Result<(), StartError> {
+        let of_account = || self.running().filter(|job| job.account() == new.account);
+        let own = of_account().filter(|job| job.origin.has_same_owner(new));
+        if own.count() >= RUNNING_PER_CREATOR_MAX {
+            return Err(StartError::TooManyForUser);
+        }
+        if of_account().count() >= RUNNING_PER_ACCOUNT_MAX || self.running().count() >= RUNNING_MAX
+        {
+            return Err(StartError::TooMany);
+        }
+        Ok(())
+    }
+
     fn end(&mut self, job: &Job, progress: Progress) {
         self.ended.done += progress.done;
         self.ended.failed += progress.failed;
@@ -378,4 +383,44 @@ fn name(id: u64) -> String {
 
 fn record(job: &Job, progress: &Progress) -> PutDocument {
     documents::write(JOB, name(job.id), encode_job(job.id, &job.origin, progress, &job.failures()))
+}
+
+#[cfg(test)]
+mod tests {
+    use coffer_types::{AccessKeyId, BucketName};
+
+    use super::*;
+    use crate::identity::Who;
+
+    /// Adds a running job of one of an account's own keys, if the limits allow it.
+    fn start(table: &mut Table, account: u8, key: u8) -> Result<(), StartError> {
+        let key = AccessKeyId::parse(&format!("key-{account}-{key}")).expect("valid");
+        let origin = Origin {
+            account: AccountId::from_bytes([account; 32]),
+            who: Who::Key(key),
+            created_by: key.to_string(),
+            created_at: Timestamp::default(),
+            bucket: BucketName::parse("files").expect("valid"),
+            request: String::new(),
+            user: None,
+        };
+        table.check_limits(&origin)?;
+        let id = table.jobs.len() as u64;
+        table.jobs.insert(id, Arc::new(Job::new(id, origin, Progress::default(), Vec::new())));
+        Ok(())
+    }
+
+    #[test]
+    fn a_busy_account_leaves_room_for_others() {
+        let mut table = Table::default();
+        for key in (0..12).map(|job| job / 4) {
+            start(&mut table, 1, key).expect("within the limits");
+        }
+        assert!(matches!(start(&mut table, 1, 0), Err(StartError::TooManyForUser)));
+        assert!(matches!(start(&mut table, 1, 3), Err(StartError::TooMany)));
+        for _ in 0..4 {
+            start(&mut table, 2, 0).expect("another account");
+        }
+        assert!(matches!(start(&mut table, 3, 0), Err(StartError::TooMany)));
+    }
 }

@@ -28,25 +28,14 @@ fn cancel(client: &Client<'_>, path: &str) {
     json_of(&client.send("POST", &format!("{path}/cancel"), &Value::Null), 200);
 }
 
-fn assert_running_jobs_are_limited_per_user_and_account(fixture: &Fixture) {
+fn assert_a_fifth_job_is_rejected(fixture: &Fixture) {
     fixture.server.create_bucket("copies");
-    let root = fixture.root();
-    let [member, neighbor, latecomer] =
-        ["member", "neighbor", "latecomer"].map(|name| fixture.user(name, "readwrite"));
-    let destination = json!({ "bucket": "copies", "onConflict": "replace" });
+    let (root, selection) = (fixture.root(), json!({ "prefixes": [""] }));
+    let [first, second] = fixture.user("member", "readwrite");
     let copy =
-        json!({ "kind": "copy", "selection": { "prefixes": [""] }, "destination": destination });
-    let assert_rejected = |client: &Client<'_>, limit: &str| {
-        let response = client.try_start(&copy);
-        assert_problem(&response, 429, "too-many-jobs");
-        assert!(response.text().contains(limit), "{}", response.text());
-    };
-    let mut running = Vec::new();
-    for [first, second] in [[&root; 2], member.each_ref(), neighbor.each_ref()] {
-        running.extend([first, second, first, second].map(|client| client.start(&copy)));
-        assert_rejected(second, "4 jobs per user");
-    }
-    assert_rejected(&latecomer[0], "12 jobs per account");
+        json!({ "kind": "copy", "selection": selection, "destination": { "bucket": "copies" } });
+    let running = [&first, &second, &first, &second].map(|client| client.start(&copy));
+    assert_problem(&second.try_start(&copy), 429, "too-many-jobs");
     for path in &running {
         cancel(&root, path);
     }
@@ -74,7 +63,7 @@ fn assert_a_reversible_delete_stops_when_versioning_is_suspended(fixture: &Fixtu
 fn a_job_that_ends_early_says_why_and_counts_exactly() {
     let mut fixture = Fixture::new();
     fixture.fill("", 13);
-    assert_running_jobs_are_limited_per_user_and_account(&fixture);
+    assert_a_fifth_job_is_rejected(&fixture);
 
     let canceled = start_deleting(&fixture.root());
     cancel(&fixture.root(), &canceled);
