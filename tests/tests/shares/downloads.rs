@@ -161,3 +161,14 @@ fn scripts_get_the_file_and_link_scanners_get_the_page() {
     assert!(gets_file(("accept", "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2")));
     assert!(!gets_file(("user-agent", "Mozilla/5.0 AppleWebKit/537.36 (KHTML, like Gecko)")));
 }
+
+#[test]
+fn a_compressed_object_is_sent_with_its_content_encoding() {
+    let fixture = Fixture::start();
+    let link = fixture.share(&report(&json!({})));
+    assert_eq!(fixture.get(&link.path, &[]).header("content-encoding"), None);
+    let put = Request::new("PUT", "/files/docs/report.txt").header("content-encoding", "gzip");
+    assert_eq!(fixture.server.call(&put.length(6), b"stored").status, 200);
+    let file = fixture.get(&link.path, &[]);
+    assert_eq!((file.header("content-encoding"), &file.body[..]), (Some("gzip"), &b"stored"[..]));
+}

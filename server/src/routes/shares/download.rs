@@ -51,6 +51,11 @@ fn file_response(
     if let Ok(etag) = HeaderValue::try_from(format!("\"{}\"", info.etag)) {
         headers.insert(header::ETAG, etag);
     }
+    // Without it, no client could know that the stored bytes must be decompressed.
+    let encoding = info.headers.iter().find(|stored| stored.name == "content-encoding");
+    if let Some(encoding) = encoding.and_then(|stored| stored.value.parse().ok()) {
+        headers.insert(header::CONTENT_ENCODING, encoding);
+    }
     if let Some((start, len)) = range {
         let range = format!("bytes {start}-{}/{}", start + len - 1, info.size);
         headers.insert(header::CONTENT_RANGE, range.try_into().expect("it is ASCII"));
