@@ -80,8 +80,14 @@ impl Visit {
     }
 
     /// Counts an archive of a folder as one download. Its files are opened through the result.
-    pub async fn begin_archive(self) -> Result<Archive, VisitError> {
+    /// Nothing is counted if the `first` file cannot be read.
+    pub async fn begin_archive(self, first: &str) -> Result<Archive, VisitError> {
         self.folder_prefix()?;
+        match self.read(self.get_request(first)?).await {
+            // A file that was deleted after the listing is left out.
+            Ok(_) | Err(VisitError::NotFound) => {}
+            Err(error) => return Err(error),
+        }
         if self.share.limits.count.is_some() {
             self.count_download().await?;
         }

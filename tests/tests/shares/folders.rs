@@ -4,6 +4,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
+use coffer_tests::{flip_a_byte, pattern};
 use memchr::memmem;
 use serde_json::{Value, json};
 
@@ -226,4 +227,20 @@ fn stalled_archives_of_one_link_leave_room_for_others() {
         assert!(dropped.elapsed() < Duration::from_mins(1), "closed connections keep their slots");
         std::thread::sleep(Duration::from_millis(20));
     }
+}
+
+#[test]
+fn an_archive_that_cannot_start_is_not_counted() {
+    let mut fixture = Fixture::start();
+    let data = pattern(1, 1_000);
+    fixture.put("docs/damaged", &data);
+    let link = fixture.share(&json!({"kind": "folder", "key": "docs/", "maxDownloads": 1}));
+    fixture.server.stop();
+    flip_a_byte(&fixture.drive, &data[500..564]);
+    fixture.server = fixture.launch.start();
+    for line in ["damaged", "a share link request failed"] {
+        fixture.server.announce(line);
+    }
+    assert_rejected(&fixture.get(&link.at("?zip"), &[]), 500, "damaged on the server");
+    assert_eq!(fixture.get(&link.at("/report.txt"), &[]).text(), REPORT);
 }

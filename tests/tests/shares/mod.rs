@@ -8,6 +8,7 @@ mod permissions;
 mod uploads;
 
 use std::fmt::Write as _;
+use std::path::PathBuf;
 
 use coffer_tests::{Connection, Keys, Launch, Request, Response, Server, Visitor, manage};
 use serde_json::{Value, json};
@@ -26,6 +27,7 @@ const SETTINGS: &str = "trusted_proxies = [\"127.0.0.1\"]\n\
 struct Fixture {
     server: Server,
     launch: Launch,
+    drive: PathBuf,
     _directory: TempDir,
 }
 
@@ -56,8 +58,9 @@ impl Link {
 impl Fixture {
     fn start() -> Self {
         let directory = tempfile::tempdir().expect("a directory");
-        let launch = Launch::on(&directory.path().join("drive")).configured(SETTINGS);
-        let fixture = Self { server: launch.start(), launch, _directory: directory };
+        let drive = directory.path().join("drive");
+        let launch = Launch::on(&drive).configured(SETTINGS);
+        let fixture = Self { server: launch.start(), launch, drive, _directory: directory };
         fixture.server.create_bucket("files");
         fixture.put("docs/report.txt", REPORT.as_bytes());
         fixture

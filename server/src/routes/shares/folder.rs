@@ -69,7 +69,9 @@ pub(super) async fn archive(
     let body = if request.method() == Method::HEAD {
         streamed(stream::empty::<Result<_, ZipError>>())
     } else {
-        let entries = entries(visit.begin_archive().await?, folder.len(), paths);
+        // An empty marker of a folder would pass for a readable first file.
+        let first = paths.iter().find(|path| !path.ends_with('/')).unwrap_or(&paths[0]);
+        let entries = entries(visit.begin_archive(first).await?, folder.len(), paths);
         streamed(zip::archive(entries).inspect(move |_| {
             let _held_until_the_end = &slot;
         }))
@@ -77,6 +79,7 @@ pub(super) async fn archive(
     Ok(attachment(&name, "application/zip", body))
 }
 
+/// The paths of all files below `folder`, of which there is at least one.
 async fn all_paths(visit: &Visit, folder: &str) -> Result<Vec<String>, Rejection> {
     let (mut paths, mut name_bytes, mut after) = (Vec::new(), 0, None);
     for _ in 0..ARCHIVE_PAGES_MAX {
