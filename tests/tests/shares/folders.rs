@@ -244,3 +244,11 @@ fn an_archive_that_cannot_start_is_not_counted() {
     assert_rejected(&fixture.get(&link.at("?zip"), &[]), 500, "damaged on the server");
     assert_eq!(fixture.get(&link.at("/report.txt"), &[]).text(), REPORT);
 }
+
+#[test]
+fn a_page_lists_folders_before_files() {
+    let fixture = Fixture::start();
+    fixture.put("docs/sub/plan.txt", b"the plan");
+    let page = fixture.get(&fixture.share(&docs()).path, &[BROWSER]).text();
+    assert!(page.find("/sub/").expect("a folder") < page.find("/report.txt").expect("a file"));
+}

@@ -38,6 +38,8 @@ pub(super) async fn list(
     let next = next.map(|path| cursors.seal(request.secret, &path));
     let next = next.map(|cursor| request.url(folder, &format!("after={cursor}")));
     if request.accepts_html() {
+        // Folders first, as in a file manager. The sort is stable.
+        entries.sort_by_key(|entry| matches!(entry, FolderEntry::File { .. }));
         return Ok(pages::folder(request, visit, folder, &entries, next.as_deref()));
     }
     let entries = entries.iter().map(|entry| match entry {
