@@ -41,10 +41,12 @@ impl From<ObjectError> for Failure {
             ObjectError::Source(error) => (*error).into(),
             ObjectError::Metadata(error) => error.into(),
             ObjectError::NoSuchKey { .. } | ObjectError::NothingToMatch => {
-                Self::no_such_object(error.to_string()).code("NoSuchKey")
+                Self::no_such_object("the object does not exist".to_owned()).code("NoSuchKey")
             }
-            ObjectError::NoSuchVersion(_) => Self::no_such_object(error.to_string())
-                .specifically("NoSuchVersion", "Version not found"),
+            ObjectError::NoSuchVersion(id) => {
+                Self::no_such_object(format!("version {id} does not exist"))
+                    .specifically("NoSuchVersion", "Version not found")
+            }
             ObjectError::Conflict => Self::conflict(error.to_string()),
             ObjectError::PreconditionFailed(_) | ObjectError::NotModified { .. } => {
                 Self::conflict(error.to_string())

@@ -166,12 +166,12 @@ impl From<Denied> for Failure {
             Denied::Anonymous => return Self::unauthenticated(Refused::Anonymous),
             Denied::NotOwner => ("not-owner", "Access denied"),
             Denied::ByPolicy => {
-                let detail = "a policy denies this: an administrator can say which one";
+                let detail = "a policy denies this; an administrator can say which one";
                 let title = "Access denied by a policy";
                 return Self::new(StatusCode::FORBIDDEN, "denied-by-policy", title, detail);
             }
             Denied::NotAllowed => {
-                let detail = "none of your policies allows this: ask an administrator for one";
+                let detail = "none of your policies allows this; ask an administrator for access";
                 return Self::new(StatusCode::FORBIDDEN, "not-allowed", "Access denied", detail);
             }
             Denied::Repository => {
@@ -180,7 +180,7 @@ impl From<Denied> for Failure {
             }
             Denied::NotRoot => ("not-root", "Root account required"),
         };
-        let detail = format!("{denied}: use an access key of that account");
+        let detail = format!("{denied}; use an access key of that account");
         Self::new(StatusCode::FORBIDDEN, kind, title, detail)
     }
 }

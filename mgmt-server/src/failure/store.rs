@@ -67,7 +67,7 @@ impl Failure {
 
     /// The account has this bucket already.
     pub(crate) fn already_yours(name: &BucketName) -> Self {
-        let detail = format!("the account already has the bucket {name}");
+        let detail = format!("bucket {name} already exists");
         Self::new(StatusCode::CONFLICT, ALREADY_YOURS, "Bucket already exists", detail)
             .code("BucketAlreadyOwnedByYou")
             .at(Some("name".to_owned()))
@@ -84,8 +84,8 @@ impl Failure {
 impl From<BucketError> for Failure {
     fn from(error: BucketError) -> Self {
         match error {
-            BucketError::NotFound(_) => {
-                let detail = format!("{error}: check its name");
+            BucketError::NotFound(name) => {
+                let detail = format!("bucket {name} does not exist");
                 let title = "Bucket not found";
                 Self::new(StatusCode::NOT_FOUND, "no-such-bucket", title, detail)
             }

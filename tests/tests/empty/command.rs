@@ -53,7 +53,7 @@ fn what_is_emptied_is_gone_at_once_and_the_rest_stays() {
     assert_eq!(s3(&server, "DELETE", "/data", "").0, 204);
     let again = command(&server, &["data", "--yes"]);
     assert_eq!(again.code, Some(1), "{}", again.text);
-    assert!(again.text.contains("there is no bucket data"), "{}", again.text);
+    assert!(again.text.contains("bucket data does not exist"), "{}", again.text);
     server.stop();
 }
 
@@ -86,7 +86,7 @@ fn mistakes_are_told_in_one_sentence_and_change_nothing() {
         (&right, good, &["data"][..], 2, "add --yes"),
         (&right, good, &["data", "--yes", "--prefix", ""][..], 2, "omit --prefix"),
         (&right, good, &["DATA", "--yes"][..], 2, "a bucket name holds only"),
-        (&right, good, &["other", "--yes"][..], 1, "there is no bucket other"),
+        (&right, good, &["other", "--yes"][..], 1, "bucket other does not exist"),
         (&"localhost".to_owned(), good, yes, 2, "http://127.0.0.1:9001"),
     ] {
         let mut command = coffer();

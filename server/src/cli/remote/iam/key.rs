@@ -185,7 +185,11 @@ const COLUMNS: [&str; 7] =
     ["ID", "Owner", "Status", "Expires", "Last used", "Permissions", "Description"];
 
 fn row(key: &AccessKey) -> [String; 7] {
-    let is_expired = key.ends.is_some_and(|time| time <= now());
+    let status = match key.ends {
+        Some(time) if time <= now() => "Expired",
+        _ if key.active => "Active",
+        _ => "Inactive",
+    };
     let permissions = match key.policy.as_deref().map(grants_from_policy) {
         Some(Some(grants)) => describe(&grants),
         Some(None) => "Custom policy".to_owned(),
@@ -195,7 +199,7 @@ fn row(key: &AccessKey) -> [String; 7] {
     [
         key.id.to_string(),
         key.user.as_ref().map_or_else(|| "(account)".to_owned(), UserName::to_string),
-        if is_expired { "Expired".to_owned() } else { enabled_or_disabled(key.active) },
+        status.to_owned(),
         key.ends.map_or_else(|| "Never".to_owned(), date_time),
         last_used(key.used),
         permissions,

@@ -143,7 +143,7 @@ fn list(session: &Session, group: Option<GroupName>) -> Result<(), Failure> {
     let row = |user: &User| {
         [
             user.name.to_string(),
-            enabled_or_disabled(user.active),
+            status(user),
             yes_or_no(user.has_password),
             user.keys.to_string(),
             last_used(user.last_used_at),
@@ -151,8 +151,12 @@ fn list(session: &Session, group: Option<GroupName>) -> Result<(), Failure> {
             joined(direct_policies(user)),
         ]
     };
-    let header = ["NAME", "STATUS", "PASSWORD", "KEYS", "LAST ACTIVITY", "GROUPS", "POLICIES"];
+    let header = ["NAME", "STATUS", "PASSWORD", "KEYS", "LAST USED", "GROUPS", "POLICIES"];
     session.print(&json!({ "users": users }), || table(header, users.iter().map(row)))
+}
+
+fn status(user: &User) -> String {
+    if user.active { "Active" } else { "Disabled" }.to_owned()
 }
 
 fn show(session: &Session, user: &User) -> Result<(), Failure> {
@@ -167,9 +171,9 @@ fn show(session: &Session, user: &User) -> Result<(), Failure> {
     session.print(user, || {
         details([
             ("Name", user.name.to_string()),
-            ("Status", enabled_or_disabled(user.active)),
+            ("Status", status(user)),
             ("Created", date_time(user.created)),
-            ("Last activity", last_used(user.last_used_at)),
+            ("Last used", last_used(user.last_used_at)),
             ("Console password", yes_or_no(user.has_password)),
             ("Access keys", user.keys.to_string()),
             ("Groups", joined(&user.groups)),
