@@ -122,6 +122,9 @@ fn keys_are_restricted_rotated_and_disabled() {
     assert_eq!(admin.json(&format!("key show {id}"))["user"], "shipper");
     let rotated = admin.pipe(&format!("key rotate {id}"), b"", 0).stderr;
     assert!(rotated.contains(", which expires 2") && rotated.contains("share links"), "{rotated}");
+    let warning = "expires together with the old one";
+    let again = admin.pipe(&format!("key rotate {id}"), b"", 0).stderr;
+    assert!(again.contains(warning) && !rotated.contains(warning), "{again}");
     assert_eq!(admin.json(&format!("key delete {id} --yes"))["deleted"], **id);
     second.pipe("object list logs", b"", 1);
     site.server.stop();

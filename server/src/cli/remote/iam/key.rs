@@ -14,6 +14,7 @@ use serde_json::json;
 use super::grants::{GrantArgs, describe};
 use super::new_key::KeyPrinter;
 use super::{enabled_or_disabled, last_used};
+use crate::cli::output::warn;
 use crate::cli::prompt::Confirmation;
 use crate::cli::remote::call_error::CallError;
 use crate::cli::remote::session::{Run, Session, warn_all};
@@ -143,6 +144,12 @@ impl Run for KeyCommand {
                     "Created access key {new}, which {expiry}. The old key {id} expires {until}, and \
                      share links created with it stop working then."
                 );
+                if rotated.expires_at == Some(rotated.old_key_expires_at) {
+                    warn(&format!(
+                        "the new key expires together with the old one, whose expiry it inherits; \
+                         change that with `coffer key update {new}` and --expires or --never-expires"
+                    ));
+                }
                 printer.print(&rotated.key, &rotated, &sentence)
             }
             Self::Enable(KeyArg { id }) => set_active(session, id, true),
