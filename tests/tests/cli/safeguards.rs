@@ -164,3 +164,14 @@ fn an_unset_variable_does_not_select_the_whole_bucket() {
     assert!(shell.run(&format!("job show {id}")).contains("Overwrite"));
     site.server.stop();
 }
+
+#[test]
+fn a_folder_without_its_slash_starts_no_job() {
+    let mut site = versioned();
+    let shell = site.root();
+    shell.fails("object rm docs/d --yes", 1, "for a folder, write docs/d/");
+    shell.fails("object rm docs/d --recursive --yes", 2, "write docs/d/");
+    assert!(shell.json("job list")["jobs"][0].is_null());
+    assert_eq!(shell.json("object rm docs/d/ --recursive --yes")["done"], 1);
+    site.server.stop();
+}

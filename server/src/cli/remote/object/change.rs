@@ -7,7 +7,7 @@ use coffer_mgmt_api::{
 };
 use coffer_types::Timestamp;
 
-use super::{file_name, no_match};
+use super::{RecursiveArg, file_name, no_match};
 use crate::cli::output::warn;
 use crate::cli::prompt::Confirmation;
 use crate::cli::remote::job;
@@ -35,6 +35,9 @@ impl WaitArgs {
         request: &CreateJob,
         if_empty: Failure,
     ) -> Result<Option<Job>, Failure> {
+        if !path.is_folder() && is_known_to_be_empty(session, path, request) {
+            return Err(if_empty);
+        }
         let started = match session.call(&path.bucket, request) {
             Err(error) if error.is_denied() => return Err(session.denied(path, &error)),
             started => started?,
@@ -56,6 +59,17 @@ impl WaitArgs {
     }
 }
 
+/// Keeps a mistyped key from leaving a successful job in the history. The job reports any error.
+fn is_known_to_be_empty(session: &Session, path: &ObjectPath, job: &CreateJob) -> bool {
+    let request = CountObjects {
+        selection: job.selection.clone(),
+        all_versions: matches!(job.kind, JobKind::DeleteVersions | JobKind::Restore),
+        ..CountObjects::default()
+    };
+    let count = session.call(&path.bucket, &request);
+    count.is_ok_and(|count| count.versions + count.delete_markers == 0 && count.next.is_none())
+}
+
 fn selection(path: &ObjectPath) -> Result<Selection, Failure> {
     let base = Selection { base: path.key.clone(), ..Selection::default() };
     Ok(if path.is_folder() {
@@ -74,6 +88,8 @@ pub(crate) struct CopyArgs {
     #[arg(value_name = "DESTINATION")]
     destination: ObjectPath,
     #[command(flatten)]
+    recursive: RecursiveArg,
+    #[command(flatten)]
     conflicts: ConflictArgs,
     #[command(flatten)]
     wait: WaitArgs,
@@ -91,7 +107,8 @@ impl CopyArgs {
         kind: JobKind,
         require_versioning: bool,
     ) -> Result<(), Failure> {
-        let Self { source, destination, conflicts, wait } = self;
+        let Self { source, destination, recursive, conflicts, wait } = self;
+        recursive.check(&source)?;
         let prefix = if source.is_folder() {
             destination.as_folder().key
         } else if destination.is_folder() {
@@ -157,6 +174,8 @@ pub(crate) struct DeleteArgs {
     #[arg(long, value_name = "ID", conflicts_with = "all_versions")]
     version_id: Option<String>,
     #[command(flatten)]
+    recursive: RecursiveArg,
+    #[command(flatten)]
     confirmation: Confirmation,
     #[command(flatten)]
     wait: WaitArgs,
@@ -172,6 +191,7 @@ impl DeleteArgs {
                 path.bucket
             )));
         }
+        self.recursive.check(path)?;
         self.confirmation.check_possible()?;
         let selection = match self.version_id.clone() {
             Some(version_id) => {

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use coffer_types::ObjectKey;
 
-use super::{file_name, no_match};
+use super::{RecursiveArg, file_name, no_match};
 use crate::cli::remote::new_file::{NewFile, WriteError, follow_link, is_standard_output};
 use crate::cli::remote::s3::{S3Client, S3Error, S3Response};
 use crate::cli::remote::session::{S3Args, Session};
@@ -29,6 +29,8 @@ pub(crate) struct DownloadArgs {
     #[arg(long, value_name = "ID")]
     version_id: Option<String>,
     #[command(flatten)]
+    recursive: RecursiveArg,
+    #[command(flatten)]
     conflicts: ConflictArgs,
     #[command(flatten)]
     s3: S3Args,
@@ -36,6 +38,7 @@ pub(crate) struct DownloadArgs {
 
 impl DownloadArgs {
     pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
+        self.recursive.check(&self.source)?;
         let to_stdout = is_standard_output(&self.destination);
         if self.source.is_folder() && (to_stdout || self.version_id.is_some()) {
             return Err(Failure::usage("--version-id and standard output need a single object"));

@@ -5,7 +5,7 @@ mod download;
 mod list;
 mod upload;
 
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 
 use self::change::{CopyArgs, DeleteArgs, MoveArgs, RestoreArgs};
 use self::download::DownloadArgs;
@@ -65,6 +65,24 @@ impl Run for ObjectCommand {
             Self::Delete(args) => args.run(session),
             Self::Restore(args) => args.run(session),
         }
+    }
+}
+
+/// The flag that `aws s3` and `mc` need for a folder. Here the trailing slash says the same.
+#[derive(Args, Clone, Copy)]
+struct RecursiveArg {
+    /// Accepted for a folder, which always includes its subfolders
+    #[arg(long, short)]
+    recursive: bool,
+}
+
+impl RecursiveArg {
+    fn check(self, path: &ObjectPath) -> Result<(), Failure> {
+        if self.recursive && !path.is_folder() {
+            let folder = path.as_folder();
+            return Err(Failure::usage(format!("--recursive needs a folder: write {folder}")));
+        }
+        Ok(())
     }
 }
 

@@ -12,6 +12,7 @@ use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::{HeaderMap, Method};
 use walkdir::{DirEntry, WalkDir};
 
+use super::RecursiveArg;
 use crate::cli::prompt::is_standard_stream;
 use crate::cli::remote::s3::{Checksums, S3Client, S3Request};
 use crate::cli::remote::session::{S3Args, Session};
@@ -34,6 +35,8 @@ pub(crate) struct UploadArgs {
     /// Content type [default: guessed from the file extension]
     #[arg(long, value_name = "TYPE")]
     content_type: Option<HeaderValue>,
+    #[command(flatten)]
+    _recursive: RecursiveArg,
     #[command(flatten)]
     conflicts: ConflictArgs,
     #[command(flatten)]
