@@ -222,7 +222,7 @@ fn operation(job: &Job) -> &'static str {
 fn status(job: &Job) -> &'static str {
     match job.status {
         JobStatus::Running => "Running",
-        JobStatus::Succeeded => "Completed",
+        JobStatus::Succeeded => "Succeeded",
         JobStatus::Failed => "Failed",
         JobStatus::Canceled => "Canceled",
         JobStatus::Interrupted => "Interrupted",
