@@ -24,7 +24,7 @@ use self::facts::Facts;
 pub use self::headers::{
     ApiHeaders, AuthType, Headers, ListingParameters, Signature, UNSIGNED_PAYLOAD,
 };
-use crate::action::{Action, BucketSetting, ChangePassword, ListBucket};
+use crate::action::{Action, BucketSetting, ChangePassword};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
 use crate::policy::Verdict;
@@ -72,7 +72,7 @@ pub struct ActionDenied {
 impl ActionDenied {
     /// For a denial by [`Access::may_reveal`].
     pub fn of_listing(cause: Denied) -> Self {
-        Self { action: ListBucket.name(), cause }
+        Self { action: crate::action::ListBucket.name(), cause }
     }
 }
 

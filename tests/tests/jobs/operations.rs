@@ -312,5 +312,5 @@ fn a_move_does_not_replace_an_intact_duplicate_with_a_damaged_source() {
     fixture.put("to/a", &data);
     let job = fixture.root().run(&transfer("move", "from/", "files", "to/"));
     assert_ended(&job, "failed", [0, 0, 1]);
-    assert!(fixture.get("to/a").body == data);
+    assert!(fixture.get("to/a").body == data, "the intact object was replaced");
 }
