@@ -63,13 +63,18 @@ impl Names {
 
     /// A directory path with a final slash, which avoids the names of files.
     fn path(&self, directories: &str) -> String {
-        let mut path = String::new();
+        // Folding does not reach across a slash, so each component is folded only once.
+        let (mut path, mut folded_path) = (String::new(), String::new());
         for directory in directories.split('/').filter(|directory| !directory.is_empty()) {
-            path.push_str(&component(directory));
-            while self.files.contains(&folded(&path)) {
+            let name = component(directory);
+            path.push_str(&name);
+            folded_path.push_str(&folded(&name));
+            while self.files.contains(&folded_path) {
                 path.push('_');
+                folded_path.push('_');
             }
             path.push('/');
+            folded_path.push('/');
         }
         path
     }
