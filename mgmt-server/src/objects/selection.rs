@@ -161,7 +161,9 @@ impl Walk {
         client: &BucketClient,
     ) -> Result<Option<Row>, OperationError> {
         while let Some(current) = &mut self.current {
-            match current.lister.next(client).await? {
+            let has_all = current.versions.as_ref().is_some_and(|ids| current.found == ids.len());
+            let row = if has_all { None } else { current.lister.next(client).await? };
+            match row {
                 Some(Row::Object(found)) => {
                     let is_named = |ids: &Vec<_>| found.version.is_some_and(|id| ids.contains(&id));
                     let is_shown = current.versions.as_ref().is_none_or(is_named)
