@@ -61,7 +61,10 @@ impl<S: DocumentStore> Inner<S> {
         match stored {
             None => {
                 self.also(change, action::CreatePolicy, &target)?;
-                self.add_policy(draft, target.clone(), written)?;
+                self.add_policy(draft, target.clone(), written).map_err(|error| match error {
+                    PeopleError::TooMany(_, limit) => PeopleError::TooManyForGrants(limit),
+                    other => other,
+                })?;
             }
             Some(stored) if stored.written == written => {}
             Some(stored) => {

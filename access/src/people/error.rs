@@ -95,6 +95,12 @@ pub enum PeopleError {
     /// There can be no more.
     #[error("the limit is {1} {0}")]
     TooMany(&'static str, usize),
+    /// There is no room for the policy that holds a user's grants.
+    #[error(
+        "each user's bucket access is stored as a policy, and the limit is {0} policies: attach \
+         one policy to a group of users instead"
+    )]
+    TooManyForGrants(usize),
     /// A key shall end at a time that is past, or too far away.
     #[error("the expiry must be between now and the year 3000, in milliseconds since 1970")]
     End,

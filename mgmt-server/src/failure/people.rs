@@ -83,7 +83,7 @@ impl From<PeopleError> for Failure {
             PeopleError::NeedsAllow(detail) => {
                 Self { detail: detail.into(), ..Self::from(Denied::NotAllowed) }
             }
-            PeopleError::TooMany(..) => {
+            PeopleError::TooMany(..) | PeopleError::TooManyForGrants(_) => {
                 conflict("too-many", "Limit exceeded").code("LimitExceeded")
             }
             PeopleError::End => Self::bad_request("bad-end", "Invalid expiry", error.to_string())
