@@ -242,15 +242,7 @@ impl Shared {
         if table.is_stopping {
             return Err(StartError::Stopping);
         }
-        let of_account = || table.running().filter(|job| job.account() == origin.account);
-        let own = of_account().filter(|job| job.origin.has_same_owner(&origin));
-        if own.count() >= RUNNING_PER_CREATOR_MAX {
-            return Err(StartError::TooManyForUser);
-        }
-        if of_account().count() >= RUNNING_PER_ACCOUNT_MAX || table.running().count() >= RUNNING_MAX
-        {
-            return Err(StartError::TooMany);
-        }
+        table.check_limits(&origin)?;
         // The time keeps the ID of an expired record from being used again.
         let next = table.jobs.last_key_value().map_or(0, |(id, _)| id + 1);
         let id = next.max(origin.created_at.as_millis() << 16);
@@ -283,7 +275,9 @@ impl Shared {
         let result = loop {
             match future::select(work.as_mut(), self.world.runtime.sleep(SAVE_INTERVAL)).await {
                 Either::Left((result, _)) => break result,
-                Either::Right(_) => self.save(job, &job.progress()).await,
+                Either::Right(_) => {
+                    self.save(job, &job.progress()).await;
+                }
             }
         };
         let mut progress = job.progress();
@@ -300,17 +294,34 @@ impl Shared {
                 Status::Failed
             }
         };
-        self.save(job, &progress).await;
-        let mut table = self.table();
-        table.ended.done += progress.done;
-        table.ended.failed += progress.failed;
-        job.set_progress(progress);
+        let is_stored = self.save(job, &progress).await;
+        self.table().end(job, progress);
+        if !is_stored {
+            self.save_later(job).await;
+        }
     }
 
-    async fn save(&self, job: &Job, progress: &Progress) {
+    /// Returns whether the record was stored.
+    async fn save(&self, job: &Job, progress: &Progress) -> bool {
+        let stored = Engine::urgent(&self.engine).put_document(record(job, progress)).await;
         // A drive that is full or has failed raises its own alert.
-        if let Err(error) = Engine::urgent(&self.engine).put_document(record(job, progress)).await {
+        if let Err(error) = &stored {
             tracing::info!(job = name(job.id), %error, "the progress of a job was not stored");
+        }
+        stored.is_ok()
+    }
+
+    /// Stores the result of a job once writes work again. What made the job fail can also have
+    /// kept its record from being written.
+    async fn save_later(&self, job: &Job) {
+        let engine = Engine::urgent(&self.engine);
+        loop {
+            self.world.runtime.sleep(SAVE_INTERVAL).await;
+            if self.table().is_stopping
+                || engine.put_document(record(job, &job.progress())).await.is_ok()
+            {
+                return;
+            }
         }
     }
 
@@ -322,6 +333,25 @@ impl Shared {
 impl Table {
     fn running(&self) -> impl Iterator<Item = &Arc<Job>> {
         self.jobs.values().filter(|job| job.is_running())
+    }
+
+    fn check_limits(&self, new: &Origin) -> Result<(), StartError> {
+        let of_account = || self.running().filter(|job| job.account() == new.account);
+        let own = of_account().filter(|job| job.origin.has_same_owner(new));
+        if own.count() >= RUNNING_PER_CREATOR_MAX {
+            return Err(StartError::TooManyForUser);
+        }
+        if of_account().count() >= RUNNING_PER_ACCOUNT_MAX || self.running().count() >= RUNNING_MAX
+        {
+            return Err(StartError::TooMany);
+        }
+        Ok(())
+    }
+
+    fn end(&mut self, job: &Job, progress: Progress) {
+        self.ended.done += progress.done;
+        self.ended.failed += progress.failed;
+        job.set_progress(progress);
     }
 
     /// The ended jobs that exceed a limit on records. Age only hides a record, so that a wrong
@@ -353,4 +383,44 @@ fn name(id: u64) -> String {
 
 fn record(job: &Job, progress: &Progress) -> PutDocument {
     documents::write(JOB, name(job.id), encode_job(job.id, &job.origin, progress, &job.failures()))
+}
+
+#[cfg(test)]
+mod tests {
+    use coffer_types::{AccessKeyId, BucketName};
+
+    use super::*;
+    use crate::identity::Who;
+
+    /// Adds a running job of one of an account's own keys, if the limits allow it.
+    fn start(table: &mut Table, account: u8, key: u8) -> Result<(), StartError> {
+        let key = AccessKeyId::parse(&format!("key-{account}-{key}")).expect("valid");
+        let origin = Origin {
+            account: AccountId::from_bytes([account; 32]),
+            who: Who::Key(key),
+            created_by: key.to_string(),
+            created_at: Timestamp::default(),
+            bucket: BucketName::parse("files").expect("valid"),
+            request: String::new(),
+            user: None,
+        };
+        table.check_limits(&origin)?;
+        let id = table.jobs.len() as u64;
+        table.jobs.insert(id, Arc::new(Job::new(id, origin, Progress::default(), Vec::new())));
+        Ok(())
+    }
+
+    #[test]
+    fn a_busy_account_leaves_room_for_others() {
+        let mut table = Table::default();
+        for key in (0..12).map(|job| job / 4) {
+            start(&mut table, 1, key).expect("within the limits");
+        }
+        assert!(matches!(start(&mut table, 1, 0), Err(StartError::TooManyForUser)));
+        assert!(matches!(start(&mut table, 1, 3), Err(StartError::TooMany)));
+        for _ in 0..4 {
+            start(&mut table, 2, 0).expect("another account");
+        }
+        assert!(matches!(start(&mut table, 3, 0), Err(StartError::TooMany)));
+    }
 }
