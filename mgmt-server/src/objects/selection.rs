@@ -132,9 +132,19 @@ struct Current {
     lister: Lister,
     /// The key, unless the item is a prefix.
     key: Option<ObjectKey>,
-    /// The selected versions, if the item names any.
+    /// The selected versions that have not been found yet, if the item names any.
     versions: Option<Vec<VersionId>>,
-    found: usize,
+    is_empty: bool,
+}
+
+impl Current {
+    /// Whether a version is selected. A named one matches only once, although a listing can repeat
+    /// a key whose versions are being deleted.
+    fn claim(&mut self, version: Option<VersionId>) -> bool {
+        let Some(ids) = &mut self.versions else { return true };
+        let index = ids.iter().position(|id| Some(*id) == version);
+        index.map(|index| ids.swap_remove(index)).is_some()
+    }
 }
 
 impl Walk {
@@ -161,20 +171,20 @@ impl Walk {
         client: &BucketClient,
     ) -> Result<Option<Row>, OperationError> {
         while let Some(current) = &mut self.current {
-            let has_all = current.versions.as_ref().is_some_and(|ids| current.found == ids.len());
+            let has_all = current.versions.as_ref().is_some_and(Vec::is_empty);
             let row = if has_all { None } else { current.lister.next(client).await? };
             match row {
                 Some(Row::Object(found)) => {
-                    let is_named = |ids: &Vec<_>| found.version.is_some_and(|id| ids.contains(&id));
-                    let is_shown = current.versions.as_ref().is_none_or(is_named)
-                        && (!found.is_delete_marker || self.selected.view == View::AllVersions);
-                    current.found += usize::from(is_shown);
+                    let is_shown = (!found.is_delete_marker
+                        || self.selected.view == View::AllVersions)
+                        && current.claim(found.version);
+                    current.is_empty &= !is_shown;
                     return Ok(Some(if is_shown { Row::Object(found) } else { Row::Hidden }));
                 }
                 Some(_) => return Ok(Some(Row::Hidden)),
                 None => {}
             }
-            let is_missing = current.found < current.versions.as_ref().map_or(1, Vec::len);
+            let is_missing = if current.versions.is_some() { !has_all } else { current.is_empty };
             if let Some(key) = current.key.take().filter(|_| self.is_strict && is_missing) {
                 return Err(OperationError::NotFound(key));
             }
@@ -195,7 +205,12 @@ impl Walk {
                     (key.as_str(), Depth::Exact, View::AllVersions, Some(key.clone()), ids)
                 }
             };
-            Current { lister: Lister::new(text, depth, view, position), key, versions, found: 0 }
+            Current {
+                lister: Lister::new(text, depth, view, position),
+                key,
+                versions,
+                is_empty: true,
+            }
         });
     }
 }
