@@ -77,11 +77,11 @@ walk("a key for one folder reads and lists there, and nothing else", async (open
   await page.getByRole("combobox", { name: "Old key expires" }).selectOption("in 1 h");
   await page.getByRole("dialog").getByRole("button", { name: "Rotate" }).click();
   const rotated = await made.locator("pre").innerText();
-  await made.getByText("This key does not expire.").waitFor();
+  await made.getByText(/^This key expires on \d{4}-/).waitFor();
   const [name, password] = [...rotated.matchAll(/_(?:ID|KEY)=(\S+)/g)].map((found) => found[1]);
   await made.getByRole("button", { name: "Done" }).click();
   await row.getByText(/in (\d+ min|1 h)/).waitFor();
-  await page.getByRole("row", { name: new RegExp(`${name}.*Never`) }).waitFor();
+  await page.getByRole("row", { name: new RegExp(`${name}.*Never.*in 29 days`) }).waitFor();
   await look(page, "list");
   for (const both of [key, { name, password }]) assert.equal((await session(open, both))[0], 200);
 
