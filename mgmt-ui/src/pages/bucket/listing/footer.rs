@@ -28,7 +28,16 @@ pub(super) fn view(context: Context, listing: Memo<Listing>) -> AnyView {
     let scan = Memo::new(move |_| listing.with(|listing| listing.scan.clone()));
     let has_versions = Memo::new(move |_| page.has_versions());
     let empty = move || is_empty.get().then(|| empty(page, &place.get(), has_versions.get()));
-    let progress = move || scan.get().and_then(|scan| progress(&place.get(), &scan));
+    let progress = move || {
+        let scan = scan.get().filter(|scan| !place.with(|place| is_partial_sort(place, scan)))?;
+        let scanned = format::count(scan.scanned);
+        let message = if scan.is_complete {
+            place.with(|it| it.filters.is_selective()).then(|| text::search_scanned(scanned))?
+        } else {
+            text::search_stopped(scanned, last_key(&scan))
+        };
+        Some(view! { <p class="scan sub" role="status">{message}</p> })
+    };
     let pages = move || {
         let is_partial = scan.with(|scan| scan.as_ref().is_some_and(|scan| !scan.is_complete));
         pages(context.trail, &place.get(), next.get(), is_partial)
@@ -44,7 +53,8 @@ fn pages(trail: Trail, place: &Place, next: Option<String>, is_partial: bool) ->
         trail.0.update_value(|trail| drop(trail.insert(next, here)));
     }
     let first = place.after.is_some().then(|| place.first_page().link());
-    let onward = if is_partial { text::search_continue() } else { text::next_page() };
+    let is_search = is_partial && place.filters.is_selective();
+    let onward = if is_search { text::search_continue() } else { text::next_page() };
     let links = [(first, text::first_page()), (previous, text::previous_page()), (next, onward)];
     let links: Vec<_> = links
         .into_iter()
@@ -53,19 +63,26 @@ fn pages(trail: Trail, place: &Place, next: Option<String>, is_partial: bool) ->
     (!links.is_empty()).then(|| view! { <p class="pages">{links}</p> }.into_any())
 }
 
-fn progress(place: &Place, scan: &Scan) -> Option<AnyView> {
-    let scanned = format::count(scan.scanned);
-    let message = if scan.is_complete {
-        place.filters.is_selective().then(|| text::search_scanned(scanned))?
-    } else {
-        let last = format::name(scan.stopped_at.as_deref().unwrap_or_default());
-        if place.layout.sort == SortBy::Name && !place.layout.descending {
-            text::search_stopped(scanned, last)
-        } else {
-            text::search_sorted_in_part(scanned, last)
-        }
-    };
-    Some(view! { <p class="scan sub" role="status">{message}</p> }.into_any())
+/// The warning that only a part of the folder is sorted. It belongs above the rows, because the
+/// first one would pass for the largest or newest object.
+pub(super) fn partial_sort_warning(context: Context, listing: Memo<Listing>) -> AnyView {
+    let message = Memo::new(move |_| {
+        let scan = listing.with(|listing| listing.scan.clone())?;
+        let is_partial = context.page.place.with(|place| is_partial_sort(place, &scan));
+        is_partial
+            .then(|| text::search_sorted_in_part(format::count(scan.scanned), last_key(&scan)))
+    });
+    parts::anew(move || {
+        message.get().map(|message| view! { <p class="scan caution" role="status">{message}</p> })
+    })
+}
+
+fn is_partial_sort(place: &Place, scan: &Scan) -> bool {
+    !scan.is_complete && (place.layout.sort != SortBy::Name || place.layout.descending)
+}
+
+fn last_key(scan: &Scan) -> String {
+    format::name(scan.stopped_at.as_deref().unwrap_or_default())
 }
 
 fn empty(page: BucketPage, place: &Place, has_versions: bool) -> AnyView {

@@ -56,10 +56,14 @@ impl Listing {
     }
 }
 
-/// The rows for `entries`, without the empty object that stands for the folder itself.
+/// The rows for `entries`, folders first, and without the empty object that stands for the folder itself.
 fn rows(entries: Vec<Entry>, deleted_folders: &[String], folder: &str) -> Vec<Row> {
     let rows = entries.into_iter().map(|entry| Row::new(entry, deleted_folders));
-    rows.filter(|row| row.item.key != folder || row.size > 0).collect()
+    let (mut folders, objects): (Vec<_>, Vec<_>) = rows
+        .filter(|row| row.item.key != folder || row.size > 0)
+        .partition(|row| row.item.is_folder);
+    folders.extend(objects);
+    folders
 }
 
 /// The card with the listing. `last_opened` is the key whose row gets the focus back.
@@ -128,7 +132,8 @@ fn content<T: Clone + Send + Sync>(
     let allowed = allowed::folders(place, live.failed);
     let rows = move || {
         context.focus.restore();
-        (table::view(context, listing), footer::view(context, listing)).into_any()
+        let warning = footer::partial_sort_warning(context, listing);
+        (warning, table::view(context, listing), footer::view(context, listing)).into_any()
     };
     let is_upload_only = Memo::new(move |_| {
         live.failed.with(|failed| failed.as_ref().map(Failed::status)) == Some(403)
