@@ -124,6 +124,36 @@ walk("the listing is paged, sorted, searched and counted by the server", async (
   await confirmDelete(dialog);
   await completed(page, "512 of 512 done");
   assert.equal((await count(page, "backups", "")).objects, 1);
+
+  // Folders come first, and a sort that covers only a part of the folder says so above the rows.
+  for (const key of ["long/a.txt", "long/z/a.txt"]) await put(page, "backups", key, "x");
+  await page.route("**/backups/search?*", async (route) => {
+    const results = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...results, complete: false, stoppedAt: "long/z/" } });
+  });
+  await go(page, "/buckets/backups?prefix=long/&sort=size");
+  const warning = page.getByText("up to long/z/ are sorted here");
+  assert.ok((await warning.boundingBox()).y < (await page.locator(".objects").boundingBox()).y);
+  await go(page, "/buckets/backups?prefix=long/");
+  await warning.waitFor({ state: "detached" });
+  await shows("z/", "a.txt");
+
+  // These names need two jobs. The second is rejected, and the first is not repeated.
+  for (let number = 10; number < 68; number += 1) await put(page, "backups", `long/${number}`.padEnd(900, "x"), "x");
+  await becomes(async () => (await names(page)).length, 60);
+  let requests = 0;
+  await page.route("**/backups/jobs", (route) => {
+    requests += 1;
+    return route.continue(requests === 2 ? { postData: "{}" } : {});
+  });
+  expect(page, /status of 400 .*\/jobs$/);
+  await page.locator("thead input").check();
+  await button(bar, "Delete").click();
+  await confirmDelete(dialog);
+  await dialog.getByText(/^Jobs have already started for 54 of the 60 selected items/).waitFor();
+  await button(dialog, "Delete").click();
+  await shows();
+  assert.equal(requests, 3);
 });
 
 walk("objects and folders are downloaded, renamed, copied and moved", async (open) => {
@@ -143,7 +173,7 @@ walk("objects and folders are downloaded, renamed, copied and moved", async (ope
   await dialog.getByText("A name cannot be").waitFor();
   await dialog.getByLabel("Folder name").fill("inbox");
   await button(dialog, "Create").click();
-  await shows("a.txt", "b.txt", "docs/", "inbox/");
+  await shows("docs/", "inbox/", "a.txt", "b.txt");
 
   await act(page, "Rename", "a.txt");
   await dialog.getByLabel("New name").fill("b.txt");
@@ -155,7 +185,7 @@ walk("objects and folders are downloaded, renamed, copied and moved", async (ope
   await act(page, "Rename", "docs/");
   await dialog.getByLabel("New name").fill("manuals");
   await button(dialog, "Rename").click();
-  await shows("a.txt", "b.txt", "inbox/", "manuals/");
+  await shows("inbox/", "manuals/", "a.txt", "b.txt");
   assert.equal(await get(page, "logs", "work/manuals/old/d.txt"), "four");
 
   await put(page, "logs", "work/inbox/b.txt", "already here");
@@ -165,7 +195,7 @@ walk("objects and folders are downloaded, renamed, copied and moved", async (ope
   await look(page, "move");
   await button(dialog, "Move").click();
   await completed(page, "1 of 2 done, 1 skipped");
-  await shows("b.txt", "inbox/", "manuals/");
+  await shows("inbox/", "manuals/", "b.txt");
   assert.equal(await get(page, "logs", "work/inbox/b.txt"), "already here");
 
   await put(page, "backups", "saved/b.txt", "stale");
@@ -225,7 +255,7 @@ walk("a deleted folder comes back with Rewind or Show deleted, until it is delet
   const local = new Date(second - new Date(second).getTimezoneOffset() * 60_000);
   await dialog.getByLabel("Date and time").fill(local.toISOString().slice(0, 19).replace(/:00$/, ""));
   await button(dialog, "Rewind").click();
-  await shows("keep.txt", "trip/");
+  await shows("trip/", "keep.txt");
   assert.equal(await readFile(await download(page, "keep.txt"), "utf8"), "first keep.txt");
   assert.equal(await page.getByRole("button", { name: /Delete|New folder|Upload/ }).count(), 0);
   await look(page, "rewind");

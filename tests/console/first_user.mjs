@@ -64,6 +64,7 @@ walk("a new user of one bucket uploads a folder, shares a file, deletes the fold
   await page.getByText("1 selected").waitFor({ state: "detached" });
   await act(page, "Delete", "report/");
   await dialog.getByText("2 objects").waitFor();
+  await dialog.locator(".destructive:focus").waitFor();
   await dialog.getByText("You cannot delete versions permanently.").waitFor();
   await button(dialog, "Delete").click();
   await page.getByText("No objects", { exact: true }).waitFor();

@@ -156,6 +156,8 @@ texts! {
     job_skipped(count) = "{count} unchanged";
     job_skipped_existing(count) = "{count} skipped (name already in use, or source changed)";
     job_failed_count(count) = "{count} failed";
+    job_started_in_part(started, total, reason) = "Jobs have already started for {started} of the \
+        {total} selected items. Submit again to start the rest, which was rejected: {reason}";
     job_undo = "Undo";
     job_undo_id(id) = "Undo job {id}";
     job_undo_title = "Undo this delete?";

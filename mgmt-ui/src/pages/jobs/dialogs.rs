@@ -44,7 +44,8 @@ pub(super) fn repeat(page: JobsPage, job: Job) -> AnyView {
         }
         let require_versioning = removes && untrack(is_versioned);
         let request = CreateJob { require_versioning, ..job.request.clone() };
-        let started = page.tracker.start(job.bucket.clone(), vec![request]);
+        page.tracker.dismiss_succeeded();
+        let started = page.tracker.start(job.bucket.clone(), request);
         sending.send(started, Vec::new(), move |()| close());
     };
     let blocked = blocked_while(move || sending.works.get() || (removes && is_counting()));

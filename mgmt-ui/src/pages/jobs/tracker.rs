@@ -40,17 +40,15 @@ impl Tracker {
         tracker
     }
 
-    /// Starts jobs. They replace the ones in the tray that have succeeded.
-    pub(crate) async fn start(
-        self,
-        bucket: BucketName,
-        requests: Vec<CreateJob>,
-    ) -> Result<(), Failed> {
+    /// Takes the jobs that have succeeded out of the tray, to make room for new ones.
+    pub(crate) fn dismiss_succeeded(self) {
         self.jobs.update(|jobs| jobs.retain(|it| it.status != JobStatus::Succeeded));
-        for request in requests {
-            // A rejection may mean that the page is out of date, for example about versioning.
-            self.follow(api::call(&bucket, &request).await.inspect_err(|_| self.pulse.now())?);
-        }
+    }
+
+    /// Starts a job, and shows it in the tray.
+    pub(crate) async fn start(self, bucket: BucketName, request: CreateJob) -> Result<(), Failed> {
+        // A rejection may mean that the page is out of date, for example about versioning.
+        self.follow(api::call(&bucket, &request).await.inspect_err(|_| self.pulse.now())?);
         Ok(())
     }
 

@@ -6,14 +6,16 @@ mod naming;
 mod rewind;
 mod transfer;
 
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use coffer_mgmt_api::{CreateJob, JobKind, Versioning};
-use coffer_types::ObjectKey;
+use coffer_types::{BucketName, ObjectKey};
 use leptos::prelude::*;
 
 use super::target::Target;
 use super::{Action, BucketPage, OpenDialog, Selected};
+use crate::api::Failed;
 use crate::pages::jobs::{Tracker, blocked_while};
 use crate::pages::shares::{self, ShareTarget};
 use crate::parts::{self, Sending, Sheet};
@@ -65,12 +67,20 @@ struct Form {
     sending: Sending,
     tracker: Tracker,
     go: Navigate,
+    /// The jobs that this dialog has started, so that submitting it again does not repeat them.
+    started: Rc<RefCell<Vec<CreateJob>>>,
 }
 
 impl Form {
     fn new(page: BucketPage) -> Self {
         let go = Rc::new(address::navigator());
-        Self { page, sending: Sending::new(), tracker: expect_context(), go }
+        Self {
+            page,
+            sending: Sending::new(),
+            tracker: expect_context(),
+            go,
+            started: Rc::default(),
+        }
     }
 
     /// Shows the dialog, with the server's error above its fields.
@@ -99,7 +109,7 @@ impl Form {
 
     /// Starts jobs on `target` and closes the dialog. The panel closes too if its object goes away.
     fn start(&self, target: &Target, requests: Vec<CreateJob>) {
-        let Self { page, sending, tracker, go } = self.clone();
+        let Self { page, sending, go, .. } = self.clone();
         let place = page.place.get_untracked();
         let removes =
             requests.iter().any(|it| !matches!(it.kind, JobKind::Copy | JobKind::Restore));
@@ -107,7 +117,7 @@ impl Form {
         if closes_panel && !unsaved::confirm_leaving() {
             return;
         }
-        let started = tracker.start(place.bucket.clone(), requests);
+        let started = self.clone().start_remaining(place.bucket.clone(), requests);
         sending.send(started, Vec::new(), move |()| {
             if closes_panel && page.place.try_get_untracked().as_ref() == Some(&place) {
                 go(&place.object(None).link(), true);
@@ -115,6 +125,37 @@ impl Form {
             page.selected.set(Selected::default());
             page.dialog.set(None);
         });
+    }
+
+    /// A large selection takes several jobs. If one is rejected, the error says how much has started.
+    async fn start_remaining(
+        self,
+        bucket: BucketName,
+        requests: Vec<CreateJob>,
+    ) -> Result<(), Failed> {
+        let items = |jobs: &[CreateJob]| {
+            let sizes =
+                jobs.iter().map(|job| job.selection.keys.len() + job.selection.prefixes.len());
+            format::count(sizes.sum::<usize>() as u64)
+        };
+        if self.started.borrow().is_empty() {
+            self.tracker.dismiss_succeeded();
+        }
+        for (index, request) in requests.iter().enumerate() {
+            if self.started.borrow().contains(request) {
+                continue;
+            }
+            match self.tracker.start(bucket.clone(), request.clone()).await {
+                Ok(()) => self.started.borrow_mut().push(request.clone()),
+                Err(failed) if index == 0 => return Err(failed),
+                Err(failed) => {
+                    let (started, total) = (items(&requests[..index]), items(&requests));
+                    let reason = format::sentence(&failed.words().0);
+                    return Err(Failed::told(text::job_started_in_part(started, total, reason)));
+                }
+            }
+        }
+        Ok(())
     }
 }
 
