@@ -14,6 +14,7 @@ use serde_json::json;
 use super::grants::{GrantArgs, describe};
 use super::new_key::KeyPrinter;
 use super::{enabled_or_disabled, last_used};
+use crate::cli::output::warn;
 use crate::cli::prompt::Confirmation;
 use crate::cli::remote::call_error::CallError;
 use crate::cli::remote::session::{Run, Session, warn_all};
@@ -143,6 +144,12 @@ impl Run for KeyCommand {
                     "Created access key {new}, which {expiry}. The old key {id} expires {until}, and \
                      share links created with it stop working then."
                 );
+                if rotated.expires_at == Some(rotated.old_key_expires_at) {
+                    warn(&format!(
+                        "the new key expires together with the old one, whose expiry it inherits; \
+                         change that with `coffer key update {new}` and --expires or --never-expires"
+                    ));
+                }
                 printer.print(&rotated.key, &rotated, &sentence)
             }
             Self::Enable(KeyArg { id }) => set_active(session, id, true),
@@ -185,7 +192,11 @@ const COLUMNS: [&str; 7] =
     ["ID", "Owner", "Status", "Expires", "Last used", "Permissions", "Description"];
 
 fn row(key: &AccessKey) -> [String; 7] {
-    let is_expired = key.ends.is_some_and(|time| time <= now());
+    let status = match key.ends {
+        Some(time) if time <= now() => "Expired",
+        _ if key.active => "Active",
+        _ => "Inactive",
+    };
     let permissions = match key.policy.as_deref().map(grants_from_policy) {
         Some(Some(grants)) => describe(&grants),
         Some(None) => "Custom policy".to_owned(),
@@ -195,7 +206,7 @@ fn row(key: &AccessKey) -> [String; 7] {
     [
         key.id.to_string(),
         key.user.as_ref().map_or_else(|| "(account)".to_owned(), UserName::to_string),
-        if is_expired { "Expired".to_owned() } else { enabled_or_disabled(key.active) },
+        status.to_owned(),
         key.ends.map_or_else(|| "Never".to_owned(), date_time),
         last_used(key.used),
         permissions,
