@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use coffer_types::markdown::with_bounded_tables;
 use pulldown_cmark::{Alignment, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 /// Elements nested deeper than this are dropped; their text is kept.
@@ -12,8 +13,6 @@ const MAX_DEPTH: usize = 32;
 
 /// The most elements and texts in a preview. A browser needs seconds to lay out many more.
 const PREVIEW_NODES_MAX: usize = 20_000;
-/// The most table cells, by a rough upper estimate, in the text that the parser is given.
-const PARSED_CELLS_MAX: usize = 200_000;
 
 const OPTIONS: Options =
     Options::ENABLE_TABLES.union(Options::ENABLE_STRIKETHROUGH).union(Options::ENABLE_TASKLISTS);
@@ -84,25 +83,6 @@ pub(crate) fn excerpt(source: &str) -> &str {
     let events = Parser::new_ext(source, OPTIONS).into_offset_iter();
     let mut nodes = events.filter(|(event, _)| !matches!(event, Event::End(_)));
     nodes.nth(PREVIEW_NODES_MAX).and_then(|(_, range)| source.get(..range.start)).unwrap_or(source)
-}
-
-/// The parser pads the short rows of all tables before it yields its first event, so a small text
-/// can make it allocate gigabytes. This counts each line as wide as the widest one of its block.
-fn with_bounded_tables(source: &str) -> &str {
-    let (mut end, mut columns, mut cells) = (0, 0, 0);
-    for line in source.split_inclusive(['\n', '\r']) {
-        let ends_crlf = line == "\n" && source[..end].ends_with('\r');
-        if !ends_crlf {
-            let is_blank = line.trim_matches([' ', '\t', '\n', '\r']).is_empty();
-            columns = if is_blank { 0 } else { line.matches('|').count().max(columns) };
-            cells += columns;
-        }
-        if cells > PARSED_CELLS_MAX {
-            break;
-        }
-        end += line.len();
-    }
-    &source[..end]
 }
 
 #[derive(Default)]

@@ -9,6 +9,7 @@ mod audit;
 mod checksum;
 mod clock;
 mod id;
+pub mod markdown;
 mod name;
 mod nearest;
 mod network;

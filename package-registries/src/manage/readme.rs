@@ -2,6 +2,7 @@
 //!
 //! No HTML of the author is kept, so none has to be cleaned: every tag is written by the renderer.
 
+use coffer_types::markdown::with_bounded_tables;
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd, html};
 
 /// The most bytes of the links of one README: a definition may be used thousands of times.
@@ -12,6 +13,7 @@ const DEPTH_MAX: usize = 32;
 pub(crate) fn html(markdown: &str) -> String {
     // For each open tag, whether it is written.
     let (mut open, mut room) = (Vec::new(), LINKS_MAX);
+    let markdown = with_bounded_tables(markdown);
     let events = Parser::new_ext(markdown, Options::ENABLE_STRIKETHROUGH | Options::ENABLE_TABLES);
     let events = events.filter_map(|event| match event {
         Event::Start(tag) => {
