@@ -8,13 +8,13 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidBucketName {
     /// Shorter than 3 or longer than 63 characters.
-    #[error("a bucket name has 3 to 63 characters, this one has {0}")]
+    #[error("a bucket name must be 3 to 63 characters long, not {0}")]
     Length(usize),
     /// A character outside `a-z 0-9 . -`.
-    #[error("a bucket name holds only a-z, 0-9, '.' and '-', not {0:?}")]
+    #[error("a bucket name can contain only a-z, 0-9, '.' and '-', not {0:?}")]
     Character(char),
     /// Does not begin or end with a letter or digit, or has `..`, `.-` or `-.` inside.
-    #[error("each label of a bucket name begins and ends with a letter or digit")]
+    #[error("a bucket name must begin and end with a letter or digit, also next to a dot")]
     Label,
     /// Looks like an IPv4 address.
     #[error("a bucket name must not look like an IP address")]
@@ -101,7 +101,7 @@ pub enum InvalidObjectKey {
     #[error("an object key must not be empty")]
     Empty,
     /// Longer than 1,024 bytes of UTF-8.
-    #[error("an object key has at most 1024 bytes, this one has {0}")]
+    #[error("an object key can be at most 1024 bytes long, not {0}")]
     TooLong(usize),
 }
 

@@ -74,13 +74,13 @@ checked_text!(
         let begins = text.starts_with(|c: char| c.is_ascii_lowercase());
         text.len() <= 63 && begins && !text.ends_with('-') && text.bytes().all(allowed)
     },
-    "a repository name has 1 to 63 of a-z 0-9 -, begins with a letter and does not end with -"
+    "a repository name must be 1 to 63 characters from a-z 0-9 -, begin with a letter and not end with -"
 );
 checked_text!(
     /// The name of a user, as IAM allows it.
     UserName,
     |text| is_name(text, 64),
-    "a user name has 1 to 64 of A-Z a-z 0-9 + = , . @ _ -"
+    "a user name must be 1 to 64 characters from A-Z a-z 0-9 + = , . @ _ -"
 );
 checked_text!(
     /// The id of a user, which is never given to anybody else: `CU` and 18 of `A-Z0-9`.
@@ -95,13 +95,13 @@ checked_text!(
     /// The name of a group of users, as IAM allows it.
     GroupName,
     |text| is_name(text, 128),
-    "the name of a group has 1 to 128 of A-Z a-z 0-9 + = , . @ _ -"
+    "a group name must be 1 to 128 characters from A-Z a-z 0-9 + = , . @ _ -"
 );
 checked_text!(
     /// The name of a policy, as IAM allows it.
     PolicyName,
     |text| is_name(text, 128),
-    "the name of a policy has 1 to 128 of A-Z a-z 0-9 + = , . @ _ -"
+    "a policy name must be 1 to 128 characters from A-Z a-z 0-9 + = , . @ _ -"
 );
 checked_text!(
     /// The public id of a session. It does not reveal the cookie: it is half of the SHA-256 of the
@@ -130,6 +130,9 @@ mod tests {
         assert!(UserName::parse("anna@example.com").is_ok());
         assert!(UserName::parse(&"a".repeat(65)).is_err());
         let error = UserName::parse("a b").expect_err("a space").to_string();
-        assert_eq!(error, "a user name has 1 to 64 of A-Z a-z 0-9 + = , . @ _ -, not \"a b\"");
+        assert_eq!(
+            error,
+            "a user name must be 1 to 64 characters from A-Z a-z 0-9 + = , . @ _ -, not \"a b\""
+        );
     }
 }

@@ -317,7 +317,7 @@ fn bootstrap_accounts_are_whole_and_unlike_each_other() {
         ("[[bootstrap_account]]\nname = \"x\"\n".to_owned(), "lacks canonical_id"),
         ("[[bootstrap_account]]\nnmae = \"x\"\n".to_owned(), "did you mean \"name\"?"),
         (account("x", "12", "KEY", good), "64 lower-case hexadecimal digits"),
-        (account("x y", ID, "KEY", good), "an account name has"),
+        (account("x y", ID, "KEY", good), "an account name must be"),
         (account("root", ID, "KEY", good), "is the name of the root account"),
         (account("x", ID, "KEY", "short"), "a secret key has 8 to 128"),
         (account("x", ID, "KEY", "minioadmin"), "well-known"),

@@ -85,7 +85,7 @@ fn mistakes_are_told_in_one_sentence_and_change_nothing() {
         (&right, good, &no_file[..], 1, "/none/such"),
         (&right, good, &["data"][..], 2, "add --yes"),
         (&right, good, &["data", "--yes", "--prefix", ""][..], 2, "omit --prefix"),
-        (&right, good, &["DATA", "--yes"][..], 2, "a bucket name holds only"),
+        (&right, good, &["DATA", "--yes"][..], 2, "a bucket name can contain only"),
         (&right, good, &["other", "--yes"][..], 1, "bucket other does not exist"),
         (&"localhost".to_owned(), good, yes, 2, "http://127.0.0.1:9001"),
     ] {
