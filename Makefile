@@ -205,8 +205,7 @@ test-console: tools build-tests
 	@echo 'pictures of all pages: $(TARGET)/screenshots/index.html'
 
 # Replaces the pictures in the README by those of today's console.
-PICTURES := overview-healthy-light overview-healthy-phone welcome-key-light pages-policies-light \
-            happened-readers-dark happened-audit-dark
+PICTURES := overview-healthy-light welcome-key-light happened-readers-dark
 pictures: test-console
 	mkdir -p docs/pictures
 	cp $(PICTURES:%=$(TARGET)/screenshots/%.png) docs/pictures/
