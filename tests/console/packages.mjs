@@ -106,7 +106,7 @@ walk("a package is found, read, yanked, deleted and brought back", async (open) 
   const form = page.getByRole("dialog", { name: "Create repository" });
   await form.getByRole("textbox", { name: "Name" }).fill("Web");
   await press(form, "Create");
-  await form.getByText("begins with a letter").waitFor();
+  await form.getByText("begin with a letter").waitFor();
   await form.getByRole("textbox", { name: "Name" }).fill("web");
   await form.getByRole("combobox", { name: "Format" }).selectOption("JavaScript (npm)");
   await press(form, "Create");
