@@ -43,13 +43,17 @@ fn grown_when_full() -> Option<(Site, Volumes)> {
     let volumes =
         Volumes::mount(&folder, &[("a", 80), ("b", 80), ("c", 80), ("d", 400), ("e", 400)])?;
     let mut site = Site::within(folder, "a b c", "");
-    // Until the first count has finished, the redundancy check fails too.
-    site.until_healthy(3);
     expect_rejections(&mut site);
     let stored = (0..300).take_while(|number| accepts(&site, &format!("old{number}"))).count();
     assert!((50..200).contains(&stored), "{stored}");
     let health = plain_get(site.server.management, "/healthz").expect("a response").json();
-    assert_eq!(health["failing_checks"], json!(["free_space", "writes"]), "{health}");
+    // Writes to drives that fill up can start a recount, which fails one more check while it runs.
+    let expected = if health["protection"]["safe"] == true {
+        json!(["free_space", "writes"])
+    } else {
+        json!(["redundancy", "free_space", "writes"])
+    };
+    assert_eq!(health["failing_checks"], expected, "{health}");
     site.run("drive add d", 0, "");
     site.run("drive add e", 0, "parity stays at 1");
     Some((site, volumes))
@@ -137,9 +141,8 @@ fn added_drives_share_the_budget_of_open_files() {
     for number in 0..40 {
         assert_eq!(site.ask("PUT", &number.to_string(), &content).status, 200);
     }
-    let open = fs::read_dir(format!("/proc/{}/fd", site.server.pid())).expect("our child");
-    let targets = open.flatten().filter_map(|entry| fs::read_link(entry.path()).ok());
-    let segments = targets.filter(|path| path.extension().is_some_and(|it| it == "seg")).count();
+    let segments =
+        site.open_files().filter(|path| path.extension().is_some_and(|it| it == "seg")).count();
     // A quarter of the limit, and one on each drive that is being prepared.
     assert!(segments <= 32 + 4, "{segments} segments are open");
 }

@@ -94,6 +94,12 @@ impl Site {
         assert!(output.code == Some(code) && output.text.contains(words), "{line}: {output:?}");
     }
 
+    /// The files that the server has open.
+    fn open_files(&self) -> impl Iterator<Item = PathBuf> {
+        let open = fs::read_dir(format!("/proc/{}/fd", self.server.pid())).expect("our child");
+        open.flatten().filter_map(|entry| fs::read_link(entry.path()).ok())
+    }
+
     /// Waits for a status.
     #[track_caller]
     fn until(&self, holds: impl Fn(&Value) -> bool) -> Value {

@@ -128,6 +128,8 @@ fn a_mirror_whose_last_drive_went_and_is_back_asks_for_a_restart() {
     site.shell("mv a away-a");
     site.until_away(&["/a"]);
     assert_eq!(site.ask("PUT", "key", b"alone").status, 200);
+    // While the first drive is still open, the second is not the last one and needs no restart.
+    site.until(|_| !site.open_files().any(|path| path.starts_with(site.at("away-a"))));
     site.shell("mv b away-b");
     site.until_away(&["/a", "/b"]);
     site.shell("mv away-a a; mv away-b b");
