@@ -121,7 +121,12 @@ impl BackupBook {
         let owner = if is_ours { saved.owner } else { entry.owner };
         let entry = Entry { owner, target: format!("bucket/{name}"), ..entry };
         let engine = self.engine.asked_by(restore.asker());
-        let create = CreateBucket { name: name.clone(), owner, location: saved.location.clone() };
+        let create = CreateBucket {
+            name: name.clone(),
+            owner,
+            location: saved.location.clone(),
+            object_lock: false,
+        };
         let rules = backup.document(BUCKET_RULES, &record::name_of(saved.id)).await?;
         let rules = rules.map(|bytes| record::decode_rules(&bytes)).transpose().map_err(refused)?;
         let returning = rules.clone().filter(|_| is_ours && name == saved.name);

@@ -10,7 +10,7 @@ use coffer_storage_engine::bucket::{BucketRef, CreateBucket};
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{ReadCondition, WriteCondition};
+use coffer_storage_engine::object::{ReadCondition, ReadOptions, WriteCondition, WriteOptions};
 use coffer_storage_engine::{Engine, EngineConfig, Sizes, StoreKeySource};
 use coffer_types::{AccountId, BucketName, ObjectKey};
 use futures::TryStreamExt as _;
@@ -44,7 +44,14 @@ async fn main() -> anyhow::Result<()> {
     let (engine, _) = Engine::open(config, system_world()).await?;
 
     let (name, owner) = (BucketName::parse("letters")?, AccountId::from_bytes([1; 32]));
-    engine.create_bucket(CreateBucket { name: name.clone(), owner, location: None }).await?;
+    engine
+        .create_bucket(CreateBucket {
+            name: name.clone(),
+            owner,
+            location: None,
+            object_lock: false,
+        })
+        .await?;
     let (bucket, key) = (BucketRef::from(name), ObjectKey::parse("hello.txt".to_owned())?);
 
     let put = PutObject {
@@ -55,11 +62,20 @@ async fn main() -> anyhow::Result<()> {
         user_metadata: Vec::new(),
         class: 0,
         condition: WriteCondition::default(),
+        options: WriteOptions::default(),
     };
     engine.put_object(put, pin!(InMemory(Some("Hello, world!".into())))).await?;
 
     let condition = ReadCondition::default();
-    let get = GetObject { bucket, key, version: None, range: None, part: None, condition };
+    let get = GetObject {
+        bucket,
+        key,
+        version: None,
+        range: None,
+        part: None,
+        condition,
+        options: ReadOptions::default(),
+    };
     let pieces: Vec<Bytes> = engine.get_object(get).await?.body.try_collect().await?;
     println!("{}", String::from_utf8(pieces.concat())?);
 

@@ -5,7 +5,7 @@ use coffer_access::action::GetObject;
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::copy::CopySource;
 use coffer_storage_engine::object::get::ByteRange;
-use coffer_storage_engine::object::{ObjectError, ReadCondition, VersionId};
+use coffer_storage_engine::object::{ObjectError, ReadCondition, ReadOptions, VersionId};
 use coffer_types::ObjectKey;
 use hyper::header::{HeaderMap, HeaderName};
 use s3s::dto;
@@ -87,6 +87,7 @@ impl Source {
             key: self.key.clone(),
             version: self.version,
             condition: condition(headers),
+            options: ReadOptions::default(),
         };
         asked.may_copy(source)
     }

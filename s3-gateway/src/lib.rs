@@ -36,6 +36,7 @@ mod route;
 mod service;
 mod settings;
 mod storage_class;
+mod tagging;
 mod unbuilt;
 mod upload;
 mod wire;

@@ -14,7 +14,9 @@ pub(crate) fn upload_ref(
     id: &str,
 ) -> Result<UploadRef, Failure> {
     match id.parse() {
-        Ok(upload) => Ok(UploadRef { bucket: bucket.into(), key: key.clone(), upload }),
+        Ok(upload) => {
+            Ok(UploadRef { bucket: bucket.into(), key: key.clone(), upload, customer_key: None })
+        }
         Err(_) => Err(no_such_upload().element("UploadId", id)),
     }
 }

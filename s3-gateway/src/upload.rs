@@ -42,6 +42,11 @@ impl Announced {
         Ok(Self { length, claimed: ClaimedDigests::parse(&request.headers)?, state, chunks })
     }
 
+    /// Whether the request names a digest of the body, in a header or for a trailer.
+    pub(crate) fn has_digest(&self) -> bool {
+        !self.claimed.is_empty()
+    }
+
     /// The body.
     pub(crate) fn upload(
         self,
@@ -84,6 +89,19 @@ pub(crate) struct Upload {
     recall: Recall,
     /// A piece that waits for room.
     next: Option<(Bytes, Claim)>,
+}
+
+impl Upload {
+    /// A body of unknown length. The digests that `headers` claim are compared with it.
+    pub(crate) fn streamed(
+        state: Arc<RequestState>,
+        headers: &HeaderMap,
+        stream: StreamingBlob,
+    ) -> Result<Self, Failure> {
+        let (claimed, recall) = (ClaimedDigests::parse(headers)?, state.budget.recall());
+        let source = Source::Library(stream, None);
+        Ok(Self { source, claimed, state, is_small: false, recall, next: None })
+    }
 }
 
 impl Source {

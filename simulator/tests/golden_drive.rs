@@ -26,7 +26,9 @@ use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListEntry, ListVersions};
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{ReadCondition, VersionInfo, WriteCondition};
+use coffer_storage_engine::object::{
+    ReadCondition, ReadOptions, VersionInfo, WriteCondition, WriteOptions,
+};
 use coffer_storage_engine::ports::OpenMode;
 use coffer_storage_engine::{Engine, EngineConfig, Limits, Sizes, StoreKeySource, check};
 use coffer_types::{AccountId, BucketName, ObjectKey};
@@ -223,6 +225,7 @@ async fn line(engine: &Engine, bucket: &BucketName, version: &VersionInfo) -> St
         range: None,
         part: None,
         condition: ReadCondition::default(),
+        options: ReadOptions::default(),
     };
     let mut read = engine.get_object(get).await.expect("it reads");
     let mut bytes = Vec::new();
@@ -266,6 +269,7 @@ async fn fill(engine: &Engine) {
             name: BucketName::parse(name).expect("a name"),
             owner: OWNER,
             location: None,
+            object_lock: false,
         };
         engine.create_bucket(create).await.expect("made");
     }
@@ -317,6 +321,7 @@ async fn delete(engine: &Engine, bucket: &str, key: &str) {
         key: ObjectKey::parse(key).expect("a key"),
         version: None,
         condition: WriteCondition::default(),
+        bypass_governance: false,
     };
     engine.delete_object(delete).await.expect("deleted");
 }
@@ -330,6 +335,7 @@ async fn put(engine: &Engine, bucket: &str, key: &str, len: usize, fill: u8) {
         user_metadata: Vec::new(),
         class: 0,
         condition: WriteCondition::default(),
+        options: WriteOptions::default(),
     };
     let body = pin!(Once(Some(bytes(len, fill))));
     engine.put_object(put, body).await.expect("written");

@@ -9,6 +9,7 @@
 //! get_object ─► IndexView ─► drive index ─► read, verify ─► bytes
 //! ```
 
+pub mod attributes;
 pub mod audit;
 mod background;
 pub mod backup;
@@ -28,6 +29,8 @@ pub mod format;
 #[doc(hidden)]
 pub mod fuzzing;
 pub mod index;
+pub mod keys;
+pub mod lifecycle;
 mod limits;
 mod md5;
 pub mod metadata;

@@ -32,6 +32,7 @@ mod readme;
 mod rebuild;
 mod released;
 mod saved_files;
+mod settings;
 mod shares;
 mod shutdown;
 mod signing_in;

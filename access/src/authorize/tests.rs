@@ -2,7 +2,7 @@
 
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef, CreateBucket, ListBuckets, Versioning};
 use coffer_storage_engine::object::list::ListObjects;
-use coffer_storage_engine::object::{ReadCondition, get::GetObject};
+use coffer_storage_engine::object::{ReadCondition, ReadOptions, get::GetObject};
 use coffer_types::{
     AccessKeyId, AccountId, AccountName, BucketId, BucketName, GroupId, ObjectKey, PolicyName,
     RequestId, Timestamp, UserId, UserName, WriterEpoch,
@@ -70,6 +70,8 @@ fn bucket_of_ada() -> BucketRef {
         created: Timestamp::default(),
         versioning: Versioning::Off,
         location: None,
+        lock: None,
+        encryption: None,
     };
     BucketRef::from(&info)
 }
@@ -82,6 +84,7 @@ fn object_of_ada() -> GetObject {
         range: None,
         part: None,
         condition: ReadCondition::default(),
+        options: ReadOptions::default(),
     }
 }
 
@@ -108,7 +111,7 @@ fn owners_may_and_others_may_not() {
 #[test]
 fn accounts_list_and_create_their_own_buckets_alone() {
     let list = ListBuckets { owner: EVE, prefix: String::new(), after: None, limit: 1 };
-    let create = CreateBucket { name: name(), owner: EVE, location: None };
+    let create = CreateBucket { name: name(), owner: EVE, location: None, object_lock: false };
     let eve_alone = [Err(Denied::NotOwner), Ok(()), Err(Denied::Anonymous)];
     assert_eq!(decisions(action::ListAllMyBuckets, &list), eve_alone);
     assert_eq!(decisions(action::CreateBucket, &create), eve_alone);

@@ -8,7 +8,7 @@ use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::list::{ListEntry, ListObjects};
 use coffer_storage_engine::object::{
-    ObjectError, RangeCondition, ReadCondition, VersionId, VersionInfo,
+    ObjectError, RangeCondition, ReadCondition, ReadOptions, VersionId, VersionInfo,
 };
 use coffer_types::{ObjectKey, Timestamp};
 
@@ -219,7 +219,15 @@ pub(super) fn get_request(
     version: Option<VersionId>,
 ) -> GetObject {
     let (bucket, condition) = (bucket.clone(), ReadCondition::default());
-    GetObject { bucket, key, version, range: None, part: None, condition }
+    GetObject {
+        bucket,
+        key,
+        version,
+        range: None,
+        part: None,
+        condition,
+        options: ReadOptions::default(),
+    }
 }
 
 pub(super) fn list_request(

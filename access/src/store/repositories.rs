@@ -14,7 +14,9 @@ use coffer_storage_engine::multipart::{BeginUpload, UploadRef};
 use coffer_storage_engine::object::body::Body;
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::list::{ListObjects, ObjectPage};
-use coffer_storage_engine::object::{ObjectError, ReadCondition, StoredHeader, VersionInfo};
+use coffer_storage_engine::object::{
+    ObjectError, ReadCondition, ReadOptions, StoredHeader, VersionInfo, WriteOptions,
+};
 use coffer_types::{AuditTopic, ObjectKey, Timestamp, UploadId};
 
 use super::Store;
@@ -156,7 +158,15 @@ impl RepositoryReader {
     fn of(&self, path: &str, condition: ReadCondition) -> Result<GetObject, ObjectError> {
         let key = self.key(path).ok_or(ObjectError::NoSuchKey { delete_marker: None })?;
         let bucket = self.bucket.clone();
-        Ok(GetObject { bucket, key, version: None, range: None, part: None, condition })
+        Ok(GetObject {
+            bucket,
+            key,
+            version: None,
+            range: None,
+            part: None,
+            condition,
+            options: ReadOptions::default(),
+        })
     }
 
     fn has(&self, key: &str) -> bool {
@@ -245,7 +255,15 @@ impl RepositoryWriter {
     ) -> Result<UploadId, ObjectError> {
         assert!(self.has(key.as_str()), "an upload outside the repository");
         let (bucket, user_metadata) = (self.bucket.clone(), Vec::new());
-        let begin = BeginUpload { bucket, key, headers, user_metadata, class: 0, checksum: None };
+        let begin = BeginUpload {
+            bucket,
+            key,
+            headers,
+            user_metadata,
+            class: 0,
+            checksum: None,
+            options: WriteOptions::default(),
+        };
         self.engine.begin_upload(begin).await
     }
 
@@ -259,8 +277,12 @@ impl RepositoryWriter {
             ListUploads { bucket, prefix, delimiter: String::new(), after: None, limit: 1_000 };
         for entry in self.engine.list_uploads(list).await?.entries {
             let ListEntry::Item(open) = entry else { continue };
-            let upload =
-                UploadRef { bucket: self.bucket.clone(), key: open.key, upload: open.upload };
+            let upload = UploadRef {
+                bucket: self.bucket.clone(),
+                key: open.key,
+                upload: open.upload,
+                customer_key: None,
+            };
             match self.engine.abort_upload(upload).await {
                 Ok(()) | Err(ObjectError::NoSuchUpload) => {}
                 Err(error) => return Err(error),

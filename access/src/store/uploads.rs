@@ -44,7 +44,7 @@ impl Store {
         let engine = self.changed_by(&begin);
         let (bucket, key) = (begin.input().bucket.clone(), begin.input().key.clone());
         let upload = engine.begin_upload(begin.into_input()).await?;
-        Ok(OwnUpload { engine, upload: UploadRef { bucket, key, upload } })
+        Ok(OwnUpload { engine, upload: UploadRef { bucket, key, upload, customer_key: None } })
     }
 
     /// Begins an upload in parts.

@@ -9,6 +9,7 @@ use anyhow::Context as _;
 use async_trait::async_trait;
 use bytes::Bytes;
 use coffer_storage_engine::bucket::{BucketError, CreateBucket};
+use coffer_storage_engine::object::WriteOptions;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
@@ -52,6 +53,7 @@ impl Coffer {
             name: bucket.clone(),
             owner: AccountId::from_bytes([7; 32]),
             location: None,
+            object_lock: false,
         };
         match engine.create_bucket(create).await {
             Ok(_) | Err(BucketError::Exists { .. }) => {}
@@ -82,6 +84,7 @@ impl Store for Coffer {
             user_metadata: Vec::new(),
             class: 0,
             condition: coffer_storage_engine::object::WriteCondition::default(),
+            options: WriteOptions::default(),
         };
         let body = pin!(OnePiece(Some(body)));
         self.engine.put_object(put, body).await?;

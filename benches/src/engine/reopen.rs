@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use coffer_storage_engine::object::ReadCondition;
 use coffer_storage_engine::object::get::GetObject;
+use coffer_storage_engine::object::{ReadCondition, ReadOptions};
 use coffer_types::ObjectKey;
 use serde::Serialize;
 use tokio::task::JoinSet;
@@ -85,6 +85,7 @@ async fn has(store: &Coffer, key: String) -> anyhow::Result<bool> {
         range: None,
         part: None,
         condition: ReadCondition::default(),
+        options: ReadOptions::default(),
     };
     Ok(store.engine().head_object(get).await.is_ok_and(|info| info.size == 4 << 10))
 }

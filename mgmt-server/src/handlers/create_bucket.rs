@@ -12,7 +12,8 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for CreateBucket {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Bucket>, Failure> {
         let (name, account) = (asked.what.name.clone(), asked.account()?);
-        let create = bucket::CreateBucket { name, owner: account, location: None };
+        let create =
+            bucket::CreateBucket { name, owner: account, location: None, object_lock: false };
         let made = api.store.create_bucket(asked.may(action::CreateBucket, create)?).await;
         let made = made.map_err(|error| match error {
             BucketError::Exists { name, owner } if owner == account => {

@@ -56,6 +56,7 @@ async fn try_to_delete(
         key: doomed.key.clone(),
         version: doomed.version.as_deref().map(versions::parse).transpose()?,
         condition: WriteCondition::default(),
+        bypass_governance: false,
     };
     api.store.delete_object(asked.may(action::DeleteObject, delete)?).await?;
     Ok(())

@@ -20,7 +20,8 @@ impl Handled for ListParts {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Parts>, Failure> {
         let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
         let Self { key, upload, after } = asked.what.clone();
-        let upload = UploadRef { bucket, key, upload: uploads::parse(&upload)? };
+        let upload =
+            UploadRef { bucket, key, upload: uploads::parse(&upload)?, customer_key: None };
         let list = multipart::ListParts { upload, after, limit: PARTS_MAX };
         let page = api.store.list_parts(asked.may(action::ListMultipartUploadParts, list)?).await?;
         let parts = page.parts.iter().map(shown).collect();

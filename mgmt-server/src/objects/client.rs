@@ -7,7 +7,8 @@ use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{
-    ETag, ObjectError, ReadCondition, TagCondition, VersionId, VersionInfo, WriteCondition,
+    ETag, ObjectError, ReadCondition, ReadOptions, TagCondition, VersionId, VersionInfo,
+    WriteCondition,
 };
 use coffer_types::{ObjectKey, Timestamp};
 use hyper::StatusCode;
@@ -86,7 +87,15 @@ impl BucketClient {
     /// The input that reads a whole version.
     pub(crate) fn read_of(&self, key: &ObjectKey, version: Option<VersionId>) -> GetObject {
         let (bucket, condition) = (self.bucket.clone(), ReadCondition::default());
-        GetObject { bucket, key: key.clone(), version, range: None, part: None, condition }
+        GetObject {
+            bucket,
+            key: key.clone(),
+            version,
+            range: None,
+            part: None,
+            condition,
+            options: ReadOptions::default(),
+        }
     }
 
     /// The metadata of a version.

@@ -9,7 +9,9 @@ use coffer_storage_engine::multipart::{
 };
 use coffer_storage_engine::object::copy::{CopySource, CopyTarget, NewMetadata};
 use coffer_storage_engine::object::get::ByteRange;
-use coffer_storage_engine::object::{VersionId, VersionInfo, WriteCondition};
+use coffer_storage_engine::object::{
+    ReadOptions, VersionId, VersionInfo, WriteCondition, WriteOptions,
+};
 use coffer_types::{ObjectKey, PartNumber, Timestamp};
 
 use super::client::{BucketClient, OperationError, if_etag};
@@ -66,6 +68,8 @@ impl ObjectCopy<'_> {
             class: self.source.class,
             checksum: None,
             condition: self.condition,
+            options: WriteOptions::default(),
+            copies_tags: true,
         };
         let target = caller.authorize(action::PutObject, target)?;
         let done = client.store.copy_object(source, target).await?;
@@ -84,7 +88,15 @@ impl ObjectCopy<'_> {
                 user_metadata: self.source.user_metadata.clone(),
             });
         let (bucket, key, class) = (self.bucket.clone(), self.key.clone(), self.source.class);
-        let begin = BeginUpload { bucket, key, headers, user_metadata, class, checksum: None };
+        let begin = BeginUpload {
+            bucket,
+            key,
+            headers,
+            user_metadata,
+            class,
+            checksum: None,
+            options: WriteOptions::default(),
+        };
         let own =
             client.store.begin_own_upload(caller.authorize(action::PutObject, begin)?).await?;
         let copied = self.copy_parts(client, caller, own.upload(), should_stop).await;
@@ -142,6 +154,7 @@ impl ObjectCopy<'_> {
             key: self.source.key.clone(),
             version: self.version,
             condition: if_etag(&self.source.etag),
+            options: ReadOptions::default(),
         }
     }
 }

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use coffer_access::action::{self, AdministerRepository};
 use coffer_access::{Denied, Repository, RepositoryTerms};
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
-use coffer_storage_engine::object::ReadCondition;
 use coffer_storage_engine::object::get::GetObject;
+use coffer_storage_engine::object::{ReadCondition, ReadOptions};
 use coffer_types::package::Setup;
 use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
 use serde::{Deserialize, Serialize};
@@ -244,7 +244,12 @@ impl Asker {
         let (Repository { owner, bucket: name, prefix, .. }, store) =
             (&*self.repository, &self.shared.store);
         if let Err(BucketError::NotFound(_)) = store.bucket(name) {
-            let create = CreateBucket { name: name.clone(), owner: *owner, location: None };
+            let create = CreateBucket {
+                name: name.clone(),
+                owner: *owner,
+                location: None,
+                object_lock: false,
+            };
             match store.create_bucket(self.authorize_in_s3(action::CreateBucket, create)?).await {
                 Ok(_) | Err(BucketError::Exists { .. }) => {}
                 Err(error) => return Err(error.into()),
@@ -258,7 +263,15 @@ impl Asker {
         }
         let key = ObjectKey::parse([prefix, MARKER].concat()).expect("a prefix leaves room for it");
         let (bucket, condition) = (BucketRef::from(&bucket), ReadCondition::default());
-        let marker = GetObject { bucket, key, version: None, range: None, part: None, condition };
+        let marker = GetObject {
+            bucket,
+            key,
+            version: None,
+            range: None,
+            part: None,
+            condition,
+            options: ReadOptions::default(),
+        };
         let _ = self.authorize_in_s3(action::GetObject, &marker)?;
         let _ = self.authorize_in_s3(action::PutObject, &marker)?;
         Ok(marker.bucket)

@@ -14,7 +14,7 @@ use coffer_storage_engine::engine::{DriveState, EngineStatus, Fault};
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{ReadCondition, WriteCondition};
+use coffer_storage_engine::object::{ReadCondition, ReadOptions, WriteCondition, WriteOptions};
 use coffer_storage_engine::ports::World;
 use coffer_storage_engine::{Engine, EngineConfig, Limits, Protection, Sizes, StoreKeySource};
 use coffer_types::{AccountId, BucketName, ObjectKey};
@@ -64,7 +64,7 @@ fn on_three_drives(test: impl AsyncFnOnce(&Site, Engine) + Send + 'static) {
         let runtime = std::mem::ManuallyDrop::new(runtime.expect("threads"));
         runtime.block_on(async {
             let (engine, owner) = (site.open().await, AccountId::from_bytes([1; 32]));
-            let create = CreateBucket { name: bucket(), owner, location: None };
+            let create = CreateBucket { name: bucket(), owner, location: None, object_lock: false };
             engine.create_bucket(create).await.expect("created");
             join_all((0..100).map(|number| put(&engine, number))).await;
             until(&engine, |it| it.safety.is_safe).await;
@@ -97,6 +97,7 @@ async fn put(engine: &Engine, number: u16) {
         user_metadata: Vec::new(),
         class: 0,
         condition: WriteCondition::default(),
+        options: WriteOptions::default(),
     };
     engine.put_object(put, pin!(Once(Some(bytes)))).await.expect("written");
 }
@@ -110,6 +111,7 @@ async fn get(engine: &Engine, number: u16) {
         range: None,
         part: None,
         condition,
+        options: ReadOptions::default(),
     };
     let read = engine.get_object(get).await.expect("found").body.try_collect::<Vec<_>>();
     assert!(read.await.expect("read").concat() == bytes, "{number} has other bytes");

@@ -46,6 +46,8 @@ macro_rules! codes {
 }
 
 codes! {
+    AccessControlListNotSupported = "AccessControlListNotSupported" BAD_REQUEST
+        "The bucket does not allow ACLs";
     AccessDenied = "AccessDenied" FORBIDDEN "Access Denied";
     AccessForbidden = "AccessForbidden" FORBIDDEN "CORSResponse: CORS is not enabled for this bucket.";
     AuthorizationHeaderMalformed = "AuthorizationHeaderMalformed" BAD_REQUEST;
@@ -69,14 +71,24 @@ codes! {
         "The Versioning element must be specified";
     IncompleteBody = "IncompleteBody" BAD_REQUEST
         "You did not provide the number of bytes specified by the Content-Length HTTP header";
+    IncorrectNumberOfFiles = "IncorrectNumberOfFilesInPostRequest" BAD_REQUEST
+        "POST requires exactly one file upload per request.";
     InternalError = "InternalError" INTERNAL_SERVER_ERROR
         "We encountered an internal error. Please try again.";
     InvalidAccessKeyId = "InvalidAccessKeyId" FORBIDDEN
         "The AWS Access Key Id you provided does not exist in our records.";
     InvalidArgument = "InvalidArgument" BAD_REQUEST;
+    InvalidBucketAclWithBlockPublicAccess = "InvalidBucketAclWithBlockPublicAccessError" BAD_REQUEST
+        "Bucket cannot have public ACLs set with BlockPublicAccess enabled";
+    InvalidBucketAclWithObjectOwnership = "InvalidBucketAclWithObjectOwnership" BAD_REQUEST
+        "Bucket cannot have ACLs set with ObjectOwnership's BucketOwnerEnforced setting";
     InvalidBucketName = "InvalidBucketName" BAD_REQUEST "The specified bucket is not valid.";
     InvalidBucketOwner = "InvalidBucketOwnerAWSAccountID" BAD_REQUEST;
+    InvalidBucketState = "InvalidBucketState" CONFLICT
+        "The request is not valid with the current state of the bucket.";
     InvalidDigest = "InvalidDigest" BAD_REQUEST "The Content-MD5 you specified was invalid.";
+    InvalidEncryptionAlgorithm = "InvalidEncryptionAlgorithmError" BAD_REQUEST
+        "The Encryption request you specified is not valid. Supported value: AES256.";
     InvalidLocationConstraint = "InvalidLocationConstraint" BAD_REQUEST
         "The specified location-constraint is not valid";
     InvalidPart = "InvalidPart" BAD_REQUEST
@@ -86,19 +98,31 @@ codes! {
         "The requested partnumber is not satisfiable";
     InvalidPartOrder = "InvalidPartOrder" BAD_REQUEST
         "The list of parts was not in ascending order. Parts must be ordered by part number.";
+    InvalidPolicyDocument = "InvalidPolicyDocument" BAD_REQUEST;
     InvalidRange = "InvalidRange" RANGE_NOT_SATISFIABLE "The requested range is not satisfiable";
     InvalidRedirectLocation = "InvalidRedirectLocation" BAD_REQUEST;
     InvalidRequest = "InvalidRequest" BAD_REQUEST;
+    InvalidRetentionPeriod = "InvalidRetentionPeriod" BAD_REQUEST;
     InvalidStorageClass = "InvalidStorageClass" BAD_REQUEST
         "The storage class you specified is not valid";
+    InvalidTag = "InvalidTag" BAD_REQUEST;
     InvalidToken = "InvalidToken" BAD_REQUEST
         "The provided token is malformed or otherwise invalid.";
     InvalidUri = "InvalidURI" BAD_REQUEST "Couldn't parse the specified URI.";
     KeyTooLong = "KeyTooLongError" BAD_REQUEST "Your key is too long";
+    KmsDisabled = "KMS.DisabledException" BAD_REQUEST;
+    KmsInvalidState = "KMS.KMSInvalidStateException" BAD_REQUEST;
+    KmsNotFound = "KMS.NotFoundException" BAD_REQUEST;
+    MalformedAcl = "MalformedACLError" BAD_REQUEST
+        "The XML you provided was not well-formed or did not validate against our published schema";
     MalformedPolicy = "MalformedPolicy" BAD_REQUEST;
+    MalformedPostRequest = "MalformedPOSTRequest" BAD_REQUEST
+        "The body of your POST request is not well-formed multipart/form-data.";
     MalformedTrailer = "MalformedTrailerError" BAD_REQUEST;
     MalformedXml = "MalformedXML" BAD_REQUEST
         "The XML you provided was not well-formed or did not validate against our published schema";
+    MaxPostPreDataLengthExceeded = "MaxPostPreDataLengthExceededError" BAD_REQUEST
+        "Your POST request fields preceding the upload file were too large.";
     MetadataConfigurationNotFound = "MetadataConfigurationNotFound" NOT_FOUND
         "The metadata table configuration does not exist.";
     MetadataTooLarge = "MetadataTooLarge" BAD_REQUEST
@@ -119,6 +143,8 @@ codes! {
     NoSuchKey = "NoSuchKey" NOT_FOUND "The specified key does not exist.";
     NoSuchLifecycleConfiguration = "NoSuchLifecycleConfiguration" NOT_FOUND
         "The lifecycle configuration does not exist";
+    NoSuchObjectLockConfiguration = "NoSuchObjectLockConfiguration" NOT_FOUND
+        "The specified object does not have a ObjectLock configuration";
     NoSuchPublicAccessBlock = "NoSuchPublicAccessBlockConfiguration" NOT_FOUND
         "The public access block configuration was not found";
     NoSuchTagSet = "NoSuchTagSet" NOT_FOUND "The TagSet does not exist";
@@ -143,6 +169,8 @@ codes! {
         "The replication configuration was not found";
     RequestHeaderSectionTooLarge = "RequestHeaderSectionTooLarge" BAD_REQUEST
         "Your request header section exceeds the maximum allowed size.";
+    RequestIsNotMultiPartContent = "RequestIsNotMultiPartContent" PRECONDITION_FAILED
+        "Bucket POST must be of the enclosure-type multipart/form-data";
     RequestTimeTooSkewed = "RequestTimeTooSkewed" FORBIDDEN
         "The difference between the request time and the current time is too large.";
     RequestTimeout = "RequestTimeout" BAD_REQUEST
@@ -154,6 +182,12 @@ codes! {
         "The request signature we calculated does not match the signature you provided. Check your \
          key and signing method.";
     SlowDown = "SlowDown" SERVICE_UNAVAILABLE "Please reduce your request rate.";
+    UnexpectedContent = "UnexpectedContent" BAD_REQUEST "This request does not support content";
+    UnresolvableGrantByEmailAddress = "UnresolvableGrantByEmailAddress" BAD_REQUEST
+        "The e-mail address you provided does not match any account on record.";
+    UserKeyMustBeSpecified = "UserKeyMustBeSpecified" BAD_REQUEST
+        "The bucket POST must contain the specified field name. If it is specified, check the order \
+         of the fields.";
     XAmzContentSha256Mismatch = "XAmzContentSHA256Mismatch" BAD_REQUEST
         "The provided 'x-amz-content-sha256' header does not match what was computed.";
 }

@@ -14,7 +14,7 @@ use std::borrow::Cow;
 use std::error::Error;
 
 use coffer_access::{Denied, RulesError};
-use coffer_storage_engine::bucket::BucketError;
+use coffer_storage_engine::bucket::{BucketError, BucketInfo};
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::object::{InvalidVersionId, VersionId};
@@ -62,6 +62,11 @@ impl Failure {
         Self::new(Code::InvalidArgument, message)
             .element("ArgumentName", name)
             .element("ArgumentValue", value)
+    }
+
+    /// A bucket does not have the setting that `code` is about.
+    pub(crate) fn missing_setting(code: Code, bucket: &BucketInfo) -> Self {
+        Self::of(code).element("BucketName", bucket.name.as_str())
     }
 
     /// The request needs something that is not supported.

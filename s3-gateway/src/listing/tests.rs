@@ -95,6 +95,10 @@ fn versions_and_delete_markers_have_their_own_elements() {
             checksums: vec![],
             checksum_kind: ChecksumKind::FullObject,
             parts: PartLayout::default(),
+            position: coffer_types::VersionSeq(0),
+            attributes: None,
+            encryption: None,
+            expiration: None,
         })
     };
     let entries =

@@ -1,8 +1,8 @@
 //! `CopyObject`: <https://docs.aws.amazon.com/AmazonS3/latest/API/API_CopyObject.html>.
 
 use coffer_access::action;
-use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::copy::{CopyDone, CopyTarget, NewMetadata};
+use coffer_storage_engine::object::{ObjectError, WriteOptions};
 use coffer_types::ObjectKey;
 use hyper::header::HeaderMap;
 use s3s::dto::{CopyObjectInput, CopyObjectOutput, MetadataDirective, TaggingDirective};
@@ -54,6 +54,8 @@ pub(crate) async fn copy_object(
         class: storage_class::of(&request.headers),
         checksum: checksum::algorithm(&request.headers)?,
         condition: convert::write_condition(input.if_match, input.if_none_match),
+        options: WriteOptions::default(),
+        copies_tags: true,
     };
     let target = asked.may(action::PutObject, target)?;
     let from = source.authorize(&asked, &request.headers)?;

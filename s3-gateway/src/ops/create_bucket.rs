@@ -27,7 +27,7 @@ pub(crate) async fn create_bucket(
     let owner = asked.account_id().ok_or(coffer_access::Denied::Anonymous)?;
     let in_default_region =
         api.region() == DEFAULT_REGION && location::is_default(location.as_deref());
-    let create = CreateBucket { name: name.clone(), owner, location };
+    let create = CreateBucket { name: name.clone(), owner, location, object_lock: false };
     let create = asked.may(action::CreateBucket, create)?;
     match api.store.create_bucket(create).await {
         Ok(made) => {

@@ -3,6 +3,7 @@
 
 use coffer_access::action;
 use coffer_storage_engine::multipart::BeginUpload;
+use coffer_storage_engine::object::WriteOptions;
 use coffer_types::ObjectKey;
 use hyper::header::{HeaderMap, HeaderValue};
 use s3s::dto::{CreateMultipartUploadInput, CreateMultipartUploadOutput};
@@ -32,6 +33,7 @@ pub(crate) async fn create_multipart_upload(
         user_metadata: convert::user_metadata(input.metadata)?,
         class: storage_class::of(&request.headers),
         checksum,
+        options: WriteOptions::default(),
     };
     let begin = asked.may(action::PutObject, begin)?;
     let upload = api.store.begin_upload(begin).await?;

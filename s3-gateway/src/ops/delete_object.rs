@@ -27,6 +27,7 @@ pub(crate) async fn delete_object(
         bucket: (&bucket).into(),
         key: key.clone(),
         version,
+        bypass_governance: false,
         condition: WriteCondition {
             if_match: input.if_match.map(convert::tag_condition),
             if_modified_at: input.if_match_last_modified_time.as_ref().and_then(convert::timestamp),

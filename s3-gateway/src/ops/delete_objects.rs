@@ -81,6 +81,7 @@ async fn delete_one(
         bucket: bucket.into(),
         key: key.clone(),
         version,
+        bypass_governance: false,
         condition: WriteCondition {
             if_match: object.e_tag.map(convert::tag_of),
             if_modified_at: object.last_modified_time.as_ref().and_then(convert::timestamp),

@@ -4,7 +4,7 @@
 use coffer_access::action;
 use coffer_storage_engine::multipart::PartPage;
 use coffer_storage_engine::object::get::GetObject;
-use coffer_storage_engine::object::{ReadCondition, VersionInfo};
+use coffer_storage_engine::object::{ReadCondition, ReadOptions, VersionInfo};
 use coffer_types::ObjectKey;
 use hyper::header::{HeaderMap, LAST_MODIFIED};
 use s3s::dto::{GetObjectAttributesInput, GetObjectAttributesOutput};
@@ -37,6 +37,7 @@ pub(crate) async fn get_object_attributes(
         range: None,
         part: None,
         condition: ReadCondition::default(),
+        options: ReadOptions::default(),
     };
     asked.may(action::GetObjectAttributes, &get)?;
     let get = asked.may(action::GetObject, get)?;

@@ -4,8 +4,8 @@ use std::pin::pin;
 
 use coffer_access::action;
 use coffer_storage_engine::bucket::BucketInfo;
-use coffer_storage_engine::object::ChecksumKind;
 use coffer_storage_engine::object::put::{PutDone, PutObject};
+use coffer_storage_engine::object::{ChecksumKind, WriteOptions};
 use coffer_types::ObjectKey;
 use hyper::header::{ETAG, HeaderMap};
 use s3s::dto::{PutObjectInput, PutObjectOutput};
@@ -36,6 +36,7 @@ pub(crate) async fn put_object(
         user_metadata: convert::user_metadata(input.metadata)?,
         class: storage_class::of(&request.headers),
         condition: convert::write_condition(input.if_match, input.if_none_match),
+        options: WriteOptions::default(),
     };
     let put = asked.may(action::PutObject, put)?;
     let upload = pin!(announced.upload(input.body, request.trailing_headers));

@@ -13,7 +13,8 @@ use coffer_http_common::conditions::{self, Comparison};
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::{
-    ObjectError, RangeCondition, ReadCondition, StoredHeader, TagCondition, VersionId, VersionInfo,
+    ObjectError, RangeCondition, ReadCondition, ReadOptions, StoredHeader, TagCondition, VersionId,
+    VersionInfo,
 };
 use coffer_types::{ObjectKey, PartNumber, Timestamp};
 use hyper::header::{
@@ -121,6 +122,7 @@ impl ReadRequest {
             range: self.range,
             part: self.part,
             condition: std::mem::replace(&mut self.condition, left),
+            options: ReadOptions::default(),
         }
     }
 

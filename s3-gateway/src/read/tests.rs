@@ -32,6 +32,10 @@ fn version(size: u64, parts: &[(u16, u64)]) -> VersionInfo {
         checksums: vec![],
         checksum_kind: ChecksumKind::FullObject,
         parts: layout,
+        position: coffer_types::VersionSeq(0),
+        attributes: None,
+        encryption: None,
+        expiration: None,
     }
 }
 

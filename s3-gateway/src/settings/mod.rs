@@ -12,8 +12,8 @@ mod subject;
 
 use bytes::Bytes;
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
-use coffer_storage_engine::object::ReadCondition;
 use coffer_storage_engine::object::get::GetObject;
+use coffer_storage_engine::object::{ReadCondition, ReadOptions};
 use coffer_types::{AccountId, ObjectKey};
 use hyper::header::HeaderMap;
 use s3s::S3Request;
@@ -106,6 +106,7 @@ async fn subject_exists(
         range: None,
         part: None,
         condition: ReadCondition::default(),
+        options: ReadOptions::default(),
     };
     let found = api.store.find_object(asked.may(action, get)?).await;
     let found = found.map_err(|error| asked.object_failure(bucket, &key, version, error));

@@ -5,6 +5,7 @@ use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use hyper::header::HeaderMap;
 use s3s::crypto::{Checksum, Crc32, Crc32c, Crc64Nvme, Md5, Sha1, Sha256};
 
+use super::signature;
 use crate::checksum::ClaimedDigests;
 use crate::error::{Code, Failure};
 use crate::request::RequestState;
@@ -29,7 +30,7 @@ pub(crate) fn verify(
     digest: Digest,
 ) -> Result<(), Failure> {
     let pieces = state.take_document();
-    if holds_unread_markup(&pieces) {
+    if holds_unread_markup(&pieces.concat()) {
         return Err(Failure::new(
             Code::MalformedXml,
             "CDATA sections and document types are not understood here: escape the text instead.",
@@ -65,10 +66,19 @@ pub(crate) fn verify(
     Ok(())
 }
 
+/// Checks the document of a bucket or object setting. Its size and elements were checked against
+/// its [`super::schema::Schema`] before it was parsed. A document in chunks does not pass through
+/// that check, so it is rejected.
+pub(crate) fn verify_setting(state: &RequestState, headers: &HeaderMap) -> Result<(), Failure> {
+    if signature::is_chunked(headers) {
+        return Err(Failure::not_implemented("A document in aws-chunked encoding"));
+    }
+    verify(state, headers, Digest::Optional)
+}
+
 /// Whether there is markup that the protocol library ignores: without its CDATA section, a key
 /// would be read as a different key.
-fn holds_unread_markup(pieces: &[bytes::Bytes]) -> bool {
-    let text: Vec<u8> = pieces.concat();
+pub(crate) fn holds_unread_markup(text: &[u8]) -> bool {
     let marked = |mark: &[u8]| text.windows(mark.len()).any(|window| window == mark);
     marked(b"<![") || marked(b"<!DOCTYPE")
 }

@@ -7,6 +7,7 @@
 //! - Character references are resolved where the library rejects them. Listings write control
 //!   characters in keys that way, and clients send these keys back to `DeleteObjects`.
 //!
+//! The same pass rejects what a strict [`Schema`] does not allow, before the library parses it.
 //! Digests are compared with the document as it was sent ([`super::document`]).
 
 use bytes::Bytes;
@@ -14,15 +15,15 @@ use hyper::Method;
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
+use super::schema::{ELEMENTS_MAX, Schema};
 use crate::error::{Code, Failure};
-use crate::operation::{Answer, Operation, Setting, Support};
 
 /// Whether the body of a request may be an XML document. The operation is not known yet, so this
 /// errs on the side of yes, except for uploads.
 pub(crate) fn is_possible(method: &Method, names_object: bool, query: Option<&str>) -> bool {
     let selects_setting = |query: &str| {
         form_urlencoded::parse(query.as_bytes()).any(|(name, value)| match &*name {
-            "acl" | "tagging" => true,
+            "acl" | "legal-hold" | "retention" | "tagging" => true,
             "x-id" => !matches!(&*value, "PutObject" | "UploadPart"),
             _ => false,
         })
@@ -34,41 +35,15 @@ pub(crate) fn is_possible(method: &Method, names_object: bool, query: Option<&st
     }
 }
 
-/// The top of the document that an operation takes.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Schema {
-    root: &'static str,
-    /// The elements that may be directly below a root of another name.
-    children: &'static [&'static str],
-}
-
 impl Schema {
-    /// `None` if the operation takes no XML document.
-    pub(crate) fn of(operation: &Operation) -> Option<Self> {
-        let elements: &[&str] = match (operation.name, operation.support) {
-            ("CompleteMultipartUpload", _) => &["CompleteMultipartUpload", "Part"],
-            ("CreateBucket", _) => {
-                &["CreateBucketConfiguration", "LocationConstraint", "Location", "Bucket", "Tags"]
-            }
-            ("DeleteObjects", _) => &["Delete", "Object", "Quiet"],
-            ("PutBucketVersioning", _) => &["VersioningConfiguration", "Status", "MfaDelete"],
-            ("PutPublicAccessBlock", _) => &[
-                "PublicAccessBlockConfiguration",
-                "BlockPublicAcls",
-                "IgnorePublicAcls",
-                "BlockPublicPolicy",
-                "RestrictPublicBuckets",
-            ],
-            (_, Support::Unset(Setting { answer: Answer::Holds { elements, .. }, .. })) => elements,
-            _ => return None,
-        };
-        elements.split_first().map(|(root, children)| Self { root, children })
-    }
-
     /// The document as the library has to see it.
     pub(crate) fn rewrite(self, sent: Bytes) -> Result<Bytes, Failure> {
         if sent.is_empty() {
             return Ok(sent);
+        }
+        if sent.len() > self.size_max {
+            let failure = Failure::of(Code::RequestTooLarge);
+            return Err(failure.element("MaxMessageLengthBytes", self.size_max.to_string()));
         }
         let text = str::from_utf8(&sent).ok();
         let rewritten = text.and_then(|text| self.rewrite_text(text));
@@ -83,6 +58,8 @@ impl Schema {
             out: String::with_capacity(text.len()),
             depth: 0,
             root: Root::NotSeen,
+            elements: 0,
+            member: None,
         };
         loop {
             match reader.read_event().ok()? {
@@ -131,12 +108,19 @@ struct Rewriter {
     /// The number of open elements.
     depth: usize,
     root: Root,
+    /// The number of elements so far.
+    elements: usize,
+    /// The name of the members, if the open child of the root is a list.
+    member: Option<&'static str>,
 }
 
 impl Rewriter {
     fn open(&mut self, start: &BytesStart<'_>) -> Option<()> {
         let qualified = start.name();
         let mut name = local_name(qualified.as_ref());
+        if self.schema.is_strict && !self.allows(name) {
+            return None;
+        }
         match (self.depth, self.root) {
             (0, Root::NotSeen) => {
                 self.root = if name == self.schema.root { Root::Accepted } else { Root::Foreign };
@@ -151,6 +135,20 @@ impl Rewriter {
         self.depth += 1;
         self.out.extend(["<", name, start.attributes_raw(), ">"]);
         Some(())
+    }
+
+    /// Whether a strict schema allows an element of this name at the current place.
+    fn allows(&mut self, name: &str) -> bool {
+        self.elements += 1;
+        let is_known = match self.depth {
+            1 => {
+                self.member = Schema::member_of(name);
+                self.schema.children.contains(&name)
+            }
+            2 => self.member.is_none_or(|member| member == name),
+            _ => true,
+        };
+        is_known && self.elements <= ELEMENTS_MAX
     }
 
     /// The reader has checked that the name matches the open element.
@@ -184,7 +182,7 @@ fn rejected_character(reference: &str) -> Option<char> {
 mod tests {
     use super::*;
 
-    const DELETE: Schema = Schema { root: "Delete", children: &["Object", "Quiet"] };
+    const DELETE: Schema = Schema::lenient("Delete", &["Object", "Quiet"]);
 
     #[test]
     fn names_and_references_are_rewritten_and_text_is_kept() {
@@ -206,6 +204,21 @@ mod tests {
         for (sent, rewritten) in cases {
             assert_eq!(DELETE.rewrite_text(sent).as_deref(), Some(rewritten), "{sent}");
         }
+    }
+
+    #[test]
+    fn strict_schemas_reject_what_the_library_would_skip() {
+        let schema = Schema::TAGGING;
+        let check = |inner: &str| {
+            let sent = format!("<Tagging>{inner}</Tagging>");
+            schema.rewrite(sent.into()).map(drop).map_err(|failure| failure.code)
+        };
+        assert_eq!(check("<TagSet><Tag><Key>k</Key></Tag></TagSet>"), Ok(()));
+        assert_eq!(check("<TagSet/><Tags/>"), Err(Code::MalformedXml));
+        assert_eq!(check("<TagSet><tag/></TagSet>"), Err(Code::MalformedXml));
+        assert_eq!(check(&" ".repeat(schema.size_max)), Err(Code::RequestTooLarge));
+        let many = format!("<TagSet><Tag>{}</Tag></TagSet>", "<a/>".repeat(ELEMENTS_MAX));
+        assert_eq!(check(&many), Err(Code::MalformedXml));
     }
 
     #[test]

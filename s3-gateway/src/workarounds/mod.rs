@@ -23,7 +23,7 @@
 //!
 //! - It cannot verify some valid signatures. [`resign`] compares them and signs again:
 //!   `any_region_is_accepted_until_one_is_configured`, `signatures_cover_the_bytes_that_were_sent`,
-//!   and for version 2 `tests/exchanges/requests/dates.http`.//!
+//!   and for version 2 `tests/exchanges/requests/dates.http`.
 //! - It treats an empty `Authorization` as a wrong one. [`signature`] removes the header:
 //!   `an_empty_signature_is_none`.
 //! - It requires `x-amz-date` where S3 also accepts `Date`. [`signature`] adds it:
@@ -57,7 +57,7 @@
 //! - It ignores CDATA sections, so a key could be read as a different one. [`document`] refuses
 //!   them: `keys_in_documents_are_taken_as_written`.
 //! - It ignores elements that it does not know, although they may ask for something. [`document`]
-//!   refuses them: `writes_that_something_would_have_to_obey_are_refused`.
+//!   and [`schema`] refuse them: `writes_that_something_would_have_to_obey_are_refused`.
 //!
 //! Answers:
 //!
@@ -82,4 +82,5 @@ pub(crate) mod presigned;
 pub(crate) mod refusals;
 pub(crate) mod reread;
 pub(crate) mod resign;
+pub(crate) mod schema;
 pub(crate) mod signature;

@@ -22,8 +22,8 @@ use s3s::service::S3Service;
 use s3s::{Body, S3Error, S3ErrorCode, S3Request, S3Response, S3Result};
 
 use super::chunks::Chain;
-use super::lenient_xml::Schema;
 use super::presigned::{self, Version};
+use super::schema::Schema;
 use super::{masked, normalize};
 use crate::operation::OPERATIONS;
 use crate::request::{RequestState, Verified};

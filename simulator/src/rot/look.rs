@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use coffer_storage_engine::bucket::{BucketStats, ListBuckets};
 use coffer_storage_engine::object::get::{ByteRange, GetObject};
 use coffer_storage_engine::object::list::{ListEntry, ListObjects, ListVersions};
-use coffer_storage_engine::object::{ObjectError, ReadCondition, VersionInfo};
+use coffer_storage_engine::object::{ObjectError, ReadCondition, ReadOptions, VersionInfo};
 use coffer_storage_engine::{Engine, ErrorKind};
 use coffer_types::BucketName;
 use futures::StreamExt;
@@ -164,6 +164,7 @@ impl LookAt<'_> {
                 range,
                 part: None,
                 condition: ReadCondition::default(),
+                options: ReadOptions::default(),
             };
             let (read, bytes) = match self.get(get).await {
                 Ok(read) => read,

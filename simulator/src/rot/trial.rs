@@ -10,7 +10,7 @@ use std::sync::Arc;
 use coffer_storage_engine::bucket::CreateBucket;
 use coffer_storage_engine::engine::OpenError;
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{VersionId, WriteCondition};
+use coffer_storage_engine::object::{VersionId, WriteCondition, WriteOptions};
 use coffer_storage_engine::{CheckReport, Engine, EngineConfig, Sizes, check};
 use coffer_types::{BucketName, ObjectKey};
 
@@ -180,8 +180,12 @@ impl Trial<'_> {
     async fn write(&self, engine: &Engine) -> Result<(), String> {
         let failed = |error: &dyn std::fmt::Display| format!("writing after rot: {error}");
         let bucket = BucketName::parse(AFTER).expect("a valid name");
-        let create =
-            CreateBucket { name: bucket.clone(), owner: crate::workload::OWNER, location: None };
+        let create = CreateBucket {
+            name: bucket.clone(),
+            owner: crate::workload::OWNER,
+            location: None,
+            object_lock: false,
+        };
         engine.create_bucket(create).await.map_err(|error| failed(&error))?;
         for (key, len) in [("small", 100), ("large", 3 * crate::limits::SMALL_MAX)] {
             let put = PutObject {
@@ -192,6 +196,7 @@ impl Trial<'_> {
                 user_metadata: Vec::new(),
                 class: 0,
                 condition: WriteCondition::default(),
+                options: WriteOptions::default(),
             };
             let runtime = Arc::clone(&self.drive.world.ports().runtime);
             let mut body = pin!(body::plain(vec![7; len], runtime));

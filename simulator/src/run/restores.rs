@@ -9,7 +9,7 @@ use coffer_storage_engine::backup::{Backup, Progress, RestoreObjects, Which};
 use coffer_storage_engine::bucket::{BucketInfo, CreateBucket, Versioning};
 use coffer_storage_engine::format::store_key::StoreKey;
 use coffer_storage_engine::object::get::GetObject;
-use coffer_storage_engine::object::{ReadCondition, VersionId, VersionInfo};
+use coffer_storage_engine::object::{ReadCondition, ReadOptions, VersionId, VersionInfo};
 use coffer_storage_engine::ports::World;
 use coffer_storage_engine::{Engine, EngineConfig, StoreKeySource, check, rebuild_index};
 use coffer_types::BucketName;
@@ -122,7 +122,12 @@ async fn restore_buckets(
     for (bucket, _) in expected {
         let name = BucketName::parse(&format!("{}-again", bucket.name)).map_err(failed)?;
         if engine.bucket(&name).is_err() {
-            let create = CreateBucket { name: name.clone(), owner: bucket.owner, location: None };
+            let create = CreateBucket {
+                name: name.clone(),
+                owner: bucket.owner,
+                location: None,
+                object_lock: false,
+            };
             engine.create_bucket(create).await.map_err(failed)?;
         }
         if bucket.versioning != Versioning::Off {
@@ -161,6 +166,7 @@ async fn contents(
                 range: None,
                 part: None,
                 condition,
+                options: ReadOptions::default(),
             };
             let read = engine.get_object(get).await.map_err(failed)?;
             (info, pieces) = (read.info, read.body.try_collect().await.map_err(failed)?);

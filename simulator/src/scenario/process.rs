@@ -16,7 +16,9 @@ use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListEntry, ListObjects};
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{ObjectError, ReadCondition, WriteCondition};
+use coffer_storage_engine::object::{
+    ObjectError, ReadCondition, ReadOptions, WriteCondition, WriteOptions,
+};
 use coffer_storage_engine::ports::Runtime;
 use coffer_storage_engine::{Engine, ErrorKind};
 use coffer_types::{BucketName, ObjectKey};
@@ -87,7 +89,12 @@ impl Process {
 
     pub(super) async fn create_buckets(&self) -> Checked {
         for name in BUCKETS {
-            let create = CreateBucket { name: bucket_name(name), owner: OWNER, location: None };
+            let create = CreateBucket {
+                name: bucket_name(name),
+                owner: OWNER,
+                location: None,
+                object_lock: false,
+            };
             let created = self.engine.create_bucket(create).await;
             created.map(drop).or_else(|error| wrong(format!("no bucket: {}", describe(&error))))?;
         }
@@ -248,6 +255,7 @@ impl Process {
             user_metadata: Vec::new(),
             class: 0,
             condition: WriteCondition::default(),
+            options: WriteOptions::default(),
         };
         self.write(key, Some(blob), self.engine.put_object(put, body)).await
     }
@@ -260,7 +268,13 @@ impl Process {
 
     pub(super) async fn delete(&self, key: &str) -> Checked<Outcome> {
         let (bucket, condition) = (bucket_of(key), WriteCondition::default());
-        let delete = DeleteObject { bucket, key: object_key(key), version: None, condition };
+        let delete = DeleteObject {
+            bucket,
+            key: object_key(key),
+            version: None,
+            condition,
+            bypass_governance: false,
+        };
         self.write(key, None, self.engine.delete_object(delete)).await
     }
 
@@ -329,6 +343,7 @@ impl Process {
             range: None,
             part: None,
             condition: ReadCondition::default(),
+            options: ReadOptions::default(),
         };
         let read = async {
             let (mut read, mut bytes) = (self.engine.get_object(get).await?, Vec::new());

@@ -13,8 +13,8 @@ use bytes::Bytes;
 use coffer_storage_engine::multipart::{
     BeginUpload, CompleteUpload, ListedPart, PutPart, UploadRef,
 };
-use coffer_storage_engine::object::WriteCondition;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
+use coffer_storage_engine::object::{WriteCondition, WriteOptions};
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{PartNumber, UploadId};
 use futures::FutureExt;
@@ -93,7 +93,7 @@ pub(super) fn span_changes(rig: &mut Rig) -> Checked {
 }
 
 fn upload_ref(key: &str, upload: UploadId) -> UploadRef {
-    UploadRef { bucket: bucket_of(key), key: object_key(key), upload }
+    UploadRef { bucket: bucket_of(key), key: object_key(key), upload, customer_key: None }
 }
 
 impl Process {
@@ -194,6 +194,7 @@ impl Process {
             user_metadata: Vec::new(),
             class: 0,
             checksum: None,
+            options: WriteOptions::default(),
         };
         let begun = self.engine.begin_upload(begin).await;
         self.outcome(key, &begun)?;

@@ -18,7 +18,9 @@ use coffer_storage_engine::multipart::{BeginUpload, ListUploads, UploadRef};
 use coffer_storage_engine::object::copy::NewMetadata;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListEntry, ListObjects};
-use coffer_storage_engine::object::{ObjectError, ReadCondition, TagCondition, WriteCondition};
+use coffer_storage_engine::object::{
+    ObjectError, ReadCondition, ReadOptions, TagCondition, WriteCondition, WriteOptions,
+};
 use coffer_types::{AccountId, BucketName, ObjectKey, PartNumber};
 use futures::TryStreamExt;
 
@@ -144,8 +146,15 @@ impl Client {
         }
         let (headers, user_metadata, class, checksum) = Default::default();
         let (named, begun) = (bucket.clone(), upload.clone());
-        let begin =
-            BeginUpload { bucket: named, key: begun, headers, user_metadata, class, checksum };
+        let begin = BeginUpload {
+            bucket: named,
+            key: begun,
+            headers,
+            user_metadata,
+            class,
+            checksum,
+            options: WriteOptions::default(),
+        };
         let upload = (upload, self.engine.begin_upload(begin).await?);
         let number = PartNumber::new(1).expect("valid");
         let part = Change::Part { upload: upload.clone(), number, body };
@@ -171,7 +180,8 @@ impl Client {
     /// Their bucket. It is created when it is first needed.
     async fn bundles(&self) -> Result<BucketRef, ObjectError> {
         if self.engine.bucket(&bucket()).is_err() {
-            let create = CreateBucket { name: bucket(), owner: OWNER, location: None };
+            let create =
+                CreateBucket { name: bucket(), owner: OWNER, location: None, object_lock: false };
             if let Err(BucketError::Metadata(error)) = self.engine.create_bucket(create).await {
                 return Err(error.into());
             }
@@ -212,7 +222,15 @@ impl Client {
     ) -> Result<(coffer_storage_engine::object::ETag, Vec<u8>), ObjectError> {
         let condition = ReadCondition { if_match, ..ReadCondition::default() };
         let (version, range, part) = Default::default();
-        let get = GetObject { bucket: bucket().into(), key, version, range, part, condition };
+        let get = GetObject {
+            bucket: bucket().into(),
+            key,
+            version,
+            range,
+            part,
+            condition,
+            options: ReadOptions::default(),
+        };
         let read = self.engine.get_object(get).await?;
         Ok((read.info.etag, read.body.try_collect::<Vec<_>>().await?.concat()))
     }
@@ -229,8 +247,12 @@ impl Client {
         let open = self.engine.list_uploads(list).await.map(|page| page.entries);
         for entry in open.unwrap_or_default() {
             if let ListEntry::Item(open) = entry {
-                let upload =
-                    UploadRef { bucket: bucket().into(), key: open.key, upload: open.upload };
+                let upload = UploadRef {
+                    bucket: bucket().into(),
+                    key: open.key,
+                    upload: open.upload,
+                    customer_key: None,
+                };
                 // If it fails, its space is missed.
                 let _ = self.engine.abort_upload(upload).await;
             }

@@ -11,7 +11,8 @@ use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListEntry, ListObjects, ListVersions};
 use coffer_storage_engine::object::put::PutObject;
 use coffer_storage_engine::object::{
-    ObjectError, ReadCondition, TagCondition, VersionInfo, WriteCondition,
+    ObjectError, ReadCondition, ReadOptions, TagCondition, VersionInfo, WriteCondition,
+    WriteOptions,
 };
 use coffer_storage_engine::{Engine, ErrorKind, ports::World};
 use coffer_types::{AccountId, BucketName, ObjectKey};
@@ -134,7 +135,13 @@ impl Client {
             }
             BucketAction::Remove { key, version, condition } => {
                 let (key, version, condition) = (object_key(key), *version, write(condition));
-                let delete = DeleteObject { bucket: bucket.into(), key, version, condition };
+                let delete = DeleteObject {
+                    bucket: bucket.into(),
+                    key,
+                    version,
+                    condition,
+                    bypass_governance: false,
+                };
                 match self.engine.delete_object(delete).await {
                     Ok(done) => {
                         let (version, marker) = (done.version, done.delete_marker);
@@ -147,7 +154,15 @@ impl Client {
                 let (key, version, range) = (object_key(key), *version, *range);
                 let condition = ReadCondition::default();
                 let bucket = bucket.into();
-                let get = GetObject { bucket, key, version, range, part: None, condition };
+                let get = GetObject {
+                    bucket,
+                    key,
+                    version,
+                    range,
+                    part: None,
+                    condition,
+                    options: ReadOptions::default(),
+                };
                 let got = if *head { self.head(get).await } else { self.get(get).await };
                 got.map_or_else(object_failure, Answer::Reply)
             }
@@ -180,7 +195,12 @@ impl Client {
     ) -> Result<BucketReply, BucketError> {
         Ok(match action {
             BucketAction::Create => {
-                let create = CreateBucket { name: name.clone(), owner: OWNER, location: None };
+                let create = CreateBucket {
+                    name: name.clone(),
+                    owner: OWNER,
+                    location: None,
+                    object_lock: false,
+                };
                 BucketReply::Created(self.engine.create_bucket(create).await?.id)
             }
             BucketAction::Delete => {
@@ -278,6 +298,7 @@ fn put(bucket: BucketName, key: &str, content: &Content, when: &ObjectCondition)
         user_metadata: content.user_metadata(),
         class: content.class(),
         condition: write(when),
+        options: WriteOptions::default(),
     }
 }
 

@@ -145,7 +145,7 @@ async fn all_parts(
     loop {
         let after = parts.last().map_or(0, |last| last.number);
         let bucket = bucket.clone().into();
-        let upload = UploadRef { bucket, key: object_key(key), upload };
+        let upload = UploadRef { bucket, key: object_key(key), upload, customer_key: None };
         let page = client.engine.list_parts(ListParts { upload, after, limit }).await?;
         parts.extend(page.parts.iter().map(seen_part));
         if !page.truncated || page.parts.is_empty() {

@@ -11,7 +11,7 @@ use coffer_storage_engine::multipart::{
 };
 use coffer_storage_engine::object::copy::{CopyDone, CopySource, CopyTarget, NewMetadata};
 use coffer_storage_engine::object::list::ListEntry;
-use coffer_storage_engine::object::{ObjectError, ReadCondition, TagCondition};
+use coffer_storage_engine::object::{ObjectError, ReadCondition, TagCondition, WriteOptions};
 use coffer_types::{BucketName, PartNumber, UploadId};
 
 use super::body::{Ending, SimBody};
@@ -30,7 +30,7 @@ fn part_number(number: u16) -> PartNumber {
 }
 
 fn upload_ref(bucket: impl Into<BucketRef>, key: &str, upload: UploadId) -> UploadRef {
-    UploadRef { bucket: bucket.into(), key: object_key(key), upload }
+    UploadRef { bucket: bucket.into(), key: object_key(key), upload, customer_key: None }
 }
 
 /// A part as a listing shows it.
@@ -67,6 +67,7 @@ impl Client {
                     user_metadata: described.user_metadata(),
                     class: described.class(),
                     checksum: None,
+                    options: WriteOptions::default(),
                 };
                 Ok(BucketReply::Begun(self.engine.begin_upload(begin).await?))
             }
@@ -256,6 +257,8 @@ impl Client {
                     class: content.class(),
                     checksum: None,
                     condition: write(condition),
+                    options: WriteOptions::default(),
+                    copies_tags: true,
                 };
                 let done = self.engine.copy_object(source, target).await;
                 done.map(|done| (done.source_version, written(&done, content)))

@@ -17,7 +17,9 @@ use coffer_storage_engine::multipart::{
 use coffer_storage_engine::object::copy::{CopySource, CopyTarget, NewMetadata};
 use coffer_storage_engine::object::get::ByteRange;
 use coffer_storage_engine::object::list::ListEntry;
-use coffer_storage_engine::object::{ReadCondition, StoredHeader, WriteCondition};
+use coffer_storage_engine::object::{
+    ReadCondition, ReadOptions, StoredHeader, WriteCondition, WriteOptions,
+};
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{BucketName, ObjectKey, PartNumber, UploadId};
 use zeroize::Zeroizing;
@@ -40,7 +42,7 @@ fn key(name: &str) -> ObjectKey {
 }
 
 fn upload(name: &str, upload: UploadId) -> UploadRef {
-    UploadRef { bucket: bucket(), key: key(name), upload }
+    UploadRef { bucket: bucket(), key: key(name), upload, customer_key: None }
 }
 
 fn number(number: usize) -> PartNumber {
@@ -56,6 +58,7 @@ async fn begin(engine: &Engine, name: &str) -> UploadId {
         user_metadata,
         class: 0,
         checksum: None,
+        options: WriteOptions::default(),
     };
     engine.begin_upload(begin).await.expect("begun")
 }
@@ -89,11 +92,27 @@ async fn complete(engine: &Engine, id: UploadId, parts: Vec<ListedPart>) -> Comp
 
 async fn copy(engine: &Engine, from: &str, to: &str, metadata: Option<NewMetadata>) {
     let condition = ReadCondition::default();
-    let source = CopySource { bucket: bucket(), key: key(from), version: None, condition };
+    let source = CopySource {
+        bucket: bucket(),
+        key: key(from),
+        version: None,
+        condition,
+        options: ReadOptions::default(),
+    };
     let condition = WriteCondition::default();
     let (bucket, key) = (bucket(), key(to));
     let (own_headers, class, checksum) = (Vec::new(), 0, None);
-    let target = CopyTarget { bucket, key, metadata, own_headers, class, checksum, condition };
+    let target = CopyTarget {
+        bucket,
+        key,
+        metadata,
+        own_headers,
+        class,
+        checksum,
+        condition,
+        options: WriteOptions::default(),
+        copies_tags: true,
+    };
     engine.copy_object(source, target).await.expect("copied");
 }
 
@@ -101,7 +120,10 @@ async fn copy(engine: &Engine, from: &str, to: &str, metadata: Option<NewMetadat
 pub(crate) async fn fill(engine: &Engine, runtime: &Arc<dyn Runtime>) {
     engine.open_feed(READER).await.expect("a reader");
     let name = BucketName::parse(BUCKET).expect("a name");
-    engine.create_bucket(CreateBucket { name, owner: OWNER, location: None }).await.expect("made");
+    engine
+        .create_bucket(CreateBucket { name, owner: OWNER, location: None, object_lock: false })
+        .await
+        .expect("made");
     versioning(engine, BUCKET, Versioning::Enabled).await;
 
     let completed = begin(engine, "made/of-parts").await;
@@ -128,7 +150,13 @@ pub(crate) async fn fill(engine: &Engine, runtime: &Arc<dyn Runtime>) {
     part(engine, "open/upload", open, 1, SIZES[0]).await;
     part(engine, "open/upload", open, 2, 800).await;
     let (version, condition) = (None, ReadCondition::default());
-    let source = CopySource { bucket: bucket(), key: key("made/plain"), version, condition };
+    let source = CopySource {
+        bucket: bucket(),
+        key: key("made/plain"),
+        version,
+        condition,
+        options: ReadOptions::default(),
+    };
     let range = Some(ByteRange::Between(100, 9_999));
     let part_of = CopyPart { upload: upload("open/upload", open), number: number(3), range };
     engine.copy_part(source, part_of).await.expect("copied");

@@ -24,7 +24,7 @@ fn noting(world: &TestWorld, store: &Store, trail: Trail, byte: u8) -> Store {
 
 fn new_bucket() -> CreateBucket {
     let name = BucketName::parse("bucket").expect("a name");
-    CreateBucket { name, owner: TRAIL.account, location: None }
+    CreateBucket { name, owner: TRAIL.account, location: None, object_lock: false }
 }
 
 /// All entries, read in pages of two.

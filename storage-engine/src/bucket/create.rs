@@ -13,7 +13,7 @@ use coffer_types::{AccountId, BucketId, BucketName, GroupId};
 
 /// Creates a bucket.
 pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<BucketInfo, BucketError> {
-    let CreateBucket { name, owner, location } = create;
+    let CreateBucket { name, owner, location, .. } = create;
     loop {
         if let Some(taken) = taken_by(store, &name).await? {
             return Err(BucketError::Exists { name, owner: taken });
@@ -26,7 +26,17 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
         match store.commit(GroupId::SYSTEM, take).await? {
             Outcome::Named { created } => {
                 let (id, versioning) = (bucket, Versioning::Off);
-                return Ok(BucketInfo { name, id, group, owner, created, versioning, location });
+                return Ok(BucketInfo {
+                    name,
+                    id,
+                    group,
+                    owner,
+                    created,
+                    versioning,
+                    location,
+                    lock: None,
+                    encryption: None,
+                });
             }
             // Another request took the name first. The loop looks again, because that bucket may
             // already be deleted.
@@ -84,5 +94,15 @@ pub(crate) fn info(
 ) -> Result<BucketInfo, MetadataError> {
     let group = row.group()?;
     let NameRow { bucket: id, owner, created, location, .. } = row;
-    Ok(BucketInfo { name, id, group, owner, created, versioning, location })
+    Ok(BucketInfo {
+        name,
+        id,
+        group,
+        owner,
+        created,
+        versioning,
+        location,
+        lock: None,
+        encryption: None,
+    })
 }

@@ -27,6 +27,8 @@ pub struct CreateBucket {
     pub owner: AccountId,
     /// The location that the owner requested. It is stored and returned, and has no other effect.
     pub location: Option<String>,
+    /// Whether it has object lock, and therefore versioning, from the start.
+    pub object_lock: bool,
 }
 
 /// A page of buckets.

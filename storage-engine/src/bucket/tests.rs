@@ -20,8 +20,12 @@ fn store(world: &TestWorld) -> Store {
 }
 
 fn created(world: &TestWorld, store: &Store, owner: u8) -> BucketInfo {
-    let create =
-        CreateBucket { name: name(), owner: AccountId::from_bytes([owner; 32]), location: None };
+    let create = CreateBucket {
+        name: name(),
+        owner: AccountId::from_bytes([owner; 32]),
+        location: None,
+        object_lock: false,
+    };
     world.runtime.run(create::create(store, create)).expect("created")
 }
 
@@ -42,6 +46,7 @@ fn what_was_found_is_meant_and_not_what_has_its_name_now() {
         key: ObjectKey::parse("key").expect("a key"),
         version: None,
         condition: WriteCondition::default(),
+        bypass_governance: false,
     };
     let gone = world.runtime.run(delete::delete(&store, what));
     assert!(matches!(gone, Err(ObjectError::NoSuchBucket(_))), "{gone:?}");

@@ -124,7 +124,8 @@ impl Plan {
                 Write::Copy(copy.map_err(in_source)?)
             }
             Change::Complete { key, upload: (begun_for, upload), size } => {
-                let upload = UploadRef { bucket: named.clone(), key: begun_for, upload };
+                let upload =
+                    UploadRef { bucket: named.clone(), key: begun_for, upload, customer_key: None };
                 Write::Complete(complete::plan_all(store, target, upload, size)?, key)
             }
             Change::Delete { key, condition } => Write::Delete(bucket, key, condition),

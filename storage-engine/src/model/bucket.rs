@@ -5,6 +5,9 @@ use std::fmt;
 use coffer_types::{AccountId, BucketId, BucketName, GroupId, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::encryption::BucketEncryption;
+use super::lock::LockConfiguration;
+
 /// Whether a bucket keeps old versions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Versioning {
@@ -34,6 +37,10 @@ pub struct BucketInfo {
     pub versioning: Versioning,
     /// The location that was requested when it was created, unchanged.
     pub location: Option<String>,
+    /// Its object lock, if that is enabled.
+    pub lock: Option<LockConfiguration>,
+    /// How it encrypts writes that request nothing.
+    pub encryption: Option<BucketEncryption>,
 }
 
 /// Refers to the bucket of a call. After a look-up, this refers to the bucket that was found, even

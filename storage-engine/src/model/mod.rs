@@ -6,21 +6,35 @@
 //! every command and row that holds it.
 
 mod asker;
+mod attributes;
 mod audit;
 mod bucket;
+mod encryption;
 mod event;
 mod group;
 mod listing;
+mod lock;
+mod options;
 mod parts;
+mod tags;
 mod upload;
 mod version;
 
 pub use asker::Asker;
+pub use attributes::Attributes;
 pub use audit::{AuditEntry, Trail};
 pub use bucket::{BucketInfo, BucketRef, BucketStats, ListBuckets, Versioning};
+pub use encryption::{
+    BucketEncryption, CustomerKey, DefaultEncryption, EncryptionInfo, EncryptionRequest,
+};
 pub use event::{Change, Event, Origin};
 pub use listing::{ListEntry, ListObjects, ListVersions, ObjectPage, ObjectSummary, VersionPage};
+pub use lock::{
+    DefaultRetention, LegalHold, LockConfiguration, Retention, RetentionMode, RetentionPeriod,
+};
+pub use options::{Expiration, ReadOptions, WriteOptions};
 pub use parts::{InvalidLayout, PartLayout, PartPlace};
+pub use tags::{InvalidTags, Tag, Tags};
 pub use upload::{ListUploads, PartSummary, UploadChecksum, UploadPage, UploadSummary};
 pub use version::{
     ChecksumKind, ChecksumSet, ETag, InvalidVersionId, RangeCondition, ReadCondition, StoredHeader,

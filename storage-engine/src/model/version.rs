@@ -5,6 +5,9 @@ use std::fmt;
 use coffer_types::{ChecksumAlgorithm, ChecksumValue, ObjectKey, Timestamp, VersionSeq};
 use serde::{Deserialize, Serialize};
 
+use super::attributes::Attributes;
+use super::encryption::EncryptionInfo;
+use super::options::Expiration;
 use super::parts::PartLayout;
 
 /// The entity tag of a version: text that changes when the bytes do. For an object put in one
@@ -109,6 +112,14 @@ pub struct VersionInfo {
     pub checksum_kind: ChecksumKind,
     /// The parts it was made of; empty for an object put in one piece.
     pub parts: PartLayout,
+    /// Its position in the log, which tells two null versions of a key apart.
+    pub position: VersionSeq,
+    /// Its attributes. Boxed, because most versions have none.
+    pub attributes: Option<Box<Attributes>>,
+    /// How it is encrypted, if it is.
+    pub encryption: Option<EncryptionInfo>,
+    /// When a lifecycle rule will remove it, if one will.
+    pub expiration: Option<Expiration>,
 }
 
 /// What the checksum of an object is computed over.

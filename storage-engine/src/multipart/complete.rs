@@ -184,6 +184,8 @@ fn check_kind(
 
 fn done(completion: &Completion) -> CompleteDone {
     CompleteDone {
+        encryption: None,
+        expiration: None,
         version: None,
         etag: completion.etag.to_etag(),
         size: completion.layout.size(),
@@ -196,6 +198,8 @@ fn done(completion: &Completion) -> CompleteDone {
 /// The result that the first completion returned.
 fn answer_again(row: CompletionRow) -> CompleteDone {
     CompleteDone {
+        encryption: None,
+        expiration: None,
         version: row.versioned.then(|| VersionId::from(row.version)),
         etag: row.etag.to_etag(),
         size: row.size,

@@ -23,6 +23,7 @@ use coffer_types::{ChecksumValue, ObjectKey, PartNumber, Timestamp, UploadId};
 
 use crate::bucket::BucketRef;
 use crate::metadata::command::Outcome;
+use crate::model::{CustomerKey, EncryptionInfo, Expiration, WriteOptions};
 use crate::object::get::ByteRange;
 use crate::object::{ChecksumKind, ETag, ObjectError, StoredHeader, VersionId, WriteCondition};
 
@@ -44,6 +45,8 @@ pub struct BeginUpload {
     /// The checksum that is sent with its parts; `None` for [`UploadChecksum::DEFAULT`], which need
     /// not be sent.
     pub checksum: Option<UploadChecksum>,
+    /// Its attributes and encryption.
+    pub options: WriteOptions,
 }
 
 /// Which upload a call is about.
@@ -55,6 +58,8 @@ pub struct UploadRef {
     pub key: ObjectKey,
     /// The upload.
     pub upload: UploadId,
+    /// The client's key, if the upload is encrypted with one.
+    pub customer_key: Option<CustomerKey>,
 }
 
 /// A part to put.
@@ -93,6 +98,8 @@ pub struct PartDone {
     /// Of a copied part: the version that it was copied from, `None` where the bucket of the source
     /// was never versioned.
     pub source_version: Option<VersionId>,
+    /// How it is encrypted, if it is.
+    pub encryption: Option<EncryptionInfo>,
 }
 
 /// A part as a completion lists it.
@@ -140,6 +147,10 @@ pub struct CompleteDone {
     pub checksum_kind: ChecksumKind,
     /// How many parts it has.
     pub parts: u16,
+    /// How it is encrypted, if it is.
+    pub encryption: Option<EncryptionInfo>,
+    /// When a lifecycle rule will remove it, if one will.
+    pub expiration: Option<Expiration>,
 }
 
 /// Which parts of an open upload to list.

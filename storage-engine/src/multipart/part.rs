@@ -111,9 +111,14 @@ async fn commit(
 ) -> Result<Option<PartDone>, ObjectError> {
     let (etag, size, checksums) = (part.etag.to_etag(), part.size, part.checksums.clone());
     match store.propose_with(open.group, Command::PutPart(part), small).await? {
-        Outcome::PartPut { modified } => {
-            Ok(Some(PartDone { etag, size, modified, checksums, source_version: None }))
-        }
+        Outcome::PartPut { modified } => Ok(Some(PartDone {
+            etag,
+            size,
+            modified,
+            checksums,
+            source_version: None,
+            encryption: None,
+        })),
         Outcome::SourceGone => Ok(None),
         refused => Err(super::refusal(refused, &upload.bucket)),
     }

@@ -19,6 +19,8 @@ pub struct DeleteObject {
     pub version: Option<VersionId>,
     /// Conditions on the version that is deleted.
     pub condition: WriteCondition,
+    /// Whether a retention in governance mode is overridden.
+    pub bypass_governance: bool,
 }
 
 /// What a delete did. Deleting what is not there succeeds.
@@ -33,7 +35,7 @@ pub struct DeleteDone {
 /// Deletes a version or hides a key.
 pub(crate) async fn delete(store: &Store, delete: DeleteObject) -> Result<DeleteDone, ObjectError> {
     let target = find::target(store, &delete.bucket)?;
-    let DeleteObject { bucket: named, key, version, condition } = delete;
+    let DeleteObject { bucket: named, key, version, condition, .. } = delete;
     let unconditional = condition == WriteCondition::default();
     if unconditional && version.is_none() && target.row.versioning == Versioning::Off {
         // If there is nothing to delete, nothing needs to be logged: the view includes every

@@ -170,6 +170,10 @@ mod tests {
             checksums: Vec::new(),
             checksum_kind: ChecksumKind::FullObject,
             parts: PartLayout::default(),
+            position: coffer_types::VersionSeq(0),
+            attributes: None,
+            encryption: None,
+            expiration: None,
         }
     }
 

@@ -13,6 +13,7 @@ use crate::damage::DamagedVersion;
 use crate::extents::Opened;
 use crate::metadata::query;
 use crate::metadata::rows::{ExtentRun, cut};
+use crate::model::ReadOptions;
 use crate::ports::ReadError;
 use crate::store::Store;
 
@@ -57,6 +58,8 @@ pub struct GetObject {
     pub part: Option<PartNumber>,
     /// Conditions on what is found.
     pub condition: ReadCondition,
+    /// The key to decrypt with, and the version to expect.
+    pub options: ReadOptions,
 }
 
 /// The verified bytes of a read.

@@ -21,8 +21,8 @@ use crate::ports::ReadError;
 
 pub use crate::model::{
     ChecksumKind, ChecksumSet, ETag, InvalidLayout, InvalidVersionId, PartLayout, PartPlace,
-    RangeCondition, ReadCondition, StoredHeader, TagCondition, VersionId, VersionInfo,
-    WriteCondition,
+    RangeCondition, ReadCondition, ReadOptions, StoredHeader, TagCondition, VersionId, VersionInfo,
+    WriteCondition, WriteOptions,
 };
 
 /// Why an object call failed.

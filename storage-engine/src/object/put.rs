@@ -10,7 +10,7 @@ use super::{ETag, ObjectError, StoredHeader, VersionId, WriteCondition, find};
 use crate::bucket::BucketRef;
 use crate::metadata::command::{Command, Outcome, PutVersion};
 use crate::metadata::{condition, query};
-use crate::model::TagRow;
+use crate::model::{EncryptionInfo, Expiration, TagRow, WriteOptions};
 use crate::store::Store;
 
 /// What to put.
@@ -31,6 +31,8 @@ pub struct PutObject {
     pub class: u8,
     /// Conditions on the current version.
     pub condition: WriteCondition,
+    /// Its attributes and encryption.
+    pub options: WriteOptions,
 }
 
 /// A committed version.
@@ -46,6 +48,10 @@ pub struct PutDone {
     pub modified: Timestamp,
     /// Checksums that were computed and compared.
     pub checksums: Vec<coffer_types::ChecksumValue>,
+    /// How it is encrypted, if it is.
+    pub encryption: Option<EncryptionInfo>,
+    /// When a lifecycle rule will remove it, if one will.
+    pub expiration: Option<Expiration>,
 }
 
 /// Puts an object. Its bytes are durable before the command or, if they are few, with it in the
@@ -96,5 +102,13 @@ pub(super) async fn commit(
         }
         refused => return Err(super::refusal(refused, &put.bucket)),
     };
-    Ok(PutDone { version, etag: etag.to_etag(), size, modified, checksums: verified.checksums })
+    Ok(PutDone {
+        version,
+        etag: etag.to_etag(),
+        size,
+        modified,
+        checksums: verified.checksums,
+        encryption: None,
+        expiration: None,
+    })
 }

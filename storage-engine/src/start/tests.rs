@@ -37,11 +37,11 @@ use crate::metadata::rows::{DocumentRow, Row};
 use crate::metadata::state_machine::{BatchEnd, Placed, Ticket};
 use crate::metadata::tables::document_key;
 use crate::model::{Asker, ReadCondition, WriteCondition};
-use crate::object::ObjectError;
 use crate::object::body::{Body, BodyError, ExpectedDigests};
 use crate::object::delete::{self, DeleteObject};
 use crate::object::get::{self, GetObject};
 use crate::object::put::{self, PutObject};
+use crate::object::{ObjectError, ReadOptions, WriteOptions};
 use crate::ports::SmallShard;
 use crate::store::Store;
 
@@ -108,6 +108,7 @@ fn try_put(world: &TestWorld, store: &Store, number: u8, len: usize) -> Result<(
         user_metadata: Vec::new(),
         class: 0,
         condition: WriteCondition::default(),
+        options: WriteOptions::default(),
     };
     let body = pin!(Once(Some(content(number).slice(..len))));
     world.runtime.run(put::put(store, object, body)).map(drop)
@@ -122,6 +123,7 @@ pub(super) fn whole(number: u8) -> GetObject {
         range: None,
         part: None,
         condition: ReadCondition::default(),
+        options: ReadOptions::default(),
     }
 }
 
@@ -145,8 +147,12 @@ fn churned(world: &TestWorld) -> Store {
 }
 
 fn create_bucket(world: &TestWorld, store: &Store) {
-    let create =
-        CreateBucket { name: bucket(), owner: AccountId::from_bytes([1; 32]), location: None };
+    let create = CreateBucket {
+        name: bucket(),
+        owner: AccountId::from_bytes([1; 32]),
+        location: None,
+        object_lock: false,
+    };
     world.runtime.run(bucket::create::create(store, create)).expect("created");
 }
 
@@ -160,7 +166,13 @@ fn churn(world: &TestWorld, store: &Store) {
 
 fn delete(world: &TestWorld, store: &Store, number: u8) {
     let condition = WriteCondition::default();
-    let what = DeleteObject { bucket: bucket().into(), key: key(number), version: None, condition };
+    let what = DeleteObject {
+        bucket: bucket().into(),
+        key: key(number),
+        version: None,
+        condition,
+        bypass_governance: false,
+    };
     world.runtime.run(delete::delete(store, what)).expect("deleted");
 }
 

@@ -40,12 +40,15 @@ const ENGINE_LAYERS: Layers = &[
     &["store"],
     // Use cases, and what runs in the background.
     &[
+        "attributes",
         "audit",
         "background",
         "bucket",
         "changes",
         "documents",
         "feed",
+        "keys",
+        "lifecycle",
         "multipart",
         "object",
         "status",

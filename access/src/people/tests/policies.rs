@@ -87,8 +87,13 @@ impl House {
     fn may_delete(&self, who: &Principal, key: &str) -> Result<(), Denied> {
         let key = ObjectKey::parse(key).expect("valid");
         let bucket = shared(people_of(&self.root()).0);
-        let delete =
-            DeleteObject { bucket, key, version: None, condition: WriteCondition::default() };
+        let delete = DeleteObject {
+            bucket,
+            key,
+            version: None,
+            condition: WriteCondition::default(),
+            bypass_governance: false,
+        };
         self.may(who, action::DeleteObject, delete)
     }
 }
@@ -102,6 +107,8 @@ fn shared(owner: AccountId) -> BucketRef {
         created: Timestamp::default(),
         versioning: Versioning::Off,
         location: None,
+        lock: None,
+        encryption: None,
     };
     BucketRef::from(&info)
 }

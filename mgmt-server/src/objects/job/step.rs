@@ -90,7 +90,13 @@ impl Step<'_> {
 
     fn deletion(&self, condition: WriteCondition) -> DeleteObject {
         let (bucket, key) = (self.plan.client.bucket.clone(), self.found.key.clone());
-        DeleteObject { bucket, key, version: self.found.version, condition }
+        DeleteObject {
+            bucket,
+            key,
+            version: self.found.version,
+            condition,
+            bypass_governance: false,
+        }
     }
 
     async fn copy(&self, to: &Destination) -> Result<bool, OperationError> {

@@ -24,6 +24,7 @@ use crate::model::{ReadCondition, WriteCondition};
 use crate::object::body::{Body, BodyError, ExpectedDigests};
 use crate::object::get::{self, GetObject};
 use crate::object::put::{self, PutObject};
+use crate::object::{ReadOptions, WriteOptions};
 use crate::ports::suite::{self, Bench, DriveBench, LocalBench};
 use crate::ports::{Drive, DriveError, ShardKey};
 use crate::start::{self, life};
@@ -88,7 +89,8 @@ impl Fixture {
         store.drives().wrap_ports(|drive| network.connect(drive));
 
         let owner = AccountId::from_bytes([1; 32]);
-        let create = CreateBucket { name: bucket_name(), owner, location: None };
+        let create =
+            CreateBucket { name: bucket_name(), owner, location: None, object_lock: false };
         world.runtime.run(bucket::create::create(&store, create)).expect("created");
         let object = PutObject {
             bucket: bucket_name().into(),
@@ -98,6 +100,7 @@ impl Fixture {
             user_metadata: Vec::new(),
             class: 0,
             condition: WriteCondition::default(),
+            options: WriteOptions::default(),
         };
         let body = pin!(OnePiece(Some(content().into())));
         world.runtime.run(put::put(&store, object, body)).expect("written");
@@ -112,6 +115,7 @@ impl Fixture {
             range: None,
             part: None,
             condition: ReadCondition::default(),
+            options: ReadOptions::default(),
         };
         let body = self.world.runtime.run(get::get(&self.store, object)).expect("found").body;
         let pieces: Vec<_> = self.world.runtime.run(body.try_collect()).expect("read");

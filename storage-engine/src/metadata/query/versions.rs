@@ -134,6 +134,10 @@ pub(crate) fn info(
         checksums: row.checksums,
         checksum_kind: row.checksum_kind,
         parts: row.parts.map(|parts| parts.layout).unwrap_or_default(),
+        position: seq,
+        attributes: None,
+        encryption: None,
+        expiration: None,
     }
 }
 

@@ -20,6 +20,7 @@ use crate::limits::{OBJECT_MAX, ROWS_MAX};
 use crate::metadata::command::{Command, CopyVersion, Outcome};
 use crate::metadata::rows::ExtentRun;
 use crate::metadata::{condition, query};
+use crate::model::{EncryptionInfo, Expiration, ReadOptions, WriteOptions};
 use crate::store::Store;
 use source::{Source, from_source, in_source};
 
@@ -35,6 +36,8 @@ pub struct CopySource {
     /// Conditions on what is found; one that does not hold is
     /// [`super::ObjectError::PreconditionFailed`], also where a read would be "not modified".
     pub condition: ReadCondition,
+    /// The key to decrypt with, and the version to expect.
+    pub options: ReadOptions,
 }
 
 /// Metadata that a copy gets instead of that of its source.
@@ -63,6 +66,10 @@ pub struct CopyTarget {
     pub checksum: Option<ChecksumAlgorithm>,
     /// Conditions on the current version.
     pub condition: WriteCondition,
+    /// Its attributes and encryption.
+    pub options: WriteOptions,
+    /// Whether it takes the tags of the source, instead of those in the options.
+    pub copies_tags: bool,
 }
 
 impl CopyTarget {
@@ -96,6 +103,10 @@ pub struct CopyDone {
     pub checksum_kind: ChecksumKind,
     /// How many parts it has; 0 for an object in one piece.
     pub parts: u16,
+    /// How it is encrypted, if it is.
+    pub encryption: Option<EncryptionInfo>,
+    /// When a lifecycle rule will remove it, if one will.
+    pub expiration: Option<Expiration>,
 }
 
 /// How often to try a copy while its source keeps being replaced.
@@ -181,6 +192,8 @@ async fn share(
             checksums,
             checksum_kind,
             parts,
+            encryption: None,
+            expiration: None,
         })),
         Outcome::SourceGone => Ok(None),
         refused => Err(super::refusal(refused, &to.bucket)),
@@ -208,6 +221,7 @@ async fn rewrite(
         user_metadata: metadata.user_metadata,
         class: to.class,
         condition: to.condition.clone(),
+        options: WriteOptions::default(),
     };
     let done = put::commit(store, (bucket, group), put, taken).await?;
     Ok(CopyDone {
@@ -218,5 +232,7 @@ async fn rewrite(
         checksums: done.checksums,
         checksum_kind: ChecksumKind::FullObject,
         parts: 0,
+        encryption: done.encryption,
+        expiration: done.expiration,
     })
 }

@@ -15,6 +15,7 @@ use crate::engine::{EngineConfig, OpenError, StartReport};
 use crate::format::segment::{SegmentState, Stream};
 use crate::limits::Limits;
 use crate::model::WriteCondition;
+use crate::object::WriteOptions;
 use crate::object::body::Body;
 use crate::object::get;
 use crate::object::put::{self, PutObject};
@@ -48,6 +49,7 @@ fn put(world: &TestWorld, store: &Store, number: u8, len: usize) {
         user_metadata: Vec::new(),
         condition: WriteCondition::default(),
         class: 0,
+        options: WriteOptions::default(),
     };
     let body: std::pin::Pin<&mut dyn Body> =
         std::pin::pin!(Once(Some(Bytes::from(vec![number; len]))));
@@ -66,7 +68,7 @@ fn listed(store: &Store) -> usize {
 fn stopped() -> TestWorld {
     let world = TestWorld::new();
     let (store, _) = start(&world, false).expect("it opens");
-    let create = CreateBucket { name: bucket(), owner: OWNER, location: None };
+    let create = CreateBucket { name: bucket(), owner: OWNER, location: None, object_lock: false };
     world.runtime.run(bucket::create::create(&store, create)).expect("created");
     (0..OBJECTS).for_each(|number| put(&world, &store, number, 1_000));
     world.runtime.run(close(&store)).expect("it closes");
@@ -181,7 +183,7 @@ fn with_little_log(world: &TestWorld) -> Store {
 fn recycled() -> (TestWorld, usize) {
     let world = TestWorld::new();
     let store = with_little_log(&world);
-    let create = CreateBucket { name: bucket(), owner: OWNER, location: None };
+    let create = CreateBucket { name: bucket(), owner: OWNER, location: None, object_lock: false };
     world.runtime.run(bucket::create::create(&store, create)).expect("created");
     // Large objects are stored outside the log, and remain when it is recycled.
     (0..20).for_each(|number| put(&world, &store, number, 20_000));
@@ -456,7 +458,7 @@ fn a_drive_index_of_a_later_day_is_never_believed() {
 fn a_segment_file_that_is_gone_is_told_until_nothing_refers_to_it() {
     let world = TestWorld::new();
     let (store, _) = start(&world, false).expect("it opens");
-    let create = CreateBucket { name: bucket(), owner: OWNER, location: None };
+    let create = CreateBucket { name: bucket(), owner: OWNER, location: None, object_lock: false };
     world.runtime.run(bucket::create::create(&store, create)).expect("created");
     (0..OBJECTS).for_each(|number| put(&world, &store, number, 40_000));
     let drive = store.drives().first();

@@ -63,7 +63,8 @@ fn a_removal_that_a_later_request_finishes_is_not_its_own() {
     let world = TestWorld::new();
     let store = opened(&world);
     let create = |store: &Store| {
-        let wanted = CreateBucket { name: bucket(), owner: ADA, location: None };
+        let wanted =
+            CreateBucket { name: bucket(), owner: ADA, location: None, object_lock: false };
         world.runtime.run(bucket::create::create(store, wanted)).expect("created")
     };
     let old = create(&store);

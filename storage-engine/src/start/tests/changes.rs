@@ -8,6 +8,7 @@ use crate::feed;
 use crate::metadata::invariants;
 use crate::model::TagCondition;
 use crate::multipart::{BeginUpload, begin};
+use crate::object::WriteOptions;
 use crate::object::copy::NewMetadata;
 
 fn stage(world: &TestWorld, store: &Store, number: u8, len: usize) -> Staged {
@@ -101,7 +102,15 @@ fn copies_of_one_source_hold_it_each_and_have_an_event_each() {
     let store = fresh(&world);
     let (headers, user_metadata, checksum) = Default::default();
     let (bucket, class) = (bucket().into(), 0);
-    let new = BeginUpload { bucket, key: key(0), headers, user_metadata, class, checksum };
+    let new = BeginUpload {
+        bucket,
+        key: key(0),
+        headers,
+        user_metadata,
+        class,
+        checksum,
+        options: WriteOptions::default(),
+    };
     let upload = (key(0), world.runtime.run(begin::begin(&store, new)).expect("begun"));
     let part = |number, len| Change::Part {
         upload: upload.clone(),

@@ -4,6 +4,7 @@ use super::*;
 use crate::engine::Sizes;
 use crate::multipart::complete;
 use crate::object::copy::{self, CopySource, CopyTarget};
+use crate::object::{ReadOptions, WriteOptions};
 
 #[test]
 fn only_damage_is_listed_and_each_object_once() {
@@ -14,8 +15,12 @@ fn only_damage_is_listed_and_each_object_once() {
     }
     let start = || world.runtime.run(open(config.clone(), world.ports.clone())).expect("opens").0;
     let store = start();
-    let wanted =
-        CreateBucket { name: bucket(), owner: AccountId::from_bytes([1; 32]), location: None };
+    let wanted = CreateBucket {
+        name: bucket(),
+        owner: AccountId::from_bytes([1; 32]),
+        location: None,
+        object_lock: false,
+    };
     world.runtime.run(bucket::create::create(&store, wanted)).expect("created");
     put(&world, &store, 1);
     let extent = store.extents().of_this_start(0);
@@ -78,6 +83,7 @@ fn try_copy(world: &TestWorld, store: &Store, from: u8, to: u8) -> Result<(), Ob
         key: key(from),
         version: None,
         condition: ReadCondition::default(),
+        options: ReadOptions::default(),
     };
     let target = CopyTarget {
         bucket: bucket().into(),
@@ -87,6 +93,8 @@ fn try_copy(world: &TestWorld, store: &Store, from: u8, to: u8) -> Result<(), Ob
         class: 0,
         checksum: None,
         condition: WriteCondition::default(),
+        options: WriteOptions::default(),
+        copies_tags: true,
     };
     world.runtime.run(copy::copy(store, source, target)).map(drop)
 }

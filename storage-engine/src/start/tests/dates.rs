@@ -10,6 +10,7 @@ use crate::multipart::{
     BeginUpload, CompleteDone, CompleteUpload, ListedPart, PutPart, UploadRef, begin, complete,
     part,
 };
+use crate::object::WriteOptions;
 
 const TEN_YEARS: i64 = 10 * 365 * 24 * 3_600_000;
 
@@ -67,9 +68,10 @@ pub(super) fn upload(world: &TestWorld, store: &Store) -> CompleteUpload {
         user_metadata: Vec::new(),
         class: 0,
         checksum: None,
+        options: WriteOptions::default(),
     };
     let id = world.runtime.run(begin::begin(store, begin)).expect("begun");
-    let upload = UploadRef { bucket: bucket().into(), key: key(0), upload: id };
+    let upload = UploadRef { bucket: bucket().into(), key: key(0), upload: id, customer_key: None };
     let number = PartNumber::new(1).expect("a number");
     let put = PutPart { upload: upload.clone(), number, length: None };
     let done = world.runtime.run(part::put(store, put, pin!(Once(Some(content(0))))));

@@ -175,7 +175,9 @@ fn a_key_that_a_failed_write_may_bring_is_not_said_to_be_deleted() {
     try_put(&world, &store, 1, 10).expect_err("its flush fails");
     let (bucket, key, condition) =
         (super::bucket().into(), super::key(1), super::WriteCondition::default());
-    let deleted =
-        delete::delete(&store, delete::DeleteObject { bucket, key, version: None, condition });
+    let deleted = delete::delete(
+        &store,
+        delete::DeleteObject { bucket, key, version: None, condition, bypass_governance: false },
+    );
     world.runtime.run(deleted).expect_err("the next start may find the object");
 }

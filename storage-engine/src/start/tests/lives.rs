@@ -16,6 +16,7 @@ use crate::drive::testing::{TestWorld, engine_config, small_limits};
 use crate::engine::{EngineConfig, OpenError};
 use crate::limits::Limits;
 use crate::model::WriteCondition;
+use crate::object::WriteOptions;
 use crate::object::get;
 use crate::object::put::{self, PutObject};
 use crate::store::Store;
@@ -56,6 +57,7 @@ fn put(world: &TestWorld, store: &Store, writer: u8, number: u8) {
         user_metadata: Vec::new(),
         class: 0,
         condition: WriteCondition::default(),
+        options: WriteOptions::default(),
     };
     let body = pin!(Once(Some(Bytes::from(content))));
     world.runtime.run(put::put(store, object, body)).expect("written");
@@ -102,7 +104,7 @@ fn lives(clean: bool, writes: [u8; 2]) -> [TestWorld; 2] {
     let world = TestWorld::new();
     let store = start(&world, false).expect("it opens");
     let owner = AccountId::from_bytes([1; 32]);
-    let create = CreateBucket { name: bucket(), owner, location: None };
+    let create = CreateBucket { name: bucket(), owner, location: None, object_lock: false };
     world.runtime.run(bucket::create::create(&store, create)).expect("created");
     (0..20).for_each(|number| put(&world, &store, BASE, number));
     let base = end(world, store, true);

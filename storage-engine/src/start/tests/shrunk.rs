@@ -1,6 +1,7 @@
 //! Index files shrink after most objects were deleted.
 
 use super::*;
+use crate::object::WriteOptions;
 
 const COUNT: u8 = 250;
 
@@ -17,6 +18,7 @@ fn put_with_metadata(world: &TestWorld, store: &Store, number: u8) {
         }],
         class: 0,
         condition: WriteCondition::default(),
+        options: WriteOptions::default(),
     };
     let body = pin!(Once(Some(content(number).slice(..1))));
     world.runtime.run(put::put(store, object, body)).expect("written");

@@ -9,6 +9,7 @@ use super::super::{Once, bucket, content, create_bucket, delete, key, read, try_
 use super::returned::{fill, start, wait};
 use crate::drive::testing::{Fate, TestWorld};
 use crate::model::WriteCondition;
+use crate::object::WriteOptions;
 use crate::object::put::{self, PutObject};
 use crate::ports::Overwrite;
 use crate::start::close;
@@ -64,6 +65,7 @@ fn put_pair(world: &TestWorld, store: &Store, numbers: [u8; 2], len: usize) -> V
             user_metadata: Vec::new(),
             class: 0,
             condition: WriteCondition::default(),
+            options: WriteOptions::default(),
         };
         let body = pin!(Once(Some(content(number).slice(..len))));
         put::put(store, object, body).await.ok().map(|_| number)

@@ -9,6 +9,7 @@ use crate::drive::testing::{Fate, TestWorld, engine_config, small_limits};
 use crate::format::segment::Stream;
 use crate::limits::Limits;
 use crate::model::{StoredHeader, WriteCondition};
+use crate::object::WriteOptions;
 use crate::object::put::{self, PutObject};
 use crate::ports::WriteClass;
 use crate::start::open;
@@ -125,6 +126,7 @@ fn put_rows(world: &TestWorld, store: &Store, numbers: Range<u8>) {
                 .collect(),
             class: 0,
             condition: WriteCondition::default(),
+            options: WriteOptions::default(),
         };
         world.runtime.run(put::put(store, object, pin!(Once(None)))).expect("written");
     }

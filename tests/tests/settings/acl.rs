@@ -1,0 +1,1 @@
+//! Access control lists, object ownership, and the condition keys of tags and locks.

@@ -1,0 +1,1 @@
+//! Uploads from another origin in a real browser.

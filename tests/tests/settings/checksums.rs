@@ -1,0 +1,1 @@
+//! The checksums MD5, SHA-512 and XXHASH.

@@ -1,0 +1,1 @@
+//! Each setting reads back as it was written.

@@ -1,0 +1,15 @@
+//! Bucket settings: each is enforced or rejected.
+
+mod acl;
+mod browser;
+mod checksums;
+mod commands;
+mod cors;
+mod drift;
+mod encryption;
+mod forms;
+mod lifecycle;
+mod lock;
+mod recipes;
+mod tags;
+mod website;
