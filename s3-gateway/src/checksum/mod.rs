@@ -12,17 +12,21 @@ use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 
 pub(crate) use self::shown::Shown;
-pub(crate) use self::whole::{UNBUILT, algorithm, kind, of_listed, of_upload, of_whole};
+pub(crate) use self::whole::{algorithm, kind, of_listed, of_upload, of_whole};
 use crate::error::{BodyFailure, Code, Failure};
-use crate::wire;
 
 /// All algorithms, each with the name of the header or trailer that carries its value.
-const NAMES: [(ChecksumAlgorithm, &str); 5] = [
+const NAMES: [(ChecksumAlgorithm, &str); 10] = [
     (ChecksumAlgorithm::Crc32, "x-amz-checksum-crc32"),
     (ChecksumAlgorithm::Crc32c, "x-amz-checksum-crc32c"),
     (ChecksumAlgorithm::Crc64Nvme, "x-amz-checksum-crc64nvme"),
     (ChecksumAlgorithm::Sha1, "x-amz-checksum-sha1"),
     (ChecksumAlgorithm::Sha256, "x-amz-checksum-sha256"),
+    (ChecksumAlgorithm::Md5, "x-amz-checksum-md5"),
+    (ChecksumAlgorithm::Sha512, "x-amz-checksum-sha512"),
+    (ChecksumAlgorithm::XxHash64, "x-amz-checksum-xxhash64"),
+    (ChecksumAlgorithm::XxHash3, "x-amz-checksum-xxhash3"),
+    (ChecksumAlgorithm::XxHash128, "x-amz-checksum-xxhash128"),
 ];
 
 const CONTENT_MD5: HeaderName = HeaderName::from_static("content-md5");
@@ -104,7 +108,7 @@ impl ClaimedDigests {
             return Ok(());
         };
         let matches = |algorithm: ChecksumAlgorithm| {
-            asked.as_bytes().eq_ignore_ascii_case(wire::algorithm_name(algorithm).as_bytes())
+            asked.as_bytes().eq_ignore_ascii_case(algorithm.name().as_bytes())
         };
         let claimed = self.algorithms();
         if claimed.into_iter().any(matches) {
@@ -125,7 +129,7 @@ fn unsupported() -> Failure {
     Failure::new(
         Code::InvalidRequest,
         "Checksum algorithm provided is unsupported. Please try again with any of the valid types: \
-         [CRC32, CRC32C, CRC64NVME, SHA1, SHA256]",
+         [CRC32, CRC32C, CRC64NVME, SHA1, SHA256, MD5, SHA512, XXHASH64, XXHASH3, XXHASH128]",
     )
 }
 

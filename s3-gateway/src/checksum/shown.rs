@@ -63,7 +63,7 @@ impl<'a> Shown<'a> {
     /// Writes them at the current place of a document.
     pub(crate) fn write(&self, document: &mut Document) {
         for checksum in self.checksums {
-            let name = format!("Checksum{}", wire::algorithm_name(checksum.algorithm()));
+            let name = format!("Checksum{}", checksum.algorithm().name());
             document.fixed(&name, &self.text(checksum));
         }
         if let Some(kind) = self.told_kind() {

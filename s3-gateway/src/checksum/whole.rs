@@ -14,10 +14,6 @@ use super::{NAMES, parse_value, several_checksums, shown, unsupported};
 use crate::error::{Code, Failure};
 use crate::wire;
 
-/// Algorithms that S3 knows and that are not supported here. A request that selects one by name was
-/// refused earlier ([`crate::unbuilt`]).
-pub(crate) const UNBUILT: [&str; 5] = ["MD5", "SHA512", "XXHASH128", "XXHASH3", "XXHASH64"];
-
 /// The algorithm that `x-amz-checksum-algorithm` names.
 pub(crate) fn algorithm(headers: &HeaderMap) -> Result<Option<ChecksumAlgorithm>, Failure> {
     let Some(asked) = headers.get("x-amz-checksum-algorithm").filter(|asked| !asked.is_empty())
@@ -26,7 +22,7 @@ pub(crate) fn algorithm(headers: &HeaderMap) -> Result<Option<ChecksumAlgorithm>
     };
     let is = |name: &str| asked.as_bytes().eq_ignore_ascii_case(name.as_bytes());
     let mut known = NAMES.iter().map(|(algorithm, _)| *algorithm);
-    known.find(|known| is(wire::algorithm_name(*known))).map(Some).ok_or_else(unsupported)
+    known.find(|known| is(known.name())).map(Some).ok_or_else(unsupported)
 }
 
 /// The kind that `x-amz-checksum-type` names.
@@ -59,18 +55,16 @@ pub(crate) fn of_upload(headers: &HeaderMap) -> Result<Option<UploadChecksum>, F
     };
     let kind = kind.unwrap_or(match algorithm {
         ChecksumAlgorithm::Crc64Nvme => ChecksumKind::FullObject,
-        ChecksumAlgorithm::Crc32
-        | ChecksumAlgorithm::Crc32c
-        | ChecksumAlgorithm::Sha1
-        | ChecksumAlgorithm::Sha256 => ChecksumKind::Composite,
+        _ => ChecksumKind::Composite,
     });
     let possible = match algorithm {
         ChecksumAlgorithm::Crc64Nvme => kind == ChecksumKind::FullObject,
         ChecksumAlgorithm::Crc32 | ChecksumAlgorithm::Crc32c => true,
-        ChecksumAlgorithm::Sha1 | ChecksumAlgorithm::Sha256 => kind == ChecksumKind::Composite,
+        // Only CRCs can be combined from those of the parts.
+        _ => kind == ChecksumKind::Composite,
     };
     if !possible {
-        let (kind, algorithm) = (wire::kind_name(kind), wire::algorithm_name(algorithm));
+        let (kind, algorithm) = (wire::kind_name(kind), algorithm.name());
         let message = format!(
             "The {kind} checksum type cannot be used with the {} checksum algorithm.",
             algorithm.to_ascii_lowercase()
@@ -120,22 +114,17 @@ fn invalid_header(name: &str) -> Failure {
 
 /// The checksums that a completion lists for a part.
 pub(crate) fn of_listed(part: &CompletedPart) -> Result<Vec<ChecksumValue>, Failure> {
-    let unbuilt = [
-        &part.checksum_md5,
-        &part.checksum_sha512,
-        &part.checksum_xxhash128,
-        &part.checksum_xxhash3,
-        &part.checksum_xxhash64,
-    ];
-    if let Some((name, _)) = UNBUILT.iter().zip(unbuilt).find(|(_, value)| value.is_some()) {
-        return Err(Failure::not_implemented(&format!("The checksum algorithm {name}")));
-    }
     let values = [
         (ChecksumAlgorithm::Crc32, &part.checksum_crc32),
         (ChecksumAlgorithm::Crc32c, &part.checksum_crc32c),
         (ChecksumAlgorithm::Crc64Nvme, &part.checksum_crc64nvme),
         (ChecksumAlgorithm::Sha1, &part.checksum_sha1),
         (ChecksumAlgorithm::Sha256, &part.checksum_sha256),
+        (ChecksumAlgorithm::Md5, &part.checksum_md5),
+        (ChecksumAlgorithm::Sha512, &part.checksum_sha512),
+        (ChecksumAlgorithm::XxHash64, &part.checksum_xxhash64),
+        (ChecksumAlgorithm::XxHash3, &part.checksum_xxhash3),
+        (ChecksumAlgorithm::XxHash128, &part.checksum_xxhash128),
     ];
     let mut listed = Vec::new();
     for (algorithm, value) in values {
@@ -228,7 +217,7 @@ mod tests {
         assert_eq!(listed(two), Err(Code::InvalidArgument));
         let short = CompletedPart { checksum_sha1: sum(), ..CompletedPart::default() };
         assert_eq!(listed(short), Err(Code::InvalidArgument));
-        let unbuilt = CompletedPart { checksum_xxhash64: sum(), ..CompletedPart::default() };
-        assert_eq!(listed(unbuilt), Err(Code::NotImplemented));
+        let checksum_xxhash64 = Some("AAAAAAAAAAA=".to_owned());
+        assert_eq!(listed(CompletedPart { checksum_xxhash64, ..CompletedPart::default() }), Ok(1));
     }
 }

@@ -133,7 +133,7 @@ pub enum ChecksumKind {
 }
 
 /// Which checksums a version has, without their values: in one byte, so that a listing need not
-/// read the versions. There is a bit for each algorithm, and one for composite checksums.
+/// read the versions. Five bits select algorithms, and one marks composite checksums.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChecksumSet(pub(crate) u8);
 
@@ -141,26 +141,33 @@ impl ChecksumSet {
     /// Not recorded, as in rows of earlier builds: the version itself has to be read.
     pub(crate) const UNTOLD: Self = Self(0x80);
     const COMPOSITE: u8 = 0x40;
-    const BITS: [(ChecksumAlgorithm, u8); 5] = [
-        (ChecksumAlgorithm::Crc32, 1),
-        (ChecksumAlgorithm::Crc32c, 2),
-        (ChecksumAlgorithm::Crc64Nvme, 4),
-        (ChecksumAlgorithm::Sha1, 8),
-        (ChecksumAlgorithm::Sha256, 16),
-    ];
+    /// The low five bits stand for the second row of [`Self::ALGORITHMS`].
+    const SECOND_ROW: u8 = 0x20;
+    /// The algorithms of the low five bits. No version has checksums from both rows: a client
+    /// selects one algorithm, and the store itself uses only the first row.
+    const ALGORITHMS: [[ChecksumAlgorithm; 5]; 2] = {
+        use ChecksumAlgorithm as A;
+        [
+            [A::Crc32, A::Crc32c, A::Crc64Nvme, A::Sha1, A::Sha256],
+            [A::Md5, A::Sha512, A::XxHash64, A::XxHash3, A::XxHash128],
+        ]
+    };
 
     /// The set for these values.
     pub fn of(values: &[ChecksumValue], kind: ChecksumKind) -> Self {
         let kind = if kind == ChecksumKind::Composite { Self::COMPOSITE } else { 0 };
-        let has = |algorithm| values.iter().any(|value| value.algorithm() == algorithm);
-        let bits = Self::BITS.into_iter().filter(|(algorithm, _)| has(*algorithm));
-        Self(bits.fold(kind, |set, (_, bit)| set | bit))
+        let [first, second] = Self::ALGORITHMS.map(|row| {
+            let has = |algorithm| values.iter().any(|value| value.algorithm() == algorithm);
+            row.into_iter().rev().fold(0, |bits, algorithm| bits << 1 | u8::from(has(algorithm)))
+        });
+        Self(kind | if second == 0 { first } else { Self::SECOND_ROW | second })
     }
 
     /// The algorithms.
     pub fn algorithms(self) -> impl Iterator<Item = ChecksumAlgorithm> {
-        let bits = Self::BITS.into_iter().filter(move |(_, bit)| self.0 & bit != 0);
-        bits.map(|(algorithm, _)| algorithm)
+        let row = Self::ALGORITHMS[usize::from(self.0 & Self::SECOND_ROW != 0)];
+        let set = row.into_iter().enumerate().filter(move |(bit, _)| self.0 >> bit & 1 != 0);
+        set.map(|(_, algorithm)| algorithm)
     }
 
     /// What they are computed over.
@@ -274,4 +281,20 @@ fn hex(bytes: &[u8]) -> String {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let digit = |nibble: u8| char::from(DIGITS[usize::from(nibble)]);
     bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_checksum_algorithm_has_its_stored_byte() {
+        let stored = [0x01, 0x02, 0x04, 0x08, 0x10, 0x21, 0x22, 0x24, 0x28, 0x30];
+        for (algorithm, byte) in ChecksumSet::ALGORITHMS.concat().into_iter().zip(stored) {
+            let value = ChecksumValue::new(algorithm, &vec![0; algorithm.len()]).expect("fits");
+            let set = ChecksumSet::of(&[value], ChecksumKind::Composite);
+            assert_eq!(set.0, byte | 0x40, "{algorithm:?}");
+            assert_eq!(set.algorithms().collect::<Vec<_>>(), [algorithm]);
+        }
+    }
 }

@@ -11,7 +11,7 @@ use crate::md5::Md5;
 use crate::metadata::rows::PartRow;
 use crate::model::TagRow;
 use crate::object::crc::CombinedCrc;
-use crate::object::digest::{crc64_value, of_bytes};
+use crate::object::digest::{checksum_of, crc64_value};
 use crate::object::{ChecksumKind, ObjectError, PartLayout};
 
 /// Adds up parts in order.
@@ -80,7 +80,7 @@ impl Composite {
         let etag = TagRow::Text(format!("{md5}-{}", self.layout.count()));
         let (checksum, kind) = match self.sum {
             Sum::OfParts(sums) => {
-                (of_bytes(self.checksum.algorithm, &sums), ChecksumKind::Composite)
+                (checksum_of(self.checksum.algorithm, &[sums]), ChecksumKind::Composite)
             }
             Sum::OfBytes(crc) => (crc.checksum(), ChecksumKind::FullObject),
         };

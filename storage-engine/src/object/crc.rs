@@ -23,7 +23,7 @@ impl CombinedCrc {
             ChecksumAlgorithm::Crc32 => (0xEDB8_8320, 32),
             ChecksumAlgorithm::Crc32c => (0x82F6_3B78, 32),
             ChecksumAlgorithm::Crc64Nvme => (0x9A6C_9329_AC4B_C9B5, 64),
-            ChecksumAlgorithm::Sha1 | ChecksumAlgorithm::Sha256 => return None,
+            _ => return None,
         };
         let modulus = Modulus { polynomial, one: 1 << (width - 1) };
         Some(Self { algorithm, modulus, value: 0, factor: (0, modulus.one) })
@@ -94,7 +94,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::object::digest::of_bytes;
+    use crate::object::digest::checksum_of;
 
     const CRCS: [ChecksumAlgorithm; 3] =
         [ChecksumAlgorithm::Crc32, ChecksumAlgorithm::Crc32c, ChecksumAlgorithm::Crc64Nvme];
@@ -111,9 +111,9 @@ mod tests {
             for algorithm in CRCS {
                 let mut combined = CombinedCrc::new(algorithm).expect("a CRC");
                 for piece in &pieces {
-                    combined.push(value_of(&of_bytes(algorithm, piece)), piece.len() as u64);
+                    combined.push(value_of(&checksum_of(algorithm, &[piece])), piece.len() as u64);
                 }
-                prop_assert_eq!(combined.checksum(), of_bytes(algorithm, &pieces.concat()));
+                prop_assert_eq!(combined.checksum(), checksum_of(algorithm, &pieces));
             }
         }
 

@@ -10,6 +10,8 @@ use bytes::Bytes;
 use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use crc_fast::CrcAlgorithm;
 use tokio::sync::oneshot;
+use xxhash_rust::xxh3::Xxh3Default;
+use xxhash_rust::xxh64::Xxh64;
 
 use super::ObjectError;
 use super::body::ExpectedDigests;
@@ -22,11 +24,15 @@ use crate::store::Store;
 enum Running {
     Crc(ChecksumAlgorithm, crc_fast::Digest),
     Sha(ChecksumAlgorithm, aws_lc_rs::digest::Context),
+    Md5(Md5),
+    Xxh64(Xxh64),
+    /// With 64 or 128 bits. Boxed, because its state is larger than all others together.
+    Xxh3(ChecksumAlgorithm, Box<Xxh3Default>),
 }
 
 impl Running {
     fn new(algorithm: ChecksumAlgorithm) -> Self {
-        use aws_lc_rs::digest::{Context, SHA1_FOR_LEGACY_USE_ONLY, SHA256};
+        use aws_lc_rs::digest::{Context, SHA1_FOR_LEGACY_USE_ONLY, SHA256, SHA512};
         let crc = |kind| Self::Crc(algorithm, crc_fast::Digest::new(kind));
         match algorithm {
             ChecksumAlgorithm::Crc32 => crc(CrcAlgorithm::Crc32IsoHdlc),
@@ -36,6 +42,12 @@ impl Running {
                 Self::Sha(algorithm, Context::new(&SHA1_FOR_LEGACY_USE_ONLY))
             }
             ChecksumAlgorithm::Sha256 => Self::Sha(algorithm, Context::new(&SHA256)),
+            ChecksumAlgorithm::Sha512 => Self::Sha(algorithm, Context::new(&SHA512)),
+            ChecksumAlgorithm::Md5 => Self::Md5(Md5::new()),
+            ChecksumAlgorithm::XxHash64 => Self::Xxh64(Xxh64::new(0)),
+            ChecksumAlgorithm::XxHash3 | ChecksumAlgorithm::XxHash128 => {
+                Self::Xxh3(algorithm, Box::default())
+            }
         }
     }
 
@@ -43,21 +55,33 @@ impl Running {
         match self {
             Self::Crc(_, digest) => digest.update(bytes),
             Self::Sha(_, context) => context.update(bytes),
+            Self::Md5(md5) => md5.update(bytes),
+            Self::Xxh64(state) => state.update(bytes),
+            Self::Xxh3(_, state) => state.update(bytes),
         }
     }
 
     fn finish(self) -> ChecksumValue {
-        let right_length = "the digest has the length of its algorithm";
-        match self {
+        let value = match self {
             Self::Crc(algorithm, digest) => {
                 let value = digest.finalize().to_be_bytes();
-                let bytes = &value[8 - algorithm.len()..];
-                ChecksumValue::new(algorithm, bytes).expect(right_length)
+                ChecksumValue::new(algorithm, &value[8 - algorithm.len()..])
             }
             Self::Sha(algorithm, context) => {
-                ChecksumValue::new(algorithm, context.finish().as_ref()).expect(right_length)
+                ChecksumValue::new(algorithm, context.finish().as_ref())
             }
-        }
+            Self::Md5(md5) => ChecksumValue::new(ChecksumAlgorithm::Md5, &md5.finish()),
+            Self::Xxh64(state) => {
+                ChecksumValue::new(ChecksumAlgorithm::XxHash64, &state.digest().to_be_bytes())
+            }
+            Self::Xxh3(algorithm @ ChecksumAlgorithm::XxHash128, state) => {
+                ChecksumValue::new(algorithm, &state.digest128().to_be_bytes())
+            }
+            Self::Xxh3(algorithm, state) => {
+                ChecksumValue::new(algorithm, &state.digest().to_be_bytes())
+            }
+        };
+        value.expect("the digest has the length of its algorithm")
     }
 }
 
@@ -168,10 +192,12 @@ pub(crate) fn crc64_value(crc64: u64) -> ChecksumValue {
     ChecksumValue::new(ChecksumAlgorithm::Crc64Nvme, &crc64.to_be_bytes()).expect("eight bytes")
 }
 
-/// The digest of some bytes.
-pub(crate) fn of_bytes(algorithm: ChecksumAlgorithm, bytes: &[u8]) -> ChecksumValue {
+/// The checksum of bytes that are in memory, in one or several pieces.
+pub fn checksum_of(algorithm: ChecksumAlgorithm, pieces: &[impl AsRef<[u8]>]) -> ChecksumValue {
     let mut running = Running::new(algorithm);
-    running.update(bytes);
+    for piece in pieces {
+        running.update(piece.as_ref());
+    }
     running.finish()
 }
 

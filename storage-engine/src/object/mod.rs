@@ -19,6 +19,7 @@ use crate::metadata::command::Outcome;
 use crate::model::{BucketRef, UploadChecksum};
 use crate::ports::ReadError;
 
+pub use self::digest::checksum_of;
 pub use crate::model::{
     ChecksumKind, ChecksumSet, ETag, InvalidLayout, InvalidVersionId, PartLayout, PartPlace,
     RangeCondition, ReadCondition, ReadOptions, StoredHeader, TagCondition, VersionId, VersionInfo,
