@@ -1,15 +1,21 @@
 //! The façade: the public API of the engine for the crates above. It contains no logic.
 
+mod keys;
+mod lifecycle;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::time::Duration;
 
-use coffer_types::{AccountId, BucketName, GroupId, UploadId};
+use coffer_types::{AccountId, BucketName, GroupId, ObjectKey, UploadId};
 
+use crate::attributes::{ChangeAttributes, FoundAttributes, LockConfiguration, UploadAttributes};
 use crate::audit::{AuditCursor, AuditEntry, Retention, StoredEntry, Trail};
 use crate::background::scrub;
-use crate::backup::{self, BackupError, Progress, RestoreObjects, RestoredObjects, Snapshot};
+use crate::backup::{
+    self, Backup, BackupError, Progress, RestoreObjects, RestoredObjects, Snapshot,
+};
 use crate::bucket::{
     BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
     ListBuckets, SweepProgress, Versioning,
@@ -18,6 +24,7 @@ use crate::changes::{self, Change, CommitError, Staged};
 use crate::documents::{Document, DocumentError, PutDocument};
 use crate::feed::{Event, FeedError};
 use crate::metadata::MetadataError;
+use crate::model::BucketEncryption;
 use crate::multipart::{
     BeginUpload, CompleteDone, CompleteUpload, CopyPart, ListParts, ListUploads, PartDone,
     PartPage, PutPart, UploadPage, UploadRef,
@@ -28,11 +35,11 @@ use crate::object::delete::{DeleteDone, DeleteObject};
 use crate::object::get::GetObject;
 use crate::object::list::{ListObjects, ListVersions, ObjectPage, VersionPage};
 use crate::object::put::{PutDone, PutObject};
-use crate::object::{ObjectError, VersionInfo};
+use crate::object::{ObjectError, VersionId, VersionInfo};
 use crate::ports::World;
 use crate::start::life;
 use crate::store::Store;
-use crate::{audit, bucket, documents, feed, multipart, object};
+use crate::{attributes, audit, bucket, documents, feed, multipart, object};
 
 pub use crate::drive::health::Fault;
 pub use crate::error::OpenError;
@@ -187,6 +194,17 @@ impl Engine {
         backup::restore_objects(&self.store, restore, progress).await
     }
 
+    /// Gives a bucket that was just created the settings that the bucket `from` has in a backup, and
+    /// returns it as it is then. Lifecycle rules are restored only under the same name.
+    pub async fn restore_bucket_settings(
+        &self,
+        backup: &Backup,
+        from: &BucketName,
+        into: &BucketInfo,
+    ) -> Result<BucketInfo, BackupError> {
+        backup::restore_settings(&self.store, backup, from, into).await
+    }
+
     /// Creates a bucket.
     pub async fn create_bucket(&self, create: CreateBucket) -> Result<BucketInfo, BucketError> {
         bucket::create::create(&self.store, create).await
@@ -219,6 +237,25 @@ impl Engine {
         versioning: Versioning,
     ) -> Result<(), BucketError> {
         bucket::versioning::set(&self.store, bucket, versioning).await
+    }
+
+    /// Enables object lock on a bucket with versioning, or changes its default retention. It cannot
+    /// be disabled again.
+    pub async fn set_object_lock(
+        &self,
+        bucket: &BucketRef,
+        lock: LockConfiguration,
+    ) -> Result<(), BucketError> {
+        bucket::settings::set_lock(&self.store, bucket, lock).await
+    }
+
+    /// Sets or removes the encryption of writes that request none.
+    pub async fn set_default_encryption(
+        &self,
+        bucket: &BucketRef,
+        encryption: Option<BucketEncryption>,
+    ) -> Result<(), BucketError> {
+        bucket::settings::set_encryption(&self.store, bucket, encryption).await
     }
 
     /// The current moment of a bucket, to pass to [`Self::drop_prefix`] as `until`. It includes
@@ -329,6 +366,24 @@ impl Engine {
         object::get::is_damaged(&self.store, get)
     }
 
+    /// The tags, access data and lock of a version, or of the current one.
+    pub fn object_attributes(
+        &self,
+        bucket: &BucketRef,
+        key: &ObjectKey,
+        version: Option<VersionId>,
+    ) -> Result<FoundAttributes, ObjectError> {
+        attributes::get(&self.store, bucket, key, version)
+    }
+
+    /// Changes one attribute of a version, and returns all of them as they are afterwards.
+    pub async fn change_attributes(
+        &self,
+        change: ChangeAttributes,
+    ) -> Result<FoundAttributes, ObjectError> {
+        attributes::change(&self.store, change).await
+    }
+
     /// Deletes a version or hides a key.
     pub async fn delete_object(&self, delete: DeleteObject) -> Result<DeleteDone, ObjectError> {
         object::delete::delete(&self.store, delete).await
@@ -346,6 +401,16 @@ impl Engine {
     /// Begins an upload in parts.
     pub async fn begin_upload(&self, begin: BeginUpload) -> Result<UploadId, ObjectError> {
         multipart::begin::begin(&self.store, begin).await
+    }
+
+    /// The attributes and the encryption that an open upload was begun with.
+    pub fn upload_attributes(
+        &self,
+        bucket: &BucketRef,
+        key: &ObjectKey,
+        upload: UploadId,
+    ) -> Result<UploadAttributes, ObjectError> {
+        attributes::of_upload(&self.store, bucket, key, upload)
     }
 
     /// Puts a part. When this returns, it is durable.

@@ -9,17 +9,20 @@ use coffer_types::BucketId;
 use crate::drive::shards::SegmentRow;
 use crate::encryption::Sealer;
 use crate::metadata::command::{
-    Command, Completion, CopyVersion, DropOnce, DropUpTo, NewPart, NewUpload, Write,
+    Command, Completion, CopyVersion, DropOnce, DropUpTo, ExpiryBatch, LifecycleCommand, NewPart,
+    NewUpload, Write,
 };
+use crate::metadata::lifecycle::{ConfigurationRow, HintRow, PurgeRow, StateRow};
 use crate::metadata::rows::{
-    AuditRow, BucketRow, CompletionDueRow, CompletionRow, DocumentRow, EventRow, ExtentRow,
-    FeedRow, FeedsRow, GcRow, LoadRow, NameRow, NullRow, ObjectRow, PartRow, QueuedReceiptRow,
-    ReceiptQueueRow, ReceiptRow, RefRow, Row, StatsRow, SweepRow, TrailRow, UploadRow, VersionRow,
+    AttributesRow, AuditRow, BucketRow, CompletionDueRow, CompletionRow, DocumentRow, EventRow,
+    ExtentRow, FeedRow, FeedsRow, GcRow, LoadRow, NameRow, NullRow, ObjectRow, PartRow,
+    QueuedReceiptRow, ReceiptQueueRow, ReceiptRow, RefRow, Row, StatsRow, SweepRow, TrailRow,
+    UploadRow, VersionRow,
 };
 use crate::metadata::tables;
 
 /// Kinds of rows that [`row`] knows.
-pub const ROW_KINDS: u8 = 24;
+pub const ROW_KINDS: u8 = 29;
 
 /// A command.
 pub fn command(bytes: &[u8]) -> Option<Vec<u8>> {
@@ -50,7 +53,15 @@ fn touched_by(command: Command) -> Touched {
     match command {
         Command::Audited(_, command) => touched_by(*command),
         Command::RestoreVersion(restore) => touched_by(restore.version.command()),
+        Command::Extended(extended) => touched_by(extended.write.command()),
+        Command::SetAttribute(set) => Touched::Key(set.bucket, set.key.as_str().to_owned()),
         Command::OpenBucket { bucket }
+        | Command::SetBucket { bucket, .. }
+        | Command::Lifecycle(
+            LifecycleCommand::Set { bucket, .. }
+            | LifecycleCommand::Remove { bucket }
+            | LifecycleCommand::Expire(ExpiryBatch { bucket, .. }),
+        )
         | Command::SealBucket { bucket }
         | Command::DropBucket { bucket }
         | Command::SetVersioning { bucket, .. }
@@ -62,6 +73,7 @@ fn touched_by(command: Command) -> Touched {
         }
         Command::PutVersion(put) => Touched::Key(put.bucket, put.key.as_str().to_owned()),
         Command::DeleteVersion { bucket, key, .. }
+        | Command::DeleteGoverned { bucket, key, .. }
         | Command::BeginUpload(NewUpload { bucket, key, .. })
         | Command::PutPart(NewPart { bucket, key, .. })
         | Command::CompleteUpload(Completion { bucket, key, .. })
@@ -70,6 +82,7 @@ fn touched_by(command: Command) -> Touched {
             Touched::Key(bucket, key.as_str().to_owned())
         }
         Command::Collected { .. }
+        | Command::Lifecycle(_)
         | Command::MoveExtents(_)
         | Command::ForgetCompletions { .. }
         | Command::Sweep { .. }
@@ -121,6 +134,11 @@ pub fn row(kind: u8, bytes: &[u8]) -> Option<Vec<u8>> {
         21 => again::<ReceiptQueueRow>(bytes),
         22 => again::<QueuedReceiptRow>(bytes),
         23 => again::<ReceiptRow>(bytes),
+        24 => again::<AttributesRow>(bytes),
+        25 => again::<StateRow>(bytes),
+        26 => again::<ConfigurationRow>(bytes),
+        27 => again::<HintRow>(bytes),
+        28 => again::<PurgeRow>(bytes),
         _ => None,
     }
 }

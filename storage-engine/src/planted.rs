@@ -63,6 +63,10 @@ pub enum PlantedBug {
     DrainWithoutVerifying,
     /// Free segments that are not needed stay in the pool for good.
     FreeSegmentsKept,
+    /// A lifecycle rule acts when the clock reaches the date, whatever the log time is.
+    ExpiryByClockAlone,
+    /// A retention ends when the clock reaches its date, whatever the log time is.
+    RetentionByClockAlone,
 }
 
 /// Which bug is planted, if any.

@@ -1,5 +1,7 @@
 //! The state that every use case works on: indexes, log and extents, and the counters for new ids.
 
+pub(crate) mod lifecycle;
+
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
@@ -9,9 +11,10 @@ use tokio::sync::OnceCell;
 
 use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog};
 use crate::damage::FailedReads;
+use crate::drive::buffers::Buffers;
 use crate::drive::drives::Drives;
 use crate::drive::port_set::DrivePorts;
-use crate::encryption::Sealer;
+use crate::encryption::{Keyring, Sealer};
 use crate::extents::{Extents, large_extents};
 use crate::format::identity::Identity;
 use crate::format::store_key::StoreKey;
@@ -43,6 +46,8 @@ pub(crate) struct Shared {
     pub(crate) identity: Identity,
     pub(crate) key: StoreKey,
     pub(crate) sealer: Sealer,
+    pub(crate) keyring: Keyring,
+    pub(crate) frame_buffers: Arc<Buffers>,
     /// By group number.
     pub(crate) indexes: Vec<Index>,
     pub(crate) log: Arc<dyn MetadataLog>,
@@ -53,6 +58,7 @@ pub(crate) struct Shared {
     pub(crate) read_gate: ReadGate,
     pub(crate) hold: Mutex<Option<Hold>>,
     pub(crate) failed_reads: FailedReads,
+    pub(crate) lifecycle: lifecycle::LifecycleState,
     pub(crate) md5_pool: Md5Pool,
     pub(crate) epoch: WriterEpoch,
     pub(crate) next_bucket: AtomicU64,
@@ -135,6 +141,16 @@ impl Store {
         &self.shared.sealer
     }
 
+    /// The keys that encrypt objects.
+    pub(crate) fn keyring(&self) -> &Keyring {
+        &self.shared.keyring
+    }
+
+    /// The buffers into which frames are encrypted and decrypted.
+    pub(crate) fn frame_buffers(&self) -> &Arc<Buffers> {
+        &self.shared.frame_buffers
+    }
+
     /// The bytes of objects.
     pub(crate) fn extents(&self) -> &Arc<Extents> {
         &self.shared.extents
@@ -163,6 +179,10 @@ impl Store {
     /// The same, as a shared reference that the caller can keep.
     pub(crate) fn shared_log(&self) -> Arc<dyn MetadataLog> {
         Arc::clone(&self.shared.log)
+    }
+
+    pub(crate) fn lifecycle(&self) -> &lifecycle::LifecycleState {
+        &self.shared.lifecycle
     }
 
     pub(crate) fn md5_pool(&self) -> &Md5Pool {

@@ -7,6 +7,7 @@ use coffer_types::BucketName;
 
 use crate::commit::Released;
 use crate::error::{OpenError, chain};
+use crate::keys::{EncryptionError, KeyAccessError};
 use crate::metadata::MetadataError;
 
 /// Why it has ended early.
@@ -102,6 +103,18 @@ pub enum BackupError {
     /// The passphrase does not open the key.
     #[error("the passphrase does not open the store key of this backup")]
     Passphrase,
+    /// The saved bucket has object lock, and this one does not.
+    #[error(
+        "the bucket in the backup has object lock, which the bucket {0} lacks: enable it there, or \
+         restore under a new name"
+    )]
+    NoLock(BucketName),
+    /// Neither the store nor the readable part of the backup has the encryption key of this name.
+    #[error(
+        "objects in the backup are encrypted with the key {0:?}, which this store lacks: if the \
+         backup is of another store, give its passphrase or restore the whole store"
+    )]
+    KeyMissing(String),
     /// The view of an index is gone, as after a checkpoint that has failed.
     #[error("an index of the store cannot be read ({0}): see `coffer health`, and try again")]
     Index(String),
@@ -140,6 +153,16 @@ impl From<MetadataError> for BackupError {
         match error {
             MetadataError::Index(error) => Self::Index(chain(&*error)),
             other => Self::store(other),
+        }
+    }
+}
+
+impl From<KeyAccessError> for BackupError {
+    fn from(error: KeyAccessError) -> Self {
+        match error {
+            KeyAccessError::Encryption(EncryptionError::KeyMissing(name)) => Self::KeyMissing(name),
+            KeyAccessError::Encryption(other) => Self::store(other),
+            KeyAccessError::Metadata(error) => error.into(),
         }
     }
 }

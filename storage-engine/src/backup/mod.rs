@@ -26,6 +26,7 @@ mod prune;
 mod repository;
 mod restore;
 mod saved;
+mod settings;
 mod snapshot;
 mod verify;
 mod writer;
@@ -42,3 +43,4 @@ pub use self::verify::Verified;
 pub use crate::format::backup::Summary;
 
 pub(crate) use self::objects::restore_objects;
+pub(crate) use self::settings::restore_settings;

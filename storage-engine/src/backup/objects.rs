@@ -1,5 +1,6 @@
 //! Brings objects of a backup back into a running store. They keep their bytes, parts, entity tags,
-//! dates and metadata; their versions get new ids.
+//! dates, metadata, attributes and locks; their versions get new ids. Encrypted bytes are copied as
+//! they are, and the keys that the store lacks are taken from the backup.
 //!
 //! Nothing that is there is replaced or hidden. So clients may write meanwhile, and a restore that
 //! was interrupted is finished by the next one.
@@ -11,12 +12,13 @@ use coffer_types::{ObjectKey, Timestamp, UploadId, VersionSeq};
 use futures::stream::{FuturesOrdered, StreamExt};
 use tokio::sync::Semaphore;
 
-use super::saved::{Contents, History, SavedBucket};
+use super::saved::{Contents, History, SavedBucket, SavedVersion};
 use super::{Backup, BackupError, Progress, Stage};
 use crate::bucket::{BucketInfo, Versioning};
+use crate::keys::{self, ForeignKeys};
 use crate::metadata::command::{
     Command, Completion, NewPart, NewUpload, Outcome, PartBytes, PutVersion, RestoreVersion,
-    Restored,
+    Restored, Sealed, WriteExtras,
 };
 use crate::metadata::rows::{ExtentRun, PartRow, PartsRef, VersionRow};
 use crate::metadata::tables::{
@@ -76,6 +78,10 @@ pub(crate) async fn restore_objects(
     progress: &Progress,
 ) -> Result<RestoredObjects, BackupError> {
     let RestoreObjects { backup, from, prefix, into } = restore;
+    if from.info.lock.is_some() && into.lock.is_none() {
+        return Err(BackupError::NoLock(into.name.clone()));
+    }
+    let foreign = &backup.encryption_keys(store).await?;
     let stem = version_key_stem(from.info.id, prefix.as_bytes());
     let chunks = backup.chunks(from.info.group, VERSIONS, &stem);
     let (mut keys, mut bytes) = (Vec::new(), 0);
@@ -91,9 +97,9 @@ pub(crate) async fn restore_objects(
         backup.histories(from, (chunk, &stem), &mut keys).await?;
         // The next chunk may have more versions of the last key.
         let open = keys.pop_if(|_| at + 1 < chunks.len());
-        let contents = Contents::of(backup, &from.info, &keys).await?;
+        let contents = Contents::of(backup, from, &keys).await?;
         let memory = Semaphore::new(store.limits().pack_max);
-        Restorer { store, into, original, contents, memory, progress }
+        Restorer { store, into, original, contents, foreign, memory, progress }
             .all(&keys, &mut done)
             .await?;
         keys = open.into_iter().collect();
@@ -101,8 +107,8 @@ pub(crate) async fn restore_objects(
     Ok(done)
 }
 
-fn size(versions: &[VersionRow]) -> u64 {
-    versions.iter().map(|version| version.size).sum()
+fn size(versions: &[SavedVersion]) -> u64 {
+    versions.iter().map(|version| version.row.size).sum()
 }
 
 /// What tells a version from the others of its key, without its id.
@@ -114,17 +120,17 @@ fn mark(version: &VersionRow) -> (Timestamp, String) {
 /// Only if a restore `may_have_begun` does a history get the rest of its versions: otherwise
 /// somebody has removed them, to make an older one current.
 fn missing<'v>(
-    saved: &'v [VersionRow],
+    saved: &'v [SavedVersion],
     present: &[VersionRow],
     may_have_begun: bool,
-) -> Result<&'v [VersionRow], Fate> {
-    let same = |(one, other)| mark(one) == mark(other);
+) -> Result<&'v [SavedVersion], Fate> {
+    let same = |(one, other): (&SavedVersion, _)| mark(&one.row) == mark(other);
     let is_begun = may_have_begun && saved.iter().rev().zip(present.iter().rev()).all(same);
     if is_begun && present.len() < saved.len() {
         return Ok(&saved[..saved.len() - present.len()]);
     }
-    let current = |all: &[VersionRow]| all.first().is_some_and(|newest| !newest.delete_marker);
-    match (current(saved), current(present)) {
+    let current = |newest: Option<&VersionRow>| newest.is_some_and(|it| !it.delete_marker);
+    match (current(saved.first().map(|it| &it.row)), current(present.first())) {
         (true, false) => Ok(&saved[..1]),
         (false, false) => Err(Fate::Same),
         (true, true) if same((&saved[0], &present[0])) => Err(Fate::Same),
@@ -138,6 +144,7 @@ struct Restorer<'a> {
     /// Versions up to this position were in that bucket at the backup.
     original: u64,
     contents: Contents<'a>,
+    foreign: &'a ForeignKeys,
     /// Bytes of extents that may be in memory.
     memory: Semaphore,
     progress: &'a Progress,
@@ -168,11 +175,15 @@ impl Restorer<'_> {
     }
 
     /// Also returns how many of its versions the bucket still lacks.
-    async fn key(&self, key: &ObjectKey, all: &[VersionRow]) -> Result<(Fate, usize), BackupError> {
+    async fn key(
+        &self,
+        key: &ObjectKey,
+        all: &[SavedVersion],
+    ) -> Result<(Fate, usize), BackupError> {
         let (mut after, present) = self.present(key).map_err(BackupError::store)?;
         let saved = match self.into.versioning {
             Versioning::Enabled => all,
-            _ => &all[..usize::from(!all[0].delete_marker)],
+            _ => &all[..usize::from(!all[0].row.delete_marker)],
         };
         let missing = missing(saved, &present, after.is_none_or(|newest| newest.0 > self.original));
         let (missing, mut fate) =
@@ -186,8 +197,11 @@ impl Restorer<'_> {
                 Err(error) => return Err(error),
             }
         }
-        let has: BTreeSet<_> = present.iter().chain(missing).map(mark).collect();
-        Ok((fate, all.iter().filter(|it| !it.delete_marker && !has.contains(&mark(it))).count()))
+        let has: BTreeSet<_> =
+            present.iter().chain(missing.iter().map(|it| &it.row)).map(mark).collect();
+        let is_lacking =
+            |it: &&SavedVersion| !it.row.delete_marker && !has.contains(&mark(&it.row));
+        Ok((fate, all.iter().filter(is_lacking).count()))
     }
 
     /// The versions that the key has, and the position of the newest.
@@ -213,14 +227,18 @@ impl Restorer<'_> {
     async fn version(
         &self,
         key: &ObjectKey,
-        row: &VersionRow,
+        saved: &SavedVersion,
         after: Option<VersionSeq>,
     ) -> Result<Option<VersionSeq>, BackupError> {
+        let row = &saved.row;
         let (bucket, modified) = (self.into.id, row.modified);
+        let encrypted = self.encrypted(row.stored_size, row.key_envelope.as_deref()).await?;
+        let attributes = self.contents.attributes(saved).cloned().map(Box::new);
+        let extras = WriteExtras { attributes, ..encrypted.clone() };
         let commit = |version, small| async move {
             let command =
                 Command::RestoreVersion(Box::new(RestoreVersion { after, modified, version }));
-            let applied = self.propose(command, small).await?;
+            let applied = self.propose(command.with_extras(extras), small).await?;
             Ok(applied.outcome.took_effect().then_some(VersionSeq(applied.index)))
         };
         if row.delete_marker {
@@ -228,7 +246,9 @@ impl Restorer<'_> {
         }
         let VersionRow { size, etag, headers, user_metadata, checksums, class, .. } = row.clone();
         let Some(parts) = &row.parts else {
-            let Taken { extents, small, written, .. } = self.take(&row.extents, size).await?;
+            let Taken { extents, small, written, .. } =
+                self.take(&row.extents, row.stored_size).await?;
+            self.progress.advance(size);
             written.hand_over();
             let (key, condition) = (key.clone(), WriteCondition::default());
             let put = PutVersion {
@@ -247,7 +267,8 @@ impl Restorer<'_> {
         };
         let begin =
             NewUpload { bucket, key: key.clone(), headers, user_metadata, checksum: None, class };
-        let upload = UploadId(self.propose(Command::BeginUpload(begin), Vec::new()).await?.index);
+        let begin = Command::BeginUpload(begin).with_extras(encrypted);
+        let upload = UploadId(self.propose(begin, Vec::new()).await?.index);
         let added = match self.parts(key, upload, row, parts).await {
             Ok(completion) => commit(Restored::Parts(completion), Vec::new()).await,
             Err(error) => Err(error),
@@ -270,14 +291,15 @@ impl Restorer<'_> {
         let (bucket, mut changed) = (self.into.id, upload.0);
         for number in parts.layout.iter().map(|part| part.number).collect::<Vec<_>>() {
             let saved = self.contents.part(parts.holder, number)?;
-            let Taken { size, extents, small, written, .. } =
-                self.take(&saved.extents, saved.size).await?;
+            let extras = self.encrypted(saved.stored_size, saved.key_envelope.as_deref()).await?;
+            let Taken { extents, small, written, .. } =
+                self.take(&saved.extents, saved.stored_size).await?;
+            self.progress.advance(saved.size);
             written.hand_over();
-            let (etag, crc64, checksums) =
-                (saved.etag.clone(), saved.crc64, saved.checksums.clone());
+            let PartRow { size, etag, crc64, checksums, .. } = saved.clone();
             let (key, bytes) = (key.clone(), PartBytes::New(extents));
             let part = NewPart { bucket, key, upload, number, size, etag, crc64, checksums, bytes };
-            changed = self.propose(Command::PutPart(part), small).await?.index;
+            changed = self.propose(Command::PutPart(part).with_extras(extras), small).await?.index;
         }
         // Clients can list the upload, and could have sent parts to it. Any later one changes it.
         if !self.has_only(upload, parts)? {
@@ -313,12 +335,23 @@ impl Restorer<'_> {
         Ok(rows.next().is_none())
     }
 
+    /// The extras of bytes with this envelope, once the store has the key that decrypts them.
+    async fn encrypted(
+        &self,
+        stored_size: u64,
+        envelope: Option<&[u8]>,
+    ) -> Result<WriteExtras, BackupError> {
+        let Some(envelope) = envelope else { return Ok(WriteExtras::default()) };
+        keys::import(self.store, self.into.owner, envelope, self.foreign).await?;
+        let sealed = Sealed { stored_size, envelope: envelope.to_vec() };
+        Ok(WriteExtras { attributes: None, sealed: Some(sealed) })
+    }
+
     async fn take(&self, runs: &[ExtentRun], size: u64) -> Result<Taken, BackupError> {
         let share = self.contents.longest(runs).min(self.store.limits().pack_max as u64);
         let _memory = self.memory.acquire_many(share.try_into().expect("a pack is bounded")).await;
         let body = pin!(self.contents.body(runs));
         let taken = intake::take(self.store, self.into.group, Some(size), body).await;
-        self.progress.advance(size);
         taken.map_err(|error| match error {
             ObjectError::Body(error) => *error.downcast().expect("the error of a saved body"),
             other => BackupError::store(other),

@@ -37,6 +37,12 @@ impl Backup {
         };
         self.manifest.sealed_key.as_deref().and_then(open).ok_or(BackupError::Passphrase)
     }
+
+    /// Lets a store with another store key restore the encrypted objects of this backup.
+    pub fn unlock(&mut self, passphrase: &str) -> Result<(), BackupError> {
+        self.sealer = Some(Sealer::new(self.key(passphrase)?.as_bytes()));
+        Ok(())
+    }
 }
 
 fn sealer(passphrase: &str, salt: &[u8; SALT]) -> Sealer {

@@ -9,6 +9,7 @@ use coffer_types::Timestamp;
 
 use super::BackupError;
 use crate::drive::is_media_error;
+use crate::encryption::Sealer;
 use crate::format::FormatError;
 use crate::format::backup::{Blob, Chunk, Manifest, Places, Summary};
 use crate::format::identity::KNOWN_INCOMPATIBLE;
@@ -77,6 +78,8 @@ pub struct Backup {
     pub number: u64,
     pub(super) manifest: Manifest,
     pub(super) repository: Repository,
+    /// Opens its secrets, after [`Self::unlock`].
+    pub(super) sealer: Option<Sealer>,
 }
 
 impl Backup {
@@ -118,7 +121,12 @@ impl Repository {
             let manifest = self.manifest(listed).await?;
             // To the second, as times are shown.
             if !matches!(which, Which::At(at) if manifest.summary.time.as_secs() > at.as_secs()) {
-                return Ok(Backup { number: listed.number, manifest, repository: self.clone() });
+                return Ok(Backup {
+                    number: listed.number,
+                    manifest,
+                    repository: self.clone(),
+                    sealer: None,
+                });
             }
         }
         Err(BackupError::NoBackup)

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use coffer_types::{BucketName, ExtentId, GroupId, ObjectKey, PartNumber};
+use coffer_types::{BucketName, ExtentId, GroupId, ObjectKey, PartNumber, VersionSeq};
 use futures::stream::{self, BoxStream, StreamExt};
 
 use super::repository::{PACKS, PLACES, if_whole, path};
@@ -15,22 +15,31 @@ use crate::format::backup::{Blob, Chunk, Extent};
 use crate::format::crc64;
 use crate::metadata::MetadataError;
 use crate::metadata::rows::{
-    BucketRow, BucketState, DocumentRow, ExtentRun, NameRow, PartRow, Row, VersionRow,
+    AttributesRow, BucketRow, BucketState, DocumentRow, ExtentRun, NameRow, PartRow, Row,
+    VersionRow,
 };
 use crate::metadata::tables::{
-    EXTENTS, PARTS, document_key, parse_part_key, parse_version_key, part_key,
+    ATTRIBUTES, EXTENTS, PARTS, document_key, parse_part_key, parse_version_key, part_key,
+    version_key,
 };
+use crate::model::Attributes;
 use crate::object::body::{Body, BodyError, ExpectedDigests};
 
 /// A bucket in a backup.
 pub struct SavedBucket {
     /// How it was.
     pub info: BucketInfo,
-    row: BucketRow,
+    pub(super) row: BucketRow,
+}
+
+/// A version in a backup.
+pub(super) struct SavedVersion {
+    pub(super) position: VersionSeq,
+    pub(super) row: VersionRow,
 }
 
 /// A key with its versions, the newest first.
-pub(super) type History = (ObjectKey, Vec<VersionRow>);
+pub(super) type History = (ObjectKey, Vec<SavedVersion>);
 
 impl Backup {
     /// The bucket that had this name.
@@ -40,7 +49,7 @@ impl Backup {
         let named = named.ok_or_else(missing)?;
         let row = self.row::<BucketRow>(named.group()?, &named.bucket.to_bytes()).await?;
         let row = row.filter(|row| row.state == BucketState::Open).ok_or_else(missing)?;
-        Ok(SavedBucket { info: create::info(name.clone(), named, row.versioning)?, row })
+        Ok(SavedBucket { info: create::info(name.clone(), named, row.clone())?, row })
     }
 
     /// A document that is not sealed.
@@ -63,7 +72,7 @@ impl Backup {
             if seq.0 <= bucket.row.floor(&key) {
                 continue;
             }
-            let version = VersionRow::decode(value)?;
+            let version = SavedVersion { position: seq, row: VersionRow::decode(value)? };
             match all.last_mut() {
                 Some((last, versions)) if *last == key => versions.push(version),
                 _ => all.push((key, vec![version])),
@@ -73,10 +82,11 @@ impl Backup {
     }
 }
 
-/// The parts and the places of some versions. They are looked up together, so that each file of the
+/// The attributes, parts and places of some versions. They are looked up together, so that each file of the
 /// backup is read once for all of them.
 pub(super) struct Contents<'a> {
     backup: &'a Backup,
+    attributes: BTreeMap<VersionSeq, Attributes>,
     parts: BTreeMap<(u64, PartNumber), PartRow>,
     places: BTreeMap<ExtentId, (Extent, Blob, u64)>,
 }
@@ -84,10 +94,12 @@ pub(super) struct Contents<'a> {
 impl<'a> Contents<'a> {
     pub(super) async fn of(
         backup: &'a Backup,
-        bucket: &BucketInfo,
+        saved: &SavedBucket,
         all: &[History],
     ) -> Result<Self, BackupError> {
-        let versions: Vec<_> = all.iter().flat_map(|(_, versions)| versions).collect();
+        let (bucket, attributes) = (&saved.info, attributes_of(backup, saved, all).await?);
+        let versions: Vec<_> =
+            all.iter().flat_map(|(_, versions)| versions).map(|it| &it.row).collect();
         let mut wanted = BTreeSet::new();
         for parts in versions.iter().flat_map(|version| &version.parts) {
             let numbers = parts.layout.iter().map(|part| part.number.get());
@@ -112,7 +124,11 @@ impl<'a> Contents<'a> {
             let all = file.iter().flat_map(|file| file.iter().map(|place| (place.0.id, place)));
             places.extend(all.filter(|(id, _)| wanted.contains(&id.to_bytes()[..])));
         }
-        Ok(Self { backup, parts, places })
+        Ok(Self { backup, attributes, parts, places })
+    }
+
+    pub(super) fn attributes(&self, version: &SavedVersion) -> Option<&Attributes> {
+        self.attributes.get(&version.position)
     }
 
     pub(super) fn part(&self, holder: u64, number: PartNumber) -> Result<&PartRow, MetadataError> {
@@ -139,6 +155,32 @@ impl<'a> Contents<'a> {
         let cut = cut().filter(|_| crc64(&bytes) == extent.crc64);
         cut.map(|cut| bytes.slice_ref(cut)).ok_or(BackupError::Damaged(name))
     }
+}
+
+/// The attributes of these versions, by their positions.
+async fn attributes_of(
+    backup: &Backup,
+    saved: &SavedBucket,
+    all: &[History],
+) -> Result<BTreeMap<VersionSeq, Attributes>, BackupError> {
+    let mut attributes = BTreeMap::new();
+    if !saved.row.has_attributes {
+        return Ok(attributes);
+    }
+    let mut wanted = BTreeSet::new();
+    for (key, versions) in all {
+        wanted.extend(
+            versions.iter().map(|it| version_key(saved.info.id, key.as_bytes(), it.position)),
+        );
+    }
+    for chunk in having(backup.chunks(saved.info.group, ATTRIBUTES, &[]), &wanted) {
+        let table = backup.repository.table(chunk).await?;
+        for (key, value) in table.rows().filter(|(key, _)| wanted.contains(*key)) {
+            let (_, position) = parse_version_key(key).expect("made by `version_key`");
+            attributes.insert(position, AttributesRow::decode(value)?.attributes);
+        }
+    }
+    Ok(attributes)
 }
 
 /// The chunks that span any of these keys.

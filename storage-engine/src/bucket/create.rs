@@ -4,16 +4,18 @@
 
 use super::{BucketError, BucketInfo, CreateBucket, Versioning};
 use crate::metadata::MetadataError;
-use crate::metadata::command::{Command, Outcome};
+use crate::metadata::command::{BucketSetting, Command, Outcome};
 use crate::metadata::query;
-use crate::metadata::rows::{BucketState, NameRow};
-use crate::model::Asker;
+use crate::metadata::rows::{BucketRow, BucketState, NameRow};
+use crate::model::{Asker, LockConfiguration};
 use crate::store::Store;
 use coffer_types::{AccountId, BucketId, BucketName, GroupId};
 
 /// Creates a bucket.
 pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<BucketInfo, BucketError> {
-    let CreateBucket { name, owner, location, .. } = create;
+    let CreateBucket { name, owner, location, object_lock } = create;
+    let lock = object_lock.then(LockConfiguration::default);
+    let versioning = if object_lock { Versioning::Enabled } else { Versioning::Off };
     loop {
         if let Some(taken) = taken_by(store, &name).await? {
             return Err(BucketError::Exists { name, owner: taken });
@@ -21,11 +23,17 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
         let bucket = store.next_bucket_id();
         let group = lightest_group(store)?;
         store.propose(group, Command::OpenBucket { bucket }).await?;
+        // Before the name is taken, so that no client ever sees the bucket without its lock.
+        if let Some(lock) = lock {
+            store.propose(group, Command::SetVersioning { bucket, versioning }).await?;
+            let setting = BucketSetting::Lock(lock);
+            store.propose(group, Command::SetBucket { bucket, setting }).await?;
+        }
         let (wanted, place) = (name.clone(), location.clone());
         let take = Command::TakeName { name: wanted, bucket, owner, group, location: place };
         match store.commit(GroupId::SYSTEM, take).await? {
             Outcome::Named { created } => {
-                let (id, versioning) = (bucket, Versioning::Off);
+                let (id, encryption) = (bucket, None);
                 return Ok(BucketInfo {
                     name,
                     id,
@@ -34,8 +42,8 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
                     created,
                     versioning,
                     location,
-                    lock: None,
-                    encryption: None,
+                    lock,
+                    encryption,
                 });
             }
             // Another request took the name first. The loop looks again, because that bucket may
@@ -90,19 +98,10 @@ fn lightest_group(store: &Store) -> Result<GroupId, BucketError> {
 pub(crate) fn info(
     name: BucketName,
     row: NameRow,
-    versioning: Versioning,
+    settings: BucketRow,
 ) -> Result<BucketInfo, MetadataError> {
     let group = row.group()?;
     let NameRow { bucket: id, owner, created, location, .. } = row;
-    Ok(BucketInfo {
-        name,
-        id,
-        group,
-        owner,
-        created,
-        versioning,
-        location,
-        lock: None,
-        encryption: None,
-    })
+    let BucketRow { versioning, lock, encryption, .. } = settings;
+    Ok(BucketInfo { name, id, group, owner, created, versioning, location, lock, encryption })
 }

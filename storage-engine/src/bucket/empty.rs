@@ -128,6 +128,7 @@ fn prepare(
 fn dropped(bucket: &BucketRef, outcome: &Outcome) -> Result<(), BucketError> {
     match outcome {
         Outcome::Done => Ok(()),
+        Outcome::BucketLocked => Err(BucketError::Locked(bucket.name().clone())),
         Outcome::TooManyDrops => Err(BucketError::TooManyDrops(bucket.name().clone())),
         _ => Err(BucketError::NotFound(bucket.name().clone())),
     }

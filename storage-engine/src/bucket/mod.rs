@@ -5,6 +5,7 @@ pub(crate) mod create;
 pub(crate) mod empty;
 pub(crate) mod read;
 pub(crate) mod remove;
+pub(crate) mod settings;
 #[cfg(test)]
 mod tests;
 pub(crate) mod unfinished;
@@ -14,6 +15,7 @@ use coffer_types::{AccountId, BucketName};
 
 use crate::error::ErrorKind;
 use crate::metadata::MetadataError;
+use crate::model::RetentionPeriod;
 
 pub use crate::model::{BucketInfo, BucketRef, BucketStats, ListBuckets, Versioning};
 pub use empty::{BucketMoment, DropOnceOutcome, SweepProgress};
@@ -63,6 +65,22 @@ pub enum BucketError {
     /// The given moment belongs to another bucket that had this name, or is in the future.
     #[error("the given log position does not belong to the bucket {0}")]
     NoSuchMoment(BucketName),
+    /// Object lock was requested for a bucket whose versioning is not enabled.
+    #[error("versioning must be enabled on the bucket {0} before object lock can be")]
+    LockNeedsVersioning(BucketName),
+    /// Versioning cannot be suspended, because the bucket has object lock.
+    #[error("the bucket {0} has object lock, so its versioning cannot be suspended")]
+    LockKeepsVersioning(BucketName),
+    /// A prefix cannot be dropped, because the bucket has object lock.
+    #[error("the bucket {0} has object lock, so its versions can only be deleted one by one")]
+    Locked(BucketName),
+    /// The period of a default retention is zero or too long.
+    #[error(
+        "a default retention must be 1 to {} days, or 1 to {} years",
+        RetentionPeriod::DAYS_MAX,
+        RetentionPeriod::YEARS_MAX
+    )]
+    InvalidRetentionPeriod,
     /// The metadata could not be read or written.
     #[error(transparent)]
     Metadata(#[from] MetadataError),
@@ -76,7 +94,11 @@ impl BucketError {
             Self::Exists { .. }
             | Self::NotEmpty(_)
             | Self::TooManyDrops(_)
+            | Self::LockNeedsVersioning(_)
+            | Self::LockKeepsVersioning(_)
+            | Self::Locked(_)
             | Self::NoSuchMoment(_) => ErrorKind::Conflict,
+            Self::InvalidRetentionPeriod => ErrorKind::Invalid,
             Self::Metadata(error) => error.kind(),
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use coffer_types::{AccountId, BucketId, BucketName, GroupId};
 
 use super::create::info;
-use super::{BucketError, BucketInfo, BucketPage, BucketRef, BucketStats, ListBuckets, Versioning};
+use super::{BucketError, BucketInfo, BucketPage, BucketRef, BucketStats, ListBuckets};
 use crate::metadata::MetadataError;
 use crate::metadata::query;
 use crate::metadata::rows::{BucketRow, BucketState, NameRow, Row};
@@ -14,7 +14,7 @@ use crate::store::Store;
 /// A bucket by its name.
 pub(crate) fn get(store: &Store, name: &BucketName) -> Result<BucketInfo, BucketError> {
     let (row, bucket) = open_bucket(store, name)?;
-    Ok(info(name.clone(), row, bucket.versioning)?)
+    Ok(info(name.clone(), row, bucket)?)
 }
 
 fn named(store: &Store, name: &BucketName) -> Result<NameRow, BucketError> {
@@ -47,17 +47,16 @@ pub(crate) fn list(store: &Store, list: &ListBuckets) -> Result<BucketPage, Buck
     let mut buckets = Vec::with_capacity(names.len());
     for (name, row) in names {
         // A bucket that is being deleted is no longer open, and is not listed.
-        if let Some(versioning) = versioning(store, &row)? {
-            buckets.push(info(name, row, versioning)?);
+        if let Some(settings) = settings(store, &row)? {
+            buckets.push(info(name, row, settings)?);
         }
     }
     Ok(BucketPage { buckets, truncated })
 }
 
-fn versioning(store: &Store, row: &NameRow) -> Result<Option<Versioning>, MetadataError> {
+fn settings(store: &Store, row: &NameRow) -> Result<Option<BucketRow>, MetadataError> {
     let bucket = query::bucket(&store.view(row.group()?), row.bucket)?;
-    let open = bucket.filter(|bucket| bucket.state == BucketState::Open);
-    Ok(open.map(|bucket| bucket.versioning))
+    Ok(bucket.filter(|bucket| bucket.state == BucketState::Open))
 }
 
 /// Exact counters.

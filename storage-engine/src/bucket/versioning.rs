@@ -14,6 +14,9 @@ pub(crate) async fn set(
     let set = Command::SetVersioning { bucket: id, versioning };
     match store.commit(group, set).await? {
         Outcome::NoBucket => Err(BucketError::NotFound(bucket.name().clone())),
+        Outcome::LockNeedsVersioning => {
+            Err(BucketError::LockKeepsVersioning(bucket.name().clone()))
+        }
         _ => Ok(()),
     }
 }

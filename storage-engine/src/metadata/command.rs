@@ -10,21 +10,32 @@
 
 use coffer_types::{
     AccountId, BucketId, BucketName, ChecksumValue, ExtentId, GroupId, ObjectKey, PartNumber,
-    Timestamp, UploadId, VersionSeq,
+    UploadId, VersionSeq,
 };
 use serde::{Deserialize, Serialize};
 
 mod drop_up_to;
+mod extras;
+mod lifecycle;
+mod outcome;
 mod restore_version;
+mod settings;
 mod write_batch;
 
 use crate::model::{
-    AuditEntry, BucketStats, ChecksumKind, PartLayout, StoredHeader, TagRow, Trail, UploadChecksum,
-    VersionName, Versioning, WriteCondition,
+    AuditEntry, ChecksumKind, PartLayout, StoredHeader, TagRow, Trail, UploadChecksum, VersionName,
+    Versioning, WriteCondition,
 };
 
 pub(crate) use drop_up_to::{DropOnce, DropUpTo};
+pub(crate) use extras::{ExtendedWrite, ObjectWrite, Sealed, WriteExtras};
+pub(crate) use lifecycle::{
+    ExpiryBatch, KeyVerdict, LifecycleCommand, LifecycleOutcome, Removal, RuleContext, Scan,
+    Schedule,
+};
+pub use outcome::Outcome;
 pub(crate) use restore_version::{RestoreVersion, Restored};
+pub(crate) use settings::{BucketSetting, SetAttribute};
 pub(crate) use write_batch::{DocumentWrite, Write};
 
 /// A new extent of a command. Its shards are durable already, or are in the same batch.
@@ -350,6 +361,30 @@ pub enum Command {
     MoveExtents(Vec<MovedExtent>),
     /// Data group: as [`Self::DropUpTo`], unless the same request was seen before.
     DropOnce(DropOnce),
+    /// Data group: a write with attributes or encrypted bytes; see [`Self::with_extras`].
+    Extended(Box<ExtendedWrite>),
+    /// Data group: a setting of a bucket is changed.
+    SetBucket {
+        /// The bucket.
+        bucket: BucketId,
+        /// The new setting.
+        setting: BucketSetting,
+    },
+    /// Data group: an attribute of a version is changed.
+    SetAttribute(Box<SetAttribute>),
+    /// Data group: a version is deleted, even if it has a retention in governance mode.
+    DeleteGoverned {
+        /// The bucket.
+        bucket: BucketId,
+        /// The key.
+        key: ObjectKey,
+        /// Which version.
+        version: VersionName,
+        /// Conditions on that version.
+        condition: WriteCondition,
+    },
+    /// Data group: lifecycle rules are changed or carried out.
+    Lifecycle(LifecycleCommand),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
@@ -413,7 +448,8 @@ impl Command {
     /// `None` for commands on an existing upload: without its bucket there is no upload either.
     pub fn writes_to(&self) -> Option<BucketId> {
         match self {
-            Self::SetVersioning { bucket, .. } => Some(*bucket),
+            Self::SetVersioning { bucket, .. } | Self::SetBucket { bucket, .. } => Some(*bucket),
+            Self::Extended(extended) => extended.write.command().writes_to(),
             Self::PutVersion(put) => Some(put.bucket),
             Self::BeginUpload(upload) => Some(upload.bucket),
             Self::CopyVersion(copy) => Some(copy.bucket),
@@ -421,6 +457,17 @@ impl Command {
             Self::WriteBatch(writes) => writes.iter().find_map(Write::adds_to),
             Self::Audited(_, command) => command.writes_to(),
             _ => None,
+        }
+    }
+
+    /// Whether it is proposed only for a bucket with object lock.
+    pub(crate) fn implies_lock(&self) -> bool {
+        match self {
+            Self::Extended(extended) => {
+                extended.extras.attributes.as_ref().is_some_and(|it| it.has_lock())
+            }
+            Self::Audited(_, command) => command.implies_lock(),
+            _ => false,
         }
     }
 
@@ -439,6 +486,7 @@ impl Command {
             Self::WriteBatch(writes) => {
                 writes.iter_mut().flat_map(Write::new_extents_mut).for_each(visit);
             }
+            Self::Extended(extended) => extended.write.new_extents_mut().iter_mut().for_each(visit),
             Self::Audited(_, command) => command.each_new_extent(visit),
             _ => {}
         }
@@ -448,6 +496,7 @@ impl Command {
     pub(crate) fn placeholders(&self) -> usize {
         match self {
             Self::WriteBatch(writes) => Write::positions(writes).saturating_sub(1),
+            Self::Lifecycle(command) => command.placeholders(),
             Self::Audited(_, command) => command.placeholders(),
             _ => 0,
         }
@@ -460,6 +509,7 @@ impl Command {
             | Self::DropBucket { .. }
             | Self::FreeName { .. }
             | Self::DeleteVersion { .. }
+            | Self::DeleteGoverned { .. }
             | Self::Collected { .. }
             | Self::MoveExtents(_)
             | Self::AbortUpload { .. }
@@ -471,6 +521,7 @@ impl Command {
             | Self::AdvanceFeed { .. }
             | Self::TrimAudit { .. }
             | Self::CloseFeed { .. } => true,
+            Self::Lifecycle(command) => command.frees_space(),
             Self::Audited(_, command) => command.frees_space(),
             Self::PutDocument { bytes, .. } => bytes.is_none(),
             // An empty batch only carries an entry of the audit.
@@ -484,140 +535,10 @@ impl Command {
             | Self::CompleteUpload(_)
             | Self::CopyVersion(_)
             | Self::RestoreVersion(_)
+            | Self::Extended(_)
+            | Self::SetBucket { .. }
+            | Self::SetAttribute(_)
             | Self::OpenFeed { .. } => false,
-        }
-    }
-}
-
-/// What applying a command did. Refusals are outcomes too: they are decided in log order and are
-/// the same on every replay.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
-    /// Done, without further details.
-    Done,
-    /// The bucket has its name.
-    Named {
-        /// When it got the name, by the clock.
-        created: Timestamp,
-    },
-    /// The name is taken.
-    NameTaken,
-    /// The bucket is not in the state that the command requires. Usually it does not exist.
-    NoBucket,
-    /// The bucket still has versions or delete markers.
-    NotEmpty,
-    /// A version was committed.
-    Put {
-        /// Its name.
-        version: VersionName,
-        /// Whether the bucket keeps or kept versions, so that clients get the id.
-        versioned: bool,
-        /// When it was committed, by the clock.
-        modified: Timestamp,
-        /// Its bytes.
-        size: u64,
-        /// Its entity tag.
-        etag: TagRow,
-    },
-    /// A version was removed, or a delete marker was added, unless there was nothing to do.
-    Deleted {
-        /// The version that the command named, or the new delete marker; `None` if the command
-        /// named no version and the bucket never kept any.
-        version: Option<VersionName>,
-        /// Whether that is a delete marker.
-        delete_marker: bool,
-        /// Whether anything changed.
-        changed: bool,
-    },
-    /// A condition did not hold.
-    PreconditionFailed(&'static str),
-    /// A condition on an existing version found none.
-    NothingToMatch,
-    /// All writes of a batch were made.
-    Batch {
-        /// The revision of the documents that were written; 0 if it has only removed.
-        revision: u64,
-    },
-    /// A write of a batch to an object was refused.
-    WriteRefused {
-        /// Its position in the batch.
-        write: usize,
-        /// What it would have been answered as a command of its own.
-        why: Box<Outcome>,
-    },
-    /// A document has another revision.
-    DocumentConflict {
-        /// Its position in the batch.
-        write: usize,
-        /// The revision it has; 0 if it does not exist.
-        actual: u64,
-    },
-    /// An upload began.
-    UploadBegun {
-        /// Its id.
-        upload: UploadId,
-    },
-    /// A part was committed.
-    PartPut {
-        /// When, by the clock.
-        modified: Timestamp,
-    },
-    /// There is no such upload.
-    NoUpload,
-    /// The parts of the upload have changed since the command was made.
-    UploadChanged,
-    /// The version to copy is not there any more.
-    SourceGone,
-    /// Too many prefixes of the bucket are still being swept.
-    TooManyDrops,
-    /// The group has a receipt for this request.
-    Repeated,
-    /// The group cannot store another receipt until older ones expire.
-    TooManyReceipts,
-    /// Rows were swept.
-    Swept {
-        /// Whether there is nothing more to sweep.
-        idle: bool,
-        /// If the command worked on a dropped prefix: its bucket, the prefix, and everything that
-        /// was removed so far.
-        prefix: Option<(BucketId, String, BucketStats)>,
-    },
-    /// The reader of the feed exists, and has dealt with the events up to a position.
-    FeedAt {
-        /// The position.
-        after: u64,
-    },
-    /// There is no such reader.
-    NoFeed,
-}
-
-impl Outcome {
-    /// Whether the command was carried out, and not refused.
-    pub fn took_effect(&self) -> bool {
-        match self {
-            Self::Done
-            | Self::Named { .. }
-            | Self::Put { .. }
-            | Self::Batch { .. }
-            | Self::UploadBegun { .. }
-            | Self::PartPut { .. }
-            | Self::Swept { .. }
-            | Self::FeedAt { .. } => true,
-            Self::Deleted { changed, .. } => *changed,
-            Self::NameTaken
-            | Self::NoBucket
-            | Self::NotEmpty
-            | Self::PreconditionFailed(_)
-            | Self::NothingToMatch
-            | Self::DocumentConflict { .. }
-            | Self::WriteRefused { .. }
-            | Self::NoUpload
-            | Self::UploadChanged
-            | Self::SourceGone
-            | Self::TooManyDrops
-            | Self::Repeated
-            | Self::TooManyReceipts
-            | Self::NoFeed => false,
         }
     }
 }

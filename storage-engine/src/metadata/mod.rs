@@ -4,6 +4,7 @@ pub(crate) mod apply;
 pub(crate) mod command;
 pub(crate) mod condition;
 pub(crate) mod invariants;
+pub(crate) mod lifecycle;
 mod log;
 pub(crate) mod query;
 pub(crate) mod rows;

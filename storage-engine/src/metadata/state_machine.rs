@@ -257,7 +257,8 @@ impl StateMachines {
                 let Some(bucket) = placed.command.writes_to() else { continue };
                 let opens = Command::OpenBucket { bucket };
                 if mine[..at].iter().all(|earlier| *earlier.command != opens) {
-                    open_lost_bucket(&mut transaction, placed.point, bucket)?;
+                    let has_lock = placed.command.implies_lock();
+                    open_lost_bucket(&mut transaction, placed.point, bucket, has_lock)?;
                 }
             }
             transaction.commit(position);

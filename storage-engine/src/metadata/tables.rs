@@ -19,7 +19,7 @@
 //! | `refs` | extent id ‖ bucket id ‖ version_seq ‖ part |
 //! | `uploads` | bucket id ‖ escaped key ‖ 0x00 0x00 ‖ upload |
 //! | `parts` | bucket id ‖ upload, or the version of a copy ‖ part number |
-//! | `lifecycle_due` | day ‖ bucket id ‖ key ‖ version |
+//! | `lifecycle_due` | rules, their state and hints: see [`super::lifecycle`] |
 //! | `repair` | extent id ‖ shard |
 //! | `gc` | sequence ‖ extent id |
 //! | `commands_seen` | receipts: `q`, the queue; `q` ‖ number, a place in it; `r` ‖ fingerprint |

@@ -9,9 +9,11 @@ mod asker;
 mod attributes;
 mod audit;
 mod bucket;
+mod calendar;
 mod encryption;
 mod event;
 mod group;
+mod lifecycle;
 mod listing;
 mod lock;
 mod options;
@@ -21,16 +23,22 @@ mod upload;
 mod version;
 
 pub use asker::Asker;
-pub use attributes::Attributes;
+pub use attributes::{AttributeChange, Attributes};
 pub use audit::{AuditEntry, Trail};
 pub use bucket::{BucketInfo, BucketRef, BucketStats, ListBuckets, Versioning};
 pub use encryption::{
     BucketEncryption, CustomerKey, DefaultEncryption, EncryptionInfo, EncryptionRequest,
 };
+pub use encryption::{InvalidKeyName, KeyName, KeyState};
 pub use event::{Change, Event, Origin};
+pub use lifecycle::{
+    Expiry, Filter, FilterForm, InvalidRules, LifecycleProgress, LifecycleRules, NoncurrentExpiry,
+    RemovalCounts, RemovalKind, Rule, RuleField, RuleProblem, TransitionMinimum,
+};
 pub use listing::{ListEntry, ListObjects, ListVersions, ObjectPage, ObjectSummary, VersionPage};
 pub use lock::{
-    DefaultRetention, LegalHold, LockConfiguration, Retention, RetentionMode, RetentionPeriod,
+    DefaultRetention, LegalHold, LockConfiguration, LockReason, Retention, RetentionMode,
+    RetentionPeriod,
 };
 pub use options::{Expiration, ReadOptions, WriteOptions};
 pub use parts::{InvalidLayout, PartLayout, PartPlace};
@@ -41,5 +49,7 @@ pub use version::{
     TagCondition, VersionId, VersionInfo, WriteCondition,
 };
 
+pub(crate) use encryption::{Envelope, Master, MasterId};
 pub(crate) use group::all_groups;
+pub(crate) use lifecycle::{Day, TrustedClock};
 pub(crate) use version::{TagRow, VersionName};

@@ -35,7 +35,7 @@ pub struct DeleteDone {
 /// Deletes a version or hides a key.
 pub(crate) async fn delete(store: &Store, delete: DeleteObject) -> Result<DeleteDone, ObjectError> {
     let target = find::target(store, &delete.bucket)?;
-    let DeleteObject { bucket: named, key, version, condition, .. } = delete;
+    let DeleteObject { bucket: named, key, version, condition, bypass_governance } = delete;
     let unconditional = condition == WriteCondition::default();
     if unconditional && version.is_none() && target.row.versioning == Versioning::Off {
         // If there is nothing to delete, nothing needs to be logged: the view includes every
@@ -45,9 +45,13 @@ pub(crate) async fn delete(store: &Store, delete: DeleteObject) -> Result<Delete
         }
     }
     let bucket = target.bucket;
-    let version = version.map(Into::into);
-    let command = Command::DeleteVersion { bucket, key, version, condition };
-    match store.propose(target.group, command).await? {
+    let command = match version.map(Into::into) {
+        Some(version) if bypass_governance => {
+            Command::DeleteGoverned { bucket, key, version, condition }
+        }
+        version => Command::DeleteVersion { bucket, key, version, condition },
+    };
+    match store.commit(target.group, command).await? {
         Outcome::Deleted { version, delete_marker, changed: _ } => {
             Ok(DeleteDone { version: version.map(Into::into), delete_marker })
         }

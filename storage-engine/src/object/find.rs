@@ -6,8 +6,10 @@ use super::{ObjectError, RangeCondition, ReadCondition, TagCondition, VersionId,
 use crate::bucket::{BucketError, BucketRef, read};
 use crate::damage::DamagedVersion;
 use crate::index::IndexView;
+use crate::metadata::MetadataError;
 use crate::metadata::query::{self, KeyView};
 use crate::metadata::rows::{BucketRow, BucketState, VersionRow};
+use crate::model::{Attributes, Retention};
 use crate::store::Store;
 
 /// An open bucket and its group's index at one position.
@@ -21,7 +23,43 @@ pub(crate) struct Target {
 impl Target {
     /// One of its keys.
     pub(crate) fn key<'v>(&'v self, key: &'v ObjectKey) -> KeyView<'v> {
-        KeyView { view: &self.view, bucket: self.bucket, key, floor: self.row.floor(key) }
+        KeyView::new(&self.view, self.bucket, &self.row, key)
+    }
+
+    /// Everything about a version of one of its keys, except when it expires.
+    pub(crate) fn info(&self, key: ObjectKey, found: Found) -> Result<VersionInfo, MetadataError> {
+        let attributes = query::attributes(self.key(&key), found.seq)?;
+        Ok(query::info(key, found.seq, found.row, attributes, found.is_latest))
+    }
+
+    /// Rejects attributes that a new version cannot have, before its body is received.
+    pub(crate) fn check_attributes(
+        &self,
+        store: &Store,
+        attributes: Option<&Attributes>,
+    ) -> Result<(), ObjectError> {
+        match attributes {
+            Some(attributes) if attributes.has_lock() => {
+                self.check_lock(store, attributes.retention)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Rejects a request that sets a lock unless the bucket has object lock, and the retention, if
+    /// there is one, ends in the future.
+    pub(crate) fn check_lock(
+        &self,
+        store: &Store,
+        retention: Option<Retention>,
+    ) -> Result<(), ObjectError> {
+        if self.row.lock.is_none() {
+            return Err(ObjectError::LockNotEnabled);
+        }
+        if retention.is_some_and(|retention| retention.until <= store.world().clock.wall()) {
+            return Err(ObjectError::RetentionInPast);
+        }
+        Ok(())
     }
 }
 
@@ -45,6 +83,13 @@ pub(crate) struct Found {
     pub(crate) seq: VersionSeq,
     pub(crate) row: VersionRow,
     pub(crate) is_latest: bool,
+}
+
+impl Found {
+    /// The id by which clients name it.
+    pub(crate) fn id(&self) -> VersionId {
+        id_of(self.seq, &self.row)
+    }
 }
 
 /// Finds the version that a read is about.
@@ -170,7 +215,7 @@ mod tests {
             checksums: Vec::new(),
             checksum_kind: ChecksumKind::FullObject,
             parts: PartLayout::default(),
-            position: coffer_types::VersionSeq(0),
+            position: VersionSeq(0),
             attributes: None,
             encryption: None,
             expiration: None,

@@ -14,9 +14,10 @@ pub mod put;
 use coffer_types::{BucketName, ChecksumAlgorithm, ChecksumValue, PartNumber, Timestamp};
 
 use crate::error::ErrorKind;
+use crate::keys::EncryptionError;
 use crate::metadata::MetadataError;
 use crate::metadata::command::Outcome;
-use crate::model::{BucketRef, UploadChecksum};
+use crate::model::{BucketRef, LockReason, UploadChecksum};
 use crate::ports::ReadError;
 
 pub use self::digest::checksum_of;
@@ -160,12 +161,28 @@ pub enum ObjectError {
         /// How many parts it has.
         count: u16,
     },
-    /// The parts of an upload, or the source of a copy, changed during every attempt.
-    #[error("the upload or the source of the copy was changed by other requests; try again")]
+    /// The version or the parts of the upload were changed by other requests during the call.
+    #[error("the object or the upload was changed by other requests; try again")]
     Conflict,
     /// Something is wrong with the source of a copy.
     #[error("the source of the copy: {0}")]
     Source(#[source] Box<Self>),
+    /// Object lock protects the version from removal, or its retention from this change.
+    #[error("the version is protected by object lock: {0}")]
+    Locked(LockReason),
+    /// A retention or a legal hold was requested in a bucket without object lock.
+    #[error("the bucket does not have object lock enabled")]
+    LockNotEnabled,
+    /// The requested retention has already ended.
+    #[error("the end of a retention must be in the future")]
+    RetentionInPast,
+    /// The caller may not do this to the version that was found. Only callers of the engine return
+    /// it, because the engine knows no permissions.
+    #[error("access denied for {0}")]
+    NotPermitted(&'static str),
+    /// The version cannot be encrypted or decrypted as requested.
+    #[error(transparent)]
+    Encryption(#[from] EncryptionError),
     /// The metadata could not be read or written.
     #[error(transparent)]
     Metadata(#[from] MetadataError),
@@ -195,8 +212,12 @@ impl ObjectError {
             | Self::PartWithoutChecksum { .. }
             | Self::ChecksumMismatchesUpload { .. }
             | Self::WrongUploadSize { .. }
+            | Self::NotPermitted(_)
+            | Self::LockNotEnabled
+            | Self::RetentionInPast
             | Self::NoSuchPart { .. } => ErrorKind::Invalid,
-            Self::Conflict => ErrorKind::Conflict,
+            Self::Conflict | Self::Locked(_) => ErrorKind::Conflict,
+            Self::Encryption(error) => error.kind(),
             Self::Source(error) => error.kind(),
             Self::Corrupt | Self::Missing => ErrorKind::Corrupt,
             Self::Unreadable(_) => ErrorKind::Unavailable,
@@ -223,6 +244,8 @@ pub(crate) fn refusal(outcome: Outcome, bucket: &BucketRef) -> ObjectError {
         Outcome::NoBucket => ObjectError::NoSuchBucket(bucket.name().clone()),
         Outcome::PreconditionFailed(name) => ObjectError::PreconditionFailed(name),
         Outcome::NothingToMatch => ObjectError::NothingToMatch,
+        Outcome::Locked(reason) => ObjectError::Locked(*reason),
+        Outcome::LockNotEnabled => ObjectError::LockNotEnabled,
         other => unreachable!("an object command has no outcome {other:?}"),
     }
 }

@@ -5,6 +5,7 @@ use std::ops::Bound;
 
 use coffer_types::{BucketId, ObjectKey};
 
+use super::attributes::Extras;
 use super::version::Change;
 use super::{LogPoint, Tables, change, document, extent, feed, upload};
 use crate::metadata::MetadataError;
@@ -62,12 +63,13 @@ fn try_all(
             Write::Put(put) => run(tables, at, &Command::PutVersion(put.clone()))?,
             Write::Copy(copy) => run(tables, at, &Command::CopyVersion(copy.clone()))?,
             Write::Part(part) => run(tables, at, &Command::PutPart(part.clone()))?,
+            Write::Extended(write) => run(tables, at, &Command::Extended(write.clone()))?,
             Write::Delete(bucket, key, condition) => {
                 let (bucket, key, condition) = (*bucket, key.clone(), condition.clone());
                 run(tables, at, &Command::DeleteVersion { bucket, key, version: None, condition })?
             }
             Write::Complete(completion, key) => {
-                let outcome = upload::complete_as(tables, at, completion, key)?;
+                let outcome = upload::complete_as(tables, at, completion, key, Extras::default())?;
                 let told = Completion { key: key.clone(), ..completion.clone() };
                 tell(tables, at, &Command::CompleteUpload(told), outcome)?
             }
@@ -87,7 +89,7 @@ fn try_all(
 }
 
 /// Applies a write as the command that it stands for. Returns the outcome if it is a refusal.
-fn run(
+pub(super) fn run(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     command: &Command,

@@ -3,9 +3,9 @@
 
 use coffer_types::{AccountId, BucketId, BucketName, GroupId};
 
-use super::{LogPoint, Tables, sweep};
+use super::{LogPoint, Tables, lifecycle, sweep};
 use crate::metadata::MetadataError;
-use crate::metadata::command::Outcome;
+use crate::metadata::command::{BucketSetting, Outcome};
 use crate::metadata::rows::{BucketRow, BucketState, LoadRow, NameRow, Route, StatsRow};
 use crate::metadata::tables::UPLOADS;
 use crate::model::Versioning;
@@ -19,15 +19,7 @@ pub(super) fn open(
     if tables.get::<BucketRow>(&key)?.is_some() {
         return Ok(Outcome::NoBucket);
     }
-    let row = BucketRow {
-        state: BucketState::Open,
-        created: at.times.clock,
-        versioning: Versioning::Off,
-        lock_default: None,
-        quota: None,
-        drops: Vec::new(),
-    };
-    tables.put(&key, &row);
+    tables.put(&key, &BucketRow::new(at.times.clock));
     tables.put(&key, &StatsRow { written: at.index, ..StatsRow::default() });
     Ok(Outcome::Done)
 }
@@ -56,11 +48,13 @@ pub(super) fn seal(
 
 pub(super) fn drop_rows(
     tables: &mut Tables<'_, '_>,
+    at: LogPoint,
     bucket: BucketId,
 ) -> Result<Outcome, MetadataError> {
     let key = bucket.to_bytes();
     match tables.get::<BucketRow>(&key)? {
         Some(row) if row.state == BucketState::Sealed => {
+            lifecycle::forget_bucket(tables, at, bucket)?;
             tables.remove::<BucketRow>(&key);
             tables.remove::<StatsRow>(&key);
             Ok(Outcome::Done)
@@ -121,7 +115,29 @@ pub(super) fn set_versioning(
     let Some(mut row) = tables.open_bucket(bucket)? else {
         return Ok(Outcome::NoBucket);
     };
+    if row.lock.is_some() && versioning != Versioning::Enabled {
+        return Ok(Outcome::LockNeedsVersioning);
+    }
     row.versioning = versioning;
+    tables.put(&bucket.to_bytes(), &row);
+    Ok(Outcome::Done)
+}
+
+pub(super) fn set(
+    tables: &mut Tables<'_, '_>,
+    bucket: BucketId,
+    setting: &BucketSetting,
+) -> Result<Outcome, MetadataError> {
+    let Some(mut row) = tables.open_bucket(bucket)? else {
+        return Ok(Outcome::NoBucket);
+    };
+    match setting {
+        BucketSetting::Lock(_) if row.versioning != Versioning::Enabled => {
+            return Ok(Outcome::LockNeedsVersioning);
+        }
+        BucketSetting::Lock(lock) => row.lock = Some(*lock),
+        BucketSetting::Encryption(encryption) => row.encryption.clone_from(encryption),
+    }
     tables.put(&bucket.to_bytes(), &row);
     Ok(Outcome::Done)
 }

@@ -3,6 +3,7 @@
 
 use coffer_types::{PartNumber, VersionSeq};
 
+use super::attributes::Extras;
 use super::{LogPoint, Tables, extent};
 use crate::metadata::MetadataError;
 use crate::metadata::apply::version::Change;
@@ -56,11 +57,12 @@ pub(super) fn range(
     Ok(Ok(runs))
 }
 
-/// Commits a copy of a version.
+/// Commits a copy of a version. It has only the attributes of `extras`, none of the source.
 pub(super) fn version(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     copy: &CopyVersion,
+    extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
     let Some(change) = Change::begin(tables, at, copy.bucket, &copy.key)? else {
         return Ok(Outcome::NoBucket);
@@ -68,7 +70,7 @@ pub(super) fn version(
     let Some(from) = source(tables, &copy.source)? else {
         return Ok(Outcome::SourceGone);
     };
-    if let Err(outcome) = change.check(&copy.condition) {
+    if let Err(outcome) = change.admit(&copy.condition, extras) {
         return Ok(outcome);
     }
     let position = VersionSeq(at.index);
@@ -90,7 +92,6 @@ pub(super) fn version(
     };
     let row = VersionRow {
         class: copy.class,
-        transform: from.transform,
         size: from.size,
         stored_size: from.stored_size,
         etag: from.etag,
@@ -103,5 +104,5 @@ pub(super) fn version(
         key_envelope: from.key_envelope,
         ..VersionRow::empty(at.times.clock)
     };
-    change.commit(tables, row)
+    change.commit(tables, row, extras.row(at), extras)
 }

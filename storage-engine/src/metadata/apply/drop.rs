@@ -7,6 +7,9 @@
 //! listings skip it in one step, and if it covers the whole bucket, the counters are reset at once.
 //! Otherwise the counters shrink row by row with the sweep, because the total is not known in
 //! advance.
+//!
+//! A drop does not look at what it hides, so a bucket with object lock rejects it. A drop from
+//! before the lock was enabled is swept as usual: nothing that it hides can get a lock.
 
 use coffer_types::{BucketId, ObjectKey};
 
@@ -31,6 +34,9 @@ pub(super) fn prefix(
     let Some(mut row) = tables.open_bucket(bucket)? else {
         return Ok(Outcome::NoBucket);
     };
+    if row.lock.is_some() {
+        return Ok(Outcome::BucketLocked);
+    }
     if prefix.is_empty() {
         // This drop covers everything that earlier ones cover, and resets the counters.
         for mark in row.drops.drain(..) {
@@ -58,6 +64,9 @@ pub(super) fn up_to(
     let Some(mut row) = tables.open_bucket(asked.bucket)? else {
         return Ok(Outcome::NoBucket);
     };
+    if row.lock.is_some() {
+        return Ok(Outcome::BucketLocked);
+    }
     // A drop reaches at most up to the command before it, whatever was requested.
     let last = at.index.saturating_sub(1);
     let is_planted = tables.planted.is(PlantedBug::DropBeyondMoment);
@@ -81,24 +90,22 @@ pub(super) fn up_to(
     Ok(Outcome::Done)
 }
 
-/// Whether a write to this key must be noted in the bucket's row: a drop covers the key, and
-/// nothing below its prefix was written since.
-pub(super) fn is_unmarked(row: &BucketRow, key: &ObjectKey) -> bool {
-    row.drops.iter().any(|mark| mark.covers(key.as_str()) && mark.left == Left::Nothing)
-}
-
-/// Notes such a write. Listings can then no longer skip all that the drop covers in one step.
+/// Notes the first write below a dropped prefix. Listings can then no longer skip all that the drop
+/// covers in one step.
 pub(super) fn mark_written(
     tables: &mut Tables<'_, '_>,
     bucket: BucketId,
-    mut row: BucketRow,
+    row: &mut BucketRow,
     key: &ObjectKey,
 ) {
+    let mut has_changed = false;
     let covering = row.drops.iter_mut().filter(|mark| mark.covers(key.as_str()));
     for mark in covering.filter(|mark| mark.left == Left::Nothing) {
-        mark.left = Left::Newer;
+        (mark.left, has_changed) = (Left::Newer, true);
     }
-    tables.put(&bucket.to_bytes(), &row);
+    if has_changed {
+        tables.put(&bucket.to_bytes(), row);
+    }
 }
 
 /// Whether a row of `objects` was deleted by a drop that keeps newer versions. Such a row is

@@ -2,6 +2,8 @@
 
 use std::ops::Bound;
 
+use coffer_types::{BucketId, ObjectKey};
+
 use super::{LogPoint, Tables};
 use crate::index::TableId;
 use crate::metadata::MetadataError;
@@ -48,35 +50,12 @@ fn change(command: &Command, outcome: &Outcome) -> Option<Change> {
         (Command::SetVersioning { bucket, versioning }, Outcome::Done) => {
             Change::VersioningSet { bucket: *bucket, versioning: *versioning }
         }
-        (Command::PutVersion(put), Outcome::Put { version, size, etag, .. }) => {
-            Change::VersionPut {
-                bucket: put.bucket,
-                key: put.key.clone(),
-                version: *version,
-                size: *size,
-                etag: etag.clone(),
-                origin: Origin::Put,
-            }
+        (Command::PutVersion(put), _) => version_put(put.bucket, &put.key, Origin::Put, outcome)?,
+        (Command::CopyVersion(copy), _) => {
+            version_put(copy.bucket, &copy.key, Origin::Copy, outcome)?
         }
-        (Command::CopyVersion(copy), Outcome::Put { version, size, etag, .. }) => {
-            Change::VersionPut {
-                bucket: copy.bucket,
-                key: copy.key.clone(),
-                version: *version,
-                size: *size,
-                etag: etag.clone(),
-                origin: Origin::Copy,
-            }
-        }
-        (Command::CompleteUpload(done), Outcome::Put { version, size, etag, .. }) => {
-            Change::VersionPut {
-                bucket: done.bucket,
-                key: done.key.clone(),
-                version: *version,
-                size: *size,
-                etag: etag.clone(),
-                origin: Origin::Upload,
-            }
+        (Command::CompleteUpload(done), _) => {
+            version_put(done.bucket, &done.key, Origin::Upload, outcome)?
         }
         (
             Command::DeleteVersion { bucket, key, version: named, .. },
@@ -90,6 +69,15 @@ fn change(command: &Command, outcome: &Outcome) -> Option<Change> {
                 Change::VersionRemoved { bucket, key, version, delete_marker: *delete_marker }
             }
         }
+        (
+            Command::DeleteGoverned { bucket, key, version, .. },
+            &Outcome::Deleted { delete_marker, changed: true, .. },
+        ) => Change::VersionRemoved {
+            bucket: *bucket,
+            key: key.clone(),
+            version: *version,
+            delete_marker,
+        },
         (Command::DropPrefix { bucket, prefix }, Outcome::Done) => {
             Change::PrefixDropped { bucket: *bucket, prefix: prefix.clone() }
         }
@@ -102,9 +90,20 @@ fn change(command: &Command, outcome: &Outcome) -> Option<Change> {
             up_to: asked.up_to,
         },
         (Command::RestoreVersion(it), _) => return change(&it.version.command(), outcome),
+        (Command::Extended(it), _) => return change(&it.write.command(), outcome),
         (Command::Audited(_, command), _) => return change(command, outcome),
         _ => return None,
     })
+}
+
+fn version_put(
+    bucket: BucketId,
+    key: &ObjectKey,
+    origin: Origin,
+    outcome: &Outcome,
+) -> Option<Change> {
+    let &Outcome::Put { version, size, ref etag, .. } = outcome else { return None };
+    Some(Change::VersionPut { bucket, key: key.clone(), version, size, etag: etag.clone(), origin })
 }
 
 /// Creates a reader, or finds the existing one.

@@ -5,6 +5,7 @@
 //! if it gets one. Only reads can fail. So an error means that the tables could not be read: the
 //! transaction is dropped, and the node must stop.
 
+mod attributes;
 mod audit;
 mod batch;
 mod bucket;
@@ -13,6 +14,7 @@ mod document;
 mod drop;
 mod extent;
 pub(crate) mod feed;
+mod lifecycle;
 mod receipt;
 mod restore;
 mod sweep;
@@ -24,14 +26,18 @@ mod tests;
 
 use std::ops::Bound;
 
-use coffer_types::{BucketId, GroupId};
+use coffer_types::{BucketId, GroupId, ObjectKey};
 
+use self::attributes::Extras;
+use self::version::Deletion;
 use super::MetadataError;
-use super::command::{Command, DocumentWrite, Outcome, Write};
+use super::command::{
+    BucketSetting, Command, DocumentWrite, ExtendedWrite, ObjectWrite, Outcome, Write,
+};
 use super::rows::{BucketRow, BucketState, Row};
 use crate::format::command_header::LogTimes;
 use crate::index::{TableId, Transaction};
-use crate::model::Versioning;
+use crate::model::{LockConfiguration, Versioning};
 use crate::planted::{Planted, PlantedBug};
 
 /// The place of a command in the log.
@@ -60,14 +66,20 @@ pub(crate) fn apply(
 
 /// Opens a bucket whose creation is missing from the log, unless it exists. It is unknown whether
 /// the bucket kept versions. So versioning is enabled, and no new version replaces another one.
+/// Object lock is enabled if a later command shows that the bucket `has_lock`.
 pub(crate) fn open_lost_bucket(
     tx: &mut Transaction<'_>,
     at: LogPoint,
     bucket: BucketId,
+    has_lock: bool,
 ) -> Result<(), MetadataError> {
     let mut tables = Tables { tx, planted: Planted::default() };
     if bucket::open(&mut tables, at, bucket)? == Outcome::Done {
         bucket::set_versioning(&mut tables, bucket, Versioning::Enabled)?;
+    }
+    if has_lock && tables.open_bucket(bucket)?.is_some_and(|row| row.lock.is_none()) {
+        bucket::set_versioning(&mut tables, bucket, Versioning::Enabled)?;
+        bucket::set(&mut tables, bucket, &BucketSetting::Lock(LockConfiguration::default()))?;
     }
     Ok(())
 }
@@ -77,10 +89,11 @@ fn change(
     at: LogPoint,
     command: &Command,
 ) -> Result<Outcome, MetadataError> {
+    let plain = Extras::default();
     match command {
         Command::OpenBucket { bucket } => bucket::open(tables, at, *bucket),
         Command::SealBucket { bucket } => bucket::seal(tables, at, *bucket),
-        Command::DropBucket { bucket } => bucket::drop_rows(tables, *bucket),
+        Command::DropBucket { bucket } => bucket::drop_rows(tables, at, *bucket),
         Command::TakeName { name, bucket, owner, group, location } => {
             bucket::take_name(tables, at, name, *bucket, *owner, *group, location.as_deref())
         }
@@ -88,29 +101,29 @@ fn change(
         Command::SetVersioning { bucket, versioning } => {
             bucket::set_versioning(tables, *bucket, *versioning)
         }
-        Command::PutVersion(put) => version::put(tables, at, put),
+        Command::PutVersion(put) => version::put(tables, at, put, plain),
         Command::DeleteVersion { bucket, key, version, condition } => {
-            version::delete(tables, at, *bucket, key, *version, condition)
+            let deletion = Deletion { version: *version, condition, bypass_governance: false };
+            version::delete(tables, at, *bucket, key, deletion)
+        }
+        Command::DeleteGoverned { bucket, key, version, condition } => {
+            let deletion = Deletion { version: Some(*version), condition, bypass_governance: true };
+            version::delete(tables, at, *bucket, key, deletion)
         }
         Command::Collected { rows } => Ok(extent::collected(tables, rows)),
         Command::MoveExtents(moves) => extent::moved(tables, at, moves),
-        Command::PutDocument { kind, name, expected_revision, sealed, bytes } => {
-            let document = DocumentWrite {
-                kind: kind.clone(),
-                name: name.clone(),
-                expected_revision: *expected_revision,
-                sealed: *sealed,
-                bytes: bytes.clone(),
-            };
+        &Command::PutDocument { ref kind, ref name, expected_revision, sealed, ref bytes } => {
+            let (kind, name, bytes) = (kind.clone(), name.clone(), bytes.clone());
+            let document = DocumentWrite { kind, name, expected_revision, sealed, bytes };
             batch::apply(tables, at, &[Write::Document(document)])
         }
-        Command::BeginUpload(new) => upload::begin(tables, at, new),
-        Command::PutPart(part) => upload::put_part(tables, at, part),
-        Command::CompleteUpload(completion) => upload::complete(tables, at, completion),
+        Command::BeginUpload(new) => upload::begin(tables, at, new, plain),
+        Command::PutPart(part) => upload::put_part(tables, at, part, plain),
+        Command::CompleteUpload(completion) => upload::complete(tables, at, completion, plain),
         Command::AbortUpload { bucket, key, upload } => {
             upload::abort(tables, at, *bucket, key, *upload)
         }
-        Command::CopyVersion(copy) => copy::version(tables, at, copy),
+        Command::CopyVersion(copy) => copy::version(tables, at, copy, plain),
         Command::ForgetCompletions { limit } => upload::forget(tables, at, *limit),
         Command::DropPrefix { bucket, prefix } => drop::prefix(tables, at, *bucket, prefix),
         Command::Sweep { limit } => sweep::step(tables, at, *limit),
@@ -121,7 +134,11 @@ fn change(
         Command::DropOnce(request) => receipt::drop_once(tables, at, request),
         Command::WriteBatch(writes) => batch::apply(tables, at, writes),
         Command::TrimAudit { trail, before } => audit::trim(tables, *trail, *before),
-        Command::RestoreVersion(restore) => restore::version(tables, at, restore),
+        Command::RestoreVersion(restore) => restore::version(tables, at, restore, plain),
+        Command::Extended(write) => extended(tables, at, write),
+        Command::SetBucket { bucket, setting } => bucket::set(tables, *bucket, setting),
+        Command::SetAttribute(set) => attributes::set(tables, at, set),
+        Command::Lifecycle(command) => lifecycle::apply(tables, at, command),
         Command::Audited(entry, command) => {
             let outcome = change(tables, at, command)?;
             if outcome.took_effect() || tables.planted.is(PlantedBug::EntryWithoutChange) {
@@ -130,6 +147,40 @@ fn change(
             Ok(outcome)
         }
     }
+}
+
+fn extended(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    extended: &ExtendedWrite,
+) -> Result<Outcome, MetadataError> {
+    let extras = Extras::from(&extended.extras);
+    match &extended.write {
+        ObjectWrite::Put(put) => version::put(tables, at, put, extras),
+        ObjectWrite::Copy(copy) => copy::version(tables, at, copy, extras),
+        ObjectWrite::Begin(new) => upload::begin(tables, at, new, extras),
+        ObjectWrite::Part(part) => upload::put_part(tables, at, part, extras),
+        ObjectWrite::Complete(completion) => upload::complete(tables, at, completion, extras),
+        ObjectWrite::CompleteAs(completion, key) => {
+            upload::complete_as(tables, at, completion, key, extras)
+        }
+        ObjectWrite::Restore(restore) => restore::version(tables, at, restore, extras),
+    }
+}
+
+/// Tells the lifecycle rules of a bucket, if it has any, that the versions or uploads of a key have
+/// changed.
+fn key_changed(
+    tables: &mut Tables<'_, '_>,
+    at: LogPoint,
+    bucket: BucketId,
+    settings: &BucketRow,
+    key: &ObjectKey,
+) -> Result<(), MetadataError> {
+    if settings.lifecycle.is_some() && settings.state == BucketState::Open {
+        lifecycle::key_changed(tables, at, bucket, key)?;
+    }
+    Ok(())
 }
 
 /// A group's tables, typed.

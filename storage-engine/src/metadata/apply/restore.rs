@@ -1,6 +1,8 @@
 //! Versions that come back from a backup.
 
-use super::{LogPoint, Tables, change, extent};
+use super::attributes::Extras;
+use super::version::{self, Change};
+use super::{LogPoint, Tables, extent, upload};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, RestoreVersion, Restored};
 use crate::metadata::tables::{VERSIONS, parse_version_key, version_prefix};
@@ -9,8 +11,9 @@ use crate::model::Versioning;
 /// Adds the version, unless it would hide or replace one that the restore has not seen.
 pub(super) fn version(
     tables: &mut Tables<'_, '_>,
-    mut at: LogPoint,
+    at: LogPoint,
     restore: &RestoreVersion,
+    extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
     let (bucket, key) = restore.version.place();
     if let Some(row) = tables.open_bucket(bucket)? {
@@ -24,6 +27,13 @@ pub(super) fn version(
             return Ok(Outcome::PreconditionFailed("newest version"));
         }
     }
-    at.times.clock = restore.modified;
-    change(tables, at, &restore.version.command())
+    let extras = Extras { saved_date: Some(restore.modified), ..extras };
+    match &restore.version {
+        Restored::Whole(put) => version::put(tables, at, put, extras),
+        Restored::Parts(completion) => upload::complete(tables, at, completion, extras),
+        Restored::Marker(..) => match Change::begin(tables, at, bucket, key)? {
+            Some(change) => version::delete_current(tables, change, restore.modified),
+            None => Ok(Outcome::NoBucket),
+        },
+    }
 }

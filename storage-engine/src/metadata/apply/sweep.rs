@@ -13,12 +13,12 @@ use std::ops::Bound;
 use coffer_types::{BucketId, ObjectKey, PartNumber, UploadId, VersionSeq};
 
 use super::version::release_bytes;
-use super::{LogPoint, Tables, drop, extent, feed, upload};
+use super::{LogPoint, Tables, drop, extent, feed, key_changed, upload};
 use crate::metadata::MetadataError;
 use crate::metadata::command::Outcome;
 use crate::metadata::rows::{
-    NullRow, ObjectRow, Owner, PartRow, PartsSweep, PrefixSweep, Row, StatsRow, SweepRow,
-    UploadRow, VersionRow,
+    AttributesRow, BucketRow, NullRow, ObjectRow, Owner, PartRow, PartsSweep, PrefixSweep, Row,
+    StatsRow, SweepRow, UploadRow, VersionRow,
 };
 use crate::metadata::tables::{
     PARTS, UPLOADS, VERSIONS, object_key, parse_part_key, parse_sweep_key, parse_upload_key,
@@ -151,8 +151,10 @@ fn sweep_prefix(
     asked: u64,
     limit: usize,
 ) -> Result<bool, MetadataError> {
+    // The bucket may have been deleted since the drop, and then nothing says what it had.
+    let settings = tables.get::<BucketRow>(&sweep.bucket.to_bytes())?;
     if sweep.versions_done {
-        return sweep_uploads(tables, at, sweep, limit);
+        return sweep_uploads(tables, at, sweep, settings.as_ref(), limit);
     }
     let limit = limit.div_ceil(ROWS_OF_VERSION);
     let mut gone = BucketStats::default();
@@ -160,6 +162,7 @@ fn sweep_prefix(
     if page.len() < limit {
         sweep.versions_done = true;
     }
+    let has_attributes = settings.as_ref().is_none_or(|row| row.has_attributes);
     let (mut changed, mut last) = (0, sweep.after.take());
     for (row_key, value) in page {
         let damaged = MetadataError::Row { table: "versions" };
@@ -169,6 +172,12 @@ fn sweep_prefix(
             let before = last.as_ref().filter(|(other, _)| *other == key);
             let was_newest = before.is_none_or(|(_, newer)| newer.0 > sweep.before);
             let was_shown = sweep_version(tables, at, sweep.bucket, &key, seq, &row)?;
+            if has_attributes && tables.get::<AttributesRow>(&row_key)?.is_some() {
+                tables.remove::<AttributesRow>(&row_key);
+            }
+            if let Some(settings) = &settings {
+                key_changed(tables, at, sweep.bucket, settings, &key)?;
+            }
             let hid_all = sweep.before == asked;
             note(&mut gone, &row, if hid_all { was_newest } else { was_shown });
             changed += row.extents.len();
@@ -260,6 +269,7 @@ fn sweep_uploads(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     sweep: &mut PrefixSweep,
+    settings: Option<&BucketRow>,
     limit: usize,
 ) -> Result<bool, MetadataError> {
     let as_upload = |bucket, key: &[u8], seq: VersionSeq| upload_key(bucket, key, UploadId(seq.0));
@@ -272,6 +282,9 @@ fn sweep_uploads(
             let row = UploadRow::decode(&value)?;
             tables.remove::<UploadRow>(&row_key);
             begin_parts(tables, at, sweep.bucket, upload.0, PartLayout::default());
+            if let Some(settings) = settings {
+                key_changed(tables, at, sweep.bucket, settings, &key)?;
+            }
             if sweep.counted {
                 upload::count(tables, sweep.bucket, |bytes| bytes - row.bytes)?;
             }

@@ -7,13 +7,14 @@ use std::ops::Bound;
 
 use coffer_types::{BucketId, ObjectKey, Timestamp, UploadId, VersionSeq};
 
-use super::{LogPoint, Tables, copy, drop, extent, sweep};
+use super::attributes::Extras;
+use super::{LogPoint, Tables, copy, drop, extent, key_changed, sweep};
 use crate::metadata::MetadataError;
 use crate::metadata::apply::version::Change;
 use crate::metadata::command::{Completion, NewPart, NewUpload, Outcome, PartBytes};
 use crate::metadata::rows::{
-    CompletionDueRow, CompletionRow, ExtentRun, Owner, PartRow, PartsRef, Row, StatsRow, Transform,
-    UploadRow, VersionRow,
+    BucketRow, CompletionDueRow, CompletionRow, ExtentRun, Owner, PartRow, PartsRef, Row, StatsRow,
+    Transform, UploadRow, VersionRow,
 };
 use crate::metadata::tables::{COMPLETIONS_DUE, completion_key, part_key, upload_key};
 use crate::model::{PartLayout, VersionName};
@@ -22,6 +23,7 @@ use crate::model::{PartLayout, VersionName};
 struct Open {
     key: Vec<u8>,
     row: UploadRow,
+    settings: BucketRow,
 }
 
 /// The open upload of an open bucket.
@@ -31,15 +33,15 @@ fn find(
     key: &ObjectKey,
     upload: UploadId,
 ) -> Result<Result<Open, Outcome>, MetadataError> {
-    let Some(row) = tables.open_bucket(bucket)? else {
+    let Some(settings) = tables.open_bucket(bucket)? else {
         return Ok(Err(Outcome::NoBucket));
     };
-    if upload.0 <= row.floor(key) {
+    if upload.0 <= settings.floor(key) {
         return Ok(Err(Outcome::NoUpload));
     }
     let key = upload_key(bucket, key.as_bytes(), upload);
     let row = tables.get::<UploadRow>(&key)?;
-    Ok(row.map(|row| Open { key, row }).ok_or(Outcome::NoUpload))
+    Ok(row.map(|row| Open { key, row, settings }).ok_or(Outcome::NoUpload))
 }
 
 /// Begins an upload.
@@ -47,13 +49,15 @@ pub(super) fn begin(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     new: &NewUpload,
+    extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
-    let Some(settings) = tables.open_bucket(new.bucket)? else {
+    let Some(mut settings) = tables.open_bucket(new.bucket)? else {
         return Ok(Outcome::NoBucket);
     };
-    if drop::is_unmarked(&settings, &new.key) {
-        drop::mark_written(tables, new.bucket, settings, &new.key);
+    if let Err(outcome) = extras.check(&settings) {
+        return Ok(outcome);
     }
+    drop::mark_written(tables, new.bucket, &mut settings, &new.key);
     change_stats(tables, new.bucket, |stats| stats.written = at.index)?;
     let upload = UploadId(at.index);
     let row = UploadRow {
@@ -64,8 +68,11 @@ pub(super) fn begin(
         changed: at.index,
         bytes: 0,
         class: new.class,
+        attributes: extras.row(at),
+        key_envelope: extras.envelope(),
     };
     tables.put(&upload_key(new.bucket, new.key.as_bytes(), upload), &row);
+    key_changed(tables, at, new.bucket, &settings, &new.key)?;
     Ok(Outcome::UploadBegun { upload })
 }
 
@@ -74,6 +81,7 @@ pub(super) fn put_part(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     part: &NewPart,
+    extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
     let mut upload = match find(tables, part.bucket, &part.key, part.upload)? {
         Ok(open) => open,
@@ -97,16 +105,17 @@ pub(super) fn put_part(
         }
         PartBytes::Copied { .. } => extent::exchange(tables, at, old, &runs, holder)?,
     }
+    let key_envelope = extras.envelope();
     let row = PartRow {
         size: part.size,
-        stored_size: part.size,
+        stored_size: extras.stored_size(part.size),
         modified: at.times.clock,
         etag: part.etag.clone(),
         crc64: part.crc64,
         checksums: part.checksums.clone(),
         extents: runs,
-        transform: Transform::None,
-        key_envelope: None,
+        transform: Transform::of(key_envelope.as_deref()),
+        key_envelope,
         frame_len: 0,
     };
     tables.put(&key, &row);
@@ -162,10 +171,11 @@ pub(super) fn complete(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     completion: &Completion,
+    extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
-    let outcome = complete_as(tables, at, completion, &completion.key)?;
+    let outcome = complete_as(tables, at, completion, &completion.key, extras)?;
     if let Outcome::Put { version, versioned, .. } = outcome {
-        remember(tables, at, completion, version, versioned);
+        remember(tables, at, completion, extras, version, versioned);
     }
     Ok(outcome)
 }
@@ -176,6 +186,7 @@ pub(super) fn complete_as(
     at: LogPoint,
     completion: &Completion,
     key: &ObjectKey,
+    extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
     let Completion { bucket, upload, .. } = completion;
     let open = match find(tables, *bucket, &completion.key, *upload)? {
@@ -188,12 +199,15 @@ pub(super) fn complete_as(
     let Some(mut change) = Change::begin(tables, at, *bucket, key)? else {
         return Ok(Outcome::NoBucket);
     };
-    if let Err(outcome) = change.check(&completion.condition) {
+    if let Err(outcome) = change.admit(&completion.condition, extras) {
         return Ok(outcome);
     }
     let size = completion.layout.size();
     change.stats.multipart_bytes -= open.row.bytes;
     tables.remove::<UploadRow>(&open.key);
+    if *key != completion.key {
+        key_changed(tables, at, *bucket, &open.settings, &completion.key)?;
+    }
     if completion.leaves_parts {
         let keep = completion.layout.clone();
         sweep::begin_parts(tables, at, *bucket, upload.0, keep);
@@ -201,22 +215,24 @@ pub(super) fn complete_as(
     let row = VersionRow {
         class: open.row.class,
         size,
-        stored_size: size,
+        stored_size: extras.stored_size(size),
         etag: completion.etag.clone(),
         headers: open.row.headers,
         user_metadata: open.row.user_metadata,
         checksums: completion.checksums.clone(),
         checksum_kind: completion.checksum_kind,
         parts: Some(PartsRef { holder: upload.0, layout: completion.layout.clone() }),
-        ..VersionRow::empty(at.times.clock)
+        key_envelope: extras.envelope(),
+        ..VersionRow::empty(extras.date(at))
     };
-    change.commit(tables, row)
+    change.commit(tables, row, extras.row(at).or(open.row.attributes), extras)
 }
 
 fn remember(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     completion: &Completion,
+    extras: Extras<'_>,
     version: VersionName,
     versioned: bool,
 ) {
@@ -231,6 +247,7 @@ fn remember(
         checksums: completion.checksums.clone(),
         checksum_kind: completion.checksum_kind,
         parts: completion.layout.count(),
+        key_envelope: extras.envelope(),
     };
     tables.put(&completion_key(bucket, upload), &row);
     let due =
@@ -269,6 +286,7 @@ pub(super) fn abort(
             tables.remove::<UploadRow>(&open.key);
             count(tables, bucket, |bytes| bytes - open.row.bytes)?;
             sweep::begin_parts(tables, at, bucket, upload.0, PartLayout::default());
+            key_changed(tables, at, bucket, &open.settings, key)?;
             Ok(Outcome::Done)
         }
         Err(outcome) => Ok(outcome),

@@ -3,16 +3,23 @@
 //! The current version of a key is its newest row of `versions`; `objects` shows it unless it is a
 //! delete marker. The null version is the one that `objects` shows with its null flag, or else the
 //! one that `nulls` names; there is at most one. Counters change with the rows they count.
+//!
+//! A bucket with object lock always has versioning enabled and accepts no drops. So a locked
+//! version could only be removed by its id, and `delete_version` is the one place that checks.
 
-use coffer_types::{BucketId, ObjectKey, VersionSeq};
+use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
 
-use super::{LogPoint, Tables, drop, extent, sweep};
+use super::attributes::{self, Extras};
+use super::{LogPoint, Tables, drop, extent, key_changed, sweep};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, PutVersion};
 use crate::metadata::condition;
-use crate::metadata::rows::{BucketRow, NullRow, ObjectRow, Owner, StatsRow, VersionRow};
+use crate::metadata::rows::{
+    AttributesRow, BucketRow, NullRow, ObjectRow, Owner, StatsRow, Transform, VersionRow,
+};
 use crate::metadata::tables::{object_key, parse_version_key, version_key, version_prefix};
-use crate::model::{PartLayout, VersionName, Versioning, WriteCondition};
+use crate::model::{LockReason, PartLayout, VersionName, Versioning, WriteCondition};
+use crate::planted::PlantedBug;
 
 /// One key of an open bucket while a command changes it.
 pub(super) struct Change<'c> {
@@ -20,11 +27,9 @@ pub(super) struct Change<'c> {
     bucket: BucketId,
     key: &'c ObjectKey,
     object_key: Vec<u8>,
-    versioning: Versioning,
+    settings: BucketRow,
     /// Versions up to this position were dropped and no longer exist.
     floor: u64,
-    /// The bucket's row, if a write to this key must be noted in it ([`drop::is_unmarked`]).
-    unmarked: Option<BucketRow>,
     current: Option<ObjectRow>,
     /// Whether `objects` still has a row of this key that was dropped but is still counted.
     counts_dropped: bool,
@@ -41,8 +46,7 @@ impl<'c> Change<'c> {
     ) -> Result<Option<Self>, MetadataError> {
         let id = bucket.to_bytes();
         let Some(row) = tables.open_bucket(bucket)? else { return Ok(None) };
-        let (versioning, floor) = (row.versioning, row.floor(key));
-        let unmarked = drop::is_unmarked(&row, key);
+        let floor = row.floor(key);
         let stats = tables.get::<StatsRow>(&id)?.unwrap_or_default();
         let object_key = object_key(bucket, key.as_bytes());
         let current = tables.get::<ObjectRow>(&object_key)?;
@@ -52,9 +56,8 @@ impl<'c> Change<'c> {
             bucket,
             key,
             object_key,
-            versioning,
+            settings: row,
             floor,
-            unmarked: unmarked.then_some(row),
             current: current.filter(|current| current.version.0 > floor),
             counts_dropped,
             stats,
@@ -71,23 +74,42 @@ impl<'c> Change<'c> {
         condition::check(condition, self.current.as_ref())
     }
 
+    /// Decides whether a new version with these extras may be written.
+    pub(super) fn admit(
+        &self,
+        condition: &WriteCondition,
+        extras: Extras<'_>,
+    ) -> Result<(), Outcome> {
+        extras.check(&self.settings)?;
+        self.check(condition)
+    }
+
     /// Commits a new version. The caller has already added its references to extents. So extents
     /// that it shares with the version that it replaces are not released in between.
     pub(super) fn commit(
         mut self,
         tables: &mut Tables<'_, '_>,
         mut row: VersionRow,
+        attributes: Option<AttributesRow>,
+        extras: Extras<'_>,
     ) -> Result<Outcome, MetadataError> {
         let null = self.writes_null();
         row.null = null;
+        row.transform = Transform::of(row.key_envelope.as_deref());
         self.make_room(tables)?;
         let seq = VersionSeq(self.at.index);
-        tables.put(&self.version_key(seq), &row);
+        let row_key = self.version_key(seq);
+        tables.put(&row_key, &row);
+        let attributes = extras.with_defaults(attributes, self.at, &self.settings);
+        if let Some(attributes) = attributes.filter(|it| !it.is_empty()) {
+            let attributes = AttributesRow { revision: self.at.index, ..attributes };
+            attributes::write(tables, self.bucket, &mut self.settings, &row_key, &attributes);
+        }
         self.stats.counts.versions += 1;
         self.stats.counts.bytes += row.size;
         self.show(tables, Some(row.summary(seq)));
-        let versioned = self.versioning != Versioning::Off;
-        self.finish(tables);
+        let versioned = self.settings.versioning != Versioning::Off;
+        self.finish(tables)?;
         let version = if null { VersionName::Null } else { VersionName::Seq(seq) };
         let VersionRow { size, etag, modified, .. } = row;
         Ok(Outcome::Put { version, versioned, modified, size, etag })
@@ -97,9 +119,7 @@ impl<'c> Change<'c> {
     /// other keeps the old null version, and if that was the current version, `nulls` must name it
     /// from now on.
     fn make_room(&mut self, tables: &mut Tables<'_, '_>) -> Result<(), MetadataError> {
-        if let Some(row) = self.unmarked.take() {
-            drop::mark_written(tables, self.bucket, row, self.key);
-        }
+        drop::mark_written(tables, self.bucket, &mut self.settings, self.key);
         self.stats.written = self.at.index;
         if self.writes_null() {
             return self.remove_null(tables);
@@ -112,13 +132,13 @@ impl<'c> Change<'c> {
 
     /// Whether a new version becomes the null version, without an id of its own.
     fn writes_null(&self) -> bool {
-        self.versioning != Versioning::Enabled
+        self.settings.versioning != Versioning::Enabled
     }
 
     fn null_version(&self, tables: &Tables<'_, '_>) -> Result<Option<VersionSeq>, MetadataError> {
         match &self.current {
             Some(current) if current.null => Ok(Some(current.version)),
-            _ if self.versioning == Versioning::Off => Ok(None),
+            _ if self.settings.versioning == Versioning::Off => Ok(None),
             _ => {
                 let named = tables.get::<NullRow>(&self.object_key)?.map(|row| row.version);
                 Ok(named.filter(|seq| self.shows(seq.0)))
@@ -138,8 +158,12 @@ impl<'c> Change<'c> {
         row: &VersionRow,
     ) -> Result<(), MetadataError> {
         release_bytes(tables, self.at, self.bucket, seq, row)?;
-        tables.remove::<VersionRow>(&self.version_key(seq));
-        if row.null && self.versioning != Versioning::Off {
+        let row_key = self.version_key(seq);
+        tables.remove::<VersionRow>(&row_key);
+        if attributes::read(tables, &self.settings, &row_key)?.is_some() {
+            tables.remove::<AttributesRow>(&row_key);
+        }
+        if row.null && self.settings.versioning != Versioning::Off {
             tables.remove::<NullRow>(&self.object_key);
         }
         if row.delete_marker {
@@ -149,6 +173,21 @@ impl<'c> Change<'c> {
             self.stats.counts.bytes -= row.size;
         }
         Ok(())
+    }
+
+    /// Why a version cannot be removed now; `None` if it can.
+    fn lock_of(
+        &self,
+        tables: &Tables<'_, '_>,
+        seq: VersionSeq,
+        bypass_governance: bool,
+    ) -> Result<Option<LockReason>, MetadataError> {
+        let mut now = self.at.times;
+        if tables.planted.is(PlantedBug::RetentionByClockAlone) {
+            now.log = Timestamp::from_millis(u64::MAX);
+        }
+        let row = attributes::read(tables, &self.settings, &self.version_key(seq))?;
+        Ok(row.and_then(|row| row.lock_against(now, bypass_governance)))
     }
 
     /// Removes the null version, if there is one.
@@ -180,8 +219,9 @@ impl<'c> Change<'c> {
         self.current = shown;
     }
 
-    pub(super) fn finish(self, tables: &mut Tables<'_, '_>) {
+    fn finish(self, tables: &mut Tables<'_, '_>) -> Result<(), MetadataError> {
         tables.put(&self.bucket.to_bytes(), &self.stats);
+        key_changed(tables, self.at, self.bucket, &self.settings, self.key)
     }
 }
 
@@ -205,6 +245,7 @@ pub(super) fn put(
     tables: &mut Tables<'_, '_>,
     at: LogPoint,
     put: &PutVersion,
+    extras: Extras<'_>,
 ) -> Result<Outcome, MetadataError> {
     let refused = |tables: &mut Tables<'_, '_>, outcome| {
         extent::refuse(tables, at, &put.extents);
@@ -213,7 +254,7 @@ pub(super) fn put(
     let Some(change) = Change::begin(tables, at, put.bucket, &put.key)? else {
         return refused(tables, Outcome::NoBucket);
     };
-    if let Err(outcome) = change.check(&put.condition) {
+    if let Err(outcome) = change.admit(&put.condition, extras) {
         return refused(tables, outcome);
     }
     let owner = Owner { bucket: put.bucket, version: VersionSeq(at.index), part: 0 };
@@ -223,15 +264,25 @@ pub(super) fn put(
     let row = VersionRow {
         class: put.class,
         size: put.size,
-        stored_size: put.size,
+        stored_size: extras.stored_size(put.size),
         etag: put.etag.clone(),
         headers: put.headers.clone(),
         user_metadata: put.user_metadata.clone(),
         checksums: put.checksums.clone(),
         extents: put.extents.iter().map(extent::whole).collect(),
-        ..VersionRow::empty(at.times.clock)
+        key_envelope: extras.envelope(),
+        ..VersionRow::empty(extras.date(at))
     };
-    change.commit(tables, row)
+    change.commit(tables, row, extras.row(at), extras)
+}
+
+/// What a command deletes of a key.
+#[derive(Clone, Copy)]
+pub(super) struct Deletion<'c> {
+    /// Which version; `None` is the current one.
+    pub(super) version: Option<VersionName>,
+    pub(super) condition: &'c WriteCondition,
+    pub(super) bypass_governance: bool,
 }
 
 /// Deletes the version that is named. If none is named, deletes the object, or hides it with a
@@ -241,33 +292,34 @@ pub(super) fn delete(
     at: LogPoint,
     bucket: BucketId,
     key: &ObjectKey,
-    version: Option<VersionName>,
-    condition: &WriteCondition,
+    deletion: Deletion<'_>,
 ) -> Result<Outcome, MetadataError> {
     let Some(change) = Change::begin(tables, at, bucket, key)? else {
         return Ok(Outcome::NoBucket);
     };
-    match version {
-        Some(version) => delete_version(tables, change, version, condition),
+    match deletion.version {
+        Some(version) => delete_version(tables, change, version, deletion),
         None => {
-            if let Err(outcome) = change.check(condition) {
+            if let Err(outcome) = change.check(deletion.condition) {
                 return Ok(outcome);
             }
-            delete_current(tables, change)
+            delete_current(tables, change, at.times.clock)
         }
     }
 }
 
-fn delete_current(
+/// Deletes the object, or hides it with a delete marker of this date.
+pub(super) fn delete_current(
     tables: &mut Tables<'_, '_>,
     mut change: Change<'_>,
+    date: Timestamp,
 ) -> Result<Outcome, MetadataError> {
-    if change.versioning == Versioning::Off {
+    if change.settings.versioning == Versioning::Off {
         let changed = change.current.is_some();
         if changed {
             change.remove_null(tables)?;
             change.show(tables, None);
-            change.finish(tables);
+            change.finish(tables)?;
         }
         return Ok(Outcome::Deleted { version: None, delete_marker: false, changed });
     }
@@ -277,10 +329,10 @@ fn delete_current(
     if null {
         tables.put(&change.object_key, &NullRow { version: seq });
     }
-    tables.put(&change.version_key(seq), &VersionRow::marker(null, change.at.times.clock));
+    tables.put(&change.version_key(seq), &VersionRow::marker(null, date));
     change.stats.counts.delete_markers += 1;
     change.show(tables, None);
-    change.finish(tables);
+    change.finish(tables)?;
     let version = if null { VersionName::Null } else { VersionName::Seq(seq) };
     Ok(Outcome::Deleted { version: Some(version), delete_marker: true, changed: true })
 }
@@ -289,7 +341,7 @@ fn delete_version(
     tables: &mut Tables<'_, '_>,
     mut change: Change<'_>,
     version: VersionName,
-    condition: &WriteCondition,
+    deletion: Deletion<'_>,
 ) -> Result<Outcome, MetadataError> {
     let seq = match version {
         VersionName::Seq(seq) => Some(seq).filter(|seq| change.shows(seq.0)),
@@ -303,19 +355,22 @@ fn delete_version(
     let found = found.filter(|(_, row)| row.null == (version == VersionName::Null));
     let shown = found.as_ref().filter(|(_, row)| !row.delete_marker);
     let summary = shown.map(|(seq, row)| row.summary(*seq));
-    if let Err(outcome) = condition::check(condition, summary.as_ref()) {
+    if let Err(outcome) = condition::check(deletion.condition, summary.as_ref()) {
         return Ok(outcome);
     }
     let Some((seq, row)) = found else {
         let version = Some(version);
         return Ok(Outcome::Deleted { version, delete_marker: false, changed: false });
     };
+    if let Some(reason) = change.lock_of(tables, seq, deletion.bypass_governance)? {
+        return Ok(Outcome::Locked(Box::new(reason)));
+    }
     let hid_or_was_current = change.current.as_ref().is_none_or(|current| current.version == seq);
     change.remove(tables, seq, &row)?;
     if hid_or_was_current {
         show_newest(tables, &mut change)?;
     }
-    change.finish(tables);
+    change.finish(tables)?;
     let delete_marker = row.delete_marker;
     Ok(Outcome::Deleted { version: Some(version), delete_marker, changed: true })
 }

@@ -1,9 +1,13 @@
 //! Golden bytes of commands: every later build must be able to read what was logged.
 
-use coffer_types::{ChecksumAlgorithm, WriterEpoch};
+use coffer_types::{ChecksumAlgorithm, Timestamp, WriterEpoch};
 use proptest::prelude::*;
 
 use super::*;
+use crate::model::{
+    AttributeChange, Attributes, DefaultEncryption, DefaultRetention, LegalHold, LockConfiguration,
+    Retention, RetentionMode, RetentionPeriod, Tags,
+};
 
 const BUCKET: BucketId = BucketId { epoch: WriterEpoch(3), counter: 300 };
 
@@ -153,4 +157,70 @@ proptest! {
     fn decoding_survives_any_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..256)) {
         let _ = Command::decode(&bytes);
     }
+}
+
+fn assert_golden(command: &Command, golden: &[&[u8]]) {
+    assert_eq!(command.encode(), golden.concat());
+    assert_eq!(Command::decode(&golden.concat()).expect("decodes"), *command);
+}
+
+#[test]
+fn writes_with_extras() {
+    let attributes = Attributes { access: Some(vec![7]), ..Attributes::default() };
+    let sealed = Sealed { stored_size: 300, envelope: vec![9] };
+    let extras = WriteExtras { attributes: Some(Box::new(attributes)), sealed: Some(sealed) };
+    let tail = [1, 0, 1, 1, 7, 0, 0, 1, 0xac, 2, 1, 9];
+    let plain = [
+        Command::PutVersion(put(0)),
+        Command::CopyVersion(copy(0)),
+        Command::BeginUpload(begin(0)),
+    ];
+    for (variant, plain) in (0..).zip(plain) {
+        let extended = plain.clone().with_extras(extras.clone());
+        assert_golden(&extended, &[&[2, 27, variant], &plain.encode()[2..], &tail]);
+        assert_eq!(extended.writes_to(), Some(BUCKET));
+    }
+    let batch = Command::WriteBatch(vec![Write::Put(put(0)).with_extras(extras)]);
+    assert_golden(&batch, &[&[2, 22, 1, 8, 0], &Command::PutVersion(put(0)).encode()[2..], &tail]);
+}
+
+#[test]
+fn commands_of_settings_and_locks() {
+    let default = Some(DefaultRetention {
+        mode: RetentionMode::Governance,
+        period: RetentionPeriod::Days(7),
+    });
+    for (setting, golden) in [
+        (BucketSetting::Lock(LockConfiguration { default }), &[0, 1, 0, 0, 7][..]),
+        (BucketSetting::Encryption(Some(DefaultEncryption::Managed.into())), &[1, 1, 0, 0, 0, 0]),
+    ] {
+        assert_golden(
+            &Command::SetBucket { bucket: BUCKET, setting },
+            &[&[2, 28, 3, 0xac, 2], golden],
+        );
+    }
+    let until = Timestamp::from_millis(5);
+    let retention = Some(Retention { mode: RetentionMode::Compliance, until });
+    for (change, golden) in [
+        (AttributeChange::Tags(Tags::default()), &[0, 0][..]),
+        (AttributeChange::Access(None), &[1, 0]),
+        (AttributeChange::Retention { retention, bypass_governance: false }, &[2, 1, 1, 5, 0]),
+        (AttributeChange::LegalHold(LegalHold::requested(true)), &[3, 1, 0, 0]),
+    ] {
+        let set = SetAttribute {
+            bucket: BUCKET,
+            key: key(),
+            position: VersionSeq(6),
+            must_be_current: true,
+            change,
+        };
+        assert_golden(
+            &Command::SetAttribute(Box::new(set)),
+            &[&[2, 29, 3, 0xac, 2, 1, b'a', 6, 1], golden],
+        );
+    }
+    let (version, condition) = (VersionName::Null, WriteCondition::default());
+    let delete = Command::DeleteGoverned { bucket: BUCKET, key: key(), version, condition };
+    assert_golden(&delete, &[&[2, 30, 3, 0xac, 2, 1, b'a', 0, 0, 0, 0, 0]]);
+    assert!(delete.frees_space());
 }

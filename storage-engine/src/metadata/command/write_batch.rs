@@ -7,7 +7,7 @@
 use coffer_types::{BucketId, ObjectKey};
 use serde::{Deserialize, Serialize};
 
-use super::{Completion, CopyVersion, NewExtent, NewPart, PartBytes, PutVersion};
+use super::{Completion, CopyVersion, ExtendedWrite, NewExtent, NewPart, PartBytes, PutVersion};
 use crate::model::WriteCondition;
 
 /// One write of a batch.
@@ -29,6 +29,8 @@ pub enum Write {
     Require(BucketId, ObjectKey, WriteCondition),
     /// Changes nothing; no current object may have a key with this prefix.
     RequireEmpty(BucketId, String),
+    /// A write with attributes or encrypted bytes; see [`Self::with_extras`].
+    Extended(Box<ExtendedWrite>),
 }
 
 /// A document is written, or removed if `bytes` is absent.
@@ -52,7 +54,11 @@ impl Write {
         match self {
             Self::Document(document) => document.bytes.is_none(),
             Self::Delete(..) | Self::Require(..) | Self::RequireEmpty(..) => true,
-            Self::Put(_) | Self::Copy(_) | Self::Part(_) | Self::Complete(..) => false,
+            Self::Put(_)
+            | Self::Copy(_)
+            | Self::Part(_)
+            | Self::Complete(..)
+            | Self::Extended(_) => false,
         }
     }
 
@@ -72,6 +78,7 @@ impl Write {
             Self::Put(PutVersion { bucket, .. }) | Self::Copy(CopyVersion { bucket, .. }) => {
                 Some(*bucket)
             }
+            Self::Extended(extended) => extended.write.command().writes_to(),
             _ => None,
         }
     }
@@ -81,6 +88,7 @@ impl Write {
         match self {
             Self::Put(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
+            Self::Extended(extended) => extended.write.new_extents(),
             _ => &[],
         }
     }
@@ -89,6 +97,7 @@ impl Write {
         match self {
             Self::Put(PutVersion { extents, .. })
             | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
+            Self::Extended(extended) => extended.write.new_extents_mut(),
             _ => &mut [],
         }
     }

@@ -3,6 +3,7 @@
 //! Run by the offline check, by the tests after every few commands and by the simulator after
 //! every crash. Each finding is one sentence for a person.
 
+mod attributes;
 mod extents;
 mod names;
 mod parts;
@@ -27,6 +28,12 @@ pub(crate) type Findings = Vec<String>;
 /// The holder of an extent, as a sortable tuple: bucket, position, part.
 type Holder = (BucketId, u64, u16);
 
+/// What a version's row says about its parts.
+struct VersionParts {
+    layout: PartLayout,
+    stored_size: u64,
+}
+
 /// What a walk over the rows of a group collects.
 struct Walk<'v> {
     view: &'v IndexView,
@@ -36,8 +43,8 @@ struct Walk<'v> {
     dropped: BTreeMap<u64, PrefixSweep>,
     counts: BTreeMap<BucketId, BucketStats>,
     upload_bytes: BTreeMap<BucketId, u64>,
-    /// Layouts of versions by where their parts are kept.
-    layouts: BTreeMap<(BucketId, u64), PartLayout>,
+    /// The parts of versions by where they are kept.
+    layouts: BTreeMap<(BucketId, u64), VersionParts>,
     /// Bytes that each holder covers of each extent.
     held: BTreeMap<ExtentId, BTreeMap<Holder, u64>>,
     findings: Findings,
@@ -70,6 +77,7 @@ pub(crate) fn check_group(view: &IndexView) -> Result<Findings, MetadataError> {
         walk.settings.insert(bucket_of(&key)?, row);
     }
     versions::check(&mut walk)?;
+    attributes::check(&mut walk)?;
     parts::check(&mut walk)?;
     check_counters(&mut walk)?;
     extents::check(&mut walk)?;

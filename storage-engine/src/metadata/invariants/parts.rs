@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use coffer_types::{BucketId, PartNumber, VersionSeq};
 
-use super::{Walk, bucket_of, rows};
+use super::{VersionParts, Walk, bucket_of, rows};
 use crate::metadata::MetadataError;
 use crate::metadata::query;
 use crate::metadata::rows::{
@@ -14,7 +14,8 @@ use crate::metadata::tables::{completion_key, parse_part_key, parse_upload_key};
 
 pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
     let mut uploads = uploads(walk)?;
-    let mut found: BTreeMap<(BucketId, u64), BTreeSet<u16>> = BTreeMap::new();
+    // The stored size of each part, by holder and number.
+    let mut found: BTreeMap<(BucketId, u64), BTreeMap<PartNumber, u64>> = BTreeMap::new();
     for row in query::with_prefix(walk.view, PartRow::TABLE, &[]) {
         let (key, value) = row?;
         let row = PartRow::decode(&value)?;
@@ -34,18 +35,21 @@ pub(super) fn check(walk: &mut Walk<'_>) -> Result<(), MetadataError> {
             }
             None => {}
         }
-        found.entry((bucket, holder)).or_default().insert(number.get());
+        found.entry((bucket, holder)).or_default().insert(number, row.stored_size);
     }
     for ((_, upload), (said, found)) in uploads {
         if said != found {
             walk.findings.push(format!("upload {upload} says {said} bytes, it has {found}"));
         }
     }
-    for (at, layout) in &walk.layouts {
-        let there = found.get(at);
-        let missing = |part: &PartNumber| !there.is_some_and(|there| there.contains(&part.get()));
-        if let Some(missing) = layout.iter().map(|place| place.number).find(missing) {
-            walk.findings.push(format!("part {missing} of {} is missing", at.1));
+    for (at, VersionParts { layout, stored_size }) in &walk.layouts {
+        let size = |number| found.get(at).and_then(|parts| parts.get(&number)).ok_or(number);
+        match layout.iter().map(|place| size(place.number)).sum::<Result<u64, _>>() {
+            Ok(sum) if sum == *stored_size => {}
+            Ok(sum) => walk
+                .findings
+                .push(format!("the parts of {} have {sum} of {stored_size} bytes", at.1)),
+            Err(missing) => walk.findings.push(format!("part {missing} of {} is missing", at.1)),
         }
     }
     check_completions(walk)
@@ -77,7 +81,7 @@ fn belongs(walk: &Walk<'_>, bucket: BucketId, holder: u64, number: PartNumber) -
             && sweep.after < number.get()
             && sweep.keep.find(number).is_none()
     };
-    of_version.is_some_and(|layout| layout.find(number).is_some())
+    of_version.is_some_and(|parts| parts.layout.find(number).is_some())
         || walk.sweeps.iter().any(of_sweep)
 }
 

@@ -2,7 +2,7 @@
 
 use coffer_types::{BucketId, ObjectKey, VersionSeq};
 
-use super::{Walk, bucket_of};
+use super::{VersionParts, Walk, bucket_of};
 use crate::index::TableId;
 use crate::metadata::MetadataError;
 use crate::metadata::query;
@@ -141,16 +141,18 @@ fn check_bytes(
     seq: VersionSeq,
     row: &VersionRow,
 ) {
-    let mut sum: u64 = row.extents.iter().map(|run| run.len).sum();
+    let sum: u64 = row.extents.iter().map(|run| run.len).sum();
     walk.hold(&row.extents, Owner { bucket, version: seq, part: 0 });
     if let Some(parts) = &row.parts {
-        sum += parts.layout.size();
-        let other = walk.layouts.insert((bucket, parts.holder), parts.layout.clone());
-        if other.is_some() {
+        let stated = VersionParts { layout: parts.layout.clone(), stored_size: row.stored_size };
+        if walk.layouts.insert((bucket, parts.holder), stated).is_some() {
             walk.findings.push(format!("{key:?}: another version is made of its parts"));
         }
     }
-    if sum != row.stored_size {
+    if row.key_envelope.is_none() && row.size != row.stored_size {
+        walk.findings.push(format!("{key:?}: it is not encrypted, but has two sizes"));
+    }
+    if sum != if row.parts.is_some() { 0 } else { row.stored_size } {
         let text = format!("{key:?}: its extents have {sum} of {} bytes", row.stored_size);
         walk.findings.push(text);
     }

@@ -15,7 +15,8 @@ use coffer_types::{AccountId, BucketId, BucketName, ObjectKey, VersionSeq};
 
 use super::MetadataError;
 use super::rows::{
-    BucketRow, DropMark, Left, LoadRow, NameRow, NullRow, ObjectRow, Row, StatsRow, VersionRow,
+    AttributesRow, BucketRow, DropMark, Left, LoadRow, NameRow, NullRow, ObjectRow, Row, StatsRow,
+    VersionRow,
 };
 use super::tables::{
     NAMES, object_key, parse_version_key, prefix_end, version_key, version_prefix,
@@ -26,7 +27,7 @@ use crate::model::{ListBuckets, VersionName};
 pub(crate) use damaged::{bucket_names, holders, named_version, open_parts};
 pub(crate) use feed::{events, feed_reader};
 pub(crate) use objects::list_objects;
-pub(crate) use parts::{list_parts, parts_after, runs, runs_of};
+pub(crate) use parts::{list_parts, parts_after, runs, stored_runs};
 pub(crate) use sweeps::{completion_due, has_sweeps, sweeps};
 pub(crate) use uploads::{completion, list_uploads, upload};
 pub(crate) use versions::{info, list_versions};
@@ -132,6 +133,36 @@ pub(crate) struct KeyView<'v> {
     pub(crate) key: &'v ObjectKey,
     /// Versions and uploads up to this position were dropped and no longer exist.
     pub(crate) floor: u64,
+    /// Whether the bucket has rows in `attributes`.
+    pub(crate) has_attributes: bool,
+}
+
+impl<'v> KeyView<'v> {
+    pub(crate) fn new(
+        view: &'v IndexView,
+        bucket: BucketId,
+        settings: &BucketRow,
+        key: &'v ObjectKey,
+    ) -> Self {
+        Self {
+            view,
+            bucket,
+            key,
+            floor: settings.floor(key),
+            has_attributes: settings.has_attributes,
+        }
+    }
+}
+
+/// The attributes of a key's version, if it has any.
+pub(crate) fn attributes(
+    at: KeyView<'_>,
+    seq: VersionSeq,
+) -> Result<Option<AttributesRow>, MetadataError> {
+    if !at.has_attributes {
+        return Ok(None);
+    }
+    get(at.view, &version_key(at.bucket, at.key.as_bytes(), seq))
 }
 
 /// The summary of a key's current version.
@@ -146,7 +177,7 @@ pub(crate) type FoundVersion = (VersionSeq, VersionRow);
 /// The newest version of a key, which may be a delete marker.
 pub(crate) fn newest(at: KeyView<'_>) -> Result<Option<FoundVersion>, MetadataError> {
     const DAMAGED: MetadataError = MetadataError::Row { table: "versions" };
-    let KeyView { view, bucket, key, floor } = at;
+    let KeyView { view, bucket, key, floor, .. } = at;
     // Two lookups cost half as much as one range.
     if let Some(current) = current(at)? {
         let row = get(view, &version_key(bucket, key.as_bytes(), current.version))?;

@@ -81,16 +81,17 @@ pub(crate) fn runs(
     Ok(runs)
 }
 
-/// Like [`runs`], for a version with or without parts.
-pub(crate) fn runs_of(
+/// All runs of extents of a version, with or without parts.
+pub(crate) fn stored_runs(
     view: &IndexView,
     bucket: BucketId,
     row: &VersionRow,
-    first: u64,
-    len: u64,
 ) -> Result<Vec<ExtentRun>, MetadataError> {
-    match &row.parts {
-        None => Ok(cut(&row.extents, 0, first, len)),
-        Some(parts) => runs(view, bucket, parts.holder, &parts.layout, first, len),
+    let Some(parts) = &row.parts else { return Ok(row.extents.clone()) };
+    let mut runs = Vec::new();
+    for place in parts.layout.iter() {
+        let part = get::<PartRow>(view, &part_key(bucket, parts.holder, place.number.get()))?;
+        runs.extend(part.ok_or(DAMAGED)?.extents);
     }
+    Ok(runs)
 }

@@ -3,14 +3,14 @@
 use coffer_types::{BucketId, ObjectKey, VersionSeq};
 
 use super::{
-    Drops, KeyView, Look, common_prefix, is_common_prefix, next_row, null_version, seek_behind,
-    with_prefix,
+    Drops, KeyView, Look, attributes, common_prefix, is_common_prefix, next_row, null_version,
+    seek_behind, with_prefix,
 };
 use crate::index::{IndexView, Range};
 use crate::metadata::MetadataError;
-use crate::metadata::rows::{BucketRow, Row, VersionRow};
+use crate::metadata::rows::{AttributesRow, BucketRow, Row, VersionRow};
 use crate::metadata::tables::{parse_version_key, version_key, version_key_stem, version_prefix};
-use crate::model::{ListEntry, ListVersions, VersionId, VersionInfo, VersionPage};
+use crate::model::{EncryptionInfo, ListEntry, ListVersions, VersionId, VersionInfo, VersionPage};
 
 /// Lists one page.
 pub(crate) fn list_versions(
@@ -59,7 +59,8 @@ pub(crate) fn list_versions(
         }
         let is_latest = last_key.as_ref() != Some(&key);
         last_key = Some(key.clone());
-        page.entries.push(ListEntry::Item(info(key, seq, row, is_latest)));
+        let attributes = attributes(KeyView::new(view, bucket, settings, &key), seq)?;
+        page.entries.push(ListEntry::Item(info(key, seq, row, attributes, is_latest)));
     }
     Ok(page)
 }
@@ -87,7 +88,7 @@ fn skip_to_start(
         return Ok(None);
     };
     let all = version_prefix(bucket, key.as_bytes());
-    let at = KeyView { view, bucket, key: &key, floor: settings.floor(&key) };
+    let at = KeyView::new(view, bucket, settings, &key);
     let seq = match version {
         None => {
             seek_behind(rows, &all);
@@ -113,11 +114,12 @@ fn skip_to_start(
     }
 }
 
-/// What is known of a version from its row.
+/// What is known of a version from its rows.
 pub(crate) fn info(
     key: ObjectKey,
     seq: VersionSeq,
     row: VersionRow,
+    attributes: Option<AttributesRow>,
     is_latest: bool,
 ) -> VersionInfo {
     VersionInfo {
@@ -135,8 +137,8 @@ pub(crate) fn info(
         checksum_kind: row.checksum_kind,
         parts: row.parts.map(|parts| parts.layout).unwrap_or_default(),
         position: seq,
-        attributes: None,
-        encryption: None,
+        attributes: attributes.map(|row| row.attributes).filter(|it| !it.is_empty()).map(Box::new),
+        encryption: row.key_envelope.as_deref().and_then(EncryptionInfo::of_envelope),
         expiration: None,
     }
 }

@@ -4,6 +4,7 @@
 //! [`MetadataError::Row`], never a default. A new column means a new version and a decoder for
 //! each older one; golden bytes of every version are in the tests.
 
+mod attributes;
 mod audit;
 mod extent;
 mod feed;
@@ -22,8 +23,9 @@ use serde::{Deserialize, Serialize};
 use super::MetadataError;
 use super::tables::{self, table_name};
 use crate::index::TableId;
-use crate::model::{BucketStats, Versioning};
+use crate::model::{BucketEncryption, BucketStats, LockConfiguration, Versioning};
 
+pub(crate) use attributes::AttributesRow;
 pub(crate) use audit::{AuditRow, TrailRow};
 pub(crate) use extent::{ExtentRow, ExtentRun, GcReason, GcRow, Owner, RefRow, cut};
 pub(crate) use feed::{EventRow, FeedRow, FeedsRow};
@@ -73,6 +75,14 @@ fn whole<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
 /// Decodes a value without its last field, for which it uses this byte.
 fn followed_by<T: DeserializeOwned>(bytes: &[u8], last: u8) -> Option<T> {
     whole(&[bytes, &[last]].concat())
+}
+
+/// Decodes a value without its last fields, each of which becomes zero, false, empty or `None`.
+fn without_last<T: DeserializeOwned>(bytes: &[u8], fields: usize) -> Option<T> {
+    let mut padded = Vec::with_capacity(bytes.len() + fields);
+    padded.extend_from_slice(bytes);
+    padded.resize(bytes.len() + fields, 0);
+    whole(&padded)
 }
 
 /// The group that holds the keys of a bucket from a start key on.
@@ -173,15 +183,36 @@ pub(crate) struct BucketRow {
     pub(crate) state: BucketState,
     pub(crate) created: Timestamp,
     pub(crate) versioning: Versioning,
-    /// Default retention of object lock: mode and days. Not set by anything yet.
-    pub(crate) lock_default: Option<(u8, u32)>,
+    /// Its object lock, if that is enabled. Versions 1 and 2 always have `None` here.
+    pub(crate) lock: Option<LockConfiguration>,
     /// The most bytes it may hold. Not set by anything yet.
     pub(crate) quota: Option<u64>,
     /// What was dropped and is not swept yet, oldest first.
     pub(crate) drops: Vec<DropMark>,
+    /// How it encrypts writes that request nothing. Version 2 ends before this field.
+    pub(crate) encryption: Option<BucketEncryption>,
+    /// Whether it has ever had a row in `attributes`. Only then is that table read.
+    pub(crate) has_attributes: bool,
+    /// The revision of its lifecycle rules, if it has any.
+    pub(crate) lifecycle: Option<u64>,
 }
 
 impl BucketRow {
+    /// An open bucket without settings.
+    pub(crate) fn new(created: Timestamp) -> Self {
+        Self {
+            state: BucketState::Open,
+            created,
+            versioning: Versioning::Off,
+            lock: None,
+            quota: None,
+            drops: Vec::new(),
+            encryption: None,
+            has_attributes: false,
+            lifecycle: None,
+        }
+    }
+
     /// Versions and uploads of a key exist only if their position is after this one.
     pub(crate) fn floor(&self, key: &ObjectKey) -> u64 {
         let covering = self.drops.iter().filter(|mark| mark.covers(key.as_str()));
@@ -195,24 +226,16 @@ impl BucketRow {
     }
 }
 
-/// Version 1 of [`BucketRow`].
-#[derive(Deserialize)]
-struct BucketRowV1 {
-    state: BucketState,
-    created: Timestamp,
-    versioning: Versioning,
-    lock_default: Option<(u8, u32)>,
-    quota: Option<u64>,
-}
-
 impl Row for BucketRow {
     const TABLE: TableId = tables::BUCKETS;
-    const VERSION: u8 = 2;
+    const VERSION: u8 = 3;
 
     fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
-        let BucketRowV1 { state, created, versioning, lock_default, quota } =
-            (version == 1).then(|| whole(bytes))??;
-        Some(Self { state, created, versioning, lock_default, quota, drops: Vec::new() })
+        match version {
+            1 => without_last(bytes, 4),
+            2 => without_last(bytes, 3),
+            _ => None,
+        }
     }
 }
 

@@ -7,8 +7,9 @@ use coffer_types::{
 
 use super::*;
 use crate::model::{
-    BucketStats, Change, ChecksumKind, ChecksumSet, Origin, PartLayout, StoredHeader, TagRow,
-    UploadChecksum, VersionName, Versioning,
+    Attributes, BucketStats, Change, ChecksumKind, ChecksumSet, DefaultEncryption,
+    DefaultRetention, LegalHold, Origin, PartLayout, Retention, RetentionMode, RetentionPeriod,
+    StoredHeader, Tag, TagRow, Tags, UploadChecksum, VersionName, Versioning,
 };
 
 const BUCKET: BucketId = BucketId { epoch: WriterEpoch(3), counter: 300 };
@@ -73,23 +74,53 @@ fn version_rows_of_both_versions() {
 }
 
 #[test]
-fn bucket_rows_of_both_versions() {
-    let row = BucketRow {
-        state: BucketState::Open,
-        created: time(),
-        versioning: Versioning::Enabled,
-        lock_default: None,
-        quota: None,
-        drops: Vec::new(),
-    };
-    assert_eq!(BucketRow::decode(&[1, 0, 5, 1, 0, 0]).expect("decodes"), row);
-    assert_eq!(bytes(&row), [2, 0, 5, 1, 0, 0, 0]);
+fn bucket_rows_of_all_versions() {
+    let row = BucketRow { versioning: Versioning::Enabled, ..BucketRow::new(time()) };
+    let decoded = |bytes: &[u8]| BucketRow::decode(bytes).expect("decodes");
+    assert_eq!(decoded(&[1, 0, 5, 1, 0, 0]), row);
+    assert_eq!(decoded(&[2, 0, 5, 1, 0, 0, 0]), row);
+    assert_eq!(bytes(&row), [3, 0, 5, 1, 0, 0, 0, 0, 0, 0]);
     let mark = DropMark { at: 300, prefix: "p".to_owned(), left: Left::Newer };
     let dropped = BucketRow { drops: vec![mark.clone()], ..row.clone() };
-    assert_eq!(bytes(&dropped), b"\x02\x00\x05\x01\x00\x00\x01\xac\x02\x01p\x01");
+    assert_eq!(decoded(b"\x02\x00\x05\x01\x00\x00\x01\xac\x02\x01p\x01"), dropped);
     let up_to = DropMark { left: Left::Behind(299), ..mark };
-    let dropped = BucketRow { drops: vec![up_to], ..row };
-    assert_eq!(bytes(&dropped), b"\x02\x00\x05\x01\x00\x00\x01\xac\x02\x01p\x02\xab\x02");
+    let dropped = BucketRow { drops: vec![up_to], ..row.clone() };
+    assert_eq!(decoded(b"\x02\x00\x05\x01\x00\x00\x01\xac\x02\x01p\x02\xab\x02"), dropped);
+    let default =
+        DefaultRetention { mode: RetentionMode::Compliance, period: RetentionPeriod::Years(7) };
+    let configured = BucketRow {
+        lock: Some(LockConfiguration { default: Some(default) }),
+        encryption: Some(DefaultEncryption::Named(Some("k".to_owned())).into()),
+        has_attributes: true,
+        lifecycle: Some(9),
+        ..row
+    };
+    let golden =
+        [&[3, 0, 5, 1][..], &[1, 1, 1, 1, 7], &[0, 0], &[1, 1, 1, 1, b'k', 0, 0, 0], &[1, 1, 9]];
+    assert_eq!(bytes(&configured), golden.concat());
+}
+
+fn attributes() -> AttributesRow {
+    let attributes = Attributes {
+        tags: Tags::of_object(vec![Tag { key: "k".to_owned(), value: "v".to_owned() }])
+            .expect("valid"),
+        access: Some(vec![7]),
+        retention: Some(Retention {
+            mode: RetentionMode::Governance,
+            until: Timestamp::from_millis(300),
+        }),
+        legal_hold: Some(LegalHold { is_on: true, by: "u".to_owned(), since: time() }),
+    };
+    let retention_deadline = Timestamp::from_millis(8);
+    AttributesRow { attributes, retention_deadline, revision: 9, restored: Some(time()) }
+}
+
+const ATTRIBUTES: &[u8] =
+    b"\x01\x01k\x01v\x01\x01\x07\x01\x00\xac\x02\x01\x01\x01u\x05\x08\x09\x01\x05";
+
+#[test]
+fn rows_of_attributes() {
+    assert_eq!(bytes(&attributes()), [&[1], ATTRIBUTES].concat());
 }
 
 #[test]
@@ -146,10 +177,18 @@ fn rows_of_uploads() {
         changed: 6,
         bytes: 7,
         class: 0,
+        attributes: None,
+        key_envelope: None,
     };
     assert_eq!(UploadRow::decode(&[1, 5, 0, 0, 1, 4, 1, 6, 7]).expect("decodes"), upload);
-    assert_eq!(bytes(&upload), [2, 5, 0, 0, 1, 4, 1, 6, 7, 0]);
-    assert_eq!(bytes(&UploadRow { class: 5, ..upload }), [2, 5, 0, 0, 1, 4, 1, 6, 7, 5]);
+    let upload = UploadRow { class: 5, ..upload };
+    assert_eq!(UploadRow::decode(&[2, 5, 0, 0, 1, 4, 1, 6, 7, 5]).expect("decodes"), upload);
+    let upload =
+        UploadRow { attributes: Some(attributes()), key_envelope: Some(vec![9]), ..upload };
+    assert_eq!(
+        bytes(&upload),
+        [&[3, 5, 0, 0, 1, 4, 1, 6, 7, 5, 1], ATTRIBUTES, &[1, 1, 9]].concat()
+    );
     let part = PartRow {
         size: 4,
         stored_size: 4,
@@ -168,6 +207,9 @@ fn rows_of_uploads() {
         b"\x01\x01\x00\x04sums\x01\x01\x02\x03\x04\x00\x00\x00",
     ];
     assert_eq!(bytes(&part), golden.concat());
+    let encrypted =
+        PartRow { transform: Transform::Encrypted, key_envelope: Some(vec![9]), ..part };
+    assert!(bytes(&encrypted).ends_with(&[1, 1, 1, 9, 0]));
     let completion = CompletionRow {
         key: key(),
         list: [8; 16],
@@ -178,9 +220,12 @@ fn rows_of_uploads() {
         checksums: Vec::new(),
         checksum_kind: ChecksumKind::FullObject,
         parts: 1,
+        key_envelope: None,
     };
     let golden = [&b"\x01\x01a"[..], &[8; 16], b"\x00\x00\x01\x03t-1\x07\x00\x00\x01"];
-    assert_eq!(bytes(&completion), golden.concat());
+    assert_eq!(CompletionRow::decode(&golden.concat()).expect("decodes"), completion);
+    let encrypted = CompletionRow { key_envelope: Some(vec![9]), ..completion };
+    assert_eq!(bytes(&encrypted), [&[2], &golden.concat()[1..], &[1, 1, 9]].concat());
     let due = CompletionDueRow { bucket: BUCKET, upload: UploadId(6), due: time() };
     assert_eq!(bytes(&due), [1, 3, 0xac, 2, 6, 5]);
 }

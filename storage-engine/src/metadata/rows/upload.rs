@@ -3,7 +3,7 @@
 use coffer_types::{BucketId, ChecksumValue, ObjectKey, Timestamp, UploadId};
 use serde::{Deserialize, Serialize};
 
-use super::{ExtentRun, Row, Transform, followed_by};
+use super::{AttributesRow, ExtentRun, Row, Transform, without_last};
 use crate::index::TableId;
 use crate::metadata::tables;
 use crate::model::{ChecksumKind, StoredHeader, TagRow, UploadChecksum, VersionName};
@@ -21,14 +21,22 @@ pub(crate) struct UploadRow {
     pub(crate) bytes: u64,
     /// The storage class of the object; 0 is the standard one. Version 1 lacks it.
     pub(crate) class: u8,
+    /// The attributes of the object. Version 2 ends before this field.
+    pub(crate) attributes: Option<AttributesRow>,
+    /// How its parts are encrypted; only with encryption.
+    pub(crate) key_envelope: Option<Vec<u8>>,
 }
 
 impl Row for UploadRow {
     const TABLE: TableId = tables::UPLOADS;
-    const VERSION: u8 = 2;
+    const VERSION: u8 = 3;
 
     fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
-        (version == 1).then(|| followed_by(bytes, 0))?
+        match version {
+            1 => without_last(bytes, 3),
+            2 => without_last(bytes, 2),
+            _ => None,
+        }
     }
 }
 
@@ -47,7 +55,7 @@ pub(crate) struct PartRow {
     pub(crate) transform: Transform,
     /// The data key, sealed; only with encryption.
     pub(crate) key_envelope: Option<Vec<u8>>,
-    /// Plaintext bytes of one frame; 0 without a transform.
+    /// Always 0: the length of a frame follows from the envelope.
     pub(crate) frame_len: u32,
 }
 
@@ -69,10 +77,17 @@ pub(crate) struct CompletionRow {
     pub(crate) checksums: Vec<ChecksumValue>,
     pub(crate) checksum_kind: ChecksumKind,
     pub(crate) parts: u16,
+    /// The envelope of the version; only with encryption. Version 1 lacks it.
+    pub(crate) key_envelope: Option<Vec<u8>>,
 }
 
 impl Row for CompletionRow {
     const TABLE: TableId = tables::COMPLETIONS;
+    const VERSION: u8 = 2;
+
+    fn decode_older(version: u8, bytes: &[u8]) -> Option<Self> {
+        (version == 1).then(|| without_last(bytes, 1))?
+    }
 }
 
 /// `completions_due`: when a completion is forgotten.

@@ -37,6 +37,15 @@ impl Row for ObjectRow {
 pub(crate) enum Transform {
     #[default]
     None,
+    /// Encrypted as the row's envelope describes.
+    Encrypted,
+}
+
+impl Transform {
+    /// The transform of a row that has this envelope.
+    pub(crate) fn of(envelope: Option<&[u8]>) -> Self {
+        envelope.map_or(Self::None, |_| Self::Encrypted)
+    }
 }
 
 /// `versions`: everything about a version.

@@ -192,6 +192,7 @@ async fn put_small(bench: &dyn LogBench, log: &dyn MetadataLog, group: GroupId, 
         bucket: bucket(1),
         key: &key,
         floor: 0,
+        has_attributes: false,
     })
     .expect("the tables read");
     assert!(current.is_some(), "{key:?} is not visible");

@@ -144,10 +144,10 @@ fn versions(view: &IndexView, limit: usize) -> Vec<(String, Version, bool)> {
 /// The bytes of a version, found as a read finds them.
 fn bytes(view: &IndexView, info: &crate::object::VersionInfo) -> Vec<Byte> {
     let floor = settings(view).floor(&info.key);
-    let at = query::KeyView { view, bucket: BUCKET, key: &info.key, floor };
+    let at = query::KeyView { view, bucket: BUCKET, key: &info.key, floor, has_attributes: false };
     let name = VersionName::from(info.version);
     let (_, row) = query::version(at, name).expect("readable").expect("listed");
-    let runs = query::runs_of(view, BUCKET, &row, 0, row.size).expect("readable");
+    let runs = query::stored_runs(view, BUCKET, &row).expect("readable");
     let each = |run: &crate::metadata::rows::ExtentRun| {
         let (extent, offset) = (run.extent.counter, run.offset);
         (offset..offset + run.len).map(move |at| (extent, at))

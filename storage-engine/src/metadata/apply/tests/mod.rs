@@ -1,6 +1,8 @@
 //! The state machine against a model.
 
+mod attributes;
 mod histories;
+mod locks;
 mod model;
 mod receipts;
 
@@ -18,12 +20,15 @@ use crate::format::command_header::LogTimes;
 use crate::index::{Index, IndexOptions, IndexView, IndexWriter, Position};
 use crate::metadata::command::{
     Command, Completion, CopyVersion, DocumentWrite, DropUpTo, NewExtent, NewPart, NewUpload,
-    Outcome, PartBytes, PutVersion, SourceVersion, Write,
+    Outcome, PartBytes, PutVersion, SetAttribute, SourceVersion, Write, WriteExtras,
 };
-use crate::metadata::query;
-use crate::metadata::rows::{BucketRow, DocumentRow};
-use crate::metadata::tables::{GC, TABLES, document_key};
-use crate::model::{ChecksumKind, PartLayout, TagCondition, TagRow, VersionName, WriteCondition};
+use crate::metadata::rows::{AttributesRow, BucketRow, DocumentRow};
+use crate::metadata::tables::{GC, TABLES, document_key, version_key};
+use crate::metadata::{invariants, query};
+use crate::model::{
+    AttributeChange, Attributes, ChecksumKind, PartLayout, TagCondition, TagRow, VersionName,
+    WriteCondition,
+};
 use crate::planted::Planted;
 use crate::ports::FileSystem;
 
@@ -57,13 +62,16 @@ impl Machine {
 
     /// Applies the next command; each one advances the log time by a second.
     fn apply(&mut self, command: &Command) -> Outcome {
+        let time = Timestamp::from_millis(self.next * 1_000);
+        self.apply_at(LogTimes { clock: time, log: time }, command)
+    }
+
+    fn apply_at(&mut self, times: LogTimes, command: &Command) -> Outcome {
         let index = self.next;
         self.next += 1;
         let bytes = command.encode();
         assert_eq!(Command::decode(&bytes).expect("decodes"), *command);
         let mut transaction = self.writer.begin();
-        let time = Timestamp::from_millis(index * 1_000);
-        let times = LogTimes { clock: time, log: time };
         let point = LogPoint { group: GroupId(1), index, times };
         let outcome = apply(&mut transaction, point, command, Planted::default()).expect("applies");
         transaction.commit(Position { index, ..Position::default() });
@@ -79,6 +87,21 @@ impl Machine {
         while !matches!(self.apply(&Command::Sweep { limit: 3 }), Outcome::Swept { idle: true, .. })
         {
         }
+    }
+
+    /// Applies a write that must succeed, and returns its position.
+    fn write(&mut self, command: &Command) -> VersionSeq {
+        let outcome = self.apply(command);
+        assert!(outcome.took_effect(), "{outcome:?}");
+        VersionSeq(self.next - 1)
+    }
+
+    fn attributes(&self, name: &str, position: VersionSeq) -> Option<AttributesRow> {
+        query::get(&self.view(), &version_key(BUCKET, name.as_bytes(), position)).expect("readable")
+    }
+
+    fn assert_consistent(&self) {
+        assert_eq!(invariants::check_group(&self.view()).expect("readable"), [] as [String; 0]);
     }
 
     fn garbage(&self) -> usize {
@@ -193,6 +216,16 @@ fn copy(name: &str, from: SourceVersion) -> Command {
     })
 }
 
+fn with(command: Command, attributes: Attributes) -> Command {
+    command.with_extras(WriteExtras { attributes: Some(Box::new(attributes)), sealed: None })
+}
+
+fn set(name: &str, position: VersionSeq, change: AttributeChange) -> Command {
+    let set =
+        SetAttribute { bucket: BUCKET, key: key(name), position, must_be_current: false, change };
+    Command::SetAttribute(Box::new(set))
+}
+
 fn settings(view: &IndexView) -> BucketRow {
     query::bucket(view, BUCKET).expect("readable").expect("there")
 }
@@ -250,7 +283,7 @@ fn a_completion_is_remembered_for_its_time() {
     assert!(matches!(machine.apply(&done), Outcome::Put { version: VersionName::Null, .. }));
     let remembered = |machine: &Machine| {
         let (view, key) = (machine.view(), key("a"));
-        let at = query::KeyView { view: &view, bucket: BUCKET, key: &key, floor: 0 };
+        let at = query::KeyView::new(&view, BUCKET, &settings(&view), &key);
         query::completion(at, upload).expect("readable").is_some()
     };
     let forget = Command::ForgetCompletions { limit: 10 };
@@ -306,8 +339,7 @@ fn drop_up_to(up_to: u64, nothing_newer: bool) -> Command {
 
 fn shown(machine: &Machine, name: &str) -> bool {
     let (view, key) = (machine.view(), key(name));
-    let floor = settings(&view).floor(&key);
-    let at = query::KeyView { view: &view, bucket: BUCKET, key: &key, floor };
+    let at = query::KeyView::new(&view, BUCKET, &settings(&view), &key);
     query::current(at).expect("readable").is_some()
 }
 

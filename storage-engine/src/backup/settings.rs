@@ -1,0 +1,55 @@
+//! Restores what a bucket needs besides its objects: its settings, and its encryption keys.
+
+use coffer_types::{BucketName, GroupId};
+
+use super::{Backup, BackupError};
+use crate::bucket::{BucketInfo, BucketRef, read, settings};
+use crate::keys::{ForeignKeys, KEY_DOCUMENTS};
+use crate::lifecycle::rules;
+use crate::metadata::lifecycle::ConfigurationRow;
+use crate::metadata::rows::{DocumentRow, Row};
+use crate::metadata::tables::{DOCUMENTS, document_key};
+use crate::store::Store;
+
+/// Gives a new bucket the lock and the default encryption of a saved one, and returns it as it is
+/// then. It gets the lifecycle rules only under the same name: a copy under another name is made
+/// to look at or to rescue objects, possibly from those very rules.
+pub(crate) async fn restore_settings(
+    store: &Store,
+    backup: &Backup,
+    from: &BucketName,
+    into: &BucketInfo,
+) -> Result<BucketInfo, BackupError> {
+    let (saved, bucket) = (backup.bucket(from).await?, BucketRef::from(into));
+    if let Some(lock) = saved.row.lock {
+        settings::set_lock(store, &bucket, lock).await.map_err(BackupError::store)?;
+    }
+    if let encryption @ Some(_) = saved.row.encryption {
+        settings::set_encryption(store, &bucket, encryption).await.map_err(BackupError::store)?;
+    }
+    if *from == into.name {
+        let row = backup
+            .row::<ConfigurationRow>(saved.info.group, &ConfigurationRow::key(saved.info.id))
+            .await?;
+        if let Some(row) = row {
+            rules::set(store, &bucket, Some(row.rules)).await.map_err(BackupError::store)?;
+        }
+    }
+    read::get(store, &into.name).map_err(BackupError::store)
+}
+
+impl Backup {
+    /// Its encryption keys. There are none if it has another store key and was not unlocked.
+    pub(super) async fn encryption_keys(&self, store: &Store) -> Result<ForeignKeys, BackupError> {
+        let own = self.opens_with(store.key()).then(|| store.sealer());
+        let Some(sealer) = own.or(self.sealer.as_ref()) else { return Ok(ForeignKeys::default()) };
+        let (prefix, mut rows) = (document_key(KEY_DOCUMENTS, ""), Vec::new());
+        for chunk in self.chunks(GroupId::SYSTEM, DOCUMENTS, &prefix) {
+            let table = self.repository.table(chunk).await?;
+            for (key, value) in table.rows().filter(|(key, _)| key.starts_with(&prefix)) {
+                rows.push((key.to_vec(), DocumentRow::decode(value)?));
+            }
+        }
+        Ok(ForeignKeys::open(sealer, rows))
+    }
+}

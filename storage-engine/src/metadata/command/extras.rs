@@ -1,0 +1,149 @@
+//! Writes that carry attributes or encrypted bytes. Writes without either keep their own commands,
+//! so they cost no byte more in the log.
+
+use serde::{Deserialize, Serialize};
+
+use coffer_types::ObjectKey;
+
+use super::{
+    Command, Completion, CopyVersion, NewExtent, NewPart, NewUpload, PartBytes, PutVersion,
+    RestoreVersion, Restored, Write,
+};
+use crate::model::Attributes;
+
+/// What a write stores in addition to the fields of its command.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WriteExtras {
+    /// The attributes of the new version. An upload keeps them until it is completed.
+    pub attributes: Option<Box<Attributes>>,
+    /// How the bytes are encrypted, if they are. Ignored for a copy, which shares its source's.
+    pub sealed: Option<Sealed>,
+}
+
+/// Describes encrypted bytes. The size in the command itself is always that of the plaintext.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sealed {
+    /// The bytes in the extents. Ignored when an upload begins.
+    pub stored_size: u64,
+    /// What is needed to decrypt them. The state machine only stores it.
+    pub envelope: Vec<u8>,
+}
+
+/// A write with extras.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExtendedWrite {
+    /// The write.
+    pub write: ObjectWrite,
+    /// What it stores in addition.
+    pub extras: WriteExtras,
+}
+
+/// The writes that can have extras. This is not [`Command`] itself, so that damaged bytes cannot
+/// nest commands without bound.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ObjectWrite {
+    /// As [`Command::PutVersion`].
+    Put(PutVersion),
+    /// As [`Command::CopyVersion`].
+    Copy(CopyVersion),
+    /// As [`Command::BeginUpload`].
+    Begin(NewUpload),
+    /// As [`Command::PutPart`].
+    Part(NewPart),
+    /// As [`Command::CompleteUpload`].
+    Complete(Completion),
+    /// As [`Write::Complete`].
+    CompleteAs(Completion, ObjectKey),
+    /// As [`Command::RestoreVersion`].
+    Restore(Box<RestoreVersion>),
+}
+
+impl WriteExtras {
+    /// Whether there is nothing to store.
+    pub fn is_empty(&self) -> bool {
+        self.sealed.is_none() && self.attributes.as_deref().is_none_or(Attributes::is_empty)
+    }
+}
+
+impl ObjectWrite {
+    /// The command without extras that has the same event, and writes to the same bucket.
+    pub(crate) fn command(&self) -> Command {
+        match self.clone() {
+            Self::Put(put) => Command::PutVersion(put),
+            Self::Copy(copy) => Command::CopyVersion(copy),
+            Self::Begin(upload) => Command::BeginUpload(upload),
+            Self::Part(part) => Command::PutPart(part),
+            Self::Complete(completion) => Command::CompleteUpload(completion),
+            Self::CompleteAs(completion, key) => {
+                Command::CompleteUpload(Completion { key, ..completion })
+            }
+            Self::Restore(restore) => Command::RestoreVersion(restore),
+        }
+    }
+
+    /// The extents to which it gives their first row.
+    pub(super) fn new_extents(&self) -> &[NewExtent] {
+        match self {
+            Self::Put(PutVersion { extents, .. })
+            | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
+            Self::Restore(restore) => match &restore.version {
+                Restored::Whole(put) => &put.extents,
+                _ => &[],
+            },
+            _ => &[],
+        }
+    }
+
+    pub(super) fn new_extents_mut(&mut self) -> &mut [NewExtent] {
+        match self {
+            Self::Put(PutVersion { extents, .. })
+            | Self::Part(NewPart { bytes: PartBytes::New(extents), .. }) => extents,
+            Self::Restore(restore) => match &mut restore.version {
+                Restored::Whole(put) => &mut put.extents,
+                _ => &mut [],
+            },
+            _ => &mut [],
+        }
+    }
+}
+
+impl Command {
+    /// The same write with these extras; the command itself if they are empty.
+    ///
+    /// # Panics
+    /// If the extras are not empty and the command is not one of [`ObjectWrite`].
+    #[must_use]
+    pub fn with_extras(self, extras: WriteExtras) -> Self {
+        if extras.is_empty() {
+            return self;
+        }
+        let write = match self {
+            Self::PutVersion(put) => ObjectWrite::Put(put),
+            Self::CopyVersion(copy) => ObjectWrite::Copy(copy),
+            Self::BeginUpload(upload) => ObjectWrite::Begin(upload),
+            Self::PutPart(part) => ObjectWrite::Part(part),
+            Self::CompleteUpload(completion) => ObjectWrite::Complete(completion),
+            Self::RestoreVersion(restore) => ObjectWrite::Restore(restore),
+            _ => unreachable!("only writes to objects and uploads have extras"),
+        };
+        Self::Extended(Box::new(ExtendedWrite { write, extras }))
+    }
+}
+
+impl Write {
+    /// As [`Command::with_extras`].
+    #[must_use]
+    pub fn with_extras(self, extras: WriteExtras) -> Self {
+        if extras.is_empty() {
+            return self;
+        }
+        let write = match self {
+            Self::Put(put) => ObjectWrite::Put(put),
+            Self::Copy(copy) => ObjectWrite::Copy(copy),
+            Self::Part(part) => ObjectWrite::Part(part),
+            Self::Complete(completion, key) => ObjectWrite::CompleteAs(completion, key),
+            _ => unreachable!("only writes to objects and uploads have extras"),
+        };
+        Self::Extended(Box::new(ExtendedWrite { write, extras }))
+    }
+}
