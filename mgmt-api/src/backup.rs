@@ -138,6 +138,9 @@ pub struct RestoreBucket {
     pub prefix: String,
     /// The destination bucket; by default the original name.
     pub into: Option<BucketName>,
+    /// The backup's passphrase, which is needed for encrypted objects of another store.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub passphrase: Option<Hidden>,
 }
 
 /// Stops the running job, if there is one.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use coffer_types::{ObjectKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::{Entry, Versioning};
+use crate::{Acl, Encryption, Entry, Expiration, LegalHold, Retention, Tag, Versioning};
 
 /// The most keys, prefixes and versions of one [`Selection`], together.
 pub const SELECTION_ITEMS_MAX: usize = 1_000;
@@ -195,6 +195,7 @@ pub struct GetObjectDetails {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
+#[allow(clippy::struct_excessive_bools)] // independent facts, each a JSON field
 pub struct ObjectDetails {
     /// The object key.
     pub key: ObjectKey,
@@ -210,7 +211,7 @@ pub struct ObjectDetails {
     pub etag: String,
     /// The S3 storage class, such as `STANDARD`.
     pub storage_class: String,
-    /// Checksums in base64, by algorithm: `CRC32`, `CRC32C`, `CRC64NVME`, `SHA1` or `SHA256`.
+    /// Checksums in base64, by algorithm: `CRC32`, `CRC64NVME`, `SHA256` and so on.
     pub checksums: BTreeMap<String, String>,
     /// Whether the checksums cover the checksums of the parts rather than the object's bytes.
     pub composite_checksums: bool,
@@ -225,6 +226,33 @@ pub struct ObjectDetails {
     pub redirect_location: Option<String>,
     /// Identifies this state of the object, for a metadata update.
     pub revision: String,
+    /// The tags; null if the caller may not read them.
+    #[serde(default)]
+    pub tags: Option<Vec<Tag>>,
+    /// Whether the bucket has object lock, so that a retention or a legal hold can be set.
+    #[serde(default)]
+    pub lockable: bool,
+    /// Whether the caller may read the retention.
+    #[serde(default)]
+    pub may_read_retention: bool,
+    /// Whether the caller may read the legal hold.
+    #[serde(default)]
+    pub may_read_legal_hold: bool,
+    /// The retention, which may have ended; null if there is none or the caller may not read it.
+    #[serde(default)]
+    pub retention: Option<Retention>,
+    /// The legal hold; null if there never was one or the caller may not read it.
+    #[serde(default)]
+    pub legal_hold: Option<LegalHold>,
+    /// The ACL; null if the caller may not read it.
+    #[serde(default)]
+    pub acl: Option<Acl>,
+    /// The encryption; null if it is not encrypted.
+    #[serde(default)]
+    pub encryption: Option<Encryption>,
+    /// When a lifecycle rule expires it, if one does.
+    #[serde(default)]
+    pub expiration: Option<Expiration>,
 }
 
 /// Replaces the content headers and user-defined metadata of an object by copying it onto itself.

@@ -3,6 +3,8 @@
 use coffer_types::{BucketName, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use crate::{DefaultRetention, Encryption};
+
 /// Creates a bucket in the caller's account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -10,6 +12,33 @@ use serde::{Deserialize, Serialize};
 pub struct CreateBucket {
     /// The bucket name.
     pub name: BucketName,
+    /// Enables object lock, and with it versioning. Neither can be turned off again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub object_lock: bool,
+    /// With `objectLock`: the retention of new versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub default_retention: Option<DefaultRetention>,
+    /// The default encryption.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub encryption: Option<Encryption>,
+    /// A bucket to copy settings from: versioning, tags, CORS, website, ownership, lifecycle and,
+    /// unless `encryption` is given, default encryption. Nothing that grants access is copied, and
+    /// neither is object lock; with `objectLock`, the default retention is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copy_settings_from: Option<BucketName>,
+}
+
+impl CreateBucket {
+    /// A request for a bucket without settings.
+    pub fn new(name: BucketName) -> Self {
+        Self {
+            name,
+            object_lock: false,
+            default_retention: None,
+            encryption: None,
+            copy_settings_from: None,
+        }
+    }
 }
 
 /// The versioning state of a bucket.
@@ -50,9 +79,15 @@ pub struct Bucket {
     /// `s3:PutObject`. Only actions that this API uses are listed.
     #[serde(default)]
     pub allowed_actions: Vec<String>,
+    /// Whether object lock is enabled; false if the caller may not read that.
+    #[serde(default)]
+    pub object_lock: bool,
+    /// The default encryption; null if there is none, or if the caller may not read it.
+    #[serde(default)]
+    pub encryption: Option<Encryption>,
 }
 
-/// Who has access to a bucket through its bucket policy or a public repository.
+/// Who has access to a bucket through its policy, its ACL or a public repository.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "camelCase")]
@@ -70,6 +105,12 @@ pub struct BucketAccess {
     /// Whether the bucket policy is public, and not restricted by the public access block.
     #[serde(default)]
     pub public_policy: bool,
+    /// Whether the bucket's ACL grants access to everyone, and is not ignored.
+    #[serde(default)]
+    pub public_acl: bool,
+    /// Whether ACLs are enabled, so that single objects may be public in a private bucket.
+    #[serde(default)]
+    pub acls_enabled: bool,
     /// Whether the bucket holds a public package repository.
     #[serde(default)]
     pub public_repository: bool,
@@ -88,9 +129,9 @@ pub struct BucketAccess {
 pub enum Reach {
     /// Only the owning account has access.
     Private,
-    /// The bucket policy grants access to specific principals.
+    /// The bucket policy or ACL grants access to specific principals.
     Shared,
-    /// Anonymous users have access, through the bucket policy or a public repository.
+    /// Anonymous users have access, through the bucket policy, its ACL or a public repository.
     Public,
 }
 

@@ -12,7 +12,10 @@ use coffer_types::{
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::Me;
+use crate::{
+    BODY_MAX, Me, PreviewLifecycle, RULES_BODY_MAX, SetBucketTags, SetCors, SetLifecycle,
+    SetWebsite,
+};
 
 /// What all paths of the API begin with.
 pub const ROOT: &str = "/api/";
@@ -85,6 +88,20 @@ pub struct Line {
     pub needs: Needs,
     /// What it does.
     pub about: &'static str,
+}
+
+impl Line {
+    /// The most bytes that the body of a request may have.
+    pub fn body_max(&self) -> usize {
+        let with_rules = [
+            SetLifecycle::LINE,
+            PreviewLifecycle::LINE,
+            SetCors::LINE,
+            SetWebsite::LINE,
+            SetBucketTags::LINE,
+        ];
+        if with_rules.contains(self) { RULES_BODY_MAX } else { BODY_MAX }
+    }
 }
 
 /// An endpoint: the type of its request.

@@ -92,6 +92,10 @@ pub struct CreateJob {
     /// source bucket has versioning enabled, and fails as soon as versioning is suspended.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub require_versioning: bool,
+    /// For `deleteVersions`: also deletes versions under retention in governance mode. Requires
+    /// `s3:BypassGovernanceRetention`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub bypass_governance: bool,
 }
 
 impl CreateJob {
@@ -104,6 +108,7 @@ impl CreateJob {
             as_of: None,
             only_deleted: false,
             require_versioning: false,
+            bypass_governance: false,
         }
     }
 }

@@ -17,7 +17,9 @@ mod audit;
 mod backup;
 mod browse;
 mod bucket;
+mod bucket_settings;
 mod drives;
+mod encryption;
 mod endpoint;
 mod hidden;
 mod job;
@@ -43,7 +45,9 @@ pub use audit::*;
 pub use backup::*;
 pub use browse::*;
 pub use bucket::*;
+pub use bucket_settings::*;
 pub use drives::*;
+pub use encryption::*;
 pub use endpoint::{At, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
 pub use hidden::Hidden;
 pub use job::*;
@@ -64,7 +68,7 @@ pub use user::*;
 
 /// Below this path, the S3 API answers whoever is signed in to the console.
 pub const S3_PATH: &str = "/s3/";
-/// The most bytes that the body of a request may have.
+/// The most bytes that the body of a request may have, except for [`RULES_BODY_MAX`].
 pub const BODY_MAX: usize = 64 << 10;
 /// The content type of all bodies, except those of problems.
 pub const JSON_TYPE: &str = "application/json";

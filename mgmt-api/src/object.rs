@@ -126,6 +126,10 @@ pub struct RestoreVersion {
 pub struct DeleteObjects {
     /// At most 1,000.
     pub objects: Vec<Doomed>,
+    /// Also deletes versions under retention in governance mode. Requires
+    /// `s3:BypassGovernanceRetention`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub bypass_governance: bool,
 }
 
 /// An object or version to delete.
@@ -158,6 +162,12 @@ pub struct NotDeleted {
     pub key: ObjectKey,
     /// The reason.
     pub detail: String,
+    /// The error's code, such as `ObjectLocked`.
+    #[serde(default)]
+    pub code: String,
+    /// Whether only a retention in governance mode prevents it, which `bypassGovernance` overrides.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub bypassable: bool,
 }
 
 /// Lists the incomplete multipart uploads of one key, oldest first.

@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 
 use crate::{
     BODY_MAX, CONSOLE_HEADER, Endpoint, JSON_TYPE, Line, Method, Needs, PROBLEM_TYPE, Problem,
-    REQUEST_ID_HEADER, has_fields,
+    REQUEST_ID_HEADER, RULES_BODY_MAX, has_fields,
 };
 
 /// Where the server publishes the document. No authentication is required.
@@ -33,8 +33,9 @@ pub(crate) fn document(describe: fn(&mut Builder)) -> Value {
             "version": env!("CARGO_PKG_VERSION"),
             "description": format!(
                 "Administers a Coffer server. Objects are read and written through the S3 API. \
-                 Request bodies are limited to {BODY_MAX} bytes, and unknown request fields are \
-                 rejected. Responses may gain fields. Times are milliseconds since the Unix epoch."
+                 Request bodies are limited to {BODY_MAX} bytes ({RULES_BODY_MAX} for bucket rules), \
+                 and unknown request fields are rejected. \
+                 Responses may gain fields. Times are milliseconds since the Unix epoch."
             ),
             "license": { "name": "Apache-2.0", "identifier": "Apache-2.0" },
         },

@@ -202,6 +202,9 @@ pub struct TriedAccess {
     /// The statement that decided. Without one, nothing allows it, or the account's own key may do
     /// everything.
     pub statement: Option<DecidingStatement>,
+    /// Whether an ACL or the ownership of the object allows it, and no statement.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_acl: bool,
 }
 
 /// A statement that decided.
@@ -270,4 +273,7 @@ pub struct Reader {
     pub name: Option<String>,
     /// The statement that allows it.
     pub statement: Option<DecidingStatement>,
+    /// Whether an ACL or the ownership of the object allows it, and no statement.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_acl: bool,
 }

@@ -1,4 +1,4 @@
-//! The endpoints for buckets and their settings.
+//! The endpoints for buckets.
 
 use coffer_types::BucketName;
 

@@ -28,17 +28,21 @@ macro_rules! endpoints {
     };
 }
 
+mod bucket_settings;
 mod buckets;
 mod identity;
+mod keys;
 mod objects;
 mod packages;
 mod server;
 mod shares;
 
-const AREAS: [&[Line]; 6] = [
+const AREAS: [&[Line]; 8] = [
     server::LINES,
     identity::LINES,
     buckets::LINES,
+    bucket_settings::LINES,
+    keys::LINES,
     objects::LINES,
     shares::LINES,
     packages::LINES,
@@ -59,7 +63,13 @@ fn describe(builder: &mut crate::openapi::Builder) {
     let areas: [_; AREAS.len()] = [
         ("Server", "Health, metrics, settings, drives, backups, audit log", server::OPERATIONS),
         ("Identity", "Sessions, users, groups, policies and access keys", identity::OPERATIONS),
-        ("Buckets", "Buckets and their settings", buckets::OPERATIONS),
+        ("Buckets", "Buckets, versioning and bulk deletion", buckets::OPERATIONS),
+        (
+            "Bucket settings",
+            "Tags, CORS, websites, ACLs, lifecycle, lock, encryption",
+            bucket_settings::OPERATIONS,
+        ),
+        ("Keys", "Named encryption keys", keys::OPERATIONS),
         ("Objects", "Objects, versions and jobs", objects::OPERATIONS),
         ("Shares", "Share links", shares::OPERATIONS),
         ("Packages", "Package repositories", packages::OPERATIONS),

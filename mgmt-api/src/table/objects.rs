@@ -3,10 +3,11 @@
 use coffer_types::BucketName;
 
 use crate::{
-    ArchiveListing, CancelJob, CountObjects, CreateJob, CreateZipDownload, DeleteObjects, Deleted,
-    GetJob, GetObjectDetails, Job, JobFailures, JobId, Jobs, ListArchive, ListJobFailures,
-    ListJobs, ListObjects, ListParts, ListUploads, ListVersions, Needs, ObjectCount, ObjectDetails,
-    Objects, Parts, RestoreVersion, SearchObjects, SearchResults, UpdateMetadata, Uploads, Version,
+    ArchiveListing, CancelJob, CountObjects, CreateJob, CreateZipDownload, DeleteObjectTags,
+    DeleteObjects, Deleted, GetJob, GetObjectDetails, Job, JobFailures, JobId, Jobs, ListArchive,
+    ListJobFailures, ListJobs, ListObjects, ListParts, ListUploads, ListVersions, Needs,
+    ObjectCount, ObjectDetails, Objects, Parts, RestoreVersion, SearchObjects, SearchResults,
+    SetLegalHold, SetObjectAcl, SetObjectTags, SetRetention, UpdateMetadata, Uploads, Version,
     Versions, ZipDownload,
 };
 
@@ -31,6 +32,16 @@ endpoints! {
         Needs::Action("s3:GetObject"), "Get the properties and metadata of an object";
     UpdateMetadata: Put "/api/v1/buckets/{bucket}/metadata", BucketName => 200 ObjectDetails,
         Needs::Action("s3:PutObject"), "Replace the headers and metadata of an object";
+    SetObjectTags: Put "/api/v1/buckets/{bucket}/object/tags", BucketName => 204 (),
+        Needs::Action("s3:PutObjectTagging"), "Replace an object's tags";
+    DeleteObjectTags: Delete "/api/v1/buckets/{bucket}/object/tags", BucketName => 204 (),
+        Needs::Action("s3:DeleteObjectTagging"), "Remove an object's tags";
+    SetObjectAcl: Put "/api/v1/buckets/{bucket}/object/acl", BucketName => 204 (),
+        Needs::Action("s3:PutObjectAcl"), "Replace an object's ACL";
+    SetRetention: Put "/api/v1/buckets/{bucket}/object/retention", BucketName => 204 (),
+        Needs::Action("s3:PutObjectRetention"), "Set or remove a version's retention";
+    SetLegalHold: Put "/api/v1/buckets/{bucket}/object/legal-hold", BucketName => 204 (),
+        Needs::Action("s3:PutObjectLegalHold"), "Place or lift a version's legal hold";
     ListArchive: Get "/api/v1/buckets/{bucket}/archive", BucketName => 200 ArchiveListing,
         Needs::Action("s3:GetObject"), "List the files in a zip or tar archive";
     CreateZipDownload: Post "/api/v1/buckets/{bucket}/downloads", BucketName => 201 ZipDownload,

@@ -1,0 +1,193 @@
+//! Lifecycle rules: setting them, previewing their effect, and their progress.
+
+use coffer_types::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::Tag;
+
+/// Deletes the objects that match all of its filters when they are due. It needs at least one
+/// action. Periods in days end at the next midnight UTC.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct LifecycleRule {
+    /// A unique name of at most 255 characters. One is generated if it is empty.
+    #[serde(default)]
+    pub id: String,
+    /// Whether the rule acts. The default is true.
+    #[serde(default = "enabled")]
+    pub enabled: bool,
+    /// Filter: the key starts with this.
+    #[serde(default)]
+    pub prefix: String,
+    /// Filter: the object has all of these tags.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<Tag>,
+    /// Filter: the object has more bytes than this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub larger_than: Option<u64>,
+    /// Filter: the object has fewer bytes than this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub smaller_than: Option<u64>,
+    /// Action: expires current versions this many days after they were written. With versioning,
+    /// this adds a delete marker; without, it deletes the object permanently.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expire_days: Option<u32>,
+    /// Action: expires current versions from this date on, which must be a midnight UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expire_date: Option<Timestamp>,
+    /// Action: removes delete markers that have no versions left behind them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expire_delete_markers: bool,
+    /// Action: permanently deletes versions this many days after they became noncurrent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub noncurrent_days: Option<u32>,
+    /// Exempts this many of the newest noncurrent versions from `noncurrentDays`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keep_noncurrent: Option<u32>,
+    /// Action: aborts multipart uploads this many days after they were initiated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub abort_uploads_days: Option<u32>,
+}
+
+const fn enabled() -> bool {
+    true
+}
+
+impl Default for LifecycleRule {
+    fn default() -> Self {
+        Self {
+            id: String::new(),
+            enabled: enabled(),
+            prefix: String::new(),
+            tags: Vec::new(),
+            larger_than: None,
+            smaller_than: None,
+            expire_days: None,
+            expire_date: None,
+            expire_delete_markers: false,
+            noncurrent_days: None,
+            keep_noncurrent: None,
+            abort_uploads_days: None,
+        }
+    }
+}
+
+/// Replaces the lifecycle rules of the bucket in the path. They apply to existing objects too.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct SetLifecycle {
+    /// 1 to 1,000 rules.
+    pub rules: Vec<LifecycleRule>,
+}
+
+/// Removes all lifecycle rules of the bucket in the path.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct DeleteLifecycle {}
+
+/// Validates rules and counts what they would delete, without saving them or deleting anything.
+/// One request scans a limited number of keys.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct PreviewLifecycle {
+    /// The rules to try.
+    pub rules: Vec<LifecycleRule>,
+    /// Counts what is due by this time, if nothing else changes; now if absent.
+    #[serde(default)]
+    pub at: Option<Timestamp>,
+    /// `next` of the previous response.
+    #[serde(default)]
+    pub cursor: Option<String>,
+}
+
+/// What one request found. Add up the responses until `next` is null.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct LifecyclePreview {
+    /// Current versions that would expire.
+    pub objects: u64,
+    /// Noncurrent versions that would be permanently deleted.
+    pub noncurrent_versions: u64,
+    /// Delete markers that would be removed.
+    pub delete_markers: u64,
+    /// Incomplete multipart uploads that would be aborted.
+    pub uploads: u64,
+    /// The size of all of them in bytes.
+    pub bytes: u64,
+    /// Versions that are due, but would stay because they are locked.
+    pub locked: u64,
+    /// The first five keys that are affected.
+    pub first_keys: Vec<String>,
+    /// How many versions and uploads this request examined.
+    pub scanned: u64,
+    /// The cursor that continues the preview; null if it is complete.
+    pub next: Option<String>,
+}
+
+impl LifecyclePreview {
+    /// How many keys `first_keys` holds at most.
+    pub const FIRST_KEYS_MAX: usize = 5;
+
+    /// Adds the response to the following request.
+    pub fn add(&mut self, page: Self) {
+        self.objects += page.objects;
+        self.noncurrent_versions += page.noncurrent_versions;
+        self.delete_markers += page.delete_markers;
+        self.uploads += page.uploads;
+        self.bytes += page.bytes;
+        self.locked += page.locked;
+        self.first_keys.extend(page.first_keys);
+        self.first_keys.truncate(Self::FIRST_KEYS_MAX);
+        self.scanned += page.scanned;
+        self.next = page.next;
+    }
+}
+
+/// Gets the progress of the lifecycle rules of the bucket in the path.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct GetLifecycleStatus {}
+
+/// The progress of a bucket's lifecycle rules since it has had any.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct LifecycleStatus {
+    /// Whether existing objects are still being checked against new rules.
+    pub scanning: bool,
+    /// How many deletions have come due. It exceeds `done` by `waiting`, and by what clients
+    /// changed at the last moment.
+    pub due: u64,
+    /// How many versions, delete markers and uploads were expired or removed.
+    pub done: u64,
+    /// The size of those that are done, in bytes.
+    pub bytes: u64,
+    /// When something was last expired or removed.
+    pub last_done_at: Option<Timestamp>,
+    /// When the next object is checked; null if none is scheduled.
+    pub next_due_at: Option<Timestamp>,
+    /// Versions that are due, but stay because they are locked.
+    pub locked: u64,
+    /// Keys whose date has come and that are not checked yet; counted up to 10,000.
+    pub waiting: u64,
+    /// The date up to which the rules act, if downtime or a clock change has put it behind the
+    /// clock. Saving the rules again ends the delay.
+    pub delayed_to: Option<Timestamp>,
+}
+
+/// When a lifecycle rule expires an object.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Expiration {
+    /// The date.
+    pub date: Timestamp,
+    /// The ID of the rule.
+    pub rule: String,
+}
