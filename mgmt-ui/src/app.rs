@@ -13,9 +13,9 @@ use leptos_router::{NestedRoute, PossibleRouteMatch, path};
 use crate::address::{self, Address};
 use crate::live::Pulse;
 use crate::pages::{
-    audit, backups, bucket, buckets, connect, drives, first, gallery, jobs, keys, manual, metrics,
-    not_found, overview, packages, people, policies, sessions, settings, shares, shell, sign_in,
-    welcome,
+    audit, backups, bucket, buckets, connect, drives, encryption, first, gallery, jobs, keys,
+    manual, metrics, not_found, overview, packages, people, policies, sessions, settings, shares,
+    shell, sign_in, welcome,
 };
 use crate::parts::{anew, coming, gone};
 use crate::session::Session;
@@ -59,6 +59,7 @@ fn routes() -> Vec<Route> {
         ("/keys", keys::page),
         ("/policies", policies::page),
         ("/policies/:policy", policies::one::page),
+        ("/encryption", encryption::page),
         ("/sessions", sessions::page),
         ("/traffic", metrics::page),
         ("/audit", audit::page),

@@ -104,6 +104,15 @@ pub(crate) fn find(selector: &str) -> Option<HtmlElement> {
     Some(document().query_selector(selector).ok()??.unchecked_into())
 }
 
+/// Focuses the first element that a selector matches, once pending changes have been drawn.
+pub(crate) fn focus_soon(selector: String) {
+    request_animation_frame(move || {
+        if let Some(element) = find(&selector) {
+            let _ = element.focus();
+        }
+    });
+}
+
 /// Hands a URL to the browser's download manager.
 pub(crate) fn download(url: &str, name: &str) -> Result<(), JsValue> {
     let link = document().create_element("a")?;

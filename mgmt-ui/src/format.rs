@@ -8,7 +8,8 @@ use crate::text;
 const SECOND: u64 = 1_000;
 const MINUTE: u64 = 60 * SECOND;
 const HOUR: u64 = 60 * MINUTE;
-const DAY: u64 = 24 * HOUR;
+/// A day in milliseconds.
+pub(crate) const DAY: u64 = 24 * HOUR;
 
 /// A number of bytes: the figure with one decimal, and its unit.
 pub(crate) fn size(bytes: u64) -> (String, &'static str) {
@@ -79,6 +80,11 @@ pub(crate) fn lasting(milliseconds: u64) -> String {
         _ if milliseconds < 2 * DAY => text::one_day(),
         _ => text::days(milliseconds / DAY),
     }
+}
+
+/// A number of days, with its unit.
+pub(crate) fn days(days: u32) -> String {
+    if days == 1 { text::one_day() } else { text::days(count(days.into())) }
 }
 
 /// How long ago something was. Clocks differ, so what seems to be ahead is "just now".

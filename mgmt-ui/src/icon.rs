@@ -23,6 +23,7 @@ pub(crate) const PEOPLE: &str = r#"<circle cx="6" cy="5.5" r="2.3"/>
     <path d="M12 9.6c1.3.5 2.1 1.7 2.3 3.4"/>"#;
 pub(crate) const KEY: &str =
     r#"<circle cx="5" cy="10.5" r="2.7"/><path d="m7 8.6 6-6M11 4.6l1.7 1.7"/>"#;
+pub(crate) const LOCK: &str = r#"<rect x="3" y="7" width="10" height="6.8" rx="1.2"/><path d="M5.3 7V5a2.7 2.7 0 0 1 5.4 0v2"/>"#;
 pub(crate) const POLICY: &str = r#"<path d="M8 1.8 13 3.6v4c0 3.2-2 5.4-5 6.6-3-1.2-5-3.4-5-6.6v-4z"/>
     <path d="m5.8 8 1.6 1.6 2.9-3.1"/>"#;
 pub(crate) const CHART: &str = r#"<path d="M2.5 2.5v11h11M5 10l2.5-3.5 2.3 2L13.3 4"/>"#;

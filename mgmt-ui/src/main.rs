@@ -12,7 +12,9 @@ mod api;
 mod app;
 #[cfg(target_arch = "wasm32")]
 mod browser;
+mod bucket_name;
 mod diff;
+mod document;
 mod encoding;
 mod format;
 mod fuzzy;
@@ -46,6 +48,7 @@ mod text;
 mod unsaved;
 #[cfg(target_arch = "wasm32")]
 mod uploads;
+mod utc_date;
 mod way;
 
 fn main() {

@@ -32,7 +32,11 @@ pub(crate) fn summary(grants: &[BucketGrant]) -> String {
 /// A decision as a sentence, with the statement that it is due to.
 pub(crate) fn verdict(tried: &TriedAccess) -> String {
     let Some(decided) = &tried.statement else {
-        return if tried.allowed { text::allowed_to_the_account() } else { text::nothing_allows() };
+        return match (tried.allowed, tried.by_acl) {
+            (true, true) => text::allowed_by_acl(),
+            (true, false) => text::allowed_to_the_account(),
+            (false, _) => text::nothing_allows(),
+        };
     };
     let statement = decided.sid.clone().unwrap_or_else(|| decided.number.to_string());
     let place = match (decided.of, &decided.policy, &decided.group) {
@@ -80,15 +84,16 @@ mod tests {
             sid: Some("ListAndRead".to_owned()),
             line: 3,
         };
-        let tried = TriedAccess { allowed: true, statement: Some(statement.clone()) };
+        let tried =
+            TriedAccess { allowed: true, statement: Some(statement.clone()), by_acl: false };
         assert_eq!(
             verdict(&tried),
             "Allowed by statement “ListAndRead” of the policy readonly, via group devs."
         );
         let bucket = DecidingStatement { of: PolicyPlace::Bucket, sid: None, ..statement };
-        let tried = TriedAccess { allowed: false, statement: Some(bucket) };
+        let tried = TriedAccess { allowed: false, statement: Some(bucket), by_acl: false };
         assert_eq!(verdict(&tried), "Denied by statement “1” of the bucket policy.");
-        let nothing = TriedAccess { allowed: false, statement: None };
+        let nothing = TriedAccess { allowed: false, statement: None, by_acl: false };
         assert_eq!(verdict(&nothing), "Denied: no statement allows it.");
     }
 }

@@ -2,12 +2,13 @@
 
 use coffer_mgmt_api::{
     Endpoint, GetBackupState, GetMe, GetOverview, GetPackage, ListAccessKeys, ListAuditEntries,
-    ListDrives, ListMetrics, ListPolicies, ListSessions, ListSettings, ListUsers, Needs,
+    ListDrives, ListKmsKeys, ListMetrics, ListPolicies, ListSessions, ListSettings, ListUsers,
+    Needs,
 };
 
 use super::{
-    audit, backups, buckets, connect, drives, jobs, keys, metrics, packages, people, policies,
-    settings, shares,
+    audit, backups, buckets, connect, drives, encryption, jobs, keys, metrics, packages, people,
+    policies, settings, shares,
 };
 use crate::session::Session;
 use crate::{icon, manual, text};
@@ -44,6 +45,7 @@ pub(crate) const ACCESS: &[Section] = &[
     of::<ListUsers>(people::PATH, icon::PEOPLE, text::users, "u"),
     of::<ListAccessKeys>(keys::PATH, icon::KEY, text::access_keys, "k"),
     of::<ListPolicies>(policies::PATH, icon::POLICY, text::policies, "p"),
+    of::<ListKmsKeys>(encryption::PATH, icon::LOCK, text::kms_keys, "n"),
     of::<ListSessions>("/sessions", icon::SESSIONS, text::sessions, "e"),
 ];
 pub(crate) const SERVER: &[Section] = &[

@@ -58,7 +58,7 @@ pub(crate) fn tell(failed: Failed, fields: &[(&str, Field)], above: RwSignal<Opt
 /// How a field looks and behaves.
 pub(crate) struct Input {
     /// Its id in the page.
-    pub(crate) id: &'static str,
+    pub(crate) id: String,
     /// What belongs there.
     pub(crate) label: String,
     /// More about it, or nothing.
@@ -76,9 +76,9 @@ pub(crate) struct Input {
 
 impl Input {
     /// One that has to be filled in, by hand.
-    pub(crate) fn new(id: &'static str, label: String) -> Self {
+    pub(crate) fn new(id: &str, label: String) -> Self {
         let (help, among) = Default::default();
-        Self { id, label, help, fill: "off", first: false, optional: false, among }
+        Self { id: id.to_owned(), label, help, fill: "off", first: false, optional: false, among }
     }
 }
 
@@ -99,8 +99,8 @@ pub(crate) fn field(field: Field, input: Input) -> AnyView {
     let choices = among.map(|names| choices(format!("{id}-list"), names));
     view! {
         <div class="field">
-            <label for=id>{label}</label>
-            <input id=id name=id type=kind autocomplete=fill autocapitalize="off" list=list
+            <label for=id.clone()>{label}</label>
+            <input id=id.clone() name=id type=kind autocomplete=fill autocapitalize="off" list=list
                 spellcheck="false" required=required node_ref=element aria-describedby=about.clone()
                 aria-invalid=move || is_wrong().to_string() bind:value=field.value
                 on:beforeinput=move |_| field.wrong.set(None) />

@@ -247,14 +247,14 @@ fn rows_of(grants: Vec<BucketGrant>) -> Vec<Row> {
 
 /// The first page of bucket names, for suggestions. Any other name can be typed.
 #[derive(Clone, Copy)]
-pub(super) struct BucketNames {
-    pub(super) names: RwSignal<Vec<String>>,
+pub(crate) struct BucketNames {
+    pub(crate) names: RwSignal<Vec<String>>,
     /// Whether the page has arrived, and is the only one.
     is_complete: RwSignal<bool>,
 }
 
 impl BucketNames {
-    pub(super) fn load() -> Self {
+    pub(crate) fn load() -> Self {
         let (names, is_complete) = (RwSignal::new(Vec::new()), RwSignal::new(false));
         spawn_local(async move {
             if let Ok(page) = api::call(&(), &ListBuckets::default()).await {

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::{Sending, act};
+use super::{Field, Sending, act};
 use crate::api::{self, Question};
 use crate::live::Pulse;
 use crate::session::Session;
@@ -32,7 +32,12 @@ impl<F: Clone + Send + Sync> Page<F> {
 
     /// The answer is not needed: what has come of it shows in the state.
     pub(crate) fn send(self, question: Question) {
-        self.sending.send(api::text_of(question), Vec::new(), move |_| {
+        self.send_form(question, Vec::new());
+    }
+
+    /// The same for a form. An error about one of `fields` is shown there.
+    pub(crate) fn send_form(self, question: Question, fields: Vec<(&'static str, Field)>) {
+        self.sending.send(api::text_of(question), fields, move |_| {
             self.form.set(None);
             self.pulse.now();
         });

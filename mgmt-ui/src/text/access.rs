@@ -170,6 +170,7 @@ texts! {
     such_as_photos = "A bucket, or an object such as photos/2026/a.jpg.";
     allowed_by(statement, place) = "Allowed by statement “{statement}” of {place}.";
     denied_by(statement, place) = "Denied by statement “{statement}” of {place}.";
+    allowed_by_acl = "Allowed by an ACL, or as the owner of the object.";
     allowed_to_the_account = "Allowed: the account has full access to its own resources.";
     nothing_allows = "Denied: no statement allows it.";
     of_the_policy(policy) = "the policy {policy}";

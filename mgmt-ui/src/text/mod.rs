@@ -17,14 +17,20 @@ macro_rules! texts {
 mod access;
 mod browser;
 mod bucket;
+mod bucket_settings;
 mod common;
+mod encryption_keys;
+mod rules;
 mod server;
 mod shares;
 
 pub(crate) use self::access::*;
 pub(crate) use self::browser::*;
 pub(crate) use self::bucket::*;
+pub(crate) use self::bucket_settings::*;
 pub(crate) use self::common::*;
+pub(crate) use self::encryption_keys::*;
+pub(crate) use self::rules::*;
 pub(crate) use self::server::*;
 pub(crate) use self::shares::*;
 

@@ -247,6 +247,7 @@ texts! {
     passphrase = "Passphrase";
     passphrase_why = "Set a passphrase to include the encrypted store key. Otherwise, keep a copy \
         of store.key.";
+    restore_passphrase_why = "Needed only for encrypted objects from another store.";
     remote = "S3 endpoint";
     remote_why = "The endpoint for s3:// targets, for example https://s3.example.com.";
     its_secret = "Secret key";

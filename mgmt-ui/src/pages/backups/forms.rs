@@ -34,7 +34,13 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
             let bucket = first("bucket", text::bucket(), text::restore_why());
             let prefix = optional("prefix", text::key_prefix(), text::prefix_why());
             let name = optional("into", text::other_name(), String::new());
-            (text::restore_from(number), text::restore(), vec![bucket, prefix, name])
+            let passphrase =
+                optional("passphrase", text::passphrase(), text::restore_passphrase_why());
+            (
+                text::restore_from(number),
+                text::restore(),
+                vec![bucket, prefix, name, hidden(passphrase)],
+            )
         }
         Form::Remote => {
             fields[1].value.set("us-east-1".to_owned());
@@ -60,8 +66,7 @@ pub(super) fn sheet(form: Form, page: Page) -> AnyView {
 fn question(form: &Form, [one, two, three, four]: &[Field; 4]) -> Option<Question> {
     Some(match form {
         Form::Create(_) => {
-            let passphrase =
-                Some(two.value.get_untracked()).filter(|it| !it.is_empty()).map(Hidden::new);
+            let passphrase = passphrase(*two);
             Question::of(
                 &(),
                 &CreateBackup { target: Some(one.trimmed()), passphrase, take_over: false },
@@ -75,7 +80,11 @@ fn question(form: &Form, [one, two, three, four]: &[Field; 4]) -> Option<Questio
                 Some(three.read(BucketName::parse)?)
             };
             let (target, number, at) = (target.clone(), Some(*number), None);
-            Question::of(&(), &RestoreBucket { target, number, at, bucket, prefix, into })
+            let passphrase = passphrase(*four);
+            Question::of(
+                &(),
+                &RestoreBucket { target, number, at, bucket, prefix, into, passphrase },
+            )
         }
         Form::Remote => {
             let (url, region, access_key) = (one.trimmed(), two.trimmed(), three.trimmed());
@@ -92,4 +101,8 @@ fn question(form: &Form, [one, two, three, four]: &[Field; 4]) -> Option<Questio
             Question::of(&(), &remote)
         }
     })
+}
+
+fn passphrase(field: Field) -> Option<Hidden> {
+    Some(field.value.get_untracked()).filter(|it| !it.is_empty()).map(Hidden::new)
 }

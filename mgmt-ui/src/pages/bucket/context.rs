@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use coffer_mgmt_api::{Bucket, Versioning};
 use leptos::prelude::*;
 
+use super::permissions::BYPASS_GOVERNANCE;
 use super::place::parent;
 use super::target::{Item, Target};
 use super::{Place, controls};
@@ -101,6 +102,17 @@ impl BucketPage {
     /// Whether the bucket is known to hold previous versions, or to have held them.
     pub(super) fn has_versions(self) -> bool {
         self.versioning().is_some_and(|versioning| versioning != Versioning::Off)
+    }
+
+    /// Whether the bucket is known to have object lock.
+    pub(super) fn has_lock(self) -> bool {
+        self.bucket.value.with(|bucket| bucket.as_ref().is_some_and(|it| it.object_lock))
+    }
+
+    /// The checkbox that bypasses governance retention, for users who may do that.
+    pub(super) fn bypass_option(self, bypass: RwSignal<bool>) -> Option<AnyView> {
+        let is_allowed = self.denied(&[BYPASS_GOVERNANCE]).is_none();
+        is_allowed.then(|| parts::checkbox(text::retention_bypass(), bypass))
     }
 
     /// While versioning is suspended, the warning that a change destroys the null version.

@@ -1,10 +1,12 @@
-//! A bucket's page: the object browser with its panel, and the Settings tab.
+//! A bucket's page: the object browser with its panel, and the Lifecycle and Settings tabs.
 
+mod acl;
 mod breadcrumb;
 mod context;
 mod controls;
 mod dialogs;
 mod listing;
+mod lock;
 mod panel;
 mod permissions;
 mod place;
@@ -63,7 +65,8 @@ fn view(place: Memo<Place>) -> AnyView {
     let badges = move || bucket.value.with(|bucket| bucket.as_ref().map(pages::buckets::badges));
     let content = move || match tab.get() {
         Tab::Objects => untrack(|| split::view(page)),
-        Tab::Settings => untrack(|| settings::view(page)),
+        Tab::Lifecycle => untrack(|| settings::lifecycle_tab(page)),
+        Tab::Settings => untrack(|| settings::settings_tab(page)),
     };
     let create = move || {
         page.track_permissions();
@@ -101,7 +104,9 @@ fn tabs(place: Memo<Place>, tab: Memo<Tab>) -> AnyView {
         <nav class="tabs" aria-label=text::bucket()>
             <a href=move || place.with(|place| place.object(None).link())
                 aria-current=current(Tab::Objects)>{text::objects()}</a>
-            <a href=move || place.with(|place| place.settings().link())
+            <a href=move || place.with(|place| place.on_tab(Tab::Lifecycle).link())
+                aria-current=current(Tab::Lifecycle)>{text::lifecycle()}</a>
+            <a href=move || place.with(|place| place.on_tab(Tab::Settings).link())
                 aria-current=current(Tab::Settings)>{text::settings()}</a>
         </nav>
     }

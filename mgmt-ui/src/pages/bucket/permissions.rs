@@ -19,8 +19,13 @@ pub(super) const SHARE: &str = "coffer:CreateShare";
 pub(super) const SET_VERSIONING: &str = "s3:PutBucketVersioning";
 pub(super) const EMPTY_BUCKET: &str = "coffer:EmptyBucket";
 pub(super) const DELETE_BUCKET: &str = "s3:DeleteBucket";
+pub(super) const SET_TAGS: &str = "s3:PutObjectTagging";
+pub(super) const SET_ACL: &str = "s3:PutObjectAcl";
+pub(super) const SET_RETENTION: &str = "s3:PutObjectRetention";
+pub(super) const SET_HOLD: &str = "s3:PutObjectLegalHold";
+pub(super) const BYPASS_GOVERNANCE: &str = "s3:BypassGovernanceRetention";
 
-const ALL: [&str; 10] = [
+const ALL: [&str; 15] = [
     LIST,
     READ,
     WRITE,
@@ -31,6 +36,11 @@ const ALL: [&str; 10] = [
     SET_VERSIONING,
     EMPTY_BUCKET,
     DELETE_BUCKET,
+    SET_TAGS,
+    SET_ACL,
+    SET_RETENTION,
+    SET_HOLD,
+    BYPASS_GOVERNANCE,
 ];
 
 /// The actions that the user may not use anywhere in the bucket. Until the server has reported

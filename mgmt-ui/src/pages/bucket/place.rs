@@ -12,7 +12,19 @@ use crate::pages::buckets::{PATH, path_of};
 pub(crate) enum Tab {
     #[default]
     Objects,
+    Lifecycle,
     Settings,
+}
+
+impl Tab {
+    /// Its value in the URL.
+    fn parameter(self) -> &'static str {
+        match self {
+            Self::Objects => "",
+            Self::Lifecycle => "lifecycle",
+            Self::Settings => "settings",
+        }
+    }
 }
 
 /// A location in a bucket, and how it is displayed.
@@ -70,11 +82,12 @@ impl Place {
                 let name = path.strip_prefix(PATH)?.strip_prefix('/')?;
                 BucketName::parse(name).ok()
             })?;
-            let is_settings = address.value("tab").as_deref() == Some("settings");
+            let tab = address.value("tab").unwrap_or_default();
+            let tab = [Tab::Lifecycle, Tab::Settings].into_iter().find(|it| it.parameter() == tab);
             let as_of = address.value("asOf").and_then(|millis| millis.parse().ok());
             Some(Self {
                 bucket,
-                tab: if is_settings { Tab::Settings } else { Tab::Objects },
+                tab: tab.unwrap_or_default(),
                 prefix: address.value("prefix").unwrap_or_default(),
                 filters: Filters::read(address),
                 layout: Layout::read(address),
@@ -94,7 +107,7 @@ impl Place {
     pub(crate) fn link(&self) -> String {
         let as_of = self.as_of.map(|time| time.as_millis().to_string());
         let mut parameters = vec![
-            ("tab", if self.tab == Tab::Settings { "settings" } else { "" }),
+            ("tab", self.tab.parameter()),
             ("prefix", &self.prefix),
             ("after", self.after.as_deref().unwrap_or_default()),
             ("deleted", flag(self.deleted)),
@@ -139,9 +152,9 @@ impl Place {
         }
     }
 
-    /// The Settings tab.
-    pub(crate) fn settings(&self) -> Self {
-        Self { tab: Tab::Settings, ..self.object(None) }
+    /// Another tab of the same bucket.
+    pub(crate) fn on_tab(&self, tab: Tab) -> Self {
+        Self { tab, ..self.object(None) }
     }
 
     /// The place of an S3 URI, or of a path from the root of this bucket.

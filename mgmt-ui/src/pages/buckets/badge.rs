@@ -1,4 +1,4 @@
-//! The badges for a bucket's access level and versioning state.
+//! The badges for a bucket's access level, versioning state, object lock and encryption.
 
 use coffer_mgmt_api::{Bucket, Reach, Versioning};
 use leptos::prelude::*;
@@ -11,7 +11,15 @@ pub(crate) fn badges(bucket: &Bucket) -> AnyView {
     let versioning = (bucket.versioning != Versioning::Off).then(|| {
         parts::badge(Mood::Plain, text::bucket_versioning_is(versioning_label(bucket.versioning)))
     });
-    (bucket.access.as_ref().map(|access| reach(access.reach)), " ", versioning).into_any()
+    (bucket.access.as_ref().map(|access| reach(access.reach)), " ", versioning, protections(bucket))
+        .into_any()
+}
+
+/// Object lock and default encryption, if the bucket has them.
+pub(super) fn protections(bucket: &Bucket) -> Vec<AnyView> {
+    let labels =
+        [bucket.object_lock.then(text::lock), bucket.encryption.is_some().then(text::encrypted)];
+    labels.into_iter().flatten().map(|label| parts::badge(Mood::Plain, label)).collect()
 }
 
 /// The access level; red if it is public.

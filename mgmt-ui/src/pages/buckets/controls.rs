@@ -10,7 +10,7 @@ use leptos::task::spawn_local;
 
 use crate::api::Failed;
 use crate::live::Pulse;
-use crate::parts::{self, Field, Input, Sending, Sheet};
+use crate::parts::{self, Field, Input, Mood, Sending, Sheet};
 use crate::session::Session;
 use crate::{format, text};
 
@@ -59,6 +59,13 @@ pub(crate) fn load_once<T: Clone + Send + Sync + 'static>(
     })
 }
 
+/// Says that something could not be read, and why. It must not be mistaken for "not configured".
+pub(crate) fn load_failure(why: &Failed, pulse: Pulse) -> AnyView {
+    let (badge, why) = (parts::badge(Mood::Bad, text::not_loaded()), parts::words(&why.words().0));
+    let retry = parts::button("btn", text::try_again(), move || pulse.now());
+    view! { <p>{badge}" "{why}</p>{retry} }.into_any()
+}
+
 /// What a bucket holds, in one line.
 pub(crate) fn content_summary(content: Content) -> String {
     let Content { objects, versions, delete_markers, bytes } = content;
@@ -72,6 +79,34 @@ pub(crate) fn content_summary(content: Content) -> String {
             format::count(delete_markers),
             size,
         ),
+    }
+}
+
+/// A field in which the user confirms by typing a phrase.
+#[derive(Clone, Copy)]
+pub(crate) struct Phrase {
+    id: &'static str,
+    expected: StoredValue<String>,
+    typed: Field,
+}
+
+impl Phrase {
+    pub(crate) fn new(id: &'static str, expected: String) -> Self {
+        Self { id, expected: StoredValue::new(expected), typed: Field::new() }
+    }
+
+    /// The field. With `first`, it takes the focus.
+    pub(crate) fn view(self, first: bool) -> AnyView {
+        let input = Input::new(self.id, text::bucket_type_to_confirm(self.expected.get_value()));
+        parts::field(self.typed, Input { first, ..input })
+    }
+
+    /// Whether the phrase was typed. If not, the field says so.
+    pub(crate) fn check(self) -> bool {
+        let expected = self.expected.get_value();
+        let matches = self.typed.trimmed() == expected;
+        self.typed.wrong.set((!matches).then(|| text::bucket_confirmation_differs(expected)));
+        matches
     }
 }
 
@@ -102,16 +137,14 @@ fn open(
     close: Rc<dyn Fn()>,
 ) -> AnyView {
     let Confirmation { title, inside, phrase, action: does } = confirmation;
-    let (typed, sending, pulse) = (Field::new(), Sending::new(), expect_context::<Pulse>());
-    let field = phrase.as_ref().map(|phrase| {
-        let input = Input::new("confirmation", text::bucket_type_to_confirm(phrase));
-        parts::field(typed, Input { first: true, ..input })
-    });
+    let (sending, pulse) = (Sending::new(), expect_context::<Pulse>());
+    let phrase = phrase.map(|phrase| Phrase::new("confirmation", phrase));
+    let field = phrase.map(|phrase| phrase.view(true));
     let inside = view! { {parts::alert(sending.failed)}<div class="text">{inside}</div>{field} };
     let cancel = Rc::clone(&close);
     let submit = move || {
-        if let Some(phrase) = phrase.as_ref().filter(|phrase| **phrase != typed.trimmed()) {
-            return typed.wrong.set(Some(text::bucket_confirmation_differs(phrase)));
+        if phrase.is_some_and(|phrase| !phrase.check()) {
+            return;
         }
         let (work, close) = (action(), Rc::clone(&close));
         // An action that fails may have been done in part, so the page is refreshed either way.

@@ -1,60 +1,116 @@
 //! The dialog that creates a bucket.
 
-use coffer_mgmt_api::{CreateBucket, SetVersioning};
+use coffer_mgmt_api::{CreateBucket, SetBucketEncryption, SetObjectLock, SetVersioning};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
 use super::path_of;
 use crate::api::{self, Failed};
-use crate::parts::{self, Field, Input, Sending, Sheet};
+use crate::pages::encryption::Picker;
+use crate::pages::jobs::blocked_while;
+use crate::parts::{self, BucketNames, Field, Input, Mood, Sending, Sheet};
 use crate::session::Session;
-use crate::{address, format, text};
+use crate::{address, bucket_name, text};
 
 /// The dialog. It leads to the new bucket's page.
 pub(super) fn dialog(open: RwSignal<bool>) -> AnyView {
-    let (name, versioning) = (Field::new(), RwSignal::new(false));
-    let (sending, go) = (Sending::new(), address::navigator());
-    Effect::new(move |_| {
-        let typed = name.value.get();
-        // Every name starts out too short, which is not worth an error yet.
-        let error = BucketName::parse(typed.trim()).err().filter(|_| typed.len() > 2);
-        name.wrong.set(error.map(|error| format::sentence(&error.to_string())));
-    });
-    let input = Input {
-        help: text::bucket_rules(),
-        first: true,
-        ..Input::new("bucket-name", text::bucket_name_label())
-    };
-    let inside =
-        (parts::alert(sending.failed), parts::field(name, input), versioning_option(versioning));
+    let (name, source) = (Field::new(), Field::new());
+    let (versioning, lock) = (RwSignal::new(false), RwSignal::new(false));
+    let (sending, go, encryption) = (Sending::new(), address::navigator(), Picker::new(None));
+    let inside = (
+        parts::alert(sending.failed),
+        name_field(name),
+        parts::anew(move || {
+            if lock.get() { Some(forced_versioning()) } else { versioning_option(versioning) }
+        }),
+        lock_option(lock),
+        Session::get()
+            .may::<SetBucketEncryption>()
+            .then(|| encryption.view(text::create_encryption_as_copied())),
+        source_field(source),
+    );
     let sheet =
         Sheet { title: text::new_bucket(), inside: inside.into_any(), does: text::create() };
     let submit = move || {
         let Some(bucket) = name.read(BucketName::parse) else { return };
-        let (go, created) = (go.clone(), create(bucket, versioning.get_untracked()));
-        sending.send(created, vec![("name", name)], move |bucket| go(&path_of(&bucket), false));
+        let optional =
+            |typed: &str| (!typed.is_empty()).then(|| BucketName::parse(typed)).transpose();
+        let Some(copy_settings_from) = source.read(optional) else { return };
+        let request = CreateBucket {
+            object_lock: lock.get_untracked(),
+            encryption: encryption.chosen(),
+            copy_settings_from,
+            ..CreateBucket::new(bucket)
+        };
+        let (go, created) = (go.clone(), create(request, versioning.get_untracked()));
+        let fields = vec![("name", name), ("copySettingsFrom", source)];
+        sending.send(created, fields, move |bucket| go(&path_of(&bucket), false));
     };
-    parts::sheet(sheet, sending.works, submit, move || open.set(false))
+    let blocked = blocked_while(move || sending.works.get() || !encryption.is_valid());
+    parts::sheet(sheet, blocked, submit, move || open.set(false))
+}
+
+fn name_field(name: Field) -> AnyView {
+    Effect::new(move |_| {
+        let typed = name.value.get();
+        let broken = bucket_name::broken_rules(typed.trim());
+        // Every name starts out too short, which is not worth an error yet.
+        name.wrong.set((typed.len() > 2 && !broken.is_empty()).then(|| broken.join(" ")));
+    });
+    let input = Input::new("bucket-name", text::bucket_name_label());
+    parts::field(name, Input { help: text::bucket_rules(), first: true, ..input })
+}
+
+fn source_field(source: Field) -> AnyView {
+    let input = Input {
+        help: text::create_copy_from_help(),
+        optional: true,
+        among: Some(BucketNames::load().names),
+        ..Input::new("copy-from", text::create_copy_from())
+    };
+    parts::field(source, input)
+}
+
+fn option(checkbox: AnyView, about: String) -> AnyView {
+    view! { <div>{checkbox}<p class="sub">{about}</p></div> }.into_any()
 }
 
 /// The checkbox that enables versioning on a new bucket, for users who may do that.
 pub(crate) fn versioning_option(enabled: RwSignal<bool>) -> Option<AnyView> {
     untrack(|| Session::get().may::<SetVersioning>()).then(|| {
-        view! {
-            <div>
-                {parts::checkbox(text::bucket_enable_versioning(), enabled)}
-                <p class="sub">{text::bucket_versioning_about()}</p>
-            </div>
-        }
-        .into_any()
+        let checkbox = parts::checkbox(text::bucket_enable_versioning(), enabled);
+        option(checkbox, text::bucket_versioning_about())
     })
 }
 
-async fn create(name: BucketName, versioning: bool) -> Result<BucketName, Failed> {
-    api::call(&(), &CreateBucket { name: name.clone() }).await?;
-    if versioning {
-        let enabled = api::call(&name, &SetVersioning { enabled: true }).await;
+fn forced_versioning() -> AnyView {
+    let checkbox = view! {
+        <label class="check">
+            <input type="checkbox" checked=true disabled=true />{text::bucket_enable_versioning()}
+        </label>
+    };
+    option(checkbox.into_any(), text::create_lock_needs_versioning())
+}
+
+fn lock_option(enabled: RwSignal<bool>) -> Option<AnyView> {
+    let session = Session::get();
+    (session.may::<SetObjectLock>() && session.may::<SetVersioning>()).then(|| {
+        let option = option(parts::checkbox(text::lock_enable(), enabled), text::lock_about());
+        (option, parts::anew(move || enabled.get().then(irreversible_lock))).into_any()
+    })
+}
+
+/// The warning that comes before object lock is enabled.
+pub(crate) fn irreversible_lock() -> AnyView {
+    let why = text::lock_irreversible_about().into_any();
+    parts::note(Mood::Warning, text::lock_irreversible(), why, ().into_any())
+}
+
+async fn create(request: CreateBucket, versioning: bool) -> Result<BucketName, Failed> {
+    api::call(&(), &request).await?;
+    if versioning && !request.object_lock {
+        let enabled = api::call(&request.name, &SetVersioning { enabled: true }).await;
         enabled.map_err(|why| Failed::told(text::bucket_created_unversioned(why.words().0)))?;
     }
-    Ok(name)
+    Ok(request.name)
 }

@@ -41,6 +41,7 @@ pub(super) fn view(buckets: Vec<Bucket>, selected: Selected) -> AnyView {
 fn row(bucket: &Bucket, selected: Selected) -> AnyView {
     let Bucket { name, created, versioning, content, access, folder, .. } = bucket.clone();
     let reach = access.map(|access| access.reach).filter(|reach| *reach != Reach::Private);
+    let badges = (reach.map(badge::reach), badge::protections(bucket));
     let objects = content.map_or_else(text::hidden, |content| format::count(content.objects));
     let size = content.map_or_else(text::hidden, |content| format::bytes(content.bytes));
     // A user who is limited to one prefix cannot list the root.
@@ -51,7 +52,7 @@ fn row(bucket: &Bucket, selected: Selected) -> AnyView {
     };
     parts::row(vec![
         parts::cell("tight", checkbox(bucket.clone(), selected)),
-        parts::named(link, icon::BUCKET, name.to_string(), reach.map(badge::reach).into_any()),
+        parts::named(link, icon::BUCKET, name.to_string(), badges.into_any()),
         parts::cell("r wide", objects.into_any()),
         parts::cell("r", size.into_any()),
         parts::cell("wide", badge::versioning(versioning)),

@@ -3,14 +3,15 @@
 
 mod sample;
 
-use coffer_mgmt_api::TimeRange;
+use coffer_mgmt_api::{Tag, TimeRange};
 use leptos::prelude::*;
 
 use crate::api::Failed;
+use crate::document::schemas::LIFECYCLE;
 use crate::icon::{self, icon};
 use crate::live::{Live, Pulse};
 use crate::pages::{buckets, keys, metrics, overview, people, policies, sessions};
-use crate::parts::{self, Dialog, Draft, Field, Input, Mood, Sheet};
+use crate::parts::{self, Dialog, Document, Draft, Field, Input, Mood, Pairs, Sheet};
 use crate::session::Session;
 use crate::{policy, text};
 
@@ -91,6 +92,7 @@ fn forms() -> AnyView {
     bad.wrong.set(Some(text::password_rules()));
     let picks = ["administrator", "readonly"].map(|name| (name.to_owned(), None)).into();
     let draft = Draft::new(policy::example(), RwSignal::new(Vec::new()));
+    let tag = Tag { key: "team".to_owned(), value: "web".to_owned() };
     draft.mistake.set(Some(sample::mistake()));
     let inside = view! {
         <form class="form" on:submit=|event| event.prevent_default()>
@@ -102,6 +104,8 @@ fn forms() -> AnyView {
             {parts::choose("choose", text::ends(), vec![text::never()], RwSignal::new(0))}
             {parts::picks(text::policies(), picks, RwSignal::new(["readonly".to_owned()].into()))}
             {draft.view()}
+            {Pairs::new(vec![tag]).view(text::tags(), text::tags_add())}
+            {Document::new(&LIFECYCLE, "rules", sample::RULES.to_owned(), RwSignal::new(None)).view()}
             {parts::meanwhile(vec![(text::state(), text::locked())])}
             {parts::submit(text::create(), RwSignal::new(false))}
             {parts::submit(text::create(), RwSignal::new(true))}

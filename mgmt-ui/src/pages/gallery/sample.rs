@@ -59,7 +59,8 @@ const SESSIONS: &str = r#"{"sessions": [
 
 const BUCKETS: &str = r#"{"next": "photos", "buckets": [
     {
-        "name": "backups", "created": 1793664000000, "versioning": "off",
+        "name": "backups", "created": 1793664000000, "versioning": "enabled",
+        "objectLock": true, "encryption": {"mode": "sseS3"},
         "content": {"objects": 18402, "versions": 18402, "deleteMarkers": 0, "bytes": 309237645312},
         "access": {"reach": "private", "sharedWith": [], "hasPolicy": true, "blocksPublic": true}
     },
@@ -126,6 +127,11 @@ const MISTAKE: &str = r#"{
     "line": 7, "column": 17,
     "problem": "unknown action \"s3:ListBuckets\"; did you mean \"s3:ListBucket\"?"
 }"#;
+
+pub(super) const RULES: &str = r#"{"rules": [
+  {"id": "logs", "prefix": "logs/", "expireDays": 30},
+  {"id": "audit", "prefix": "logs/audit/", "expireDays": 365}
+]}"#;
 
 pub(super) const MARKDOWN: &str = "## Markdown\n\nWith **emphasis**, `code` and <b>HTML as text</b>.\n\n\
     | Name | Size |\n|---|--:|\n| photos | 1.4 MiB |";

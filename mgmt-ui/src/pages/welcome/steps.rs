@@ -50,7 +50,7 @@ impl Form {
 
     /// Creates the bucket, unless the account has it already.
     async fn make(self, name: &BucketName) -> Result<(), Shown> {
-        match api::call(&(), &CreateBucket { name: name.clone() }).await {
+        match api::call(&(), &CreateBucket::new(name.clone())).await {
             Err(Failed::Problem(problem)) if problem.is(ALREADY_YOURS) => Ok(()),
             answer => self.show(answer, &[("name", self.bucket)]).map(drop),
         }

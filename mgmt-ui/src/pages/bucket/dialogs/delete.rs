@@ -1,15 +1,17 @@
 //! The delete dialog. A permanent delete of more than one object or version waits for its count,
 //! and needs a typed confirmation.
 
-use coffer_mgmt_api::{CreateJob, JobKind, Versioning};
+use coffer_mgmt_api::{CreateJob, GetObjectDetails, JobKind, Versioning};
+use coffer_types::ObjectKey;
 use leptos::prelude::*;
+use leptos::task::spawn_local;
 
 use super::{Form, requests, summary};
 use crate::pages::bucket::target::Target;
-use crate::pages::bucket::{BucketPage, permissions};
+use crate::pages::bucket::{BucketPage, lock, permissions};
 use crate::pages::jobs::{DeleteConfirmation, Tally, delete_consequence};
-use crate::parts::{self, Sheet};
-use crate::text;
+use crate::parts::{self, Mood, Sheet};
+use crate::{api, text};
 
 pub(super) fn view(form: Form, target: Target) -> AnyView {
     let page = form.page;
@@ -42,11 +44,13 @@ pub(super) fn view(form: Form, target: Target) -> AnyView {
     };
     // Otherwise the checkbox gets the focus, and Space, which has just selected rows, would tick it.
     let has_choice = versioning.get() != Some(Versioning::Off);
+    let bypass = RwSignal::new(false);
     let inside = view! {
         {summary(&target, move || tally.with(Tally::objects))}
         <p class="destructive" tabindex=has_choice.then_some("-1") autofocus=has_choice>{consequence}</p>
         {parts::anew(choice)}
         {parts::anew(version_count)}
+        {locks(page, &target, all_versions, bypass)}
         {confirmation.view(needs_phrase)}
     };
     let sheet =
@@ -60,7 +64,12 @@ pub(super) fn view(form: Form, target: Target) -> AnyView {
         let kind =
             if all_versions.get_untracked() { JobKind::DeleteVersions } else { JobKind::Delete };
         let require_versioning = untrack(is_reversible);
-        let jobs = requests(&target, kind).map(|job| CreateJob { require_versioning, ..job });
+        let bypass_governance = kind == JobKind::DeleteVersions && bypass.get_untracked();
+        let jobs = requests(&target, kind).map(|job| CreateJob {
+            require_versioning,
+            bypass_governance,
+            ..job
+        });
         form.start(&target, jobs.collect());
     })
 }
@@ -72,4 +81,39 @@ fn choice(page: BucketPage, all_versions: RwSignal<bool>) -> AnyView {
             view! { <p class="sub">{text::delete_versions_denied(reason)}</p> }.into_any()
         }
     }
+}
+
+/// In a bucket with object lock: why a single object is locked, and what a permanent delete keeps.
+fn locks(
+    page: BucketPage,
+    target: &Target,
+    all_versions: RwSignal<bool>,
+    bypass: RwSignal<bool>,
+) -> AnyView {
+    let reasons = RwSignal::new(Vec::new());
+    let object = target.single().filter(|item| !item.is_folder && page.has_lock());
+    if let Some(key) = object.and_then(|item| ObjectKey::parse(item.key.as_str()).ok()) {
+        let bucket = page.place.get().bucket;
+        spawn_local(async move {
+            // A user may delete what they cannot read. The job reports the lock in any case.
+            let details = api::call(&bucket, &GetObjectDetails { key, version_id: None }).await;
+            reasons.try_set(details.as_ref().map(lock::reasons).unwrap_or_default());
+        });
+    }
+    let why = move || {
+        let why = Some(reasons.get().join(" ")).filter(|why| !why.is_empty())?;
+        Some(parts::note(
+            Mood::Warning,
+            text::lock_version_is_locked(),
+            why.into_any(),
+            ().into_any(),
+        ))
+    };
+    let is_permanent = Memo::new(move |_| all_versions.get() && page.has_lock());
+    let option = move || {
+        is_permanent.get().then(|| {
+            view! { <p class="sub">{text::lock_keeps_versions()}</p>{page.bypass_option(bypass)} }
+        })
+    };
+    (parts::anew(why), parts::anew(option)).into_any()
 }

@@ -1,9 +1,10 @@
-//! The Access tab: who can read an object, and why. The server evaluates every user's policies for
-//! this, so it is requested once, when the tab is opened.
+//! The Access tab: who can read an object and why, and its ACL. The server evaluates every user's
+//! policies for the readers, so they are requested once, when the tab is opened.
 
 use coffer_mgmt_api::{ListReaders, Reader, Readers, TriedAccess};
 use leptos::prelude::*;
 
+use super::attributes::OBJECT_ACL;
 use super::{Panel, Target, note};
 use crate::pages::buckets::controls::{load_once, missing_permission};
 use crate::{api, format, policy, text};
@@ -16,13 +17,14 @@ pub(super) fn view(panel: Panel) -> AnyView {
     };
     view! {
         <section aria-label=text::panel_readers()><h3>{text::panel_readers()}</h3>{readers}</section>
+        {OBJECT_ACL.view(panel)}
     }
     .into_any()
 }
 
 fn list(Readers { readers, more, perhaps }: Readers) -> AnyView {
-    let item = |Reader { name, statement }| {
-        let why = policy::verdict(&TriedAccess { allowed: true, statement });
+    let item = |Reader { name, statement, by_acl }| {
+        let why = policy::verdict(&TriedAccess { allowed: true, statement, by_acl });
         let name = name.unwrap_or_else(text::panel_anyone);
         view! { <li><b data-server="">{name}</b><span class="sub">{why}</span></li> }.into_any()
     };

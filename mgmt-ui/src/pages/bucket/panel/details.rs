@@ -1,13 +1,16 @@
-//! The Details tab: an object's properties, its addresses, and its metadata.
+//! The Details tab: an object's properties, addresses, tags, locks and metadata.
 
 use coffer_mgmt_api::ObjectDetails;
 use leptos::html;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
+use super::attributes::TAGS;
+use super::retention::{LEGAL_HOLD, RETENTION};
 use super::{Panel, Target, metadata, note};
 use crate::icon::{self, icon};
 use crate::pages::bucket::permissions::WRITE;
+use crate::pages::encryption;
 use crate::session::Session;
 use crate::{browser, format, parts, text};
 
@@ -24,6 +27,9 @@ pub(super) fn view(panel: Panel) -> AnyView {
         <div class="details">
             {parts::anew(properties)}
             {addresses(&panel.target.get_value())}
+            {RETENTION.view(panel)}
+            {LEGAL_HOLD.view(panel)}
+            {TAGS.view(panel)}
             {parts::anew(metadata)}
         </div>
         {parts::anew(dialog)}
@@ -58,6 +64,12 @@ fn properties(details: &ObjectDetails) -> AnyView {
         facts.push(fact(text::panel_parts(), "", format::count(details.parts.into())));
     }
     facts.push(fact(text::panel_storage_class(), "", details.storage_class.clone()));
+    let encryption = details.encryption.as_ref().map_or_else(text::setting_none, encryption::label);
+    facts.push(fact(text::encryption(), "", encryption));
+    facts.extend(details.expiration.as_ref().map(|expiration| {
+        let (date, rule) = (browser::local(expiration.date), format::name(&expiration.rule));
+        fact(text::panel_expires(), "", text::panel_expires_by(date, rule))
+    }));
     facts.push(fact(text::version_id(), "mono", details.version_id.clone()));
     view! { <dl class="facts">{facts}</dl> }.into_any()
 }
@@ -130,7 +142,7 @@ fn metadata_list(
     };
     let edit = panel.is_current().then(|| {
         let open = move || editing.set(Some(details.clone()));
-        panel.page.button("link", text::panel_edit_metadata(), &[WRITE], open)
+        panel.reading_button("link", text::panel_edit_metadata(), &[WRITE], open)
     });
     view! {
         <section aria-label=text::panel_metadata()>

@@ -1,15 +1,19 @@
 //! Edits a text object in place.
 
-use coffer_mgmt_api::{GetObjectDetails, ObjectDetails};
+use std::collections::BTreeMap;
+
+use coffer_mgmt_api::{
+    Acl, AclGrant, AclPermission, EncryptionMode, GetObjectDetails, ObjectDetails,
+};
 use gloo_net::http::Method;
 use leptos::html;
 use leptos::prelude::*;
 
-use super::{Panel, Target};
+use super::{Panel, Target, note};
 use crate::api::{self, Failed};
 use crate::encoding::Layout;
 use crate::parts::{self, Sending};
-use crate::{s3, text, unsaved};
+use crate::{browser, s3, text, unsaved};
 
 /// What an edit starts from.
 #[derive(Clone)]
@@ -26,6 +30,7 @@ pub(super) fn view(panel: Panel, edit: Edit, close: impl Fn() + Copy + 'static) 
     unsaved::guard(move || typed.with_untracked(|typed| *typed != original));
     let element = NodeRef::<html::Textarea>::new();
     element.on_load(|element| _ = element.focus());
+    let may_drop = details.tags.is_none() || details.acl.is_none();
     let save = move |_| {
         let (target, etag) = (panel.target.get_value(), details.etag.clone());
         let body = typed.with_untracked(|typed| layout.encode(typed));
@@ -50,6 +55,7 @@ pub(super) fn view(panel: Panel, edit: Edit, close: impl Fn() + Copy + 'static) 
         <textarea class="preview" aria-label=text::preview_content() spellcheck="false"
             readonly=move || sending.works.get() node_ref=element bind:value=typed></textarea>
         {panel.page.suspended_warning()}
+        {may_drop.then(|| note(text::preview_edit_drops()))}
         {parts::alert(sending.failed)}
         <div class="row">
             <button class="btn main" type="button" disabled=move || sending.works.get()
@@ -80,5 +86,49 @@ fn headers(details: &ObjectDetails) -> Vec<(String, String)> {
     if let Some(location) = &details.redirect_location {
         headers.push(("x-amz-website-redirect-location".to_owned(), s3::header_value(location)));
     }
+    let tags = details.tags.iter().flatten();
+    let tags =
+        tags.map(|tag| format!("{}={}", browser::encode(&tag.key), browser::encode(&tag.value)));
+    let tags = Some(tags.collect::<Vec<_>>().join("&")).filter(|tags| !tags.is_empty());
+    headers.extend(tags.map(|tags| ("x-amz-tagging".to_owned(), tags)));
+    if let Some(encryption) = &details.encryption {
+        let algorithm =
+            if encryption.mode == EncryptionMode::SseKms { "aws:kms" } else { "AES256" };
+        headers.push(("x-amz-server-side-encryption".to_owned(), algorithm.to_owned()));
+        let key = encryption.key.clone();
+        headers
+            .extend(key.map(|key| ("x-amz-server-side-encryption-aws-kms-key-id".to_owned(), key)));
+    }
+    headers.extend(details.acl.iter().flat_map(grant_headers));
     headers
+}
+
+/// The headers that repeat an ACL. A private object needs none, and so no permission to set ACLs.
+fn grant_headers(acl: &Acl) -> Vec<(String, String)> {
+    const GROUPS: &str = "http://acs.amazonaws.com/groups";
+    if acl.grants.iter().all(|grant| grant.grantee == acl.owner) {
+        return Vec::new();
+    }
+    let header = |grant: &AclGrant| {
+        let permission = match grant.permission {
+            AclPermission::Read => "read",
+            AclPermission::Write => "write",
+            AclPermission::ReadAcl => "read-acp",
+            AclPermission::WriteAcl => "write-acp",
+            AclPermission::FullControl => "full-control",
+        };
+        let grantee = match grant.grantee.as_str() {
+            AclGrant::ALL_USERS => format!("uri=\"{GROUPS}/global/AllUsers\""),
+            AclGrant::AUTHENTICATED_USERS => format!("uri=\"{GROUPS}/global/AuthenticatedUsers\""),
+            AclGrant::LOG_DELIVERY => format!("uri=\"{GROUPS}/s3/LogDelivery\""),
+            account => format!("id=\"{account}\""),
+        };
+        (format!("x-amz-grant-{permission}"), grantee)
+    };
+    let mut headers = BTreeMap::<String, String>::new();
+    for (name, grantee) in acl.grants.iter().map(header) {
+        let list = headers.entry(name).or_default();
+        list.extend([if list.is_empty() { "" } else { ", " }, &grantee]);
+    }
+    headers.into_iter().collect()
 }

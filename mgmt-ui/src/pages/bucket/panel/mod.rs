@@ -1,25 +1,28 @@
 //! The object panel: actions, a preview, and tabs for details, versions, access and events.
 
 mod access;
+mod attributes;
 mod content;
 mod details;
 mod editor;
 mod events;
 mod metadata;
 mod preview;
+mod retention;
 mod table;
 mod versions;
 
-use coffer_mgmt_api::{GetObjectDetails, ObjectDetails};
+use coffer_mgmt_api::{EncryptionMode, GetObjectDetails, ObjectDetails};
 use coffer_types::{BucketName, ObjectKey};
 use leptos::prelude::*;
 use web_sys::MouseEvent;
 
 use super::permissions::{DELETE, READ, SHARE, WRITE};
-use super::{Action, BucketPage, Place};
+use super::{Action, BucketPage, Place, controls};
 use crate::api::Failed;
 use crate::icon::{self, icon};
 use crate::live::{self, Live};
+use crate::pages::buckets::controls::disabled_button;
 use crate::pages::shares::{self, ShareTarget};
 use crate::{address, format, parts, s3, text};
 
@@ -67,6 +70,25 @@ impl Panel {
     /// Whether the panel shows the current version, and may change it.
     fn is_current(self) -> bool {
         !self.rewound && self.target.with_value(|target| target.version.is_none())
+    }
+
+    /// Whether only a client with the customer's key can read the object. Reactive.
+    fn needs_customer_key(self) -> bool {
+        let mode = self.details.with(|details| Some(details.as_ref()?.encryption.as_ref()?.mode));
+        mode == Some(EncryptionMode::SseC)
+    }
+
+    /// A button for something that reads the object's bytes, and needs `actions`.
+    fn reading_button(
+        self,
+        class: &'static str,
+        label: String,
+        actions: &'static [&'static str],
+        on_click: impl Fn() + 'static,
+    ) -> AnyView {
+        let sealed = move || self.needs_customer_key().then(text::encryption_customer_about);
+        let obstacle = Signal::derive(move || self.page.denied(actions).or_else(sealed));
+        controls::guarded(class, label, obstacle, Box::new(on_click))
     }
 
     /// A reactive link to the current place with a change.
@@ -201,17 +223,23 @@ fn actions(panel: Panel) -> AnyView {
         let denied = move || panel.page.denied(&[DELETE]);
         let (is_denied, delete) = (move || denied().is_some(), open(Action::Delete));
         view! {
-            {panel.page.button("btn", text::panel_rename(), &[READ, WRITE, DELETE], open(Action::Rename))}
+            {panel.reading_button("btn", text::panel_rename(), &[READ, WRITE, DELETE], open(Action::Rename))}
             <button class="btn bad" type="button" aria-keyshortcuts="Delete" disabled=is_denied
                 title=denied on:click=move |_| delete()>{text::delete()}</button>
         }
     });
+    let is_sealed = Memo::new(move |_| panel.needs_customer_key());
+    let download = move || {
+        if is_sealed.get() {
+            return disabled_button("btn", text::download(), text::encryption_customer_about());
+        }
+        let (url, name) = (target.url(&[]), target.file_name().to_owned());
+        view! { <a class="btn" href=url download=name>{text::download()}</a> }.into_any()
+    };
     view! {
         <div class="row actions">
-            <a class="btn" href=target.url(&[]) download=target.file_name().to_owned()>
-                {text::download()}
-            </a>
-            {panel.page.button("btn", text::panel_share(), &[SHARE], move || sharing.set(true))}
+            {parts::anew(download)}
+            {panel.reading_button("btn", text::panel_share(), &[SHARE], move || sharing.set(true))}
             {changes}
         </div>
         {parts::anew(share_dialog)}

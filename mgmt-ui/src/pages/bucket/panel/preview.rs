@@ -26,6 +26,9 @@ pub(super) fn view(panel: Panel) -> AnyView {
         if let Some(edit) = editing.get() {
             return Some(untrack(|| editor::view(panel, edit, move || _ = editing.try_set(None))));
         }
+        if panel.needs_customer_key() {
+            return Some(note(text::encryption_customer_about()));
+        }
         let (details, compare) = (panel.details.get(), compare.get());
         untrack(|| match compare {
             Some(other) => Some(comparison(panel, details?, other)),

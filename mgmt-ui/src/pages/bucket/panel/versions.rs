@@ -31,6 +31,13 @@ enum Question {
     Overwrite(Version),
 }
 
+/// The offer to bypass governance retention, which is made only after that has prevented a delete.
+#[derive(Clone, Copy)]
+struct Bypass {
+    would_help: RwSignal<bool>,
+    is_chosen: RwSignal<bool>,
+}
+
 pub(super) fn view(panel: Panel) -> AnyView {
     if let Some(why) = panel.page.denied(&[LIST_VERSIONS]) {
         return note(why);
@@ -223,21 +230,24 @@ async fn restore(Target { bucket, key, .. }: Target, version: String) -> Result<
 }
 
 fn dialog(history: History, question: Question) -> AnyView {
+    let version = match question {
+        Question::Delete(versions) => return delete_dialog(history, versions),
+        Question::Overwrite(version) => version,
+    };
+    let confirmation = Confirmation {
+        title: text::version_restore_title(),
+        inside: view! { <p>{text::version_restore_suspended()}</p> }.into_any(),
+        phrase: None,
+        action: text::restore(),
+    };
+    let target = history.panel.target.get_value();
+    let restore = move || restore(target.clone(), version.id.clone());
+    controls::confirm(confirmation, restore, move || _ = history.question.try_set(None))
+}
+
+fn delete_dialog(history: History, versions: Vec<Version>) -> AnyView {
     let (panel, close) = (history.panel, move || _ = history.question.try_set(None));
     let target = panel.target.get_value();
-    let versions = match question {
-        Question::Delete(versions) => versions,
-        Question::Overwrite(version) => {
-            let confirmation = Confirmation {
-                title: text::version_restore_title(),
-                inside: view! { <p>{text::version_restore_suspended()}</p> }.into_any(),
-                phrase: None,
-                action: text::restore(),
-            };
-            let restore = move || restore(target.clone(), version.id.clone());
-            return controls::confirm(confirmation, restore, close);
-        }
-    };
     let line = |version: &Version| {
         let what = if version.delete_marker {
             text::version_marker()
@@ -247,10 +257,14 @@ fn dialog(history: History, question: Question) -> AnyView {
         view! { <li data-server="">{text::is_now(browser::local(version.modified), what)}</li> }
     };
     let has_latest = versions.iter().any(|version| version.latest);
+    let bypass = Bypass { would_help: RwSignal::new(false), is_chosen: RwSignal::new(false) };
+    let bypass_option =
+        move || bypass.would_help.get().then(|| panel.page.bypass_option(bypass.is_chosen));
     let inside = view! {
         <p data-server=""><b><bdi>{format::name(target.key.as_str())}</bdi></b></p>
         <ul tabindex="0">{versions.iter().map(line).collect::<Vec<_>>()}</ul>
         <p>{text::bucket_cannot_undo()}" "{has_latest.then(text::version_previous_becomes_current)}</p>
+        {parts::anew(bypass_option)}
     };
     let title = match versions.len() {
         1 => text::version_delete_one(),
@@ -264,7 +278,7 @@ fn dialog(history: History, question: Question) -> AnyView {
         let (target, versions, go) = (target.clone(), versions.clone(), go.clone());
         let mut place = place.clone();
         async move {
-            delete(&target, &versions).await?;
+            delete(&target, &versions, bypass).await?;
             history.selected.try_update(Vec::clear);
             // The panel must not stay on a version that is gone.
             let was_deleted = |id: &mut String| versions.iter().any(|version| version.id == *id);
@@ -278,17 +292,25 @@ fn dialog(history: History, question: Question) -> AnyView {
     controls::confirm(confirmation, delete, close)
 }
 
-async fn delete(target: &Target, versions: &[Version]) -> Result<(), Failed> {
+/// Deletes every version that it can, and fails with the first reason why one is left.
+async fn delete(target: &Target, versions: &[Version], bypass: Bypass) -> Result<(), Failed> {
+    let (bypass_governance, mut failed) = (bypass.is_chosen.get_untracked(), Vec::new());
     // Each item repeats the key, which can be 6 KiB as JSON, and a request body is at most 64 KiB.
     for batch in versions.chunks(10) {
         let item = |version: &Version| Doomed {
             key: target.key.clone(),
             version: Some(version.id.clone()),
         };
-        let request = DeleteObjects { objects: batch.iter().map(item).collect() };
-        if let Some(failed) = api::call(&target.bucket, &request).await?.failed.pop() {
-            return Err(Failed::told(failed.detail));
-        }
+        let request =
+            DeleteObjects { objects: batch.iter().map(item).collect(), bypass_governance };
+        failed.extend(api::call(&target.bucket, &request).await?.failed);
     }
-    Ok(())
+    if failed.iter().any(|it| it.bypassable) {
+        bypass.would_help.try_set(true);
+    }
+    let Some(first) = failed.first() else { return Ok(()) };
+    Err(Failed::told(match versions.len() {
+        1 => first.detail.clone(),
+        total => text::buckets_not_deleted(failed.len(), total, &first.detail),
+    }))
 }

@@ -6,6 +6,7 @@ use leptos::prelude::*;
 
 use super::{Settings, section};
 use crate::api::{self, Failed};
+use crate::pages::bucket::controls::guarded;
 use crate::pages::bucket::permissions::{DELETE_BUCKET, EMPTY_BUCKET};
 use crate::pages::buckets::PATH;
 use crate::pages::buckets::controls::{self, Confirmation};
@@ -36,14 +37,16 @@ pub(super) fn card(settings: Settings) -> AnyView {
     };
     let ask = move |asked| move || question.set(Some(asked));
     let page = settings.page;
-    let empty = page.button("btn bad", text::bucket_empty(), &[EMPTY_BUCKET], ask(Question::Empty));
+    let locked = move || page.has_lock().then(text::lock_prevents_emptying);
+    let obstacle = Signal::derive(move || page.denied(&[EMPTY_BUCKET]).or_else(locked));
+    let empty = guarded("btn bad", text::bucket_empty(), obstacle, Box::new(ask(Question::Empty)));
     let delete =
         page.button("btn bad", text::bucket_delete(), &[DELETE_BUCKET], ask(Question::Delete));
     let inside = view! {
         <p>{move || content.get().map(controls::content_summary)}</p>
         {parts::anew(progress)}
         <div class="setting">
-            <p class="sub">{text::bucket_empty_about()}</p>
+            <p class="sub">{move || locked().unwrap_or_else(text::bucket_empty_about)}</p>
             {empty}
         </div>
         <div class="setting">

@@ -1,23 +1,49 @@
-//! The Settings tab of a bucket: one card per subject, each in a module of its own.
+//! The Settings and Lifecycle tabs of a bucket: one card per subject, each in a module of its own.
 
+mod acl;
+mod block;
+mod card;
+mod cors;
 mod delete;
+mod encryption;
+mod lifecycle;
+mod lock;
 mod policy;
 mod public_access;
 mod rules;
+mod tags;
 mod users;
 mod versioning;
+mod website;
 
-use coffer_mgmt_api::{Bucket, BucketAccess};
+use coffer_mgmt_api::{Bucket, BucketAccess, BucketSettings, GetBucketSettings};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
 use super::BucketPage;
-use crate::live::Live;
+use crate::live::{self, Live};
 use crate::parts;
 
-/// The cards, in the order in which they are shown.
-const SECTIONS: [fn(Settings) -> AnyView; 5] =
-    [versioning::card, public_access::card, policy::card, users::card, delete::card];
+/// The cards of a tab, in the order in which they are shown.
+type Cards = &'static [fn(Settings) -> AnyView];
+
+const SETTINGS_CARDS: Cards = &[
+    versioning::card,
+    |settings| lock::CARD.view(settings),
+    |settings| encryption::CARD.view(settings),
+    public_access::card,
+    |settings| block::CARD.view(settings),
+    policy::card,
+    |settings| acl::OWNERSHIP_CARD.view(settings),
+    |settings| acl::ACL_CARD.view(settings),
+    users::card,
+    |settings| cors::CARD.view(settings),
+    |settings| website::CARD.view(settings),
+    |settings| tags::CARD.view(settings),
+    delete::card,
+];
+const LIFECYCLE_CARDS: Cards =
+    &[|settings| lifecycle::CARD.view(settings), lifecycle::progress::card];
 
 /// What the cards share.
 #[derive(Clone, Copy)]
@@ -25,26 +51,37 @@ struct Settings {
     page: BucketPage,
     name: StoredValue<BucketName>,
     bucket: Live<Bucket>,
+    stored: Live<BucketSettings>,
     /// `None` if the user may not read the bucket's access status.
     access: Memo<Option<BucketAccess>>,
     /// Notified when a card has written the policy, which need not change `access`.
     policy_saved: Trigger,
 }
 
-/// The tab.
-pub(super) fn view(page: BucketPage) -> AnyView {
-    let bucket = page.bucket;
+/// The Settings tab.
+pub(super) fn settings_tab(page: BucketPage) -> AnyView {
+    view(page, "bucket-settings", SETTINGS_CARDS)
+}
+
+/// The Lifecycle tab.
+pub(super) fn lifecycle_tab(page: BucketPage) -> AnyView {
+    view(page, "bucket-settings lifecycle", LIFECYCLE_CARDS)
+}
+
+fn view(page: BucketPage, class: &'static str, cards: Cards) -> AnyView {
+    let (bucket, name) = (page.bucket, page.place.with_untracked(|place| place.bucket.clone()));
     let settings = Settings {
         page,
-        name: StoredValue::new(page.place.with_untracked(|place| place.bucket.clone())),
+        name: StoredValue::new(name.clone()),
         bucket,
+        stored: live::follow::<GetBucketSettings>(move || (name.clone(), GetBucketSettings {})),
         access: Memo::new(move |_| bucket.value.with(|bucket| bucket.as_ref()?.access.clone())),
         policy_saved: Trigger::new(),
     };
     // The cards outlive a refresh of the bucket, so open dialogs and edits stay.
     parts::kept(bucket, move || {
-        let cards = SECTIONS.into_iter().map(|card| card(settings)).collect::<Vec<_>>();
-        parts::within("bucket-settings", cards.into_any())
+        let cards = cards.iter().map(|card| card(settings)).collect::<Vec<_>>();
+        parts::within(class, cards.into_any())
     })
 }
 
@@ -54,4 +91,8 @@ fn section(title: String, inside: impl IntoAny) -> AnyView {
 
 fn note(text: String) -> AnyView {
     view! { <p class="sub">{text}</p> }.into_any()
+}
+
+fn statement(text: String) -> AnyView {
+    view! { <p>{text}</p> }.into_any()
 }

@@ -45,8 +45,11 @@ pub(super) fn card(settings: Settings) -> AnyView {
         Versioning::Enabled => text::bucket_suspend_versioning(),
         Versioning::Off | Versioning::Suspended => text::bucket_enable_versioning(),
     };
-    let missing = settings.page.denied(&[SET_VERSIONING]);
-    let is_denied = missing.is_some();
+    let page = settings.page;
+    let obstacle = Memo::new(move |_| {
+        page.denied(&[SET_VERSIONING]).or_else(|| page.has_lock().then(text::lock_keeps_versioning))
+    });
+    let is_denied = move || obstacle.with(Option::is_some);
     let inside = view! {
         {parts::alert(sending.failed)}
         <div class="setting">
@@ -58,7 +61,7 @@ pub(super) fn card(settings: Settings) -> AnyView {
                 {label}
             </button>
         </div>
-        {missing.map(note)}
+        {parts::anew(move || obstacle.get().map(note))}
         {parts::anew(move || is_asking.get().then(|| untrack(dialog)))}
     };
     section(text::bucket_versioning(), inside)

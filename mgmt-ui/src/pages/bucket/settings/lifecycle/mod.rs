@@ -1,0 +1,67 @@
+//! The cards of the Lifecycle tab: the rules with their editor, and their progress.
+
+mod preview;
+pub(super) mod progress;
+
+use coffer_mgmt_api::{BucketSettingName, BucketSettings, DeleteLifecycle, SetLifecycle};
+use leptos::prelude::*;
+
+use super::card::{Card, Edit, no_obstacle};
+use super::{Settings, statement};
+use crate::document::schemas::LIFECYCLE;
+use crate::document::to_json;
+use crate::parts::{self, Dialog};
+use crate::text;
+
+pub(super) const CARD: Card = Card {
+    setting: BucketSettingName::Lifecycle,
+    id: "lifecycle",
+    read_action: "s3:GetLifecycleConfiguration",
+    write_action: "s3:PutLifecycleConfiguration",
+    title: text::lifecycle_rules,
+    about: text::lifecycle_about,
+    edit_label: text::lifecycle_edit,
+    summary,
+    obstacle: no_obstacle,
+    form,
+};
+
+fn summary(_: Settings, stored: &BucketSettings) -> AnyView {
+    if stored.lifecycle.is_empty() {
+        return statement(text::lifecycle_none());
+    }
+    parts::rule_list(&LIFECYCLE, &to_json(&SetLifecycle { rules: stored.lifecycle.clone() }))
+}
+
+fn form(edit: Edit, stored: BucketSettings) -> AnyView {
+    let document = edit.document(&LIFECYCLE, to_json(&SetLifecycle { rules: stored.lifecycle }));
+    let pending = RwSignal::new(None::<SetLifecycle>);
+    let submit = move || match document.parse::<SetLifecycle>() {
+        Some(it) if it.rules.is_empty() => edit.save(edit.request(&DeleteLifecycle {}), Vec::new()),
+        parsed => pending.set(parsed),
+    };
+    let dialog = move || pending.get().map(|request| untrack(|| confirm(edit, request, pending)));
+    // The dialog has a form of its own, whose events must not reach the editor's.
+    (
+        edit.document_form(document, preview::controls(edit, document), Box::new(submit)),
+        parts::anew(dialog),
+    )
+        .into_any()
+}
+
+/// Saved rules delete without asking again, so this shows what they would delete at once.
+fn confirm(edit: Edit, request: SetLifecycle, pending: RwSignal<Option<SetLifecycle>>) -> AnyView {
+    let close = move || _ = pending.try_set(None);
+    let preview = preview::run(edit, request.rules.clone(), None, Box::new(close));
+    let dialog = Dialog {
+        title: text::lifecycle_save_title(),
+        inside: (statement(text::lifecycle_save_about()), preview).into_any(),
+        does: Some(text::lifecycle_save()),
+    };
+    parts::dialog(dialog, move |is_confirmed| {
+        close();
+        if is_confirmed {
+            edit.save(edit.request(&request), Vec::new());
+        }
+    })
+}

@@ -1,0 +1,143 @@
+//! The dialogs that create an encryption key, show what uses it, and take it out of service.
+
+use coffer_mgmt_api::{
+    CreateKmsKey, DeleteKmsKey, DisableKmsKey, GetKmsKeyUsage, KmsKey, KmsKeyName, KmsKeyUsage,
+    KmsKeyUse, RotateKmsKey, ScheduleKmsKeyDeletion,
+};
+use leptos::prelude::*;
+
+use super::Page;
+use crate::api::{self, Question};
+use crate::document::whole_number;
+use crate::pages::buckets::controls::{Phrase, load_once};
+use crate::pages::jobs::blocked_while;
+use crate::parts::{self, Dialog, Field, Input, Sending, Sheet};
+use crate::{format, text};
+
+/// The shortest and the longest wait before a key can be deleted, in days.
+const WAIT_MIN: u32 = 7;
+const WAIT_MAX: u32 = 30;
+
+#[derive(Clone)]
+pub(super) enum Form {
+    Create,
+    Key { step: Step, name: KmsKeyName, key: KmsKey },
+}
+
+/// What a dialog does with an existing key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    Usage,
+    Rotate,
+    Disable,
+    Schedule,
+    Delete,
+}
+
+pub(super) fn view(form: Form, page: Page) -> AnyView {
+    // Errors belong in the dialog, not on the page behind it.
+    let page = Page { sending: Sending::new(), ..page };
+    let Form::Key { step, name, key } = form else { return create(page) };
+    let (title, about, does) = match step {
+        Step::Usage => {
+            let inside = usage(name.clone(), &key, RwSignal::new(false));
+            let dialog = Dialog { title: text::kms_usage_title(name), inside, does: None };
+            return parts::dialog(dialog, move |_| page.form.set(None));
+        }
+        Step::Rotate => {
+            (text::kms_rotate_title(&name), text::kms_rotate_about(), text::rotate_key())
+        }
+        Step::Disable => {
+            (text::kms_disable_title(&name), text::kms_disable_about(), text::kms_disable())
+        }
+        Step::Schedule => {
+            (text::kms_schedule_title(&name), text::kms_schedule_about(), text::kms_schedule())
+        }
+        Step::Delete => {
+            (text::kms_delete_title(&name), text::kms_delete_about(), text::kms_delete())
+        }
+    };
+    let about = view! { <p>{about}</p> }.into_any();
+    change(page, step, name, &key, Sheet { title, inside: about, does })
+}
+
+fn create(page: Page) -> AnyView {
+    let name = Field::new();
+    let input =
+        Input { help: text::kms_name_help(), first: true, ..Input::new("key-name", text::name()) };
+    let inside = (parts::alert(page.sending.failed), parts::field(name, input)).into_any();
+    let submit = move || {
+        let Some(parsed) = name.read(KmsKeyName::parse) else { return };
+        let request = Question::of(&(), &CreateKmsKey { name: parsed.to_string() });
+        page.send_form(request, vec![("name", name)]);
+    };
+    let sheet = Sheet { title: text::kms_create(), inside, does: text::create() };
+    parts::sheet(sheet, page.sending.works, submit, move || page.form.set(None))
+}
+
+fn change(page: Page, step: Step, name: KmsKeyName, key: &KmsKey, sheet: Sheet) -> AnyView {
+    let (days, phrase) = (Field::new(), Phrase::new("confirmation", name.to_string()));
+    days.value.set(WAIT_MAX.to_string());
+    let (deletes, is_counted) =
+        (matches!(step, Step::Schedule | Step::Delete), RwSignal::new(false));
+    let inside = (
+        parts::alert(page.sending.failed),
+        sheet.inside,
+        (step != Step::Rotate).then(|| usage(name.clone(), key, is_counted)),
+        (step == Step::Schedule).then(|| parts::field(days, Input::new("days", text::kms_wait()))),
+        deletes.then(|| phrase.view(false)),
+    );
+    let submit = move || {
+        let request = match step {
+            Step::Usage => return,
+            Step::Rotate => Question::of(&name, &RotateKmsKey {}),
+            Step::Disable => Question::of(&name, &DisableKmsKey {}),
+            Step::Delete => Question::of(&name, &DeleteKmsKey {}),
+            Step::Schedule => match days.read(|typed| whole_number(typed, WAIT_MIN, WAIT_MAX)) {
+                None => return,
+                days => Question::of(&name, &ScheduleKmsKeyDeletion { days }),
+            },
+        };
+        if !deletes || phrase.check() {
+            page.send_form(request, vec![("days", days)]);
+        }
+    };
+    // Disabling can be undone, and may be urgent. A deletion waits until its cost is known.
+    let blocked = blocked_while(move || page.sending.works.get() || (deletes && !is_counted.get()));
+    parts::sheet(Sheet { inside: inside.into_any(), ..sheet }, blocked, submit, move || {
+        page.form.set(None)
+    })
+}
+
+/// What depends on the key. The server scans objects for this, so it is requested once.
+fn usage(name: KmsKeyName, key: &KmsKey, is_counted: RwSignal<bool>) -> AnyView {
+    let defaults: Vec<_> = key.default_of.iter().map(ToString::to_string).collect();
+    let defaults = (!defaults.is_empty()).then(|| text::kms_is_default_of(defaults.join(", ")));
+    let counted = async move {
+        let usage = api::call(&name, &GetKmsKeyUsage {}).await?;
+        is_counted.try_set(true);
+        Ok(usage)
+    };
+    let line = |KmsKeyUse { bucket, versions, bytes }| {
+        let size = format::bytes(bytes);
+        let total = match versions {
+            1 => text::version_total_one(size),
+            _ => text::version_total(format::count(versions), size),
+        };
+        (bucket.to_string(), total)
+    };
+    let objects = load_once(counted, move |KmsKeyUsage { buckets }| {
+        if buckets.is_empty() {
+            return view! { <p>{text::kms_unused()}</p> }.into_any();
+        }
+        parts::data("", parts::facts(buckets.into_iter().map(line).collect()))
+    });
+    view! {
+        <section class="form outcome" aria-label=text::kms_used_by()>
+            <h3>{text::kms_used_by()}</h3>
+            {defaults.map(|sentence| view! { <p>{sentence}</p> })}
+            {objects}
+        </section>
+    }
+    .into_any()
+}

@@ -1,0 +1,65 @@
+//! The account's encryption keys: their states, what uses them, and their rotation and deletion.
+
+mod dialogs;
+mod picker;
+mod table;
+
+use coffer_mgmt_api::{CreateKmsKey, Encryption, EncryptionMode, KmsKeyState, ListKmsKeys};
+use leptos::prelude::*;
+
+use self::dialogs::Form;
+pub(crate) use self::picker::Picker;
+use crate::api::Failed;
+use crate::pages::buckets::controls::{button_for, load_failure};
+use crate::{live, parts, text};
+
+/// The path of this page.
+pub(crate) const PATH: &str = "/encryption";
+
+type Page = parts::Page<Form>;
+
+/// The page.
+pub(crate) fn page() -> AnyView {
+    let (page, live) = (Page::new(), live::watch::<ListKmsKeys>());
+    // After a failed read the states are unknown, so the last list must not stay to be acted on.
+    let failure = Memo::new(move |_| live.failed.get().filter(|why| *why != Failed::Away));
+    let list = move || match failure.get() {
+        Some(why) => parts::within("empty", load_failure(&why, live.pulse)),
+        None => parts::loaded(live, move |listed| table::view(listed.keys, page)),
+    };
+    let create = move || {
+        let open = move || page.form.set(Some(Form::Create));
+        failure
+            .with(Option::is_none)
+            .then(|| button_for::<CreateKmsKey>("btn main", text::kms_create(), open))
+    };
+    vec![
+        parts::head(
+            text::kms_keys(),
+            text::kms_about(),
+            (parts::age(live), parts::anew(create)).into_any(),
+        ),
+        parts::alert(page.sending.failed),
+        parts::within("card", parts::anew(list)),
+        parts::anew(move || page.form.get().map(|form| untrack(|| dialogs::view(form, page)))),
+    ]
+    .into_any()
+}
+
+/// How an object is encrypted, or how a bucket encrypts.
+pub(crate) fn label(encryption: &Encryption) -> String {
+    match (encryption.mode, &encryption.key) {
+        (EncryptionMode::SseS3, _) => text::encryption_managed(),
+        (EncryptionMode::SseKms, Some(key)) => text::encryption_with_key(key),
+        (EncryptionMode::SseKms, None) => text::encryption_default_key(),
+        (EncryptionMode::SseC, _) => text::encryption_customer(),
+    }
+}
+
+fn state_label(state: KmsKeyState) -> String {
+    match state {
+        KmsKeyState::Enabled => text::kms_enabled(),
+        KmsKeyState::Disabled => text::kms_disabled(),
+        KmsKeyState::PendingDeletion => text::kms_pending(),
+    }
+}

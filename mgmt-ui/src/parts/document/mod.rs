@@ -1,0 +1,127 @@
+//! The editor for a document with rules: a form and its JSON side by side, each following the other.
+
+mod fields;
+mod rules;
+
+use leptos::prelude::*;
+use serde::de::DeserializeOwned;
+
+pub(crate) use self::rules::rule_list;
+use super::{anew, warnings, words};
+use crate::api::Failed;
+use crate::document::{Location, Reading, Schema};
+use crate::{format, text, unsaved};
+
+/// A document that is being edited.
+#[derive(Clone, Copy)]
+pub(crate) struct Document {
+    schema: &'static Schema,
+    /// Distinguishes the ids of its fields from those of other editors on the page.
+    id: &'static str,
+    /// The JSON as typed.
+    pub(crate) text: RwSignal<String>,
+    /// What the text says, or why it is invalid.
+    reading: Memo<Result<Reading, String>>,
+    /// The rule whose fields are shown.
+    selected: RwSignal<Option<usize>>,
+    /// Notified when the fields must be filled from the text again.
+    reload: Trigger,
+    /// The paths of the fields whose input is invalid, and so is not in the text.
+    invalid: RwSignal<Vec<&'static str>>,
+    /// The field that the server rejected.
+    rejected: RwSignal<Option<Rejection>>,
+}
+
+#[derive(Clone)]
+struct Rejection {
+    location: Location,
+    why: String,
+}
+
+impl Document {
+    /// An editor that starts with `json`. An error in `failed` that names a field moves there.
+    pub(crate) fn new(
+        schema: &'static Schema,
+        id: &'static str,
+        json: String,
+        failed: RwSignal<Option<Failed>>,
+    ) -> Self {
+        let text = RwSignal::new(json.clone());
+        unsaved::guard(move || text.with_untracked(|text| *text != json));
+        let read = move |_: Option<&_>| {
+            text.with(|text| (schema.read)(text)).map_err(|error| error.to_string())
+        };
+        let document = Self {
+            schema,
+            id,
+            text,
+            reading: Memo::new(read),
+            selected: RwSignal::new(None),
+            reload: Trigger::new(),
+            invalid: RwSignal::default(),
+            rejected: RwSignal::new(None),
+        };
+        Effect::new(move |_| {
+            if let Some(Failed::Problem(problem)) = failed.get()
+                && let Some(location) = problem.field.and_then(|path| schema.locate(&path))
+            {
+                failed.set(None);
+                document.select(location.rule);
+                let why = format::sentence(&problem.detail);
+                document.rejected.set(Some(Rejection { location, why }));
+            }
+        });
+        document
+    }
+
+    /// Whether the text is valid and has everything that the form shows. Reactive.
+    pub(crate) fn is_valid(self) -> bool {
+        self.reading.with(Result::is_ok) && self.invalid.with(Vec::is_empty)
+    }
+
+    /// The document, if it is valid. `T` must be the schema's type.
+    pub(crate) fn parse<T: DeserializeOwned>(self) -> Option<T> {
+        let is_valid = untrack(|| self.is_valid());
+        self.text.with_untracked(|text| serde_json::from_str(text).ok()).filter(|_| is_valid)
+    }
+
+    /// Shows the fields of a rule, and fills all fields from the text.
+    fn select(self, rule: Option<usize>) {
+        self.selected.set(rule);
+        self.invalid.set(Vec::new());
+        self.rejected.set(None);
+        self.reload.notify();
+    }
+
+    /// The form and the JSON.
+    pub(crate) fn view(self) -> AnyView {
+        let (id, about) = (format!("{}-json", self.id), format!("{}-json-about", self.id));
+        let is_wrong = move || self.reading.with(Result::is_err).to_string();
+        let mistake = move || self.reading.with(|it| it.as_ref().err().map(|why| words(why)));
+        let advice =
+            move || self.reading.with(|it| it.as_ref().ok().map(|it| warnings(&it.warnings)));
+        let typed = move |event| {
+            self.text.set(event_target_value(&event));
+            self.select(self.selected.get_untracked());
+        };
+        view! {
+            <div class="pair document">
+                <div class="form">
+                    {anew(move || fields::of_document(self))}
+                    {anew(move || rules::editable_list(self))}
+                    {anew(move || fields::of_selected_rule(self))}
+                    {rules::presets(self)}
+                </div>
+                <div class="field">
+                    <label for=id.clone()>{text::document_json()}</label>
+                    <textarea id=id class="preview" spellcheck="false" autocapitalize="off"
+                        aria-describedby=about.clone() aria-invalid=is_wrong
+                        prop:value=move || self.text.get() on:input=typed></textarea>
+                    <p id=about class="wrong" aria-live="polite">{anew(mistake)}</p>
+                </div>
+            </div>
+            <div class="advice" aria-live="polite">{anew(advice)}</div>
+        }
+        .into_any()
+    }
+}

@@ -1,0 +1,40 @@
+//! Texts for the page of encryption keys.
+
+texts! {
+    kms_keys = "Encryption keys";
+    kms_about = "The keys that encrypt this account's objects. They never leave the server.";
+    kms_none = "No keys yet. Create one for SSE-KMS; the keys for SSE-S3 and for requests that name \
+        no key are created on first use.";
+    kms_create = "Create key";
+    kms_name_help = "Letters, digits, dots, hyphens and underscores. Clients send it as the key ID.";
+    kms_managed = "For SSE-S3";
+    kms_default = "For SSE-KMS without a key ID";
+    kms_enabled = "Enabled";
+    kms_disabled = "Disabled";
+    kms_pending = "Pending deletion";
+    kms_deletable_at(time) = "Can be deleted from {time}";
+    kms_default_of = "Default for buckets";
+    kms_rotated = "Last rotated";
+    kms_used_by = "Used by";
+    kms_usage_title(name) = "What uses the key {name}";
+    kms_is_default_of(buckets) = "Default encryption of: {buckets}.";
+    kms_unused = "No object is encrypted with this key.";
+    kms_rotate_title(name) = "Rotate the key {name}?";
+    kms_rotate_about = "New objects use a new version of the key. Existing objects are not \
+        rewritten, and stay readable.";
+    kms_enable = "Enable";
+    kms_disable = "Disable";
+    kms_disable_title(name) = "Disable the key {name}?";
+    kms_disable_about = "Its objects cannot be read, and none can be written with it, until you \
+        enable it again.";
+    kms_schedule = "Schedule deletion";
+    kms_schedule_title(name) = "Schedule the deletion of the key {name}?";
+    kms_schedule_about = "The key stops working now. After the waiting period you can delete it; \
+        nothing is deleted automatically, and you can cancel until then.";
+    kms_wait = "Waiting period in days";
+    kms_cancel = "Cancel deletion";
+    kms_delete = "Delete key";
+    kms_delete_title(name) = "Permanently delete the key {name}?";
+    kms_delete_about = "Objects that are encrypted with it can never be read again. This cannot be \
+        undone.";
+}
