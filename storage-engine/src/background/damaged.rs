@@ -132,7 +132,7 @@ fn is_intact(store: &Store, version: &DamagedVersion) -> bool {
 fn runs(store: &Store, version: &DamagedVersion) -> Option<Vec<ExtentRun>> {
     let target = find::target(store, &version.bucket.clone()?.into()).ok()?;
     let row = find::version(&target, &version.key, Some(version.version)).ok()?.row;
-    query::runs_of(&target.view, target.bucket, &row, 0, row.size).ok()
+    query::stored_runs(&target.view, target.bucket, &row).ok()
 }
 
 /// Reports what refers to these extents, and nothing else. Blocks.

@@ -28,7 +28,7 @@ mod retry;
 mod room;
 mod stop;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,7 +53,7 @@ use crate::drive::members::Members;
 use crate::drive::port_set::DrivePorts;
 use crate::drive::set::DriveSet;
 use crate::drive::{DriveRefused, LocalDrive};
-use crate::encryption::Sealer;
+use crate::encryption::{Keyring, Sealer};
 use crate::error::{OpenError, chain};
 use crate::extents::Extents;
 use crate::format::identity::{Identity, KNOWN_INCOMPATIBLE};
@@ -68,6 +68,7 @@ use crate::metadata::{MetadataError, query};
 use crate::model::all_groups;
 use crate::ports::World;
 use crate::read_gate::ReadGate;
+use crate::store::lifecycle::LifecycleState;
 use crate::store::{Local, Shared, Store};
 use crate::tasks::{Tasks, apart, blocking};
 
@@ -435,6 +436,9 @@ async fn serve(
         extents,
         next_bucket: AtomicU64::new(first_counter(&world)),
         sealer: Sealer::new(key.as_bytes()),
+        keyring: Keyring::default(),
+        frame_buffers: crate::keys::frame_buffers(),
+        lifecycle: LifecycleState::new(loaded.report.formatted),
         key,
         identity,
         hold: Mutex::default(),

@@ -50,7 +50,7 @@ const OBJECTS: u8 = 24;
 const LEN: usize = 20_000;
 
 /// A body of one piece.
-pub(super) struct Once(pub(super) Option<Bytes>);
+pub(crate) struct Once(pub(crate) Option<Bytes>);
 
 impl Body for Once {
     fn poll_piece(

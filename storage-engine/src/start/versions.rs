@@ -53,7 +53,7 @@ pub(crate) fn check_bytes(
             let (key, value) = row?;
             let version = VersionRow::decode(&value)?;
             let (bucket, named) = query::named_version(&names, &key, &version)?;
-            let runs = query::runs_of(&view, bucket, &version, 0, version.size)?;
+            let runs = query::stored_runs(&view, bucket, &version)?;
             if !which(group, named.seq, &runs) {
                 continue;
             }

@@ -1,0 +1,167 @@
+//! From a parsed `LifecycleConfiguration` to validated rules, with the error codes of S3.
+
+use coffer_storage_engine::lifecycle::{
+    Expiry, Filter, FilterForm, InvalidRules, LifecycleRules, NoncurrentExpiry, Rule, RuleField,
+    RuleProblem,
+};
+use coffer_types::Timestamp;
+use s3s::dto;
+
+use crate::error::{Code, Failure};
+use crate::tagging;
+
+/// Validates the rules of a document.
+pub(crate) fn parse(
+    document: Option<dto::BucketLifecycleConfiguration>,
+) -> Result<LifecycleRules, Failure> {
+    let rules = document.ok_or_else(|| Failure::of(Code::MalformedXml))?.rules;
+    Ok(LifecycleRules::new(rules.into_iter().map(rule).collect::<Result<_, _>>()?)?)
+}
+
+fn malformed(why: &str) -> Failure {
+    let message = format!("The XML you provided did not validate against the schema: {why}.");
+    Failure::new(Code::MalformedXml, message)
+}
+
+fn rule(rule: dto::LifecycleRule) -> Result<Rule, Failure> {
+    if rule.transitions.is_some() || rule.noncurrent_version_transitions.is_some() {
+        return Err(Failure::not_implemented("A transition to another storage class"));
+    }
+    let is_enabled = match rule.status.as_str() {
+        dto::ExpirationStatus::ENABLED => true,
+        dto::ExpirationStatus::DISABLED => false,
+        _ => return Err(malformed("Status must be Enabled or Disabled")),
+    };
+    let filter = match (rule.filter, rule.prefix) {
+        (Some(written), None) => filter(written)?,
+        (None, prefix @ Some(_)) => {
+            Filter { form: FilterForm::Legacy, prefix, ..Filter::default() }
+        }
+        _ => return Err(malformed("a rule must have either a Filter or a Prefix")),
+    };
+    let abort_days = rule
+        .abort_incomplete_multipart_upload
+        .map(|abort| required_days(abort.days_after_initiation, "DaysAfterInitiation"));
+    Ok(Rule {
+        id: rule.id.unwrap_or_default(),
+        is_enabled,
+        filter,
+        expiry: rule.expiration.as_ref().map(expiry).transpose()?.flatten(),
+        removes_markers: rule.expiration.and_then(|it| it.expired_object_delete_marker),
+        noncurrent: rule.noncurrent_version_expiration.as_ref().map(noncurrent).transpose()?,
+        abort_upload_days: abort_days.transpose()?,
+    })
+}
+
+fn filter(written: dto::LifecycleRuleFilter) -> Result<Filter, Failure> {
+    let single = Filter {
+        form: FilterForm::Single,
+        prefix: written.prefix,
+        tags: written.tag.into_iter().map(tagging::from_dto).collect::<Result<_, _>>()?,
+        larger_than: written.object_size_greater_than.map(size),
+        smaller_than: written.object_size_less_than.map(size),
+    };
+    let Some(and) = written.and else { return Ok(single) };
+    if single != Filter::default() {
+        return Err(malformed("a Filter with And must not have other conditions"));
+    }
+    Ok(Filter {
+        form: FilterForm::And,
+        prefix: and.prefix,
+        tags: and.tags.into_iter().flatten().map(tagging::from_dto).collect::<Result<_, _>>()?,
+        larger_than: and.object_size_greater_than.map(size),
+        smaller_than: and.object_size_less_than.map(size),
+    })
+}
+
+fn expiry(written: &dto::LifecycleExpiration) -> Result<Option<Expiry>, Failure> {
+    match (written.days, &written.date) {
+        (Some(days), None) => Ok(Some(Expiry::Days(count(days)))),
+        (None, Some(written)) => Ok(Some(Expiry::Date(date(written)))),
+        (None, None) if written.expired_object_delete_marker.is_some() => Ok(None),
+        _ => Err(malformed("Expiration takes one of Days, Date and ExpiredObjectDeleteMarker")),
+    }
+}
+
+fn noncurrent(written: &dto::NoncurrentVersionExpiration) -> Result<NoncurrentExpiry, Failure> {
+    Ok(NoncurrentExpiry {
+        days: required_days(written.noncurrent_days, "NoncurrentDays")?,
+        keep: written.newer_noncurrent_versions.map(count),
+    })
+}
+
+fn required_days(days: Option<i32>, element: &str) -> Result<u32, Failure> {
+    days.map(count).ok_or_else(|| malformed(&format!("{element} is required")))
+}
+
+// A value that the model cannot hold becomes one that its validation rejects, so that the error
+// names the rule and the allowed range.
+
+fn count(written: i32) -> u32 {
+    u32::try_from(written).unwrap_or(u32::MAX)
+}
+
+fn size(written: i64) -> u64 {
+    u64::try_from(written).unwrap_or(u64::MAX)
+}
+
+fn date(written: &dto::Timestamp) -> Timestamp {
+    let mut text = Vec::new();
+    let formatted = written.format(dto::TimestampFormat::DateTime, &mut text).ok();
+    let date = formatted.and_then(|()| str::from_utf8(&text).ok()?.parse::<jiff::Timestamp>().ok());
+    let millis = date.and_then(|date| u64::try_from(date.as_millisecond()).ok());
+    Timestamp::from_millis(millis.unwrap_or(u64::MAX))
+}
+
+impl From<InvalidRules> for Failure {
+    fn from(error: InvalidRules) -> Self {
+        let InvalidRules::Rule { index, field, problem } = error else {
+            let code = match error {
+                InvalidRules::TooLarge => Code::InvalidRequest,
+                _ => Code::MalformedXml,
+            };
+            return Self::new(code, format!("Invalid lifecycle configuration: {error}."));
+        };
+        let element = element_of(field);
+        let message = format!("Invalid {element} in lifecycle rule {}: {problem}.", index + 1);
+        let is_size = matches!(field, RuleField::LargerThan | RuleField::SmallerThan);
+        match problem {
+            RuleProblem::Form | RuleProblem::MarkersWithExpiry => {
+                Self::new(Code::MalformedXml, message)
+            }
+            RuleProblem::OutOfRange { .. } if is_size => Self::new(Code::InvalidRequest, message),
+            RuleProblem::TooLong(_)
+            | RuleProblem::ControlCharacter
+            | RuleProblem::DuplicateId
+            | RuleProblem::OutOfRange { .. }
+            | RuleProblem::Date => {
+                Self::new(Code::InvalidArgument, message).element("ArgumentName", element)
+            }
+            RuleProblem::Tags(_)
+            | RuleProblem::EmptySizeRange
+            | RuleProblem::MixedForms
+            | RuleProblem::NeedsFilter
+            | RuleProblem::Overlaps { .. }
+            | RuleProblem::NoAction
+            | RuleProblem::NeedsKeyFilter => Self::new(Code::InvalidRequest, message),
+        }
+    }
+}
+
+fn element_of(field: RuleField) -> &'static str {
+    match field {
+        RuleField::Id => "ID",
+        RuleField::Filter => "Filter",
+        RuleField::Prefix => "Prefix",
+        RuleField::Tags => "Tag",
+        RuleField::LargerThan => "ObjectSizeGreaterThan",
+        RuleField::SmallerThan => "ObjectSizeLessThan",
+        RuleField::Actions => "Rule",
+        RuleField::ExpiryDays => "Days",
+        RuleField::ExpiryDate => "Date",
+        RuleField::RemovesMarkers => "ExpiredObjectDeleteMarker",
+        RuleField::NoncurrentDays => "NoncurrentDays",
+        RuleField::NoncurrentKeep => "NewerNoncurrentVersions",
+        RuleField::AbortUploadDays => "AbortIncompleteMultipartUpload",
+    }
+}

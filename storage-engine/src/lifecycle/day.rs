@@ -1,0 +1,70 @@
+//! Shortens the day of lifecycle rules, for tests.
+//!
+//! A short day in a store with real data would delete it within seconds. So only the start that
+//! creates a store can choose one, and records it in a document: milliseconds, 8 bytes big-endian.
+
+use std::time::Duration;
+
+use crate::documents::{self, DocumentError, PutDocument};
+use crate::model::Day;
+use crate::store::Store;
+
+const KIND: &str = "lifecycle";
+const NAME: &str = "day";
+
+/// Why the length of a day is rejected.
+#[derive(Debug, thiserror::Error)]
+pub enum DayError {
+    /// It is too short or too long.
+    #[error("a lifecycle day must be between 1 ms and 24 h")]
+    OutOfRange,
+    /// The store was created with another one.
+    #[error(
+        "this store was created with a lifecycle day of {created:?}, and accepts no shorter or \
+         other one: remove the setting, or use a new data directory"
+    )]
+    NotCreatedWith {
+        /// The length that it was created with.
+        created: Duration,
+    },
+    /// It could not be read or recorded.
+    #[error("the lifecycle day could not be read or stored")]
+    Document(#[from] DocumentError),
+}
+
+/// Uses this length from now on, if the store accepts it.
+pub(crate) async fn set(store: &Store, length: Duration) -> Result<(), DayError> {
+    let day = Day::new(length).ok_or(DayError::OutOfRange)?;
+    if day == Day::CALENDAR {
+        return Ok(());
+    }
+    match recorded(store)? {
+        Some(created) if created == day => {}
+        None if store.lifecycle().is_new_store => record(store, day).await?,
+        other => {
+            return Err(DayError::NotCreatedWith {
+                created: other.unwrap_or(Day::CALENDAR).length(),
+            });
+        }
+    }
+    store.lifecycle().day.get_or_init(|| day);
+    Ok(())
+}
+
+fn recorded(store: &Store) -> Result<Option<Day>, DocumentError> {
+    let document = documents::access::get(store, KIND, NAME)?;
+    let millis =
+        document.and_then(|it| it.bytes.as_slice().try_into().ok()).map(u64::from_be_bytes);
+    Ok(millis.map(Duration::from_millis).and_then(Day::new))
+}
+
+async fn record(store: &Store, day: Day) -> Result<(), DocumentError> {
+    let put = PutDocument {
+        kind: KIND,
+        name: NAME.to_owned(),
+        expected_revision: Some(0),
+        bytes: Some(day.as_millis().to_be_bytes().to_vec().into()),
+        secret: false,
+    };
+    documents::access::put(store, &[put]).await.map(drop)
+}

@@ -1,0 +1,141 @@
+//! The background job that carries out lifecycle rules.
+//!
+//! Buckets take steps in turn, so that a large one delays no other. When none has anything due, the
+//! job sleeps; in a store without rules, until rules are set. Everything that remains to be done is
+//! in the index, so the job can be interrupted anywhere.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::pin::pin;
+use std::time::Duration;
+
+use coffer_types::{BucketId, GroupId};
+
+use super::ProtectedPrefixes;
+use super::step::{Memory, RuledBucket, step};
+use crate::background::until_closing;
+use crate::metadata::MetadataError;
+use crate::metadata::command::Command;
+use crate::metadata::command::LifecycleCommand;
+use crate::metadata::lifecycle::{buckets_with_rules, purges};
+use crate::metadata::query;
+use crate::metadata::rows::{NameRow, Row};
+use crate::store::Store;
+
+/// The longest sleep while a bucket has rules. After it the job notices a clock that has jumped, and
+/// keys that a change has made due at once.
+const SLEEP_MAX: Duration = Duration::from_mins(1);
+/// Steps of each bucket after which the job looks for other buckets with rules.
+const ROUNDS: usize = 32;
+
+/// Starts the job, once. It does not run on drives that are read-only.
+pub(crate) fn start(store: &Store, protected: ProtectedPrefixes) {
+    if store.lifecycle().protected.set(protected).is_ok() && !store.drives().set().is_read_only() {
+        let job = Job { store: store.clone(), memories: BTreeMap::new() };
+        store.world().runtime.spawn("lifecycle", until_closing(store, job.run()));
+    }
+}
+
+struct Job {
+    store: Store,
+    memories: BTreeMap<BucketId, Memory>,
+}
+
+impl Job {
+    async fn run(mut self) {
+        while !self.store.is_closing() {
+            let sleep = self.turn().await.unwrap_or_else(|error| {
+                self.report(&error);
+                Some(SLEEP_MAX)
+            });
+            let changed = pin!(self.store.lifecycle().changed.notified());
+            match sleep {
+                Some(Duration::ZERO) => {}
+                Some(sleep) => {
+                    futures::future::select(changed, self.store.world().runtime.sleep(sleep)).await;
+                }
+                None => changed.await,
+            }
+        }
+    }
+
+    /// Works for a while. Returns how long to sleep; `None` if no bucket has rules.
+    async fn turn(&mut self) -> Result<Option<Duration>, MetadataError> {
+        let clock = self.store.world().clock.clone();
+        let mut ids = BTreeSet::new();
+        for group in self.store.data_groups() {
+            ids.extend(buckets_with_rules(&self.store.view(group))?);
+        }
+        self.memories.retain(|id, _| ids.contains(id));
+        let mut busy = named(&self.store, &ids)?;
+        let mut wake = clock.monotonic() + SLEEP_MAX;
+        for _ in 0..ROUNDS {
+            let mut still_busy = Vec::new();
+            for bucket in busy {
+                match self.step(&bucket).await {
+                    Duration::ZERO => still_busy.push(bucket),
+                    wait => wake = wake.min(clock.monotonic().saturating_add(wait)),
+                }
+            }
+            busy = still_busy;
+        }
+        if self.purge().await? || !busy.is_empty() {
+            return Ok(Some(Duration::ZERO));
+        }
+        Ok((!ids.is_empty()).then(|| wake.saturating_sub(clock.monotonic())))
+    }
+
+    /// A bucket that fails does not hold up the others.
+    async fn step(&mut self, bucket: &RuledBucket) -> Duration {
+        let memory = self.memories.entry(bucket.id).or_default();
+        match step(&self.store, bucket, memory).await {
+            Ok(wait) => wait,
+            Err(error) => {
+                self.memories.remove(&bucket.id);
+                self.report(&error);
+                SLEEP_MAX
+            }
+        }
+    }
+
+    /// Removes some obsolete hints. Returns whether there were any.
+    async fn purge(&self) -> Result<bool, MetadataError> {
+        let (store, mut found) = (&self.store, false);
+        let has_obsolete =
+            |group| purges(&store.view(group)).next().transpose().map(|it| it.is_some());
+        for group in store.data_groups() {
+            for _ in 0..ROUNDS {
+                if !has_obsolete(group)? {
+                    break;
+                }
+                let purge = LifecycleCommand::Purge { limit: store.limits().sweep_rows };
+                store.propose(group, Command::Lifecycle(purge)).await?;
+                found = true;
+            }
+        }
+        Ok(found)
+    }
+
+    fn report(&self, error: &MetadataError) {
+        if !self.store.is_closing() {
+            self.store.lifecycle().counters().failures += 1;
+            tracing::warn!(%error, "lifecycle rules could not be applied; this will be retried");
+        }
+    }
+}
+
+/// These buckets with their names. One that has lost its name is left alone, because it is unknown
+/// which of its keys are protected.
+fn named(store: &Store, ids: &BTreeSet<BucketId>) -> Result<Vec<RuledBucket>, MetadataError> {
+    let mut buckets = Vec::new();
+    let view = store.view(GroupId::SYSTEM);
+    let mut names = query::with_prefix(&view, NameRow::TABLE, &[]);
+    while buckets.len() < ids.len()
+        && let Some((key, row)) = query::next_row::<NameRow>(&mut names)?
+    {
+        if ids.contains(&row.bucket) {
+            let (group, name) = (row.group()?, query::bucket_name(&key)?);
+            buckets.push(RuledBucket { id: row.bucket, group, name, owner: row.owner });
+        }
+    }
+    Ok(buckets)
+}
