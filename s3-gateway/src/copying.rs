@@ -12,6 +12,7 @@ use s3s::dto;
 
 use crate::asked::{Api, Asked};
 use crate::convert;
+use crate::encryption::customer;
 use crate::error::{Code, Failure, source_range};
 use crate::read;
 use crate::wire;
@@ -79,15 +80,17 @@ impl Source {
     /// The proof that the sender may read it.
     pub(crate) fn authorize(
         &self,
+        api: &Api,
         asked: &Asked,
         headers: &HeaderMap,
     ) -> Result<Authorized<GetObject, CopySource>, Failure> {
+        let customer_key = customer::source_key(api, asked, headers)?;
         let source = CopySource {
             bucket: (&self.bucket).into(),
             key: self.key.clone(),
             version: self.version,
             condition: condition(headers),
-            options: ReadOptions::default(),
+            options: ReadOptions { customer_key, ..ReadOptions::default() },
         };
         asked.may_copy(source)
     }

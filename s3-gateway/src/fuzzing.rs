@@ -10,13 +10,15 @@ use crate::copying::CopyRange;
 use crate::host::Hosts;
 use crate::ops::get_object_attributes;
 use crate::read::{ReadRequest, Target};
-use crate::workarounds::lenient_xml::Schema;
+use crate::workarounds::schema::Schema;
 use crate::workarounds::signature::{self, Signed};
 use crate::workarounds::{chunks, document, mend, normalize};
-use crate::{convert, listing, operation, request, unbuilt};
+use crate::{
+    convert, encryption, form, listing, object_lock, operation, request, tagging, unbuilt,
+};
 
 /// Headers that are parsed here. The first byte of the input selects one.
-const HEADERS: [&str; 17] = [
+const HEADERS: [&str; 21] = [
     "range",
     "if-match",
     "if-none-match",
@@ -34,11 +36,16 @@ const HEADERS: [&str; 17] = [
     "authorization",
     "x-amz-content-sha256",
     "x-amz-date",
+    "x-amz-tagging",
+    "x-amz-object-lock-legal-hold",
+    "x-amz-server-side-encryption",
+    "x-amz-server-side-encryption-customer-key",
 ];
 
 /// Passes bytes to each parser; none may panic.
 pub fn parsers(bytes: &[u8]) {
     chunks::read_any(bytes);
+    form::parse_any(bytes);
     let text = String::from_utf8_lossy(bytes);
     let _ = listing::decode_token(&text);
     let _ = convert::version_of(Some(&text));
@@ -59,6 +66,11 @@ pub fn parsers(bytes: &[u8]) {
     let _ = get_object_attributes::wanted(&headers);
     let _ = convert::stored_headers(&headers);
     let _ = convert::redirect_location(&headers);
+    let _ = tagging::from_headers(&headers);
+    let _ = tagging::from_xml(&text);
+    let _ = object_lock::legal_hold(&headers);
+    let _ = object_lock::parse_date(&text).map(object_lock::format_date);
+    let _ = encryption::key_id::name_of(&text);
     let _ = Signed::of(&headers).refusal(Some(&text), None);
     let _ = signature::check_date(&headers);
     let _ = signature::check_anonymous(Some(&text));

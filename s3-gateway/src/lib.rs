@@ -12,21 +12,28 @@
 //! and all errors, are written here. Where the library behaves differently from S3, `workarounds/`
 //! corrects it. No other crate in the workspace uses s3s.
 
+mod acl;
 mod answer;
 mod api;
 mod asked;
+mod attributes;
 mod auth;
 mod body;
 mod checksum;
 mod config;
 mod convert;
 mod copying;
+mod cors;
+mod encryption;
 mod error;
+mod form;
 #[doc(hidden)]
 pub mod fuzzing;
 mod host;
+mod lifecycle;
 mod listing;
 mod location;
+mod object_lock;
 mod operation;
 mod ops;
 mod parts;
@@ -39,12 +46,16 @@ mod storage_class;
 mod tagging;
 mod unbuilt;
 mod upload;
+mod website;
 mod wire;
 mod workarounds;
 mod xml;
 
 pub use answer::ErrorName;
-pub use config::{BaseDomain, GatewayConfig, InvalidBaseDomain, InvalidRegion, Region};
+pub use config::{
+    AllowedOrigin, BaseDomain, GatewayConfig, InvalidAllowedOrigin, InvalidBaseDomain,
+    InvalidRegion, Region,
+};
 pub use operation::OperationName;
 pub use request::Visitor;
 /// The body of an answer.

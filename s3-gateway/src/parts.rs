@@ -5,7 +5,7 @@ use coffer_storage_engine::multipart::{PartPage, UploadRef};
 use coffer_types::{ObjectKey, PartNumber};
 
 use crate::error::{Code, Failure, no_such_upload};
-use crate::listing;
+use crate::{encryption, listing};
 
 /// The upload that a request names. An id that does not parse is reported as a missing upload.
 pub(crate) fn upload_ref(
@@ -19,6 +19,16 @@ pub(crate) fn upload_ref(
         }
         Err(_) => Err(no_such_upload().element("UploadId", id)),
     }
+}
+
+/// The same, with the customer key that the request has for it.
+pub(crate) fn upload_with_key(
+    bucket: &BucketInfo,
+    key: &ObjectKey,
+    id: &str,
+    encryption: &encryption::Requested,
+) -> Result<UploadRef, Failure> {
+    Ok(UploadRef { customer_key: encryption.customer_key(), ..upload_ref(bucket, key, id)? })
 }
 
 /// Adds the upload id to a failure that concerns the upload or its parts.

@@ -42,11 +42,6 @@ impl Announced {
         Ok(Self { length, claimed: ClaimedDigests::parse(&request.headers)?, state, chunks })
     }
 
-    /// Whether the request names a digest of the body, in a header or for a trailer.
-    pub(crate) fn has_digest(&self) -> bool {
-        !self.claimed.is_empty()
-    }
-
     /// The body.
     pub(crate) fn upload(
         self,
@@ -92,6 +87,11 @@ pub(crate) struct Upload {
 }
 
 impl Upload {
+    /// Whether the request names a digest of the body, in a header or for a trailer.
+    pub(crate) fn has_digest(&self) -> bool {
+        !self.claimed.is_empty()
+    }
+
     /// A body of unknown length. The digests that `headers` claim are compared with it.
     pub(crate) fn streamed(
         state: Arc<RequestState>,

@@ -3,7 +3,7 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use coffer_storage_engine::object::{ChecksumKind, ETag, VersionId, VersionInfo};
-use coffer_types::{BucketName, ChecksumAlgorithm, Timestamp};
+use coffer_types::{BucketName, Timestamp};
 use hyper::header::{ETAG, HeaderMap, HeaderName, HeaderValue, LAST_MODIFIED};
 use jiff::fmt::temporal::DateTimePrinter;
 
@@ -63,17 +63,6 @@ pub(crate) fn push_iso8601(out: &mut String, time: Timestamp) {
 pub(crate) fn add_validators(headers: &mut HeaderMap, info: &VersionInfo) {
     headers.insert(ETAG, etag_header(&info.etag));
     headers.insert(LAST_MODIFIED, http_date_header(info.modified));
-}
-
-/// The name of an algorithm in headers and documents.
-pub(crate) const fn algorithm_name(algorithm: ChecksumAlgorithm) -> &'static str {
-    match algorithm {
-        ChecksumAlgorithm::Crc32 => "CRC32",
-        ChecksumAlgorithm::Crc32c => "CRC32C",
-        ChecksumAlgorithm::Crc64Nvme => "CRC64NVME",
-        ChecksumAlgorithm::Sha1 => "SHA1",
-        ChecksumAlgorithm::Sha256 => "SHA256",
-    }
 }
 
 /// The name of a kind in headers and documents.

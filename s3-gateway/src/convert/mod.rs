@@ -17,9 +17,8 @@ use s3s::dto;
 use crate::error::{Code, Failure};
 use crate::wire;
 
-/// Where a website would redirect requests for the object. It is stored and returned, but has no
-/// effect here. It belongs to one object: a copy never takes it from its source, even if it takes
-/// the other headers ("CopyObject" of the API reference).
+/// Where a website redirects requests for the object. It belongs to one object: a copy never takes
+/// it from its source, even if it takes the other headers ("CopyObject" of the API reference).
 pub(crate) const REDIRECT_LOCATION_NAME: &str = "x-amz-website-redirect-location";
 const REDIRECT_LOCATION: HeaderName = HeaderName::from_static(REDIRECT_LOCATION_NAME);
 

@@ -31,6 +31,9 @@ pub(crate) enum BodyFailure {
     /// A trailer does not parse.
     #[error("the trailer {0} does not parse")]
     BadTrailer(&'static str),
+    /// The file of a form breaks a rule of the form or of its policy.
+    #[error("{message}")]
+    Rejected { code: Code, message: String },
 }
 
 /// The failure for a body that could not be read to its end, whichever layer reported it.
@@ -90,6 +93,7 @@ impl From<&BodyFailure> for Failure {
             BodyFailure::Cut => incomplete(),
             BodyFailure::DocumentTooLarge => Self::of(Code::RequestTooLarge)
                 .element("MaxMessageLengthBytes", DOCUMENT_MAX.to_string()),
+            BodyFailure::Rejected { code, message } => Self::new(*code, message.clone()),
             BodyFailure::Slow => Self::of(Code::RequestTimeout),
             BodyFailure::MissingTrailer(name) => Self::new(
                 Code::MalformedTrailer,

@@ -7,6 +7,7 @@
 
 mod body;
 mod code;
+mod encryption;
 mod object;
 mod upload;
 
@@ -23,7 +24,7 @@ use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 
 pub(crate) use self::body::{BodyFailure, content_sha256_mismatch};
 pub(crate) use self::code::Code;
-pub(crate) use self::upload::{checksum_mode, no_such_upload, source_range};
+pub(crate) use self::upload::{checksum_mode, no_such_upload, of_upload, source_range};
 use crate::wire;
 
 /// The answer to a request that failed.
@@ -116,6 +117,15 @@ impl Failure {
     }
 }
 
+/// The message of an internal error, written as a sentence.
+pub(crate) fn as_sentence(error: &impl Error) -> String {
+    let mut text = format!("{error}.");
+    if let Some(first) = text.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    text
+}
+
 impl From<Denied> for Failure {
     fn from(denied: Denied) -> Self {
         match denied {
@@ -192,6 +202,9 @@ impl From<RulesError> for Failure {
             RulesError::Policy(error) => Self::new(Code::MalformedPolicy, error.to_string()),
             RulesError::Public => Self::new(Code::AccessDenied, error.to_string()),
             RulesError::Changed => Self::new(Code::PreconditionFailed, error.to_string()),
+            RulesError::Repository(_) => Self::new(Code::InvalidBucketState, as_sentence(&error)),
+            RulesError::Acl(error) => error.into(),
+            RulesError::Bucket(error) => error.into(),
             RulesError::Store(error) => error.into(),
         }
     }
@@ -230,6 +243,19 @@ impl From<BucketError> for Failure {
                 "Too many deletions from the bucket are still in progress: try again later.",
             )
             .element("BucketName", name.as_str()),
+            BucketError::LockNeedsVersioning(_) => Self::new(
+                Code::InvalidBucketState,
+                "Versioning must be 'Enabled' on the bucket to apply a Object Lock configuration",
+            ),
+            BucketError::LockKeepsVersioning(_) => Self::new(
+                Code::InvalidBucketState,
+                "An Object Lock configuration is present on this bucket, so the versioning state \
+                 cannot be changed.",
+            ),
+            BucketError::Locked(_) => Self::new(Code::InvalidBucketState, as_sentence(&error)),
+            BucketError::InvalidRetentionPeriod => {
+                Self::new(Code::InvalidRetentionPeriod, as_sentence(&error))
+            }
             BucketError::Metadata(error) => error.into(),
         }
     }

@@ -48,6 +48,18 @@ impl From<ObjectError> for Failure {
             }
             ObjectError::NoSuchPart { count } => upload::no_such_part(count),
             ObjectError::Conflict => Self::of(Code::OperationAborted),
+            ObjectError::Locked(reason) => Self::new(
+                Code::AccessDenied,
+                format!("Access Denied because object protected by object lock: {reason}."),
+            ),
+            ObjectError::LockNotEnabled => {
+                Self::new(Code::InvalidRequest, "Bucket is missing Object Lock Configuration")
+            }
+            ObjectError::RetentionInPast => {
+                Self::new(Code::InvalidArgument, "The retain until date must be in the future!")
+            }
+            ObjectError::NotPermitted(_) => Self::of(Code::AccessDenied),
+            ObjectError::Encryption(error) => error.into(),
             ObjectError::Source(error) => of_source(*error),
             error @ (ObjectError::Corrupt | ObjectError::Missing | ObjectError::Unreadable(_)) => {
                 unreadable(error)
@@ -100,7 +112,7 @@ fn outside(size: u64) -> Failure {
 }
 
 fn checksum_mismatch(actual: &ChecksumValue) -> Failure {
-    let algorithm = wire::algorithm_name(actual.algorithm());
+    let algorithm = actual.algorithm().name();
     let text = format!("The {algorithm} you specified did not match the calculated checksum.");
     Failure::new(Code::BadDigest, text)
 }

@@ -2,11 +2,19 @@
 //! are those of Amazon S3 where they are known, without a full stop where they have none.
 
 use coffer_storage_engine::multipart::UploadChecksum;
-use coffer_storage_engine::object::{ChecksumKind, ETag};
+use coffer_storage_engine::object::{ChecksumKind, ETag, ObjectError};
 use coffer_types::{ChecksumAlgorithm, PartNumber};
 
-use super::{Code, Failure};
+use super::{Code, Failure, encryption};
 use crate::wire;
+
+/// The failure for an error of an operation on an upload.
+pub(crate) fn of_upload(error: ObjectError) -> Failure {
+    match error {
+        ObjectError::Encryption(error) => encryption::of_upload(error),
+        other => other.into(),
+    }
+}
 
 /// The upload does not exist, or its id does not parse.
 pub(crate) fn no_such_upload() -> Failure {
@@ -95,5 +103,5 @@ pub(crate) fn source_too_large(limit: u64) -> Failure {
 }
 
 fn lower_name(algorithm: ChecksumAlgorithm) -> String {
-    wire::algorithm_name(algorithm).to_ascii_lowercase()
+    algorithm.name().to_ascii_lowercase()
 }

@@ -3,10 +3,10 @@
 
 mod setting;
 
-use coffer_access::action::{BucketSetting, ObjectSetting};
+use coffer_access::action::BucketSetting;
 
-use self::setting::{ACL_HOLDS, NO_LOCK, NO_METADATA_TABLE, NO_SUCH_CONFIGURATION, NO_TAGS};
-pub(crate) use self::setting::{Answer, Setting, SettingAction};
+pub(crate) use self::setting::{Answer, Setting};
+use self::setting::{NO_METADATA_TABLE, NO_SUCH_CONFIGURATION};
 use crate::error::Code;
 
 /// The operation that a response belongs to, by its name in the API reference. Every response whose
@@ -19,6 +19,8 @@ pub struct OperationName(pub &'static str);
 pub(crate) enum Support {
     /// Implemented. The request body, if there is one, is a document that is read as a whole.
     Document,
+    /// Like `Document`, for a setting of a bucket or an object, which this query parameter names.
+    Subresource(&'static str),
     /// Implemented. The request body is the bytes of an object or a part.
     Bytes,
     /// Has a fixed answer, because the setting cannot be changed here.
@@ -38,20 +40,13 @@ pub(crate) struct Operation {
 
 /// All operations, by name.
 pub(crate) static OPERATIONS: [Operation; 113] = {
-    use Answer::{Holds, Missing, NothingLeft, OwnerAlone, Says, TakenAway};
-    use Support::{Bytes, Document, Refused};
+    use Answer::{Holds, Missing, NothingLeft, Says};
+    use Support::{Bytes, Document, Refused, Subresource};
     const fn op(name: &'static str, support: Support) -> Operation {
         Operation { name, support }
     }
     const fn unset(action: BucketSetting, parameter: &'static str, answer: Answer) -> Support {
-        Support::Unset(Setting::of_bucket(action, parameter, answer))
-    }
-    const fn unset_of_object(
-        action: ObjectSetting,
-        parameter: &'static str,
-        answer: Answer,
-    ) -> Support {
-        Support::Unset(Setting::of_object(action, parameter, answer))
+        Support::Unset(Setting { action, parameter, answer })
     }
     [
         op("AbortMultipartUpload", Document),
@@ -67,11 +62,8 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
             "DeleteBucketAnalyticsConfiguration",
             unset(BucketSetting::PutAnalyticsConfiguration, "analytics", NO_SUCH_CONFIGURATION),
         ),
-        op("DeleteBucketCors", unset(BucketSetting::PutBucketCors, "cors", NothingLeft)),
-        op(
-            "DeleteBucketEncryption",
-            unset(BucketSetting::PutEncryptionConfiguration, "encryption", NothingLeft),
-        ),
+        op("DeleteBucketCors", Subresource("cors")),
+        op("DeleteBucketEncryption", Subresource("encryption")),
         op(
             "DeleteBucketIntelligentTieringConfiguration",
             unset(
@@ -84,10 +76,7 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
             "DeleteBucketInventoryConfiguration",
             unset(BucketSetting::PutInventoryConfiguration, "inventory", NO_SUCH_CONFIGURATION),
         ),
-        op(
-            "DeleteBucketLifecycle",
-            unset(BucketSetting::PutLifecycleConfiguration, "lifecycle", NothingLeft),
-        ),
+        op("DeleteBucketLifecycle", Subresource("lifecycle")),
         op(
             "DeleteBucketMetadataConfiguration",
             unset(
@@ -108,28 +97,19 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
             "DeleteBucketMetricsConfiguration",
             unset(BucketSetting::PutMetricsConfiguration, "metrics", NO_SUCH_CONFIGURATION),
         ),
-        op(
-            "DeleteBucketOwnershipControls",
-            unset(BucketSetting::PutBucketOwnershipControls, "ownershipControls", TakenAway),
-        ),
-        op("DeleteBucketPolicy", Document),
+        op("DeleteBucketOwnershipControls", Subresource("ownershipControls")),
+        op("DeleteBucketPolicy", Subresource("policy")),
         op(
             "DeleteBucketReplication",
             unset(BucketSetting::PutReplicationConfiguration, "replication", NothingLeft),
         ),
-        op("DeleteBucketTagging", unset(BucketSetting::PutBucketTagging, "tagging", NothingLeft)),
-        op(
-            "DeleteBucketWebsite",
-            unset(BucketSetting::DeleteBucketWebsite, "website", NothingLeft),
-        ),
+        op("DeleteBucketTagging", Subresource("tagging")),
+        op("DeleteBucketWebsite", Subresource("website")),
         op("DeleteObject", Document),
         op("DeleteObjectAnnotation", Refused("annotations are not supported")),
-        op(
-            "DeleteObjectTagging",
-            unset_of_object(ObjectSetting::DeleteObjectTagging, "tagging", NothingLeft),
-        ),
+        op("DeleteObjectTagging", Subresource("tagging")),
         op("DeleteObjects", Document),
-        op("DeletePublicAccessBlock", Document),
+        op("DeletePublicAccessBlock", Subresource("publicAccessBlock")),
         op(
             "GetBucketAbac",
             unset(
@@ -150,23 +130,13 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 Says { words: "none", root: "AccelerateConfiguration", content: "" },
             ),
         ),
-        op("GetBucketAcl", unset(BucketSetting::GetBucketAcl, "acl", OwnerAlone)),
+        op("GetBucketAcl", Subresource("acl")),
         op(
             "GetBucketAnalyticsConfiguration",
             unset(BucketSetting::GetAnalyticsConfiguration, "analytics", NO_SUCH_CONFIGURATION),
         ),
-        op(
-            "GetBucketCors",
-            unset(BucketSetting::GetBucketCors, "cors", Missing(Code::NoSuchCorsConfiguration)),
-        ),
-        op(
-            "GetBucketEncryption",
-            unset(
-                BucketSetting::GetEncryptionConfiguration,
-                "encryption",
-                Missing(Code::EncryptionConfigurationNotFound),
-            ),
-        ),
+        op("GetBucketCors", Subresource("cors")),
+        op("GetBucketEncryption", Subresource("encryption")),
         op(
             "GetBucketIntelligentTieringConfiguration",
             unset(
@@ -179,14 +149,7 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
             "GetBucketInventoryConfiguration",
             unset(BucketSetting::GetInventoryConfiguration, "inventory", NO_SUCH_CONFIGURATION),
         ),
-        op(
-            "GetBucketLifecycleConfiguration",
-            unset(
-                BucketSetting::GetLifecycleConfiguration,
-                "lifecycle",
-                Missing(Code::NoSuchLifecycleConfiguration),
-            ),
-        ),
+        op("GetBucketLifecycleConfiguration", Subresource("lifecycle")),
         op("GetBucketLocation", Document),
         op(
             "GetBucketLogging",
@@ -224,19 +187,8 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 Says { words: "none", root: "NotificationConfiguration", content: "" },
             ),
         ),
-        op(
-            "GetBucketOwnershipControls",
-            unset(
-                BucketSetting::GetBucketOwnershipControls,
-                "ownershipControls",
-                Says {
-                    words: "BucketOwnerEnforced",
-                    root: "OwnershipControls",
-                    content: "<Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule>",
-                },
-            ),
-        ),
-        op("GetBucketPolicy", Document),
+        op("GetBucketOwnershipControls", Subresource("ownershipControls")),
+        op("GetBucketPolicy", Subresource("policy")),
         op("GetBucketPolicyStatus", Document),
         op(
             "GetBucketReplication",
@@ -258,49 +210,19 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 },
             ),
         ),
-        op(
-            "GetBucketTagging",
-            unset(BucketSetting::GetBucketTagging, "tagging", Missing(Code::NoSuchTagSet)),
-        ),
-        op("GetBucketVersioning", Document),
-        op(
-            "GetBucketWebsite",
-            unset(
-                BucketSetting::GetBucketWebsite,
-                "website",
-                Missing(Code::NoSuchWebsiteConfiguration),
-            ),
-        ),
+        op("GetBucketTagging", Subresource("tagging")),
+        op("GetBucketVersioning", Subresource("versioning")),
+        op("GetBucketWebsite", Subresource("website")),
         op("GetObject", Document),
-        op("GetObjectAcl", unset_of_object(ObjectSetting::GetObjectAcl, "acl", OwnerAlone)),
+        op("GetObjectAcl", Subresource("acl")),
         op("GetObjectAnnotation", Refused("annotations are not supported")),
         op("GetObjectAttributes", Document),
-        op(
-            "GetObjectLegalHold",
-            unset_of_object(ObjectSetting::GetObjectLegalHold, "legal-hold", NO_LOCK),
-        ),
-        op(
-            "GetObjectLockConfiguration",
-            unset(
-                BucketSetting::GetBucketObjectLockConfiguration,
-                "object-lock",
-                Missing(Code::ObjectLockConfigurationNotFound),
-            ),
-        ),
-        op(
-            "GetObjectRetention",
-            unset_of_object(ObjectSetting::GetObjectRetention, "retention", NO_LOCK),
-        ),
-        op(
-            "GetObjectTagging",
-            unset_of_object(
-                ObjectSetting::GetObjectTagging,
-                "tagging",
-                Says { words: "no tags", root: "Tagging", content: "<TagSet></TagSet>" },
-            ),
-        ),
+        op("GetObjectLegalHold", Subresource("legal-hold")),
+        op("GetObjectLockConfiguration", Subresource("object-lock")),
+        op("GetObjectRetention", Subresource("retention")),
+        op("GetObjectTagging", Subresource("tagging")),
         op("GetObjectTorrent", Refused("BitTorrent is not offered; S3 has ended it, too")),
-        op("GetPublicAccessBlock", Document),
+        op("GetPublicAccessBlock", Subresource("publicAccessBlock")),
         op("HeadBucket", Document),
         op("HeadObject", Document),
         op(
@@ -359,10 +281,7 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
         op("ListObjects", Document),
         op("ListObjectsV2", Document),
         op("ListParts", Document),
-        op(
-            "PostObject",
-            Refused("uploads by HTML forms are not supported; PutObject can be presigned"),
-        ),
+        op("PostObject", Bytes),
         op(
             "PutBucketAbac",
             unset(
@@ -379,13 +298,13 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 Holds { words: "suspended", elements: &["AccelerateConfiguration", "Status"] },
             ),
         ),
-        op("PutBucketAcl", unset(BucketSetting::PutBucketAcl, "acl", ACL_HOLDS)),
+        op("PutBucketAcl", Subresource("acl")),
         op("PutBucketAnalyticsConfiguration", Refused("no analytics are computed")),
-        op("PutBucketCors", Refused("no CORS headers are sent")),
-        op("PutBucketEncryption", Refused("objects are not encrypted")),
+        op("PutBucketCors", Subresource("cors")),
+        op("PutBucketEncryption", Subresource("encryption")),
         op("PutBucketIntelligentTieringConfiguration", Refused("objects stay in their class")),
         op("PutBucketInventoryConfiguration", Refused("no inventories are written")),
-        op("PutBucketLifecycleConfiguration", Refused("nothing expires by itself")),
+        op("PutBucketLifecycleConfiguration", Subresource("lifecycle")),
         op(
             "PutBucketLogging",
             unset(
@@ -403,18 +322,8 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 Holds { words: "none", elements: &["NotificationConfiguration"] },
             ),
         ),
-        op(
-            "PutBucketOwnershipControls",
-            unset(
-                BucketSetting::PutBucketOwnershipControls,
-                "ownershipControls",
-                Holds {
-                    words: "BucketOwnerEnforced",
-                    elements: &["OwnershipControls", "Rule", "ObjectOwnership"],
-                },
-            ),
-        ),
-        op("PutBucketPolicy", Document),
+        op("PutBucketOwnershipControls", Subresource("ownershipControls")),
+        op("PutBucketPolicy", Subresource("policy")),
         op("PutBucketReplication", Refused("there is no replication")),
         op(
             "PutBucketRequestPayment",
@@ -424,20 +333,17 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
                 Holds { words: "BucketOwner", elements: &["RequestPaymentConfiguration", "Payer"] },
             ),
         ),
-        op("PutBucketTagging", unset(BucketSetting::PutBucketTagging, "tagging", NO_TAGS)),
-        op("PutBucketVersioning", Document),
-        op("PutBucketWebsite", Refused("websites are not served")),
+        op("PutBucketTagging", Subresource("tagging")),
+        op("PutBucketVersioning", Subresource("versioning")),
+        op("PutBucketWebsite", Subresource("website")),
         op("PutObject", Bytes),
-        op("PutObjectAcl", unset_of_object(ObjectSetting::PutObjectAcl, "acl", ACL_HOLDS)),
+        op("PutObjectAcl", Subresource("acl")),
         op("PutObjectAnnotation", Refused("annotations are not supported")),
-        op("PutObjectLegalHold", Refused("object lock is not supported")),
-        op("PutObjectLockConfiguration", Refused("object lock is not supported")),
-        op("PutObjectRetention", Refused("object lock is not supported")),
-        op(
-            "PutObjectTagging",
-            unset_of_object(ObjectSetting::PutObjectTagging, "tagging", NO_TAGS),
-        ),
-        op("PutPublicAccessBlock", Document),
+        op("PutObjectLegalHold", Subresource("legal-hold")),
+        op("PutObjectLockConfiguration", Subresource("object-lock")),
+        op("PutObjectRetention", Subresource("retention")),
+        op("PutObjectTagging", Subresource("tagging")),
+        op("PutPublicAccessBlock", Subresource("publicAccessBlock")),
         op("RenameObject", Refused("S3 renames in directory buckets only, and there are none")),
         op("RestoreObject", Refused("every object can be read at once")),
         op("SelectObjectContent", Refused("queries inside objects are not supported")),
@@ -453,7 +359,10 @@ pub(crate) static OPERATIONS: [Operation; 113] = {
             "UpdateBucketMetadataJournalTableConfiguration",
             Refused("metadata tables are not supported"),
         ),
-        op("UpdateObjectEncryption", Refused("objects are not encrypted")),
+        op(
+            "UpdateObjectEncryption",
+            Refused("copy the object onto itself to change its encryption"),
+        ),
         op("UploadPart", Bytes),
         op("UploadPartCopy", Document),
         op("WriteGetObjectResponse", Refused("there are no object lambdas")),
@@ -488,7 +397,9 @@ mod tests {
         let count = |is: fn(Support) -> bool| {
             OPERATIONS.iter().filter(|operation| is(operation.support)).count()
         };
-        let done = count(|support| matches!(support, Support::Document | Support::Bytes));
+        let done = count(|support| {
+            matches!(support, Support::Document | Support::Subresource(_) | Support::Bytes)
+        });
         let unset = count(|support| matches!(support, Support::Unset(_)));
         let refused = count(|support| matches!(support, Support::Refused(_)));
         let mut table = format!(
@@ -499,11 +410,15 @@ mod tests {
         table.push_str("| operation | state |\n|---|---|\n");
         for operation in &OPERATIONS {
             let name = match operation.support {
-                Support::Document | Support::Bytes => format!("**{}**", operation.name),
+                Support::Document | Support::Subresource(_) | Support::Bytes => {
+                    format!("**{}**", operation.name)
+                }
                 Support::Unset(_) | Support::Refused(_) => operation.name.to_owned(),
             };
             let state = match operation.support {
-                Support::Document | Support::Bytes => "supported".to_owned(),
+                Support::Document | Support::Subresource(_) | Support::Bytes => {
+                    "supported".to_owned()
+                }
                 Support::Unset(setting) => of_setting(setting.answer),
                 Support::Refused(why) => format!("refused (501): {why}"),
             };
@@ -514,13 +429,11 @@ mod tests {
 
     fn of_setting(answer: Answer) -> String {
         match answer {
-            Answer::OwnerAlone => "fixed answer: full control for the owner".to_owned(),
             Answer::Says { words, .. } => format!("fixed answer: {words}"),
-            Answer::Missing(code) | Answer::Fails(code, _) => {
+            Answer::Missing(code) => {
                 format!("fixed answer: `{} {}`", code.status().as_u16(), code.name())
             }
             Answer::NothingLeft => "fixed answer: `204`, nothing to delete".to_owned(),
-            Answer::TakenAway => "`204`; a read says `404` until it is written again".to_owned(),
             Answer::Holds { words, .. } => {
                 format!("accepted if it asks for what is fixed: {words}; otherwise 501")
             }

@@ -1,7 +1,7 @@
 //! Settings that cannot be changed here, as the table of operations names them. How each is
 //! answered is in [`crate::settings`].
 
-use coffer_access::action::{BucketSetting, ObjectSetting};
+use coffer_access::action::BucketSetting;
 
 use crate::error::Code;
 
@@ -9,27 +9,16 @@ use crate::error::Code;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Setting {
     /// What the sender must be allowed to do.
-    pub(crate) action: SettingAction,
+    pub(crate) action: BucketSetting,
     /// The query parameter that names the setting.
     pub(crate) parameter: &'static str,
     /// What is answered.
     pub(crate) answer: Answer,
 }
 
-/// An action on a setting.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SettingAction {
-    /// Of a bucket.
-    OfBucket(BucketSetting),
-    /// Of an object.
-    OfObject(ObjectSetting),
-}
-
 /// The answer about a setting that cannot be changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Answer {
-    /// An access control list: full control for the owner of the bucket, and nobody else.
-    OwnerAlone,
     /// A document that is always the same.
     Says {
         /// What it says, for the documentation.
@@ -41,13 +30,8 @@ pub(crate) enum Answer {
     },
     /// There is no such setting.
     Missing(Code),
-    /// There cannot be such a setting. The code and the sentence of the error.
-    Fails(Code, &'static str),
     /// A delete that succeeds and changes nothing, because there is no such setting.
     NothingLeft,
-    /// A delete that succeeds. The setting, which every bucket is created with, is no longer
-    /// returned afterwards ([`crate::settings`]).
-    TakenAway,
     /// A write that is accepted if it requests what is the case anyway, and refused otherwise.
     Holds {
         /// What is the case, for the documentation.
@@ -63,44 +47,3 @@ pub(crate) enum Answer {
 pub(crate) const NO_SUCH_CONFIGURATION: Answer = Answer::Missing(Code::NoSuchConfiguration);
 /// No bucket has metadata tables.
 pub(crate) const NO_METADATA_TABLE: Answer = Answer::Missing(Code::MetadataConfigurationNotFound);
-/// No bucket has object lock (measured: versity/versitygw#883).
-pub(crate) const NO_LOCK: Answer =
-    Answer::Fails(Code::InvalidRequest, "Bucket is missing Object Lock Configuration");
-
-/// Only the owner has any access.
-pub(crate) const ACL_HOLDS: Answer = Answer::Holds {
-    words: "`private`, or full control for the owner",
-    elements: &[
-        "AccessControlPolicy",
-        "Owner",
-        "AccessControlList",
-        "Grant",
-        "Grantee",
-        "ID",
-        "DisplayName",
-        "Permission",
-    ],
-};
-/// Nothing has tags.
-pub(crate) const NO_TAGS: Answer =
-    Answer::Holds { words: "no tags", elements: &["Tagging", "TagSet"] };
-
-impl Setting {
-    /// A setting of a bucket.
-    pub(crate) const fn of_bucket(
-        action: BucketSetting,
-        parameter: &'static str,
-        answer: Answer,
-    ) -> Self {
-        Self { action: SettingAction::OfBucket(action), parameter, answer }
-    }
-
-    /// A setting of an object.
-    pub(crate) const fn of_object(
-        action: ObjectSetting,
-        parameter: &'static str,
-        answer: Answer,
-    ) -> Self {
-        Self { action: SettingAction::OfObject(action), parameter, answer }
-    }
-}

@@ -21,10 +21,10 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::checksum::{self, Shown};
-use crate::error::{Code, Failure, checksum_mode};
+use crate::error::{Code, Failure, checksum_mode, of_upload};
 use crate::workarounds::document;
 use crate::xml::Document;
-use crate::{convert, listing, parts};
+use crate::{convert, encryption, lifecycle, listing, parts};
 
 /// Lifts the minimum part size, as a console session does. `coffer bucket import` reproduces the
 /// parts of console uploads with it, so that ETags are kept.
@@ -42,8 +42,9 @@ pub(crate) async fn complete_multipart_upload(
     let listed = listed_parts(input.multipart_upload)?;
     let tags: Vec<_> = listed.iter().map(|part| (part.number, part.etag.clone())).collect();
     let kind = checksum::kind(&request.headers)?;
+    let encryption = encryption::Requested::parse(api, &asked, &request.headers)?;
     let complete = CompleteUpload {
-        upload: parts::upload_ref(&bucket, &key, &input.upload_id)?,
+        upload: parts::upload_with_key(&bucket, &key, &input.upload_id, &encryption)?,
         size: input.mpu_object_size.map(object_size).transpose()?,
         checksum: checksum::of_whole(&request.headers, listed.len())?,
         parts: listed,
@@ -52,6 +53,10 @@ pub(crate) async fn complete_multipart_upload(
         condition: convert::write_condition(input.if_match, input.if_none_match),
     };
     let complete = asked.may(action::PutObject, complete)?;
+    if let Some(requested) = encryption.stored_key() {
+        let checked = api.store.check_upload_encryption(&complete, requested);
+        checked.map_err(of_upload).map_err(parts::about_upload(&input.upload_id))?;
+    }
     let done = api.store.complete_upload(complete).await;
     if let Err(error) = &done {
         asked.may_reveal(&bucket, &key, None, error)?;
@@ -72,6 +77,8 @@ pub(crate) async fn complete_multipart_upload(
     asked.state.answer(document.finish("CompleteMultipartUploadResult"));
     let mut headers = HeaderMap::new();
     convert::add_version(&mut headers, &bucket, done.version);
+    encryption.add_headers(&mut headers, api, &bucket, done.encryption.as_ref());
+    lifecycle::add_expiration(&mut headers, done.expiration.as_ref());
     Ok(S3Response::with_headers(CompleteMultipartUploadOutput::default(), headers))
 }
 
@@ -139,7 +146,7 @@ fn refused(
             let tag = tag.map(|(_, tag)| tag.to_string()).unwrap_or_default();
             Failure::from(error).element("ETag", tag)
         }
-        (_, _) => error.into(),
+        (_, _) => of_upload(error),
     }
 }
 

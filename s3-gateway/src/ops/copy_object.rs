@@ -1,6 +1,7 @@
 //! `CopyObject`: <https://docs.aws.amazon.com/AmazonS3/latest/API/API_CopyObject.html>.
 
 use coffer_access::action;
+use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::object::copy::{CopyDone, CopyTarget, NewMetadata};
 use coffer_storage_engine::object::{ObjectError, WriteOptions};
 use coffer_types::ObjectKey;
@@ -10,12 +11,10 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::checksum::{self, Shown};
-use crate::convert;
 use crate::copying::Source;
 use crate::error::{Code, Failure};
-use crate::listing;
-use crate::storage_class;
 use crate::xml::Document;
+use crate::{attributes, convert, encryption, lifecycle, listing, storage_class, tagging};
 
 pub(crate) async fn copy_object(
     api: &Api,
@@ -25,23 +24,30 @@ pub(crate) async fn copy_object(
     let input = request.input;
     let key = ObjectKey::parse(input.key)?;
     let bucket = api.bucket(&input.bucket)?;
-    // Objects have no tags here, so copying and replacing them have the same result. A request with
-    // new tags was refused because of its `x-amz-tagging` header.
+    let headers = &request.headers;
     let tagging = input.tagging_directive.as_ref().map(TaggingDirective::as_str);
-    directive("tagging", tagging)?;
+    let copies_tags = directive("tagging", tagging)? == Directive::Copy;
+    // Like metadata, the tags of the request count only if they are to replace those of the source.
+    let tags = if copies_tags { Tags::default() } else { tagging::from_headers(headers)? };
+    let encryption = encryption::Requested::for_write(api, &asked, &bucket, headers)?;
     let metadata = input.metadata_directive.as_ref().map(MetadataDirective::as_str);
     let metadata = match directive("metadata", metadata)? {
         Directive::Copy => None,
         Directive::Replace => Some(NewMetadata {
-            headers: convert::stored_headers(&request.headers)?,
+            headers: convert::stored_headers(headers)?,
             user_metadata: convert::user_metadata(input.metadata)?,
         }),
     };
     let source = Source::find(api, input.copy_source)?;
     asked.headers.copy_source = Some(source.in_policies());
-    let redirect = convert::redirect_location(&request.headers)?;
+    let redirect = convert::redirect_location(headers)?;
     // Naming a storage class counts as a change, even if the object already has that class.
-    let changes = metadata.is_some() || input.storage_class.is_some() || redirect.is_some();
+    // A bucket with default encryption takes such a copy as a request to apply it.
+    let encrypts = encryption.request().is_some()
+        || input.copy_source_sse_customer_key.is_some()
+        || bucket.encryption.is_some();
+    let changes =
+        metadata.is_some() || input.storage_class.is_some() || redirect.is_some() || encrypts;
     if !changes && source.is_current_of(&bucket, &key) {
         return Err(onto_itself());
     }
@@ -51,14 +57,17 @@ pub(crate) async fn copy_object(
         metadata,
         // "This value is unique to each object and is not copied."
         own_headers: vec![(convert::REDIRECT_LOCATION_NAME, redirect)],
-        class: storage_class::of(&request.headers),
-        checksum: checksum::algorithm(&request.headers)?,
+        class: storage_class::of(headers),
+        checksum: checksum::algorithm(headers)?,
         condition: convert::write_condition(input.if_match, input.if_none_match),
-        options: WriteOptions::default(),
-        copies_tags: true,
+        options: WriteOptions {
+            attributes: attributes::for_new_object(api, &asked, &bucket, &key, headers, tags)?,
+            encryption: encryption.request(),
+        },
+        copies_tags,
     };
     let target = asked.may(action::PutObject, target)?;
-    let from = source.authorize(&asked, &request.headers)?;
+    let from = source.authorize(api, &asked, headers)?;
     let done = api.store.copy_object(from, target).await.or_else(|error| {
         source.may_reveal(&asked, &error)?;
         Err(match error {
@@ -73,6 +82,8 @@ pub(crate) async fn copy_object(
     let mut headers = HeaderMap::new();
     convert::add_version(&mut headers, &bucket, done.version);
     source.add_version(&mut headers, done.source_version);
+    encryption.add_headers(&mut headers, api, &bucket, done.encryption.as_ref());
+    lifecycle::add_expiration(&mut headers, done.expiration.as_ref());
     Ok(S3Response::with_headers(CopyObjectOutput::default(), headers))
 }
 

@@ -10,12 +10,9 @@ use s3s::dto::{CreateMultipartUploadInput, CreateMultipartUploadOutput};
 use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
-use crate::checksum;
-use crate::convert;
 use crate::error::Failure;
-use crate::storage_class;
-use crate::wire;
 use crate::xml::Document;
+use crate::{attributes, checksum, convert, encryption, lifecycle, storage_class, tagging, wire};
 
 pub(crate) async fn create_multipart_upload(
     api: &Api,
@@ -26,29 +23,36 @@ pub(crate) async fn create_multipart_upload(
     let key = ObjectKey::parse(input.key)?;
     let bucket = api.bucket(&input.bucket)?;
     let checksum = checksum::of_upload(&request.headers)?;
+    let headers = &request.headers;
+    let encryption = encryption::Requested::for_write(api, &asked, &bucket, headers)?;
+    let tags = tagging::from_headers(headers)?;
     let begin = BeginUpload {
         bucket: (&bucket).into(),
         key: key.clone(),
-        headers: convert::stored_headers(&request.headers)?,
+        headers: convert::stored_headers(headers)?,
         user_metadata: convert::user_metadata(input.metadata)?,
-        class: storage_class::of(&request.headers),
+        class: storage_class::of(headers),
         checksum,
-        options: WriteOptions::default(),
+        options: WriteOptions {
+            attributes: attributes::for_new_object(api, &asked, &bucket, &key, headers, tags)?,
+            encryption: encryption.request(),
+        },
     };
     let begin = asked.may(action::PutObject, begin)?;
-    let upload = api.store.begin_upload(begin).await?;
+    let done = api.store.begin_described_upload(begin).await?;
 
     let mut document = Document::new("InitiateMultipartUploadResult", 512);
     document.text("Bucket", bucket.name.as_str());
     document.text("Key", key.as_str());
-    document.plain("UploadId", upload);
+    document.plain("UploadId", done.upload);
     asked.state.answer(document.finish("InitiateMultipartUploadResult"));
     let mut headers = HeaderMap::new();
     if let Some(checksum) = checksum {
-        let (name, kind) =
-            (wire::algorithm_name(checksum.algorithm), wire::kind_name(checksum.kind));
+        let (name, kind) = (checksum.algorithm.name(), wire::kind_name(checksum.kind));
         headers.insert("x-amz-checksum-algorithm", HeaderValue::from_static(name));
         headers.insert("x-amz-checksum-type", HeaderValue::from_static(kind));
     }
+    encryption.add_headers(&mut headers, api, &bucket, done.encryption.as_ref());
+    lifecycle::add_abort(&mut headers, done.expiration.as_ref());
     Ok(S3Response::with_headers(CreateMultipartUploadOutput::default(), headers))
 }

@@ -9,9 +9,8 @@ use s3s::dto::{DeleteObjectInput, DeleteObjectOutput};
 use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
-use crate::convert;
 use crate::error::Failure;
-use crate::wire;
+use crate::{convert, object_lock, wire};
 
 pub(crate) async fn delete_object(
     api: &Api,
@@ -22,12 +21,13 @@ pub(crate) async fn delete_object(
     let key = ObjectKey::parse(input.key)?;
     let version = convert::version_of(input.version_id.as_deref())?;
     let bucket = api.bucket(&input.bucket)?;
+    let bypass = input.bypass_governance_retention;
     let names_tag = input.if_match.is_some();
     let delete = DeleteObject {
         bucket: (&bucket).into(),
         key: key.clone(),
         version,
-        bypass_governance: false,
+        bypass_governance: object_lock::delete_bypasses(bypass, &bucket, version),
         condition: WriteCondition {
             if_match: input.if_match.map(convert::tag_condition),
             if_modified_at: input.if_match_last_modified_time.as_ref().and_then(convert::timestamp),
@@ -35,7 +35,6 @@ pub(crate) async fn delete_object(
             ..WriteCondition::default()
         },
     };
-    // Nothing can be locked, so x-amz-bypass-governance-retention has nothing to bypass.
     let delete = asked.may(action::DeleteObject, delete)?;
     let done = match api.store.delete_object(delete).await {
         // Without an object, a condition on size or time is ignored: "if the object doesn't exist,

@@ -12,10 +12,10 @@ use s3s::dto::{DeleteObjectsInput, DeleteObjectsOutput, ObjectIdentifier};
 use s3s::{S3Request, S3Response};
 
 use crate::asked::{Api, Asked};
-use crate::convert;
 use crate::error::{Code, Failure};
 use crate::workarounds::document;
 use crate::xml::Document;
+use crate::{convert, object_lock};
 
 /// The most keys of one request.
 const KEYS_MAX: usize = 1_000;
@@ -31,6 +31,7 @@ pub(crate) async fn delete_objects(
     document::verify(&asked.state, &request.headers, document::Digest::Required)?;
     let input = request.input;
     let quiet = input.delete.quiet == Some(true);
+    let bypass = input.bypass_governance_retention;
     let objects = input.delete.objects;
     if !(1..=KEYS_MAX).contains(&objects.len()) {
         return Err(Failure::of(Code::MalformedXml));
@@ -40,7 +41,7 @@ pub(crate) async fn delete_objects(
     asked.may(action::DeleteObject, ObjectsOf((&bucket).into()))?;
 
     let mut document = Document::new("DeleteResult", 128 * objects.len());
-    let deletes = one_by_one(objects).map(|object| delete(api, &asked, &bucket, object));
+    let deletes = one_by_one(objects).map(|object| delete(api, &asked, &bucket, object, bypass));
     let mut deletes = pin!(deletes.buffered(AT_ONCE));
     while let Some(outcome) = deletes.next().await {
         outcome.write(&mut document, quiet);
@@ -61,9 +62,10 @@ async fn delete(
     asked: &Asked,
     bucket: &BucketInfo,
     object: ObjectIdentifier,
+    bypass: Option<bool>,
 ) -> Outcome {
     let (key, version) = (object.key.clone(), object.version_id.clone());
-    let result = delete_one(api, asked, bucket, object).await;
+    let result = delete_one(api, asked, bucket, object, bypass).await;
     Outcome { key, version, result }
 }
 
@@ -72,6 +74,7 @@ async fn delete_one(
     asked: &Asked,
     bucket: &BucketInfo,
     object: ObjectIdentifier,
+    bypass: Option<bool>,
 ) -> Result<DeleteDone, Failure> {
     let key = ObjectKey::parse(object.key)?;
     let version = object.version_id.filter(|version| !version.is_empty());
@@ -81,7 +84,7 @@ async fn delete_one(
         bucket: bucket.into(),
         key: key.clone(),
         version,
-        bypass_governance: false,
+        bypass_governance: object_lock::delete_bypasses(bypass, bucket, version),
         condition: WriteCondition {
             if_match: object.e_tag.map(convert::tag_of),
             if_modified_at: object.last_modified_time.as_ref().and_then(convert::timestamp),

@@ -22,6 +22,7 @@ pub(crate) async fn get_object(
     bucket: &BucketInfo,
     mut read: ReadRequest,
 ) -> Result<S3Response<Body>, Failure> {
+    read.encryption.check_connection(api, asked)?;
     let get = asked.may(action::GetObject, read.take_get(bucket))?;
     let found = api.store.get_object(get).await;
     let ObjectRead { info, range, body } =
@@ -34,6 +35,7 @@ pub(crate) async fn get_object(
         None => read.extent(&info)?,
     };
     let mut headers = read.describe(&info, bucket);
+    read.add_settings(&mut headers, api, asked, bucket, &info);
     read.add_part(&mut headers, (api, asked), bucket, &info).await?;
     let part = read::add_extent(&mut headers, size, range);
     let body = answer_body(body, range.map_or(size, |(_, len)| len)).await?;

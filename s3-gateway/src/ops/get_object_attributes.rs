@@ -13,6 +13,7 @@ use s3s::{S3Request, S3Response};
 use crate::asked::Api;
 use crate::checksum::Shown;
 use crate::convert;
+use crate::encryption;
 use crate::error::Failure;
 use crate::parts::Paging;
 use crate::storage_class;
@@ -30,6 +31,7 @@ pub(crate) async fn get_object_attributes(
     let version = convert::version_of(input.version_id.as_deref())?;
     let paging = Paging::parse(input.part_number_marker, input.max_parts)?;
     let bucket = api.bucket(&input.bucket)?;
+    let encryption = encryption::Requested::parse(api, &asked, &request.headers)?;
     let get = GetObject {
         bucket: (&bucket).into(),
         key: key.clone(),
@@ -37,13 +39,14 @@ pub(crate) async fn get_object_attributes(
         range: None,
         part: None,
         condition: ReadCondition::default(),
-        options: ReadOptions::default(),
+        options: ReadOptions { customer_key: encryption.customer_key(), ..ReadOptions::default() },
     };
     asked.may(action::GetObjectAttributes, &get)?;
     let get = asked.may(action::GetObject, get)?;
     let found = api.store.object_parts(get, paging.after, paging.wanted()).await;
     let (info, page) =
         found.map_err(|error| asked.object_failure(&bucket, &key, version, error))?;
+    encryption.require_key_for(&info)?;
 
     let mut document = Document::new("GetObjectAttributesResponse", 1_024);
     for attribute in Attribute::ALL {

@@ -4,20 +4,20 @@ use std::pin::pin;
 
 use coffer_access::action;
 use coffer_storage_engine::bucket::BucketInfo;
-use coffer_storage_engine::object::put::{PutDone, PutObject};
-use coffer_storage_engine::object::{ChecksumKind, WriteOptions};
+use coffer_storage_engine::object::put::PutObject;
+use coffer_storage_engine::object::{ChecksumKind, WriteCondition, WriteOptions};
 use coffer_types::ObjectKey;
 use hyper::header::{ETAG, HeaderMap};
-use s3s::dto::{PutObjectInput, PutObjectOutput};
+use s3s::dto::{Metadata, PutObjectInput, PutObjectOutput};
 use s3s::{S3Request, S3Response};
 
-use crate::asked::Api;
+use crate::asked::{Api, Asked};
 use crate::checksum::Shown;
-use crate::convert;
-use crate::error::Failure;
-use crate::storage_class;
-use crate::upload::Announced;
-use crate::wire;
+use crate::error::{Code, Failure};
+use crate::upload::{Announced, Upload};
+use crate::{
+    attributes, convert, encryption, lifecycle, object_lock, storage_class, tagging, wire,
+};
 
 pub(crate) async fn put_object(
     api: &Api,
@@ -28,27 +28,72 @@ pub(crate) async fn put_object(
     let bucket = api.bucket(&request.input.bucket)?;
     let announced = Announced::parse(&request, request.input.content_length)?;
     let input = request.input;
-    let put = PutObject {
-        bucket: (&bucket).into(),
-        key: key.clone(),
+    let object = NewObject {
+        bucket: &bucket,
+        key,
+        headers: &request.headers,
         length: Some(announced.length),
-        headers: convert::stored_headers(&request.headers)?,
-        user_metadata: convert::user_metadata(input.metadata)?,
-        class: storage_class::of(&request.headers),
+        metadata: input.metadata,
         condition: convert::write_condition(input.if_match, input.if_none_match),
-        options: WriteOptions::default(),
     };
-    let put = asked.may(action::PutObject, put)?;
-    let upload = pin!(announced.upload(input.body, request.trailing_headers));
-    let done = api.store.put_object(put, &asked.headers, upload).await;
-    let done = done.map_err(|error| asked.object_failure(&bucket, &key, None, error))?;
-    Ok(S3Response::with_headers(PutObjectOutput::default(), answer(&bucket, &done)))
+    let upload = announced.upload(input.body, request.trailing_headers);
+    let headers = store(api, &asked, object, upload).await?;
+    Ok(S3Response::with_headers(PutObjectOutput::default(), headers))
 }
 
-fn answer(bucket: &BucketInfo, done: &PutDone) -> HeaderMap {
+/// An object that is uploaded in one request, by `PutObject` or by a form.
+pub(crate) struct NewObject<'a> {
+    pub(crate) bucket: &'a BucketInfo,
+    pub(crate) key: ObjectKey,
+    /// Everything that has no field of its own is read from here.
+    pub(crate) headers: &'a HeaderMap,
+    /// `None` for the file of a form, whose length is not announced.
+    pub(crate) length: Option<u64>,
+    pub(crate) metadata: Option<Metadata>,
+    pub(crate) condition: WriteCondition,
+}
+
+/// Authorizes the upload, and only then reads its body. Returns the headers of the response.
+pub(crate) async fn store(
+    api: &Api,
+    asked: &Asked,
+    object: NewObject<'_>,
+    upload: Upload,
+) -> Result<HeaderMap, Failure> {
+    let NewObject { bucket, key, headers, length, metadata, condition } = object;
+    let encryption = encryption::Requested::for_write(api, asked, bucket, headers)?;
+    let tags = tagging::from_headers(headers)?;
+    let put = PutObject {
+        bucket: bucket.into(),
+        key: key.clone(),
+        length,
+        headers: convert::stored_headers(headers)?,
+        user_metadata: convert::user_metadata(metadata)?,
+        class: storage_class::of(headers),
+        condition,
+        options: WriteOptions {
+            attributes: attributes::for_new_object(api, asked, bucket, &key, headers, tags)?,
+            encryption: encryption.request(),
+        },
+    };
+    let put = asked.may(action::PutObject, put)?;
+    // Browsers compute no digests, neither for a form nor for the console.
+    let is_from_browser = length.is_none() || asked.state.visitor.is_some();
+    if object_lock::requires_digest(bucket, headers) && !upload.has_digest() && !is_from_browser {
+        return Err(Failure::new(
+            Code::InvalidRequest,
+            "Content-MD5 OR x-amz-checksum- HTTP header is required for Put Object requests with \
+             Object Lock parameters",
+        ));
+    }
+    let done = api.store.put_object(put, &asked.headers, pin!(upload)).await;
+    let done = done.map_err(|error| asked.object_failure(bucket, &key, None, error))?;
+
     let mut headers = HeaderMap::with_capacity(8);
     headers.insert(ETAG, wire::etag_header(&done.etag));
     convert::add_version(&mut headers, bucket, done.version);
     Shown::of_object(&done.checksums, ChecksumKind::FullObject, 0).add_headers(&mut headers);
-    headers
+    encryption.add_headers(&mut headers, api, bucket, done.encryption.as_ref());
+    lifecycle::add_expiration(&mut headers, done.expiration.as_ref());
+    Ok(headers)
 }

@@ -11,10 +11,9 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::checksum::Shown;
-use crate::error::Failure;
-use crate::parts;
+use crate::error::{Failure, of_upload};
 use crate::upload::Announced;
-use crate::wire;
+use crate::{encryption, parts, wire};
 
 pub(crate) async fn upload_part(
     api: &Api,
@@ -24,19 +23,25 @@ pub(crate) async fn upload_part(
     let key = ObjectKey::parse(request.input.key.clone())?;
     let bucket = api.bucket(&request.input.bucket)?;
     let announced = Announced::parse(&request, request.input.content_length)?;
+    let encryption = encryption::Requested::for_write(api, &asked, &bucket, &request.headers)?;
     let input = request.input;
     let put = PutPart {
         number: parts::number(input.part_number)?,
-        upload: parts::upload_ref(&bucket, &key, &input.upload_id)?,
+        upload: parts::upload_with_key(&bucket, &key, &input.upload_id, &encryption)?,
         length: Some(announced.length),
     };
     let put = asked.may(action::PutObject, put)?;
+    if let Some(requested) = encryption.stored_key() {
+        let checked = api.store.check_upload_encryption(&put, requested);
+        checked.map_err(of_upload).map_err(parts::about_upload(&input.upload_id))?;
+    }
     let upload = pin!(announced.upload(input.body, request.trailing_headers));
     let done = api.store.put_part(put, upload).await;
-    let done = done.map_err(Failure::from).map_err(parts::about_upload(&input.upload_id))?;
+    let done = done.map_err(of_upload).map_err(parts::about_upload(&input.upload_id))?;
 
     let mut headers = HeaderMap::with_capacity(4);
     headers.insert(ETAG, wire::etag_header(&done.etag));
     Shown::of_part(&done.checksums, None).add_headers(&mut headers);
+    encryption.add_headers(&mut headers, api, &bucket, done.encryption.as_ref());
     Ok(S3Response::with_headers(UploadPartOutput::default(), headers))
 }

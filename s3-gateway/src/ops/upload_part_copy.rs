@@ -11,9 +11,9 @@ use s3s::{S3Request, S3Response};
 use crate::asked::Api;
 use crate::checksum::Shown;
 use crate::copying::{CopyRange, Source};
-use crate::error::Failure;
+use crate::error::{Failure, of_upload};
 use crate::xml::Document;
-use crate::{listing, parts};
+use crate::{encryption, listing, parts};
 
 pub(crate) async fn upload_part_copy(
     api: &Api,
@@ -24,15 +24,20 @@ pub(crate) async fn upload_part_copy(
     let key = ObjectKey::parse(input.key)?;
     let bucket = api.bucket(&input.bucket)?;
     let range = input.copy_source_range.as_deref().map(CopyRange::parse).transpose()?;
+    let encryption = encryption::Requested::for_write(api, &asked, &bucket, &request.headers)?;
     let copy = CopyPart {
         number: parts::number(input.part_number)?,
-        upload: parts::upload_ref(&bucket, &key, &input.upload_id)?,
+        upload: parts::upload_with_key(&bucket, &key, &input.upload_id, &encryption)?,
         range: range.map(CopyRange::bytes),
     };
     let source = Source::find(api, input.copy_source)?;
     asked.headers.copy_source = Some(source.in_policies());
     let copy = asked.may(action::PutObject, copy)?;
-    let from = source.authorize(&asked, &request.headers)?;
+    let from = source.authorize(api, &asked, &request.headers)?;
+    if let Some(requested) = encryption.stored_key() {
+        let checked = api.store.check_upload_encryption(&copy, requested);
+        checked.map_err(of_upload).map_err(parts::about_upload(&input.upload_id))?;
+    }
     let done = api.store.copy_part(from, copy).await;
     if let Err(error) = &done {
         source.may_reveal(&asked, error)?;
@@ -48,6 +53,7 @@ pub(crate) async fn upload_part_copy(
     asked.state.answer(document.finish("CopyPartResult"));
     let mut headers = HeaderMap::new();
     source.add_version(&mut headers, done.source_version);
+    encryption.add_headers(&mut headers, api, &bucket, done.encryption.as_ref());
     Ok(S3Response::with_headers(UploadPartCopyOutput::default(), headers))
 }
 
@@ -59,5 +65,5 @@ fn refused(error: ObjectError, range: Option<CopyRange>) -> Failure {
     {
         return outside;
     }
-    error.into()
+    of_upload(error)
 }

@@ -24,12 +24,12 @@ use hyper::header::{
 };
 
 pub(crate) use self::target::{Target, names_subresource};
+use crate::asked::{Api, Asked};
+use crate::attributes::NamedVersion;
 use crate::checksum::Shown;
-use crate::convert;
 use crate::error::{Code, Failure};
-use crate::storage_class;
-use crate::wire;
 use crate::workarounds::mend;
+use crate::{convert, encryption, lifecycle, storage_class, wire};
 
 /// What a read requests.
 #[derive(Debug)]
@@ -44,6 +44,8 @@ pub(crate) struct ReadRequest {
     part: Option<PartNumber>,
     /// Headers that the query sets instead of what is stored.
     overrides: Vec<(HeaderName, HeaderValue)>,
+    /// The customer key, if one was sent.
+    pub(crate) encryption: encryption::Requested,
 }
 
 impl ReadRequest {
@@ -72,6 +74,7 @@ impl ReadRequest {
                 .is_some_and(|mode| mode.as_bytes().eq_ignore_ascii_case(b"ENABLED")),
             part: None,
             overrides: Vec::new(),
+            encryption: encryption::Requested::from_headers(headers)?,
         };
         for parameter in query.into_iter().flat_map(|query| query.split('&')) {
             read.take_parameter(parameter)?;
@@ -122,7 +125,28 @@ impl ReadRequest {
             range: self.range,
             part: self.part,
             condition: std::mem::replace(&mut self.condition, left),
-            options: ReadOptions::default(),
+            options: self.options(),
+        }
+    }
+
+    fn options(&self) -> ReadOptions {
+        ReadOptions { customer_key: self.encryption.customer_key(), ..ReadOptions::default() }
+    }
+
+    /// Adds what the settings of the bucket can give a version: encryption, expiration, attributes.
+    pub(crate) fn add_settings(
+        &self,
+        headers: &mut HeaderMap,
+        api: &Api,
+        asked: &Asked,
+        bucket: &BucketInfo,
+        info: &VersionInfo,
+    ) {
+        self.encryption.add_headers(headers, api, bucket, info.encryption.as_ref());
+        lifecycle::add_expiration(headers, info.expiration.as_ref());
+        if let Some(attributes) = &info.attributes {
+            let named = NamedVersion { bucket, key: self.key.clone(), version: self.version };
+            named.add_headers(headers, asked, attributes);
         }
     }
 

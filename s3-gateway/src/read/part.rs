@@ -6,7 +6,7 @@
 use coffer_access::action;
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::get::GetObject;
-use coffer_storage_engine::object::{ReadCondition, ReadOptions, VersionInfo};
+use coffer_storage_engine::object::{ReadCondition, VersionInfo};
 use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 
 use super::ReadRequest;
@@ -52,7 +52,7 @@ impl ReadRequest {
             range: None,
             part: None,
             condition: ReadCondition::default(),
-            options: ReadOptions::default(),
+            options: self.options(),
         };
         let get = asked.may(action::GetObject, get)?;
         // If the object was replaced or deleted meanwhile, the response has no checksum.

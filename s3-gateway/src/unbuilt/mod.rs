@@ -1,17 +1,15 @@
 //! Headers and query parameters that request something that is not supported.
 //!
 //! Ignoring such a request silently would be worse than refusing it: a client that requested
-//! encryption or a lock would believe that it has one. So each is answered with 501 until it is
-//! supported.
+//! an append would believe that it was made. So each is answered with 501 until it is supported.
 
-use std::borrow::Cow;
+mod scope;
 
 use hyper::header::{
     AUTHORIZATION, CONTENT_RANGE, HeaderMap, HeaderName, HeaderValue, IF_MODIFIED_SINCE,
     IF_NONE_MATCH, IF_UNMODIFIED_SINCE,
 };
 
-use crate::checksum;
 use crate::error::{Code, Failure};
 use crate::operation::{OPERATIONS, Operation, Support};
 use crate::storage_class;
@@ -23,85 +21,38 @@ enum Refusal {
     Always,
     /// Unless it has one of these values, which request what happens anyway.
     Unless(&'static [&'static str]),
-    /// If it has one of these values. The operation checks any other.
-    When(&'static [&'static str]),
 }
 
 /// Headers, each with a description of what it requests.
-const HEADERS: [(&str, Refusal, &str); 15] = [
-    // Only the owner of a bucket can write to it, and always has full control of its objects.
-    (
-        "x-amz-acl",
-        Refusal::Unless(&["private", "bucket-owner-full-control"]),
-        "An access control list other than private",
-    ),
+const HEADERS: [(&str, Refusal, &str); 5] = [
     ("x-amz-bucket-namespace", Refusal::Unless(&["global"]), "A bucket namespace"),
-    ("x-amz-bucket-object-lock-enabled", Refusal::Unless(&["false"]), "Object lock"),
-    ("x-amz-checksum-algorithm", Refusal::When(&checksum::UNBUILT), "This checksum algorithm"),
-    ("x-amz-checksum-md5", Refusal::Always, "The checksum algorithm MD5"),
-    ("x-amz-checksum-sha512", Refusal::Always, "The checksum algorithm SHA512"),
-    ("x-amz-checksum-xxhash128", Refusal::Always, "The checksum algorithm XXHASH128"),
-    ("x-amz-checksum-xxhash3", Refusal::Always, "The checksum algorithm XXHASH3"),
-    ("x-amz-checksum-xxhash64", Refusal::Always, "The checksum algorithm XXHASH64"),
     ("x-amz-if-match-initiated-time", Refusal::Always, "A condition on the time of an upload"),
     (
-        "x-amz-object-ownership",
-        Refusal::Unless(&["BucketOwnerEnforced"]),
-        "Object ownership other than BucketOwnerEnforced",
-    ),
-    (
-        "x-amz-storage-class",
+        STORAGE_CLASS,
         Refusal::Unless(&storage_class::TAKEN),
         "A storage class whose objects cannot be read at once, or of another service,",
     ),
-    ("x-amz-tagging", Refusal::Unless(&[""]), "Tagging"),
     ("x-amz-write-offset-bytes", Refusal::Always, "Appending to an object"),
     ("x-amz-mfa", Refusal::Always, "Multi-factor authentication"),
 ];
 
-/// Headers that have a fixed set of values: those that S3 knows, and the error for any other.
-const KNOWN: [(&str, &[&str], Code); 2] = [
-    (
-        "x-amz-acl",
-        &[
-            "private",
-            "public-read",
-            "public-read-write",
-            "authenticated-read",
-            "aws-exec-read",
-            "bucket-owner-read",
-            "bucket-owner-full-control",
-            "log-delivery-write",
-        ],
-        Code::InvalidArgument,
-    ),
-    (
-        "x-amz-storage-class",
-        &[
-            "STANDARD",
-            "REDUCED_REDUNDANCY",
-            "STANDARD_IA",
-            "ONEZONE_IA",
-            "INTELLIGENT_TIERING",
-            "GLACIER",
-            "DEEP_ARCHIVE",
-            "OUTPOSTS",
-            "GLACIER_IR",
-            "SNOW",
-            "EXPRESS_ONEZONE",
-            "FSX_OPENZFS",
-            "FSX_ONTAP",
-        ],
-        Code::InvalidStorageClass,
-    ),
-];
+const STORAGE_CLASS: &str = "x-amz-storage-class";
 
-/// Families of headers by prefix.
-const PREFIXES: [(&str, &str); 4] = [
-    ("x-amz-copy-source-server-side-encryption", "Server-side encryption"),
-    ("x-amz-grant-", "An access control list"),
-    ("x-amz-object-lock-", "Object lock"),
-    ("x-amz-server-side-encryption", "Server-side encryption"),
+/// The storage classes that S3 knows. Any other is invalid, not just unsupported.
+const STORAGE_CLASSES: [&str; 13] = [
+    "STANDARD",
+    "REDUCED_REDUNDANCY",
+    "STANDARD_IA",
+    "ONEZONE_IA",
+    "INTELLIGENT_TIERING",
+    "GLACIER",
+    "DEEP_ARCHIVE",
+    "OUTPOSTS",
+    "GLACIER_IR",
+    "SNOW",
+    "EXPRESS_ONEZONE",
+    "FSX_OPENZFS",
+    "FSX_ONTAP",
 ];
 
 /// Prefixes of the names of operations that change something.
@@ -139,7 +90,7 @@ pub(crate) fn check(
     }
     for (name, value) in headers {
         if let Some(rest) = name.as_str().strip_prefix("x-amz-") {
-            check_header(name.as_str(), rest, value)?;
+            check_header(operation, name.as_str(), rest, value)?;
         }
     }
     check_write(operation, headers)?;
@@ -149,7 +100,12 @@ pub(crate) fn check(
     }
 }
 
-fn check_header(name: &str, rest: &str, value: &HeaderValue) -> Result<(), Failure> {
+fn check_header(
+    operation: &Operation,
+    name: &str,
+    rest: &str,
+    value: &HeaderValue,
+) -> Result<(), Failure> {
     // What nearly every request carries, first.
     if rest.starts_with("meta-") || matches!(rest, "date" | "content-sha256") {
         return Ok(());
@@ -157,33 +113,23 @@ fn check_header(name: &str, rest: &str, value: &HeaderValue) -> Result<(), Failu
     if rest == "security-token" {
         return Err(no_tokens());
     }
-    if let Some((_, what)) = PREFIXES.iter().find(|(prefix, _)| name.starts_with(prefix)) {
-        return Err(Failure::header_not_implemented(name, what));
-    }
+    scope::check_header(operation.name, name, value)?;
     let Some((_, refusal, what)) = HEADERS.iter().find(|(known, _, _)| *known == name) else {
         return Ok(());
     };
     let fine = match refusal {
         Refusal::Always => false,
         Refusal::Unless(values) => is_one_of(value, values),
-        Refusal::When(values) => !is_one_of(value, values),
     };
     if fine {
         return Ok(());
     }
-    let unknown =
-        KNOWN.iter().find(|(known, values, _)| *known == name && !is_one_of(value, values));
-    Err(match unknown {
-        Some((name, _, code)) => {
-            let sentence = code
-                .sentence()
-                .map_or_else(|| format!("The value of {name} is not valid.").into(), Cow::Borrowed);
-            Failure::new(*code, sentence)
-                .element("ArgumentName", *name)
-                .element("ArgumentValue", String::from_utf8_lossy(value.as_bytes()))
-        }
-        None => Failure::header_not_implemented(name, what),
-    })
+    if name == STORAGE_CLASS && !is_one_of(value, &STORAGE_CLASSES) {
+        return Err(Failure::of(Code::InvalidStorageClass)
+            .element("ArgumentName", name)
+            .element("ArgumentValue", String::from_utf8_lossy(value.as_bytes())));
+    }
+    Err(Failure::header_not_implemented(name, what))
 }
 
 fn check_write(operation: &Operation, headers: &HeaderMap) -> Result<(), Failure> {
@@ -259,10 +205,16 @@ fn understands(operation: &Operation, parameter: &str) -> bool {
         return true;
     }
     if let Support::Unset(setting) = operation.support {
-        // `versionId` selects the version, and `id` one of several settings. The library has parsed
-        // them if the operation has them.
-        return [setting.parameter, "versionId", "id"].contains(&parameter)
+        // `id` selects one of several settings. The library has parsed it if the operation has it.
+        return [setting.parameter, "id"].contains(&parameter)
             || ["AWSAccessKeyId", "Signature", "Expires"].contains(&parameter);
+    }
+    if let Support::Subresource(name) = operation.support {
+        let is_of_object = matches!(name, "acl" | "tagging" | "retention" | "legal-hold")
+            && !operation.name.contains("Bucket");
+        if parameter == name || (parameter == "versionId" && is_of_object) {
+            return true;
+        }
     }
     let operation = operation.name;
     match parameter {
@@ -270,11 +222,6 @@ fn understands(operation: &Operation, parameter: &str) -> bool {
         // last two headers in the query.
         "AWSAccessKeyId" | "Signature" | "Expires" | "content-type" | "content-md5" => true,
         "versionId" => operation == "DeleteObject",
-        "versioning" => operation == "PutBucketVersioning",
-        "policy" => matches!(operation, "PutBucketPolicy" | "DeleteBucketPolicy"),
-        "publicAccessBlock" => {
-            matches!(operation, "PutPublicAccessBlock" | "DeletePublicAccessBlock")
-        }
         "delete" => operation == "DeleteObjects",
         "uploads" => operation == "CreateMultipartUpload",
         "partNumber" => matches!(operation, "UploadPart" | "UploadPartCopy"),
@@ -302,6 +249,7 @@ fn check_query(operation: &Operation, query: &str, covers_query: bool) -> Result
         if name.eq_ignore_ascii_case("x-amz-security-token") && !value.is_empty() {
             return Err(no_tokens());
         }
+        scope::check_parameter(name, value)?;
         let changes = CHANGING.iter().any(|verb| operation.name.starts_with(verb));
         let is_own = covers_query && is_upload && !value.is_empty() && !WITH_VALUES.contains(&name);
         if changes && !is_own && !understands(operation, name) {

@@ -3,7 +3,7 @@
 use hyper::header::HeaderName;
 
 use super::*;
-use crate::operation::Support::{Bytes, Document};
+use crate::operation::Support::{Bytes, Document, Subresource};
 use crate::operation::position;
 
 fn ask(operation: &str, header: (&'static str, &'static str), query: &str) -> Option<Code> {
@@ -17,17 +17,11 @@ fn ask(operation: &str, header: (&'static str, &'static str), query: &str) -> Op
 #[test]
 fn wishes_that_are_not_built_are_refused_and_the_others_are_not() {
     let refused = [
-        ("x-amz-server-side-encryption", "AES256"),
-        ("x-amz-server-side-encryption-customer-key", "k"),
-        ("x-amz-object-lock-mode", "GOVERNANCE"),
-        ("x-amz-grant-read", "id=1"),
-        ("x-amz-tagging", "a=b"),
-        ("x-amz-acl", "public-read"),
+        ("x-amz-server-side-encryption-other", "x"),
+        ("x-amz-object-lock-other", "x"),
+        ("x-amz-grant-other", "id=1"),
         ("x-amz-storage-class", "GLACIER"),
         ("x-amz-write-offset-bytes", "1"),
-        ("x-amz-checksum-sha512", "x"),
-        ("x-amz-object-ownership", "ObjectWriter"),
-        ("x-amz-bucket-object-lock-enabled", "true"),
     ];
     for header in refused {
         assert_eq!(ask("PutObject", header, ""), Some(Code::NotImplemented), "{header:?}");
@@ -70,6 +64,18 @@ fn unknown_subresources_do_not_turn_into_something_else() {
     assert_eq!(ask("PutBucketAcl", header, "acl&x-id=PutBucketAcl"), None);
     assert_eq!(ask("PutBucketAcl", header, "acl&policy"), Some(Code::NotImplemented));
     assert_eq!(ask("DeleteObjectTagging", header, "tagging&versionId=x"), None);
+    let versioned = "tagging&versionId=x";
+    assert_eq!(ask("DeleteBucketTagging", header, versioned), Some(Code::NotImplemented));
+}
+
+#[test]
+fn parameters_that_did_not_become_headers_are_not_ignored() {
+    let header = ("x-amz-date", "d");
+    for query in ["X-Amz-Server-Side-Encryption=AES256", "x-amz-tagging=a", "x-amz-acl=public-read"]
+    {
+        assert_eq!(ask("PutObject", header, query), Some(Code::InvalidArgument), "{query}");
+    }
+    assert_eq!(ask("PutObject", header, "x-amz-acl=private"), None);
 }
 
 #[test]
@@ -97,12 +103,20 @@ enum Fate {
     Refused(&'static str),
     /// 501 with the first value, fine with the second.
     Partly(&'static str, &'static str),
+    /// These operations read it, and all others reject it.
+    ReadBy(&'static [&'static [&'static str]]),
 }
+
+const NEW_OBJECTS: &[&str] = &["CopyObject", "CreateMultipartUpload", "PostObject", "PutObject"];
+const ACL_WRITES: &[&str] = &["CreateBucket", "PutBucketAcl", "PutObjectAcl"];
+const COPIES: &[&str] = &["CopyObject", "UploadPartCopy"];
+const PARTS: &[&str] = &["CompleteMultipartUpload", "UploadPart", "UploadPartCopy"];
+const READS: &[&str] = &["GetObject", "GetObjectAttributes", "HeadObject", "ListParts"];
 
 /// All request headers of the pages of the API reference, in order of names; those of conditional
 /// requests and of encryption are on many of them.
 const OF_OBJECTS: [(&str, Fate); 47] = {
-    use Fate::{Harmless, Obeyed, Partly, Refused};
+    use Fate::{Harmless, Obeyed, Partly, ReadBy, Refused};
     [
         ("cache-control", Obeyed),
         ("content-disposition", Obeyed),
@@ -114,41 +128,40 @@ const OF_OBJECTS: [(&str, Fate); 47] = {
         ("expires", Obeyed),
         ("if-match", Obeyed),
         ("if-none-match", Obeyed),
-        ("x-amz-acl", Partly("public-read", "private")),
-        ("x-amz-bypass-governance-retention", Harmless),
-        ("x-amz-checksum-algorithm", Partly("XXHASH64", "CRC64NVME")),
+        ("x-amz-acl", ReadBy(&[NEW_OBJECTS, ACL_WRITES])),
+        ("x-amz-bypass-governance-retention", Obeyed),
+        ("x-amz-checksum-algorithm", Obeyed),
         ("x-amz-checksum-crc32", Obeyed),
         ("x-amz-checksum-crc32c", Obeyed),
         ("x-amz-checksum-crc64nvme", Obeyed),
-        ("x-amz-checksum-md5", Refused("x")),
+        ("x-amz-checksum-md5", Obeyed),
         ("x-amz-checksum-mode", Obeyed),
         ("x-amz-checksum-sha1", Obeyed),
         ("x-amz-checksum-sha256", Obeyed),
-        ("x-amz-checksum-sha512", Refused("x")),
-        ("x-amz-checksum-xxhash128", Refused("x")),
-        ("x-amz-checksum-xxhash3", Refused("x")),
-        ("x-amz-checksum-xxhash64", Refused("x")),
-        ("x-amz-copy-source-server-side-encryption-customer-algorithm", Refused("AES256")),
-        ("x-amz-copy-source-server-side-encryption-customer-key", Refused("x")),
+        ("x-amz-checksum-sha512", Obeyed),
+        ("x-amz-checksum-xxhash128", Obeyed),
+        ("x-amz-checksum-xxhash3", Obeyed),
+        ("x-amz-checksum-xxhash64", Obeyed),
+        ("x-amz-copy-source-server-side-encryption-customer-algorithm", ReadBy(&[COPIES])),
+        ("x-amz-copy-source-server-side-encryption-customer-key", ReadBy(&[COPIES])),
         ("x-amz-expected-bucket-owner", Obeyed),
-        ("x-amz-grant-full-control", Refused("id=x")),
-        ("x-amz-grant-read", Refused("id=x")),
-        ("x-amz-grant-read-acp", Refused("id=x")),
-        ("x-amz-grant-write-acp", Refused("id=x")),
+        ("x-amz-grant-full-control", ReadBy(&[NEW_OBJECTS, ACL_WRITES])),
+        ("x-amz-grant-read", ReadBy(&[NEW_OBJECTS, ACL_WRITES])),
+        ("x-amz-grant-read-acp", ReadBy(&[NEW_OBJECTS, ACL_WRITES])),
+        ("x-amz-grant-write-acp", ReadBy(&[NEW_OBJECTS, ACL_WRITES])),
         ("x-amz-meta-anything", Obeyed),
         ("x-amz-mfa", Refused("serial 123456")),
         ("x-amz-object-annotation-directive", Harmless),
-        ("x-amz-object-lock-legal-hold", Refused("ON")),
-        ("x-amz-object-lock-mode", Refused("GOVERNANCE")),
-        ("x-amz-object-lock-retain-until-date", Refused("2030-01-01T00:00:00Z")),
+        ("x-amz-object-lock-legal-hold", ReadBy(&[NEW_OBJECTS])),
+        ("x-amz-object-lock-mode", ReadBy(&[NEW_OBJECTS])),
+        ("x-amz-object-lock-retain-until-date", ReadBy(&[NEW_OBJECTS])),
         ("x-amz-request-payer", Harmless),
-        ("x-amz-server-side-encryption", Refused("AES256")),
-        ("x-amz-server-side-encryption-context", Refused("x")),
-        ("x-amz-server-side-encryption-customer-key", Refused("x")),
+        ("x-amz-server-side-encryption", ReadBy(&[NEW_OBJECTS, PARTS])),
+        ("x-amz-server-side-encryption-context", ReadBy(&[NEW_OBJECTS, PARTS])),
+        ("x-amz-server-side-encryption-customer-key", ReadBy(&[NEW_OBJECTS, PARTS, READS])),
         ("x-amz-storage-class", Partly("GLACIER", "STANDARD")),
-        ("x-amz-tagging", Partly("a=b", "")),
-        // There are no tags, so a copy cannot keep or drop them.
-        ("x-amz-tagging-directive", Harmless),
+        ("x-amz-tagging", ReadBy(&[NEW_OBJECTS])),
+        ("x-amz-tagging-directive", Obeyed),
         ("x-amz-trailer", Obeyed),
         ("x-amz-website-redirect-location", Obeyed),
         ("x-amz-write-offset-bytes", Refused("1")),
@@ -162,7 +175,9 @@ const OF_OBJECTS: [(&str, Fate); 47] = {
 #[test]
 fn every_header_of_the_reference_is_obeyed_or_harmless_or_refused() {
     assert!(OF_OBJECTS.is_sorted_by(|a, b| a.0 < b.0));
-    for operation in OPERATIONS.iter().filter(|it| matches!(it.support, Document | Bytes)) {
+    for operation in
+        OPERATIONS.iter().filter(|it| matches!(it.support, Document | Subresource(_) | Bytes))
+    {
         for (name, fate) in OF_OBJECTS {
             let if_none_match = name == "if-none-match" && operation.name == "DeleteObject";
             let (refused, fine) = match fate {
@@ -170,6 +185,14 @@ fn every_header_of_the_reference_is_obeyed_or_harmless_or_refused() {
                 Fate::Obeyed | Fate::Harmless => (None, Some("x")),
                 Fate::Refused(value) => (Some(value), None),
                 Fate::Partly(refused, fine) => (Some(refused), Some(fine)),
+                Fate::ReadBy(readers) if readers.concat().contains(&operation.name) => {
+                    (None, Some("x"))
+                }
+                Fate::ReadBy(_) => {
+                    let told = ask(operation.name, (name, "x"), "");
+                    assert_eq!(told, Some(Code::InvalidArgument), "{} {name}", operation.name);
+                    continue;
+                }
             };
             if let Some(value) = refused {
                 let told = ask(operation.name, (name, value), "");

@@ -1,15 +1,14 @@
 //! Digests of documents. The protocol library has parsed the body by the time an operation sees
 //! it; the pieces that passed were kept, and are compared here with what the headers claim.
 
-use coffer_types::{ChecksumAlgorithm, ChecksumValue};
+use coffer_storage_engine::object::checksum_of;
 use hyper::header::HeaderMap;
-use s3s::crypto::{Checksum, Crc32, Crc32c, Crc64Nvme, Md5, Sha1, Sha256};
+use s3s::crypto::{Checksum, Md5};
 
 use super::signature;
 use crate::checksum::ClaimedDigests;
 use crate::error::{Code, Failure};
 use crate::request::RequestState;
-use crate::wire;
 
 /// Whether a document must come with a digest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,13 +49,13 @@ pub(crate) fn verify(
         ));
     }
     if let Some(expected) = claimed.expected.md5
-        && finish::<Md5>(&pieces).as_ref() != expected
+        && md5(&pieces) != expected
     {
         return Err(Failure::of(Code::BadDigest));
     }
     for expected in &claimed.expected.checksums {
-        if !holds(expected, &pieces) {
-            let algorithm = wire::algorithm_name(expected.algorithm());
+        if checksum_of(expected.algorithm(), &pieces) != *expected {
+            let algorithm = expected.algorithm().name();
             return Err(Failure::new(
                 Code::BadDigest,
                 format!("The {algorithm} you specified did not match the calculated checksum."),
@@ -95,19 +94,8 @@ pub(crate) fn elements(document: &[u8]) -> impl Iterator<Item = &[u8]> {
     })
 }
 
-fn holds(expected: &ChecksumValue, pieces: &[bytes::Bytes]) -> bool {
-    let bytes = expected.as_bytes();
-    match expected.algorithm() {
-        ChecksumAlgorithm::Crc32 => finish::<Crc32>(pieces).as_ref() == bytes,
-        ChecksumAlgorithm::Crc32c => finish::<Crc32c>(pieces).as_ref() == bytes,
-        ChecksumAlgorithm::Crc64Nvme => finish::<Crc64Nvme>(pieces).as_ref() == bytes,
-        ChecksumAlgorithm::Sha1 => finish::<Sha1>(pieces).as_ref() == bytes,
-        ChecksumAlgorithm::Sha256 => finish::<Sha256>(pieces).as_ref() == bytes,
-    }
-}
-
-fn finish<C: Checksum>(pieces: &[bytes::Bytes]) -> C::Output {
-    let mut digest = C::new();
+fn md5(pieces: &[bytes::Bytes]) -> [u8; 16] {
+    let mut digest = Md5::new();
     for piece in pieces {
         digest.update(piece);
     }

@@ -13,6 +13,8 @@ use hyper::{Method, Uri};
 use percent_encoding::{AsciiSet, percent_encode};
 
 use super::{masked, presigned};
+use crate::encryption::customer::is_key_header;
+use crate::tagging::TAGGING;
 use crate::{convert, wire};
 
 const COPY_SOURCE: &str = "x-amz-copy-source";
@@ -143,10 +145,12 @@ fn as_utf8(value: &HeaderValue) -> HeaderValue {
 }
 
 /// Masks the stored headers that the library's parser cannot take: it accepts only ASCII, and
-/// treats every POST with the content type of a form as `PostObject`.
+/// treats every POST with the content type of a form as `PostObject`. Customer keys are masked too,
+/// because its error would repeat them.
 pub(crate) fn mask_stored(method: &Method, headers: &mut HeaderMap, extensions: &mut Extensions) {
     masked::mask(headers, extensions, |name, value| {
-        (convert::is_stored(name) && !value.as_bytes().is_ascii())
+        let is_ours = || convert::is_stored(name) || name == TAGGING || is_key_header(name);
+        (!value.as_bytes().is_ascii() && is_ours())
             || (*method == Method::POST && name == CONTENT_TYPE && is_form(value))
     });
 }

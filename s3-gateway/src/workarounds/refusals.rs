@@ -21,20 +21,26 @@ use crate::operation::OPERATIONS;
 use crate::request::RequestState;
 
 impl Failure {
-    /// Converts the failure to an error of the protocol library. What that cannot hold is kept in
-    /// the state of the request, for the response. The cause is only written to the log.
-    pub(crate) fn into_s3(self, state: &RequestState) -> S3Error {
-        let Self { code, message, elements, headers, source } = self;
-        if code.status().is_server_error() && code != Code::NotImplemented {
-            let cause = source.as_deref().map(|error| error as &dyn Error);
+    /// Logs the failure with its cause, if the server is at fault.
+    pub(crate) fn log(&self, state: &RequestState) {
+        if self.code.status().is_server_error() && self.code != Code::NotImplemented {
+            let cause = self.source.as_deref().map(|error| error as &dyn Error);
             tracing::error!(
                 { telemetry::REQUEST_ID } = %state.id,
                 { telemetry::OPERATION } = state.operation().map(|at| OPERATIONS[at].name),
-                code = code.name(),
+                code = self.code.name(),
                 cause,
-                "{message}"
+                "{}",
+                self.message
             );
         }
+    }
+
+    /// Converts the failure to an error of the protocol library. What that cannot hold is kept in
+    /// the state of the request, for the response. The cause is only written to the log.
+    pub(crate) fn into_s3(self, state: &RequestState) -> S3Error {
+        self.log(state);
+        let Self { code, message, elements, headers, source: _ } = self;
         state.set_elements(elements);
         let known = S3ErrorCode::from_bytes(code.name().as_bytes());
         let known = known.unwrap_or_else(|| S3ErrorCode::Custom(code.name().into()));

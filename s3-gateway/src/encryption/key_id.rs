@@ -1,0 +1,29 @@
+//! The ways in which clients name a key of SSE-KMS.
+//!
+//! A key has one name, which is also its id and its alias. Region and account of an ARN are not
+//! compared, so that a configuration written for another service keeps working once a key of that
+//! name exists. The key is always one of the bucket's owner.
+
+use coffer_access::policy::AccountNumber;
+use coffer_types::AccountId;
+
+/// The alias of the key that S3 uses if a request names none.
+const DEFAULT_ALIAS: &str = "aws/s3";
+
+/// The name of the key that an id, an alias or the ARN of either refers to; `None` for the default
+/// key. Other text is returned unchanged, and the store then finds no such key.
+pub(crate) fn name_of(id: &str) -> Option<String> {
+    // MinIO's ARNs have neither region nor account: `arn:aws:kms:NAME`.
+    let resource = match id.splitn(6, ':').collect::<Vec<_>>()[..] {
+        ["arn", _, "kms", _, _, resource] | ["arn", _, "kms", resource] => resource,
+        _ => id,
+    };
+    let name = resource.strip_prefix("key/").or_else(|| resource.strip_prefix("alias/"));
+    let name = name.unwrap_or(resource);
+    (!id.is_empty() && name != DEFAULT_ALIAS).then(|| name.to_owned())
+}
+
+/// The ARN of a key, by which responses name it.
+pub(crate) fn arn(region: &str, owner: AccountId, name: &str) -> String {
+    AccountNumber::of(owner.as_bytes()).key_arn(region, name)
+}

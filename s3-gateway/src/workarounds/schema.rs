@@ -1,0 +1,107 @@
+//! The outline of the XML document that each operation takes.
+//!
+//! The protocol library rejects duplicate elements everywhere, and unknown ones in nested
+//! structures. It skips unknown elements directly below the root and in lists, so a mistyped rule
+//! would be dropped silently. A strict schema names what may stand in those two places.
+
+use coffer_http_common::budget::DOCUMENT_MAX;
+
+use crate::operation::{Answer, Operation, Setting, Support};
+
+/// The most elements of a strict document. It bounds the memory of the parsed form, and leaves room
+/// for 1,000 lifecycle rules with ten tags each.
+pub(super) const ELEMENTS_MAX: usize = 50_000;
+
+/// The size limit of documents that have none of their own. Tags that are written as character
+/// references fit.
+const SETTING_MAX: usize = 256 << 10;
+
+/// The elements that wrap a list, each with the name of its members.
+const LISTS: [(&str, &str); 4] = [
+    ("AccessControlList", "Grant"),
+    ("RoutingRules", "RoutingRule"),
+    ("TagSet", "Tag"),
+    ("Tags", "Tag"),
+];
+
+/// The top of the document that an operation takes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Schema {
+    pub(super) root: &'static str,
+    /// The elements that may be directly below the root.
+    pub(super) children: &'static [&'static str],
+    /// Whether unknown elements are rejected even below a root of the right name.
+    pub(super) is_strict: bool,
+    /// The most bytes of the document.
+    pub(super) size_max: usize,
+}
+
+impl Schema {
+    /// The tags of a bucket or an object.
+    pub(crate) const TAGGING: Self = Self::strict("Tagging", &["TagSet"]);
+
+    /// `None` if the operation takes no XML document.
+    pub(crate) fn of(operation: &Operation) -> Option<Self> {
+        if let Support::Unset(Setting { answer: Answer::Holds { elements, .. }, .. }) =
+            operation.support
+        {
+            return elements.split_first().map(|(root, children)| Self::lenient(root, children));
+        }
+        Some(match operation.name {
+            "CompleteMultipartUpload" => Self::lenient("CompleteMultipartUpload", &["Part"]),
+            "CreateBucket" => Self::lenient(
+                "CreateBucketConfiguration",
+                &["LocationConstraint", "Location", "Bucket", "Tags"],
+            ),
+            "DeleteObjects" => Self::lenient("Delete", &["Object", "Quiet"]),
+            "PutBucketAcl" | "PutObjectAcl" => {
+                Self::strict("AccessControlPolicy", &["Owner", "AccessControlList"])
+            }
+            "PutBucketCors" => {
+                Self { size_max: 64 << 10, ..Self::strict("CORSConfiguration", &["CORSRule"]) }
+            }
+            "PutBucketEncryption" => Self::strict("ServerSideEncryptionConfiguration", &["Rule"]),
+            "PutBucketLifecycleConfiguration" => {
+                Self { size_max: DOCUMENT_MAX, ..Self::strict("LifecycleConfiguration", &["Rule"]) }
+            }
+            "PutBucketOwnershipControls" => Self::strict("OwnershipControls", &["Rule"]),
+            "PutBucketTagging" | "PutObjectTagging" => Self::TAGGING,
+            "PutBucketVersioning" => {
+                Self::lenient("VersioningConfiguration", &["Status", "MfaDelete"])
+            }
+            "PutBucketWebsite" => {
+                const CHILDREN: &[&str] =
+                    &["ErrorDocument", "IndexDocument", "RedirectAllRequestsTo", "RoutingRules"];
+                Self { size_max: 128 << 10, ..Self::strict("WebsiteConfiguration", CHILDREN) }
+            }
+            "PutObjectLegalHold" => Self::strict("LegalHold", &["Status"]),
+            "PutObjectLockConfiguration" => {
+                Self::strict("ObjectLockConfiguration", &["ObjectLockEnabled", "Rule"])
+            }
+            "PutObjectRetention" => Self::strict("Retention", &["Mode", "RetainUntilDate"]),
+            "PutPublicAccessBlock" => Self::strict(
+                "PublicAccessBlockConfiguration",
+                &[
+                    "BlockPublicAcls",
+                    "IgnorePublicAcls",
+                    "BlockPublicPolicy",
+                    "RestrictPublicBuckets",
+                ],
+            ),
+            _ => return None,
+        })
+    }
+
+    pub(super) const fn lenient(root: &'static str, children: &'static [&'static str]) -> Self {
+        Self { root, children, is_strict: false, size_max: DOCUMENT_MAX }
+    }
+
+    const fn strict(root: &'static str, children: &'static [&'static str]) -> Self {
+        Self { root, children, is_strict: true, size_max: SETTING_MAX }
+    }
+
+    /// The name that all members of this child of the root must have, if it is a list.
+    pub(super) fn member_of(child: &str) -> Option<&'static str> {
+        LISTS.iter().find(|(list, _)| *list == child).map(|(_, member)| *member)
+    }
+}
