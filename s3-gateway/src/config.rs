@@ -15,6 +15,12 @@ pub struct GatewayConfig {
     pub region: Option<Region>,
     /// Hosts that can follow the name of a bucket in a `Host` header (`photos.s3.example.org`).
     pub base_domains: Vec<BaseDomain>,
+    /// Hosts whose subdomains serve buckets as websites. They must not overlap `base_domains`.
+    pub website_domains: Vec<BaseDomain>,
+    /// Origins that may use buckets without a CORS configuration from a browser.
+    pub cors_origins: Vec<AllowedOrigin>,
+    /// Whether customer-provided encryption keys are accepted without TLS.
+    pub allow_insecure_customer_keys: bool,
     /// Bounds the bytes of uploads in memory; further uploads wait.
     pub budget: Arc<Budget>,
     /// Whether signatures of version 2 are accepted. Some SDKs still presign with it by default.
@@ -36,6 +42,9 @@ impl GatewayConfig {
         Self {
             region: None,
             base_domains: Vec::new(),
+            website_domains: Vec::new(),
+            cors_origins: Vec::new(),
+            allow_insecure_customer_keys: false,
             budget: Budget::new(UPLOAD_BUDGET),
             signature_v2: true,
             url: None,
@@ -124,9 +133,70 @@ impl fmt::Debug for BaseDomain {
     }
 }
 
+/// A web origin that CORS allows: `*`, or `scheme://host[:port]` with at most one `*`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AllowedOrigin(Box<str>);
+
+/// Text that is not a valid origin.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "an origin is * or a scheme and a host without a path, with at most one wildcard, such as \
+     https://*.example.org, not {0:?}"
+)]
+pub struct InvalidAllowedOrigin(String);
+
+impl AllowedOrigin {
+    /// The origin as browsers send it: in lower case, without a default port or a slash at the end.
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+impl FromStr for AllowedOrigin {
+    type Err = InvalidAllowedOrigin;
+
+    fn from_str(text: &str) -> Result<Self, InvalidAllowedOrigin> {
+        let origin = text.strip_suffix('/').unwrap_or(text).to_ascii_lowercase();
+        if origin == "*" {
+            return Ok(Self(origin.into()));
+        }
+        let consists_of = |part: &str, others: &[u8]| {
+            !part.is_empty()
+                && part.bytes().all(|c| c.is_ascii_alphanumeric() || others.contains(&c))
+        };
+        let (scheme, host) = origin.split_once("://").unwrap_or_default();
+        let host = match scheme {
+            "http" => host.strip_suffix(":80").unwrap_or(host),
+            "https" => host.strip_suffix(":443").unwrap_or(host),
+            _ => host,
+        };
+        let is_valid = consists_of(scheme, b"+-.") && consists_of(host, b"-._:[]*");
+        if !is_valid || host.matches('*').count() > 1 {
+            return Err(InvalidAllowedOrigin(text.to_owned()));
+        }
+        Ok(Self(format!("{scheme}://{host}").into()))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn origins_are_written_as_browsers_send_them() {
+        let cases = [
+            ("*", "*"),
+            ("HTTPS://*.Example.org:443/", "https://*.example.org"),
+            ("http://[::1]:8080", "http://[::1]:8080"),
+            ("capacitor://localhost", "capacitor://localhost"),
+        ];
+        for (text, origin) in cases {
+            assert_eq!(text.parse::<AllowedOrigin>().expect("valid").as_str(), origin);
+        }
+        for bad in ["", "example.org", "https://", "https://a/b", "https://*.*", "https://a,b"] {
+            assert!(bad.parse::<AllowedOrigin>().is_err(), "{bad}");
+        }
+    }
 
     #[test]
     fn regions_and_domains_parse() {

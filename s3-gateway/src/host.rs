@@ -4,6 +4,7 @@
 //! `photos` (virtual-host style); any other host means path style. Unknown hosts are no error:
 //! the store is reachable under names that its configuration does not know.
 
+use hyper::header::{HOST, HeaderMap};
 use s3s::S3Result;
 use s3s::host::{S3Host, VirtualHost};
 
@@ -18,6 +19,14 @@ pub(crate) struct Hosts {
 impl Hosts {
     pub(crate) fn new(domains: Vec<BaseDomain>) -> Self {
         Self { domains }
+    }
+
+    /// The bucket that the `Host` header of a request names.
+    pub(crate) fn bucket_in(&self, headers: &HeaderMap) -> Option<String> {
+        if self.domains.is_empty() {
+            return None;
+        }
+        self.bucket(headers.get(HOST)?.to_str().ok()?)
     }
 
     /// The bucket that a `Host` header names, in lower case as host names are.

@@ -9,7 +9,10 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use bytes::Bytes;
 use coffer_access::{Principal, Signature};
 use coffer_types::{RequestId, SessionId};
+use hyper::header::{HeaderMap, HeaderName, REFERER, USER_AGENT};
 use hyper::http::Extensions;
+use hyper::http::request::Parts;
+use s3s::S3Request;
 
 use crate::error::BodyFailure;
 use crate::operation::{OPERATIONS, Support};
@@ -215,4 +218,34 @@ impl RequestState {
         // poisoned.
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// A request that bypasses the protocol library, in the form that operations expect. Of the headers
+/// that were sent, it keeps only those that describe the client to policies; `headers` are added.
+pub(crate) fn internal(
+    head: &Parts,
+    state: &Arc<RequestState>,
+    headers: HeaderMap,
+) -> S3Request<()> {
+    let mut extensions = head.extensions.clone();
+    extensions.insert(Arc::clone(state));
+    let mut all = select(&head.headers, &[REFERER, USER_AGENT]);
+    all.extend(headers);
+    S3Request {
+        input: (),
+        method: head.method.clone(),
+        uri: head.uri.clone(),
+        headers: all,
+        extensions,
+        credentials: None,
+        region: None,
+        service: None,
+        trailing_headers: None,
+    }
+}
+
+/// The headers with these names.
+pub(crate) fn select(headers: &HeaderMap, names: &[HeaderName]) -> HeaderMap {
+    let selected = headers.iter().filter(|(name, _)| names.contains(name));
+    selected.map(|(name, value)| (name.clone(), value.clone())).collect()
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use coffer_access::Principal;
-use hyper::header::{HOST, HeaderMap};
+use hyper::header::HeaderMap;
 use hyper::http::Extensions;
 use hyper::{Method, Uri};
 use s3s::{Body, S3Request, S3Response, S3Result};
@@ -67,9 +67,7 @@ impl Reads for ReadRoute {
         if !read || uri.query().is_some_and(names_subresource) {
             return false;
         }
-        let host = headers.get(HOST).and_then(|host| host.to_str().ok());
-        let host_bucket = host.and_then(|host| self.hosts.bucket(host));
-        let Some(target) = Target::parse(uri.path(), host_bucket) else {
+        let Some(target) = Target::parse(uri.path(), self.hosts.bucket_in(headers)) else {
             return false;
         };
         extensions.insert(target);

@@ -7,9 +7,10 @@ use bytes::Bytes;
 use coffer_access::{Access, Client, People, Store};
 use coffer_storage_engine::ports::Runtime;
 use coffer_types::{RequestId, telemetry};
-use hyper::header::{CONNECTION, CONTENT_TYPE, HOST, HeaderMap, HeaderValue, ORIGIN};
+use hyper::header::{CONNECTION, HeaderMap, HeaderValue, ORIGIN};
 use hyper::http::request::Parts;
 use hyper::{Method, Request, Response, StatusCode, Uri};
+use percent_encoding::percent_decode_str;
 use s3s::config::{S3Config, StaticConfigProvider};
 use s3s::service::{S3Service, S3ServiceBuilder};
 use s3s::validation::NameValidation;
@@ -21,12 +22,15 @@ use crate::asked::Api;
 use crate::auth::{Gate, Secrets};
 use crate::body::Inbound;
 use crate::config::{GatewayConfig, Region};
+use crate::cors::{self, CrossOrigin, ServerOrigins};
 use crate::error::{Code, Failure};
+use crate::form::{self, FormRequest};
 use crate::host::Hosts;
 use crate::operation::{OPERATIONS, OperationName};
 use crate::read::Target;
 use crate::request::{RequestState, Visitor};
 use crate::route::ReadRoute;
+use crate::website::{self, SiteRequest};
 use crate::workarounds::chunks::CHUNK_MAX;
 use crate::workarounds::lent::Lent;
 use crate::workarounds::mend::{self, ToldLength};
@@ -55,6 +59,9 @@ struct Shared {
     runtime: Arc<dyn Runtime>,
     region: Option<Region>,
     hosts: Hosts,
+    website_hosts: Hosts,
+    origins: ServerOrigins,
+    signature_v2: bool,
     host_id: HeaderValue,
     ids_from: u64,
     ids: AtomicU64,
@@ -66,7 +73,9 @@ impl S3Gateway {
         let hosts = Hosts::new(config.base_domains.clone());
         let (region, url) = (config.region.clone(), config.url.clone());
         let clock = Arc::clone(&config.clock);
-        let api = Arc::new(Api { store, access, people, clock, region, url });
+        let allow_insecure_customer_keys = config.allow_insecure_customer_keys;
+        let api = Api { store, access, people, clock, region, url, allow_insecure_customer_keys };
+        let api = Arc::new(api);
         api.access.set_region(api.region());
         let s3 = verifying(&config, &api, &hosts, &[]);
         let completed = verifying(&config, &api, &hosts, &signature::ADDED);
@@ -76,6 +85,9 @@ impl S3Gateway {
             runtime: config.runtime,
             region: config.region,
             hosts,
+            website_hosts: Hosts::new(config.website_domains),
+            origins: ServerOrigins::new(&config.cors_origins),
+            signature_v2: config.signature_v2,
             host_id: host_id(config.rand.as_ref()),
             ids_from: config.rand.next_u64(),
             ids: AtomicU64::new(0),
@@ -119,51 +131,34 @@ impl S3Gateway {
         B: hyper::body::Body<Data = Bytes> + Send + Unpin + 'static,
         B::Error: Into<StdError>,
     {
-        let (method, uri) = (request.method().clone(), request.uri().clone());
-        let about = About {
-            id: state.id,
-            host_id: &self.shared.host_id,
-            method: &method,
-            path: uri.path(),
+        let shared = &*self.shared;
+        let (head, body) = request.into_parts();
+        let (method, uri) = (head.method.clone(), head.uri.clone());
+        let about =
+            About { id: state.id, host_id: &shared.host_id, method: &method, path: uri.path() };
+        // The console's requests are authenticated by a cookie, so no other origin may use them.
+        let is_console = state.visitor.is_some();
+        let site = if is_console { None } else { shared.website_hosts.bucket_in(&head.headers) };
+        let cross_origin = if is_console || !head.headers.contains_key(ORIGIN) {
+            CrossOrigin::NoOrigin
+        } else {
+            let bucket = site.clone().unwrap_or_else(|| shared.bucket_of(&head));
+            shared.origins.decide(&shared.api, &bucket, &method, &head.headers)
         };
-        let signed = Signed::of(request.headers());
-        let client = request.extensions().get::<Client>().copied();
-        let is_service = uri.path() == "/" && !self.host_names_bucket(request.headers());
-        let admitted = admit(&about, &uri, request.headers(), &signed);
-        let prepared = admitted.and_then(|()| self.shared.prepare(request, state, &signed));
-        let mut response = match prepared {
-            Err(failure) => about.fail(failure),
-            Ok((request, completed)) => match self.library(completed).call(request).await {
-                Ok(response) => {
-                    let refused = Refused {
-                        status: response.status(),
-                        state,
-                        signed: &signed,
-                        query: uri.query(),
-                        is_service,
-                        home: self.shared.region.as_ref(),
-                    };
-                    // The operation is noted only after the signature was accepted.
-                    if refused.status == StatusCode::FORBIDDEN && state.operation().is_none() {
-                        let (api, key) = (&self.shared.api, signed.claimed_key(uri.query()));
-                        let why = "the signature is wrong or has expired";
-                        api.access.count_failed_authentication(
-                            &api.sent_by(state, client),
-                            &key.unwrap_or_default(),
-                            why,
-                        );
-                    }
-                    finish(&about, response, &refused)
-                }
-                Err(error) => {
-                    tracing::error!(
-                        { telemetry::REQUEST_ID } = %state.id,
-                        %error,
-                        "the protocol library gave no answer"
-                    );
-                    about.fail(Failure::of(Code::InternalError))
-                }
-            },
+        // The rare branches are boxed, so that other requests do not carry their size.
+        let mut response = if method == Method::OPTIONS {
+            preflight(&about, &head, &cross_origin)
+        } else if let Some(bucket) = &site {
+            let site = SiteRequest { api: &shared.api, about: &about, state, head: &head, bucket };
+            named(Box::pin(site.respond()).await, website::operation_name(&method))
+        } else if let Some(bucket) = shared.form_bucket(&head) {
+            let stored = Box::pin(shared.post_form(&head, &bucket, body, state)).await;
+            stored.unwrap_or_else(|failure| {
+                failure.log(state);
+                about.fail(failure)
+            })
+        } else {
+            self.call_library(&about, &uri, Request::from_parts(head, body), state).await
         };
         // The next bytes on the connection may be the rest of the unread body. They may also be the
         // next request, if the client was waiting for `100 Continue` and never sent the body. There
@@ -172,7 +167,59 @@ impl S3Gateway {
             response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
         }
         about.sign(&mut response);
+        if !is_console {
+            shared.origins.add_headers(cross_origin, response.headers_mut());
+        }
         response
+    }
+
+    async fn call_library<B>(
+        &self,
+        about: &About<'_>,
+        uri: &Uri,
+        request: Request<B>,
+        state: &Arc<RequestState>,
+    ) -> Response<Body>
+    where
+        B: hyper::body::Body<Data = Bytes> + Send + Unpin + 'static,
+        B::Error: Into<StdError>,
+    {
+        let signed = Signed::of(request.headers());
+        let client = request.extensions().get::<Client>().copied();
+        let is_service = uri.path() == "/" && !self.host_names_bucket(request.headers());
+        let admitted = admit(uri, request.headers(), &signed);
+        let prepared = admitted.and_then(|()| self.shared.prepare(request, state, &signed));
+        let (request, completed) = match prepared {
+            Ok(prepared) => prepared,
+            Err(failure) => return about.fail(failure),
+        };
+        let response = match self.library(completed).call(request).await {
+            Ok(response) => response,
+            Err(error) => {
+                tracing::error!(
+                    { telemetry::REQUEST_ID } = %state.id,
+                    %error,
+                    "the protocol library gave no answer"
+                );
+                return about.fail(Failure::of(Code::InternalError));
+            }
+        };
+        let refused = Refused {
+            status: response.status(),
+            state,
+            signed: &signed,
+            query: uri.query(),
+            is_service,
+            home: self.shared.region.as_ref(),
+        };
+        // The operation is noted only after the signature was accepted.
+        if refused.status == StatusCode::FORBIDDEN && state.operation().is_none() {
+            let (api, key) = (&self.shared.api, signed.claimed_key(uri.query()));
+            let why = "the signature is wrong or has expired";
+            let sent = api.sent_by(state, client);
+            api.access.count_failed_authentication(&sent, &key.unwrap_or_default(), why);
+        }
+        finish(about, response, &refused)
     }
 
     fn library(&self, completed: bool) -> &S3Service {
@@ -193,7 +240,6 @@ impl Shared {
         B::Error: Into<StdError>,
     {
         let (mut parts, body) = request.into_parts();
-        self.reject_form_upload(&parts)?;
         let version = parts.uri.query().and_then(Version::of);
         if let Some((version, query)) = version.zip(parts.uri.query()) {
             presigned::count_in(version, query, &mut parts.headers)?;
@@ -240,7 +286,15 @@ impl Shared {
     }
 
     fn host_bucket(&self, headers: &HeaderMap) -> Option<String> {
-        self.hosts.bucket(headers.get(HOST)?.to_str().ok()?)
+        self.hosts.bucket_in(headers)
+    }
+
+    /// The bucket that the host or the path names; empty if there is none.
+    fn bucket_of(&self, head: &Parts) -> String {
+        self.host_bucket(&head.headers).unwrap_or_else(|| {
+            let path = percent_decode_str(head.uri.path()).decode_utf8_lossy();
+            path.split('/').nth(1).unwrap_or_default().to_owned()
+        })
     }
 
     /// Whether the body may be an XML document that is sent whole.
@@ -252,22 +306,34 @@ impl Shared {
             && !signature::is_chunked(&request.headers)
     }
 
-    /// Rejects `PostObject`: a form that is posted to a bucket, with no other operation in the query.
-    fn reject_form_upload(&self, request: &Parts) -> Result<(), Failure> {
-        let is_form = request.method == Method::POST
-            && request.headers.get(CONTENT_TYPE).is_some_and(normalize::is_form);
-        if !is_form {
-            return Ok(());
-        }
-        let mut query = form_urlencoded::parse(request.uri.query().unwrap_or_default().as_bytes());
-        let object = Target::parse(request.uri.path(), self.host_bucket(&request.headers));
-        if object.is_some() || query.any(|(name, _)| name == "delete") {
-            return Ok(());
-        }
-        Err(Failure::new(
-            Code::NotImplemented,
-            "Uploads by HTML forms (PostObject) are not implemented here: use PutObject.",
-        ))
+    /// The bucket that a form is posted to, if the request is a `PostObject`.
+    fn form_bucket(&self, head: &Parts) -> Option<String> {
+        let object = || Target::parse(head.uri.path(), self.host_bucket(&head.headers));
+        (form::is_upload(head) && object().is_none()).then(|| self.bucket_of(head))
+    }
+
+    async fn post_form<B>(
+        &self,
+        head: &Parts,
+        bucket: &str,
+        body: B,
+        state: &Arc<RequestState>,
+    ) -> Result<Response<Body>, Failure>
+    where
+        B: hyper::body::Body<Data = Bytes> + Send + Unpin + 'static,
+        B::Error: Into<StdError>,
+    {
+        check_head(&head.uri, &head.headers)?;
+        let form = FormRequest {
+            api: &self.api,
+            runtime: &*self.runtime,
+            accepts_signature_v2: self.signature_v2,
+            state,
+            head,
+            bucket,
+        };
+        let body = Inbound::new(body, Arc::clone(state), Arc::clone(&self.runtime));
+        form.respond(Body::http_body_unsync(body)).await
     }
 
     /// The ids of one start do not repeat, and those of the next start look different.
@@ -323,7 +389,7 @@ fn protocol(config: &GatewayConfig) -> S3Config {
     protocol.expected_region = config.region.as_ref().map(Region::to_s3s);
     protocol.sig_v4_allowed_services = vec!["s3".to_owned()];
     protocol.enable_sig_v2 = config.signature_v2;
-    // Forms are refused before the library sees them; these bound what it would hold otherwise.
+    // Forms never reach the library; these bound what it would hold otherwise.
     protocol.post_object_max_file_size = 1;
     protocol.form_max_fields_size = 64 << 10;
     protocol
@@ -347,36 +413,38 @@ fn host_id(rand: &dyn coffer_types::Rand) -> HeaderValue {
 }
 
 /// Refuses requests that are refused whoever sent them.
-fn admit(
-    about: &About<'_>,
-    uri: &Uri,
-    headers: &HeaderMap,
-    signed: &Signed,
-) -> Result<(), Failure> {
+fn admit(uri: &Uri, headers: &HeaderMap, signed: &Signed) -> Result<(), Failure> {
+    check_head(uri, headers)?;
+    signature::check_date(headers)?;
+    mend::check_values(uri)?;
+    mend::check_length(headers)?;
+    signed.check_chunks(uri.query())
+}
+
+/// Rejects oversized headers and a malformed URI.
+fn check_head(uri: &Uri, headers: &HeaderMap) -> Result<(), Failure> {
     let size: usize =
         headers.iter().map(|(name, value)| name.as_str().len() + value.len() + 4).sum();
     if size > HEADERS_MAX {
         let failure = Failure::of(Code::RequestHeaderSectionTooLarge);
         return Err(failure.element("MaxSizeAllowed", HEADERS_MAX.to_string()));
     }
-    signature::check_date(headers)?;
-    mend::check_encoding(uri)?;
-    mend::check_values(uri)?;
-    if *about.method == Method::OPTIONS {
-        return Err(no_cors(headers));
-    }
-    mend::check_length(headers)?;
-    signed.check_chunks(uri.query())
+    mend::check_encoding(uri)
 }
 
-/// The response to the request that browsers send before one from another origin. No bucket allows
-/// those ("OPTIONS object" of the S3 API reference).
-fn no_cors(headers: &HeaderMap) -> Failure {
-    if headers.contains_key(ORIGIN) {
-        return Failure::of(Code::AccessForbidden);
-    }
-    let message = "Insufficient information. Origin request header needed.";
-    Failure::new(Code::BadRequest, message)
+/// The response to `OPTIONS`, without its CORS headers.
+fn preflight(about: &About<'_>, head: &Parts, cross_origin: &CrossOrigin) -> Response<Body> {
+    let response = match cross_origin.check_preflight(&head.headers) {
+        Ok(()) => Response::new(Body::empty()),
+        Err(failure) => about.fail(failure),
+    };
+    named(response, cors::PREFLIGHT)
+}
+
+/// Names an operation that is not in the table of the S3 API.
+fn named(mut response: Response<Body>, operation: &'static str) -> Response<Body> {
+    response.extensions_mut().insert(OperationName(operation));
+    response
 }
 
 /// Completes what the protocol library answered.

@@ -19,7 +19,7 @@ use coffer_s3_gateway::Visitor;
 use coffer_types::RequestId;
 use futures::FutureExt;
 use hyper::body::Incoming;
-use hyper::{Method, Request, Response, header};
+use hyper::{HeaderMap, Method, Request, Response, header};
 
 use crate::config::BodyLimits;
 use crate::http::body::{CountedBody, Progress, RequestBody, ResponseBody, TooSlow};
@@ -59,7 +59,7 @@ pub(crate) trait Backend: Send + Sync + 'static {
 /// The settings of the S3 handler.
 #[derive(Clone, Debug)]
 pub(crate) struct S3HandlerConfig {
-    /// Domains whose subdomains name buckets.
+    /// Domains whose subdomains name buckets, for the S3 API or as websites.
     pub(crate) domains: Vec<String>,
     /// Bytes of a request's line and headers.
     pub(crate) header_bytes: usize,
@@ -142,15 +142,17 @@ impl<F: Backend> S3Handler<F> {
         };
         // Whatever error the gateway returned for the incomplete body, the cause was the slow
         // client.
-        match progress.too_slow() {
-            Some(TooSlow::Stalled) if !response.status().is_success() => {
-                refuse(S3Error::REQUEST_TIMEOUT)
+        let error = match progress.too_slow() {
+            Some(_) if response.status().is_success() || response.status().is_redirection() => {
+                return response;
             }
-            Some(TooSlow::BelowRate) if !response.status().is_success() => {
-                refuse(S3Error::BELOW_RATE)
-            }
-            _ => response,
-        }
+            Some(TooSlow::Stalled) => S3Error::REQUEST_TIMEOUT,
+            Some(TooSlow::BelowRate) => S3Error::BELOW_RATE,
+            None => return response,
+        };
+        let mut timeout = refuse(error);
+        copy_cors_headers(response.headers(), timeout.headers_mut());
+        timeout
     }
 
     /// Handles a request of this client, counts it, and logs it.
@@ -215,6 +217,15 @@ impl crate::http::body::Ending for Option<Exchange> {
     }
 }
 
+/// Lets a page of another origin read an error that replaces the gateway's response.
+fn copy_cors_headers(from: &HeaderMap, to: &mut HeaderMap) {
+    for (name, value) in from {
+        if name == header::VARY || name.as_str().starts_with("access-control-") {
+            to.append(name, value.clone());
+        }
+    }
+}
+
 /// Bytes of a request's line and headers, as sent over the network.
 fn head_bytes<B>(request: &Request<B>) -> usize {
     let line = request.method().as_str().len() + request.uri().path().len();
@@ -233,6 +244,8 @@ fn names_bucket<B>(request: &Request<B>, domains: &[String]) -> bool {
     // Cuts off the port. An IPv6 address without a port loses its end instead, but it is in no
     // domain anyway.
     let host = host.rsplit_once(':').map_or(host, |(name, _)| name).to_ascii_lowercase();
+    // A dot at the end only says that the name is fully qualified.
+    let host = host.strip_suffix('.').unwrap_or(&host);
     domains.iter().any(|domain| {
         host.strip_suffix(domain.as_str()).is_some_and(|rest| rest.len() > 1 && rest.ends_with('.'))
     })
