@@ -1,21 +1,22 @@
 //! Turns changes into one command.
 
-use coffer_types::ObjectKey;
+use coffer_types::{ObjectKey, UploadId};
 
 use super::{Change, CommitError, Staged};
 use crate::bucket::BucketRef;
 use crate::extents::Written;
 use crate::limits::ROWS_MAX;
 use crate::metadata::command::{
-    Command, CopyVersion, NewPart, Outcome, PartBytes, PutVersion, SourceVersion, Write,
+    Command, CopyVersion, NewExtent, NewPart, Outcome, PartBytes, PutVersion, SourceVersion, Write,
+    WriteExtras,
 };
 use crate::metadata::query;
-use crate::model::TagRow;
+use crate::model::EncryptionInfo;
 use crate::multipart::{UploadRef, complete};
 use crate::object::copy::NewMetadata;
 use crate::object::copy::source::in_source;
 use crate::object::find::{self, Target};
-use crate::object::intake::Taken;
+use crate::object::intake::{Recorded, Taken};
 use crate::object::{self, ETag, ObjectError, WriteCondition};
 use crate::ports::SmallShard;
 use crate::store::Store;
@@ -88,36 +89,38 @@ impl Plan {
         let bucket = target.bucket;
         Ok(match change {
             Change::Put { key, body, metadata, condition } => {
-                let Taken { size, verified, extents, small, written } = of_group(body, target);
-                self.keep(extents.len(), small, written);
+                let Kept { size, extents, recorded } = self.keep(of_group(body, target));
                 let NewMetadata { headers, user_metadata } = metadata;
                 Write::Put(PutVersion {
                     bucket,
                     key,
                     size,
-                    etag: TagRow::Md5(verified.md5),
+                    etag: recorded.etag,
                     headers,
                     user_metadata,
-                    checksums: verified.checksums,
+                    checksums: recorded.checksums,
                     extents,
                     condition,
                     class: 0,
                 })
+                .with_extras(WriteExtras { attributes: None, sealed: recorded.sealed })
             }
             Change::Part { upload: (key, upload), number, body } => {
-                let Taken { size, verified, extents, small, written } = of_group(body, target);
-                self.keep(extents.len(), small, written);
+                let taken = of_group(body, target);
+                check_encryption(target, &key, upload, &taken)?;
+                let Kept { size, extents, recorded } = self.keep(taken);
                 Write::Part(NewPart {
                     bucket,
                     key,
                     upload,
                     number,
                     size,
-                    etag: TagRow::Md5(verified.md5),
-                    crc64: verified.crc64,
-                    checksums: verified.checksums,
+                    etag: recorded.etag,
+                    crc64: recorded.crc64,
+                    checksums: recorded.checksums,
                     bytes: PartBytes::New(extents),
                 })
+                .with_extras(WriteExtras { attributes: None, sealed: recorded.sealed })
             }
             Change::Copy { key, from, etag, metadata, condition } => {
                 let copy = self.copy(target, (from, etag), (key, metadata, condition));
@@ -126,7 +129,8 @@ impl Plan {
             Change::Complete { key, upload: (begun_for, upload), size } => {
                 let upload =
                     UploadRef { bucket: named.clone(), key: begun_for, upload, customer_key: None };
-                Write::Complete(complete::plan_all(store, target, upload, size)?, key)
+                let plan = complete::plan_all(store, target, upload, size)?;
+                Write::Complete(plan.completion, key).with_extras(plan.extras)
             }
             Change::Delete { key, condition } => Write::Delete(bucket, key, condition),
             Change::Require { key, condition } => Write::Require(bucket, key, condition),
@@ -134,10 +138,13 @@ impl Plan {
         })
     }
 
-    fn keep(&mut self, extents: usize, small: Vec<SmallShard>, written: Written) {
-        self.rows += extents;
+    fn keep(&mut self, taken: Taken) -> Kept {
+        let recorded = taken.recorded();
+        let Taken { size, extents, small, written, .. } = taken;
+        self.rows += extents.len();
         self.small.extend(small);
         self.written.push(written);
+        Kept { size, extents, recorded }
     }
 
     fn copy(
@@ -150,7 +157,7 @@ impl Plan {
         if etag.is_some_and(|etag| etag != row.etag.to_etag()) {
             return Err(ObjectError::PreconditionFailed("If-Match"));
         }
-        let runs = query::runs_of(&target.view, target.bucket, &row, 0, row.size)?;
+        let runs = query::stored_runs(&target.view, target.bucket, &row)?;
         let parts = row.parts.as_ref().map_or(0, |parts| parts.layout.count());
         self.rows += usize::from(parts) + 2 * runs.len();
         let own = NewMetadata { headers: row.headers, user_metadata: row.user_metadata };
@@ -167,6 +174,26 @@ impl Plan {
             class: row.class,
         })
     }
+}
+
+/// What a write needs of a body that the plan has taken over.
+struct Kept {
+    size: u64,
+    extents: Vec<NewExtent>,
+    recorded: Recorded,
+}
+
+/// A staged body is encrypted as its bucket's default was then. If that has changed since the upload
+/// began, the upload cannot be continued. It counts as gone, so that its client starts again.
+fn check_encryption(
+    target: &Target,
+    key: &ObjectKey,
+    upload: UploadId,
+    part: &Taken,
+) -> Result<(), ObjectError> {
+    let row = query::upload(target.key(key), upload)?.ok_or(ObjectError::NoSuchUpload)?;
+    let of_upload = row.key_envelope.as_deref().and_then(EncryptionInfo::of_envelope);
+    if of_upload == part.encryption() { Ok(()) } else { Err(ObjectError::NoSuchUpload) }
 }
 
 fn of_group(body: Staged, target: &Target) -> Taken {

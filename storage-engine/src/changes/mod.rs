@@ -27,7 +27,8 @@ pub enum Change {
     /// Puts what was staged.
     Put { key: ObjectKey, body: Staged, metadata: NewMetadata, condition: WriteCondition },
     /// Copies the current version of `from` by reference, without reading it. It has to have the
-    /// entity tag, if one is given. Without `metadata`, the copy gets that of its source.
+    /// entity tag, if one is given. Without `metadata`, the copy gets that of its source. It is
+    /// encrypted as its source is.
     Copy {
         key: ObjectKey,
         from: ObjectKey,

@@ -8,16 +8,18 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::bucket::BucketRef;
 use crate::extents::Opened;
-use crate::metadata::rows::{ExtentRun, cut};
-use crate::model::TagRow;
+use crate::keys::{self, EncryptionInfo, Span};
+use crate::metadata::rows::ExtentRun;
 use crate::object::body::Body;
 use crate::object::get::ByteStream;
-use crate::object::intake::{self, Taken};
+use crate::object::get::content::{Content, once};
+use crate::object::intake::{self, Reception, Taken};
 use crate::object::{ETag, ObjectError, find};
 use crate::store::Store;
 
-/// A body that was received and hashed. A large one is durable; a small one is written with its
-/// commit. Dropping it gives its space back, and so does the next start after a crash.
+/// A body that was received, hashed, and encrypted as its bucket does by default. A large one is
+/// durable; a small one is written with its commit.
+/// Dropping it gives its space back, and so does the next start after a crash.
 pub struct Staged {
     store: Store,
     pub(super) group: GroupId,
@@ -31,8 +33,12 @@ pub(crate) async fn stage(
     body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<Staged, ObjectError> {
     store.refuse_if_full()?;
-    let group = find::target(store, bucket)?.group;
-    let taken = Box::new(intake::take(store, group, length, body).await?);
+    let target = find::target(store, bucket)?;
+    let (group, encryption) = (target.group, keys::effective(store, &target.row, None));
+    drop(target);
+    let key = keys::for_write(store, bucket, encryption).await?;
+    let how = Reception { group, announced: length, algorithms: body.algorithms(), key };
+    let taken = Box::new(intake::take_with(store, how, body).await?);
     Ok(Staged { store: store.clone(), group, taken })
 }
 
@@ -44,7 +50,17 @@ impl Staged {
 
     /// The entity tag that its object will have.
     pub fn etag(&self) -> ETag {
-        TagRow::Md5(self.taken.verified.md5).to_etag()
+        self.taken.recorded().etag.to_etag()
+    }
+
+    /// Its MD5, which is not the entity tag if a named key encrypts it.
+    pub fn md5(&self) -> [u8; 16] {
+        self.taken.verified.md5
+    }
+
+    /// How it is encrypted, if it is.
+    pub fn encryption(&self) -> Option<EncryptionInfo> {
+        self.taken.encryption()
     }
 
     /// The checksums that the body has asked for.
@@ -54,16 +70,21 @@ impl Staged {
 
     /// Opens at most `len` of its bytes, from `first` on. They can be read as long as it exists.
     pub async fn read(&self, first: u64, len: u64) -> Result<ByteStream, ObjectError> {
-        let once = |bytes| stream::once(std::future::ready(Ok(bytes))).boxed();
-        let whole = self.taken.extents.iter();
-        let whole = whole.map(|new| ExtentRun { extent: new.id, offset: 0, len: new.len });
-        let runs = cut(&whole.collect::<Vec<_>>(), 0, first, len);
-        let Some(run) = runs.first() else { return Ok(stream::empty().boxed()) };
-        if let Some(small) = self.taken.small.first() {
-            let [first, len] = [run.offset, run.len].map(|it| usize::try_from(it).expect("small"));
-            return Ok(once(small.bytes.slice(first..first + len)));
-        }
-        Ok(match self.store.extents().open(self.group, &runs).await? {
+        let Taken { size, extents, small, key, .. } = &*self.taken;
+        let whole = extents.iter().map(|new| ExtentRun { extent: new.id, offset: 0, len: new.len });
+        let range = Span { first, len: len.min(size.saturating_sub(first)) };
+        let content =
+            Content::of_body(&self.store, &whole.collect::<Vec<_>>(), *size, key.clone(), range);
+        let stored = match (small.first(), content.runs.first()) {
+            (Some(small), Some(run)) => {
+                let [first, len] =
+                    [run.offset, run.len].map(|it| usize::try_from(it).expect("small"));
+                Some(Opened::Whole(small.bytes.slice(first..first + len)))
+            }
+            _ => content.read(&self.store, self.group).await?,
+        };
+        let Some(stored) = stored else { return Ok(stream::empty().boxed()) };
+        Ok(match content.decrypt(&self.store, stored)? {
             Opened::Whole(bytes) => once(bytes),
             Opened::Pieces(pieces) => pieces.map_err(ObjectError::from).boxed(),
         })

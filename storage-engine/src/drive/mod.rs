@@ -1,6 +1,6 @@
 //! Drives: segments over a file system.
 
-mod buffers;
+pub(crate) mod buffers;
 pub(crate) mod bulk;
 pub(crate) mod capacity;
 pub(crate) mod compaction;

@@ -1,14 +1,22 @@
-//! Encryption of secrets with the store key, before they are written to the log.
+//! Ciphers and keys as values. Here, secrets are encrypted with the store key before they are
+//! written to the log; `frames`, `data_key` and `keyring` are for objects.
 //!
 //! A sealed value is a version byte (1), a random 12-byte nonce, the AES-256-GCM ciphertext and its
 //! 16-byte tag. The tag also covers the name of the value, so that a sealed value cannot be moved
 //! to another name.
+
+mod data_key;
+pub(crate) mod frames;
+mod keyring;
 
 use std::fmt;
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use coffer_types::Rand;
 use zeroize::Zeroizing;
+
+pub(crate) use self::data_key::DataKey;
+pub(crate) use self::keyring::{CachedKeys, KeyRecord, KeySet, KeyVersion, Keyring, MasterKey};
 
 /// The version that is written.
 const VERSION: u8 = 1;

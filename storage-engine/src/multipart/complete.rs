@@ -3,12 +3,17 @@
 use coffer_types::{ChecksumValue, PartNumber};
 
 use super::composite::Composite;
-use super::{CompleteDone, CompleteUpload, ListedPart, UploadChecksum, UploadRef};
+use super::list::revealed;
+use super::{CompleteDone, CompleteUpload, ListedPart, UploadChecksum, UploadRef, part};
+use crate::encryption::DataKey;
+use crate::keys;
 use crate::md5::Md5;
-use crate::metadata::command::{Command, Completion, Outcome};
+use crate::metadata::command::{Command, Completion, Outcome, Sealed, WriteExtras};
 use crate::metadata::rows::{CompletionRow, PartRow, UploadRow};
 use crate::metadata::{condition, query};
+use crate::model::EncryptionInfo;
 use crate::object::find::Target;
+use crate::object::put::Destination;
 use crate::object::{ObjectError, VersionId, find};
 use crate::store::Store;
 
@@ -28,18 +33,22 @@ pub(crate) async fn complete(
         let Some(row) = query::upload(at, complete.upload.upload)? else {
             let before = query::completion(at, complete.upload.upload)?;
             let before = before.filter(|before| before.list == list);
-            return before.map(answer_again).ok_or(ObjectError::NoSuchUpload);
+            let before = before.ok_or(ObjectError::NoSuchUpload)?;
+            return answer_again(store, &target, &complete.upload, before);
         };
         let current = query::current(at)?;
         condition::check(&complete.condition, current.as_ref())
             .map_err(|outcome| super::refusal(outcome, &complete.upload.bucket))?;
-        let completion = plan(store, &target, &complete, &row, list)?;
-        let group = target.group;
+        let Plan { completion, extras, done } = plan(store, &target, &complete, &row, list)?;
+        let to = Destination::of(&target);
         drop(target);
-        let done = done(&completion);
-        match store.propose(group, Command::CompleteUpload(completion)).await? {
+        let command = Command::CompleteUpload(completion).with_extras(extras);
+        match store.propose(to.group, command).await? {
             Outcome::Put { version, versioned, .. } => {
-                return Ok(CompleteDone { version: versioned.then(|| version.into()), ..done });
+                let UploadRef { bucket, key, .. } = &complete.upload;
+                let expiration = to.expiration(store, bucket, key, version.into());
+                let version = versioned.then(|| version.into());
+                return Ok(CompleteDone { version, expiration, ..done });
             }
             // Another request completed or aborted the upload, or added a part: try again with its
             // current state.
@@ -50,13 +59,20 @@ pub(crate) async fn complete(
     Err(ObjectError::Conflict)
 }
 
+/// The command that completes an upload, and what is known of its result.
+pub(crate) struct Plan {
+    pub(crate) completion: Completion,
+    pub(crate) extras: WriteExtras,
+    done: CompleteDone,
+}
+
 /// Builds the command that completes an upload with all the parts that it has now.
 pub(crate) fn plan_all(
     store: &Store,
     target: &Target,
     upload: UploadRef,
     size: u64,
-) -> Result<Completion, ObjectError> {
+) -> Result<Plan, ObjectError> {
     let row = query::upload(target.key(&upload.key), upload.upload)?;
     let row = row.ok_or(ObjectError::NoSuchUpload)?;
     let listed = |(number, row): (PartNumber, PartRow)| ListedPart {
@@ -65,6 +81,7 @@ pub(crate) fn plan_all(
         checksums: row.checksums,
     };
     let parts = query::parts_after(&target.view, target.bucket, upload.upload.0, 0);
+    let parts = revealed(store, parts, upload.customer_key.as_ref());
     let parts: Vec<_> = parts.map(|part| part.map(listed)).collect::<Result<_, _>>()?;
     check_order(&parts)?;
     let (checksum, checksum_kind, condition) = Default::default();
@@ -107,16 +124,78 @@ fn plan(
     complete: &CompleteUpload,
     upload_row: &UploadRow,
     list: [u8; 16],
-) -> Result<Completion, ObjectError> {
+) -> Result<Plan, ObjectError> {
     check_kind(complete, upload_row.checksum)?;
+    let key = upload_key(store, complete, upload_row)?;
+    let Listed { whole, leaves_parts, stored_size } =
+        add_up(store, target, complete, upload_row, key.is_some())?;
+    let (etag, checksum, checksum_kind, layout) = whole.finish();
+    if let Some(expected) = complete.size.filter(|expected| *expected != layout.size()) {
+        return Err(ObjectError::WrongUploadSize { expected, actual: layout.size() });
+    }
+    if complete.checksum.as_ref().is_some_and(|expected| *expected != checksum) {
+        return Err(ObjectError::ChecksumMismatch { actual: checksum });
+    }
+    let envelope = upload_row.key_envelope.clone();
+    // Without the key, the checksums of the parts could not be read.
+    let mut checksums =
+        if envelope.is_some() && key.is_none() { Vec::new() } else { vec![checksum] };
+    let done = CompleteDone {
+        version: None,
+        etag: etag.to_etag(),
+        size: layout.size(),
+        checksums: checksums.clone(),
+        checksum_kind,
+        parts: layout.count(),
+        encryption: envelope.as_deref().and_then(EncryptionInfo::of_envelope),
+        expiration: None,
+    };
+    if let Some(key) = key {
+        key.toggle_checksums(&mut checksums, checksum_kind, &done.etag);
+    }
+    let completion = Completion {
+        bucket: target.bucket,
+        key: complete.upload.key.clone(),
+        upload: complete.upload.upload,
+        changed: upload_row.changed,
+        layout,
+        leaves_parts,
+        etag,
+        checksums,
+        checksum_kind,
+        list,
+        remember_ms: u64::try_from(store.limits().remember_completion.as_millis())
+            .unwrap_or(u64::MAX),
+        condition: complete.condition.clone(),
+    };
+    let sealed = envelope.map(|envelope| Sealed { stored_size, envelope });
+    Ok(Plan { completion, extras: WriteExtras { attributes: None, sealed }, done })
+}
+
+/// The parts that a completion lists.
+struct Listed {
+    whole: Composite,
+    /// Whether the upload has others.
+    leaves_parts: bool,
+    stored_size: u64,
+}
+
+/// Checks the listed parts against the stored ones.
+fn add_up(
+    store: &Store,
+    target: &Target,
+    complete: &CompleteUpload,
+    upload_row: &UploadRow,
+    has_key: bool,
+) -> Result<Listed, ObjectError> {
     let mut whole = Composite::new(upload_row.checksum.unwrap_or(UploadChecksum::DEFAULT));
     let mut listed = complete.parts.iter().peekable();
-    let mut leaves_parts = false;
+    let (mut leaves_parts, mut stored_size) = (false, 0);
     // All parts except the last have a minimum size.
     let mut small = None;
     let upload = complete.upload.upload;
     for part in query::parts_after(&target.view, target.bucket, upload.0, 0) {
-        let (number, row) = part?;
+        let (number, mut row) = part?;
         let Some(wanted) = listed.next_if(|wanted| wanted.number == number) else {
             if let Some(missing) = listed.peek().filter(|wanted| wanted.number < number) {
                 return Err(ObjectError::InvalidPart { number: missing.number });
@@ -128,7 +207,12 @@ fn plan(
         if row.extents.iter().any(|run| store.failed_reads().parts().contains_key(&run.extent)) {
             return Err(ObjectError::InvalidPart { number });
         }
+        let (envelope, customer_key) = (row.key_envelope.as_deref(), &complete.upload.customer_key);
+        if has_key && let Some(key) = keys::for_read(store, envelope, customer_key.as_ref())? {
+            part::unmask(&mut row, &key);
+        }
         whole.push(wanted, &row)?;
+        stored_size += row.stored_size;
         if let Some(error) = small {
             return Err(error);
         }
@@ -138,28 +222,25 @@ fn plan(
     if let Some(missing) = listed.next() {
         return Err(ObjectError::InvalidPart { number: missing.number });
     }
-    let (etag, checksum, checksum_kind, layout) = whole.finish();
-    if let Some(expected) = complete.size.filter(|expected| *expected != layout.size()) {
-        return Err(ObjectError::WrongUploadSize { expected, actual: layout.size() });
+    Ok(Listed { whole, leaves_parts, stored_size })
+}
+
+/// The data key of an encrypted upload. The client's key is needed only for checksums, so a
+/// completion that involves none may come without it.
+fn upload_key(
+    store: &Store,
+    complete: &CompleteUpload,
+    row: &UploadRow,
+) -> Result<Option<Box<DataKey>>, ObjectError> {
+    let (envelope, customer_key) = (row.key_envelope.as_deref(), &complete.upload.customer_key);
+    let has_checksums = row.checksum.is_some()
+        || complete.checksum.is_some()
+        || complete.parts.iter().any(|part| !part.checksums.is_empty());
+    let encryption = envelope.and_then(EncryptionInfo::of_envelope);
+    if encryption == Some(EncryptionInfo::Customer) && customer_key.is_none() && !has_checksums {
+        return Ok(None);
     }
-    if complete.checksum.as_ref().is_some_and(|expected| *expected != checksum) {
-        return Err(ObjectError::ChecksumMismatch { actual: checksum });
-    }
-    Ok(Completion {
-        bucket: target.bucket,
-        key: complete.upload.key.clone(),
-        upload,
-        changed: upload_row.changed,
-        layout,
-        leaves_parts,
-        etag,
-        checksums: vec![checksum],
-        checksum_kind,
-        list,
-        remember_ms: u64::try_from(store.limits().remember_completion.as_millis())
-            .unwrap_or(u64::MAX),
-        condition: complete.condition.clone(),
-    })
+    Ok(keys::for_read(store, envelope, customer_key.as_ref())?)
 }
 
 fn too_small(number: PartNumber, row: &PartRow, min: u64) -> Option<ObjectError> {
@@ -182,29 +263,26 @@ fn check_kind(
     Ok(())
 }
 
-fn done(completion: &Completion) -> CompleteDone {
-    CompleteDone {
-        encryption: None,
-        expiration: None,
-        version: None,
-        etag: completion.etag.to_etag(),
-        size: completion.layout.size(),
-        checksums: completion.checksums.clone(),
-        checksum_kind: completion.checksum_kind,
-        parts: completion.layout.count(),
-    }
-}
-
 /// The result that the first completion returned.
-fn answer_again(row: CompletionRow) -> CompleteDone {
-    CompleteDone {
-        encryption: None,
-        expiration: None,
-        version: row.versioned.then(|| VersionId::from(row.version)),
+fn answer_again(
+    store: &Store,
+    target: &Target,
+    upload: &UploadRef,
+    row: CompletionRow,
+) -> Result<CompleteDone, ObjectError> {
+    let (envelope, version) = (row.key_envelope.as_deref(), VersionId::from(row.version));
+    let key = keys::for_metadata(store, envelope, upload.customer_key.as_ref())?;
+    let mut done = CompleteDone {
+        version: row.versioned.then_some(version),
         etag: row.etag.to_etag(),
         size: row.size,
         checksums: row.checksums,
         checksum_kind: row.checksum_kind,
         parts: row.parts,
-    }
+        encryption: envelope.and_then(EncryptionInfo::of_envelope),
+        expiration: Destination::of(target).expiration(store, &upload.bucket, &upload.key, version),
+    };
+    let CompleteDone { checksums, checksum_kind, etag, encryption, .. } = &mut done;
+    keys::reveal(key.as_deref(), encryption.as_ref(), checksums, *checksum_kind, etag);
+    Ok(done)
 }

@@ -49,6 +49,17 @@ pub struct BeginUpload {
     pub options: WriteOptions,
 }
 
+/// An upload that has begun.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BeginDone {
+    /// Its id.
+    pub upload: UploadId,
+    /// How it is encrypted, if it is.
+    pub encryption: Option<EncryptionInfo>,
+    /// When a lifecycle rule will abort it, if one will.
+    pub expiration: Option<Expiration>,
+}
+
 /// Which upload a call is about.
 #[derive(Clone, Debug)]
 pub struct UploadRef {
@@ -87,7 +98,7 @@ pub struct CopyPart {
 /// A part that is durable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartDone {
-    /// Its entity tag: the MD5 of its bytes.
+    /// Its entity tag: the MD5 of its bytes, unless its encryption hides that.
     pub etag: ETag,
     /// Its size in bytes.
     pub size: u64,
@@ -175,6 +186,28 @@ pub struct PartPage {
     pub checksum: Option<UploadChecksum>,
     /// Storage class of the object; 0 is the standard one.
     pub class: u8,
+    /// How the parts are encrypted, if they are.
+    pub encryption: Option<EncryptionInfo>,
+    /// Of an open upload: when a lifecycle rule will abort it, if one will.
+    pub expiration: Option<Expiration>,
+}
+
+impl AsRef<UploadRef> for PutPart {
+    fn as_ref(&self) -> &UploadRef {
+        &self.upload
+    }
+}
+
+impl AsRef<UploadRef> for CopyPart {
+    fn as_ref(&self) -> &UploadRef {
+        &self.upload
+    }
+}
+
+impl AsRef<UploadRef> for CompleteUpload {
+    fn as_ref(&self) -> &UploadRef {
+        &self.upload
+    }
 }
 
 /// The error for a refused command about an upload.

@@ -2,35 +2,46 @@
 
 use std::pin::{Pin, pin};
 
-use coffer_types::{BucketId, ChecksumAlgorithm, GroupId, PartNumber};
+use coffer_types::{BucketId, ChecksumAlgorithm, ChecksumValue, GroupId, PartNumber};
 
 use super::{CopyPart, PartDone, PutPart, UploadChecksum, UploadRef};
+use crate::encryption::DataKey;
+use crate::keys::{self, KeyAccessError, Span};
 use crate::limits::{OBJECT_MAX, ROWS_MAX};
-use crate::metadata::command::{Command, NewPart, Outcome, PartBytes};
-use crate::metadata::query;
-use crate::model::TagRow;
+use crate::metadata::command::{Command, NewPart, Outcome, PartBytes, WriteExtras};
+use crate::metadata::rows::PartRow;
+use crate::metadata::{MetadataError, query};
+use crate::model::{CustomerKey, EncryptionInfo};
 use crate::object::body::Body;
 use crate::object::copy::source::{Source, from_source, in_source};
 use crate::object::copy::{CopySource, TRIES};
-use crate::object::digest::Verified;
-use crate::object::intake::{self, Taken};
+use crate::object::intake::{self, Reception, Recorded, Taken};
 use crate::object::{ChecksumKind, ObjectError, find};
 use crate::ports::SmallShard;
 use crate::store::Store;
 
-/// An upload that was open a moment ago.
+/// An upload that was open a moment ago, and the number of the part to put into it.
 #[derive(Clone, Copy)]
-struct Open {
+struct Open<'a> {
+    upload: &'a UploadRef,
+    number: PartNumber,
     bucket: BucketId,
     group: GroupId,
     checksum: Option<UploadChecksum>,
 }
 
-fn find_open(store: &Store, upload: &UploadRef) -> Result<Open, ObjectError> {
+/// Also returns a fresh key for the part, if the upload is encrypted.
+fn find_open<'a>(
+    store: &Store,
+    upload: &'a UploadRef,
+    number: PartNumber,
+) -> Result<(Open<'a>, Option<Box<DataKey>>), ObjectError> {
     let target = find::target(store, &upload.bucket)?;
     let row = query::upload(target.key(&upload.key), upload.upload)?;
-    let checksum = row.ok_or(ObjectError::NoSuchUpload)?.checksum;
-    Ok(Open { bucket: target.bucket, group: target.group, checksum })
+    let row = row.ok_or(ObjectError::NoSuchUpload)?;
+    let key = keys::for_part(store, row.key_envelope.as_deref(), upload.customer_key.as_ref())?;
+    let (bucket, group, checksum) = (target.bucket, target.group, row.checksum);
+    Ok((Open { upload, number, bucket, group, checksum }, key))
 }
 
 /// Puts a part. Its bytes are durable before the command or, if they are few, with it in the same
@@ -41,10 +52,38 @@ pub(crate) async fn put(
     body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<PartDone, ObjectError> {
     store.refuse_if_full()?;
-    let open = find_open(store, &put.upload)?;
+    let (open, key) = find_open(store, &put.upload, put.number)?;
     let algorithms = algorithms(open.checksum, body.algorithms())?;
-    let taken = intake::take_with(store, open.group, put.length, algorithms, body).await?;
-    commit_taken(store, open, &put.upload, put.number, taken).await
+    let how = Reception { group: open.group, announced: put.length, algorithms, key };
+    let taken = intake::take_with(store, how, body).await?;
+    commit_taken(store, open, taken).await
+}
+
+/// Turns the stored checksums of a part into the real ones. Where its key hides them and is not
+/// available, it is left without any, and its CRC64 means nothing.
+pub(super) fn reveal_checksums(
+    store: &Store,
+    row: &mut PartRow,
+    customer_key: Option<&CustomerKey>,
+) -> Result<(), MetadataError> {
+    let envelope = row.key_envelope.as_deref();
+    if !envelope.and_then(EncryptionInfo::of_envelope).is_some_and(|it| it.hides_digests()) {
+        return Ok(());
+    }
+    match keys::for_metadata(store, envelope, customer_key) {
+        Ok(Some(key)) => unmask(row, &key),
+        // A wrong key was already rejected with the envelope of the upload or version.
+        Ok(None) | Err(KeyAccessError::Encryption(_)) => row.checksums.clear(),
+        Err(KeyAccessError::Metadata(error)) => return Err(error),
+    }
+    Ok(())
+}
+
+/// Turns the stored checksums of a part into the real ones, given its key.
+pub(super) fn unmask(row: &mut PartRow, key: &DataKey) {
+    let etag = row.etag.to_etag();
+    key.toggle_checksums(&mut row.checksums, ChecksumKind::FullObject, &etag);
+    row.crc64 = key.toggle_crc64(row.crc64, &etag);
 }
 
 /// The checksums to compute for a part. The client must send one with the algorithm of the upload,
@@ -69,58 +108,59 @@ fn algorithms(
 
 async fn commit_taken(
     store: &Store,
-    open: Open,
-    upload: &UploadRef,
-    number: PartNumber,
+    open: Open<'_>,
     taken: Taken,
 ) -> Result<PartDone, ObjectError> {
-    let Taken { size, verified, extents, small, written } = taken;
-    let part = new_part(open, upload, number, size, verified, PartBytes::New(extents));
+    let (recorded, encryption) = (taken.recorded(), taken.encryption());
+    let Taken { size, verified, extents, small, written, .. } = taken;
+    let part = Part {
+        size,
+        recorded,
+        checksums: verified.checksums,
+        bytes: PartBytes::New(extents),
+        small,
+    };
     written.hand_over();
-    commit(store, open, upload, part, small).await?.ok_or(ObjectError::Conflict)
+    let done = commit(store, open, part).await?.ok_or(ObjectError::Conflict)?;
+    Ok(PartDone { encryption, ..done })
 }
 
-fn new_part(
-    open: Open,
-    upload: &UploadRef,
-    number: PartNumber,
+/// A part that is ready to be committed.
+struct Part {
     size: u64,
-    verified: Verified,
+    recorded: Recorded,
+    /// As the client gets them.
+    checksums: Vec<ChecksumValue>,
     bytes: PartBytes,
-) -> NewPart {
-    NewPart {
-        bucket: open.bucket,
-        key: upload.key.clone(),
-        upload: upload.upload,
-        number,
-        size,
-        etag: TagRow::Md5(verified.md5),
-        crc64: verified.crc64,
-        checksums: verified.checksums,
-        bytes,
-    }
+    small: Vec<SmallShard>,
 }
 
 /// Commits a part; `None` if it is a copy and its source was deleted.
 async fn commit(
     store: &Store,
-    open: Open,
-    upload: &UploadRef,
-    part: NewPart,
-    small: Vec<SmallShard>,
+    open: Open<'_>,
+    Part { size, recorded, checksums, bytes, small }: Part,
 ) -> Result<Option<PartDone>, ObjectError> {
-    let (etag, size, checksums) = (part.etag.to_etag(), part.size, part.checksums.clone());
-    match store.propose_with(open.group, Command::PutPart(part), small).await? {
-        Outcome::PartPut { modified } => Ok(Some(PartDone {
-            etag,
-            size,
-            modified,
-            checksums,
-            source_version: None,
-            encryption: None,
-        })),
+    let etag = recorded.etag.to_etag();
+    let command = Command::PutPart(NewPart {
+        bucket: open.bucket,
+        key: open.upload.key.clone(),
+        upload: open.upload.upload,
+        number: open.number,
+        size,
+        etag: recorded.etag,
+        crc64: recorded.crc64,
+        checksums: recorded.checksums,
+        bytes,
+    })
+    .with_extras(WriteExtras { attributes: None, sealed: recorded.sealed });
+    match store.propose_with(open.group, command, small).await? {
+        Outcome::PartPut { modified } => {
+            let (source_version, encryption) = (None, None);
+            Ok(Some(PartDone { etag, size, modified, checksums, source_version, encryption }))
+        }
         Outcome::SourceGone => Ok(None),
-        refused => Err(super::refusal(refused, &upload.bucket)),
+        refused => Err(super::refusal(refused, &open.upload.bucket)),
     }
 }
 
@@ -146,28 +186,35 @@ async fn try_copy(
     from: &CopySource,
     copy: &CopyPart,
 ) -> Result<Option<PartDone>, ObjectError> {
-    let open = find_open(store, &copy.upload)?;
+    let (open, key) = find_open(store, &copy.upload, copy.number)?;
     let source = Source::find(store, from)?;
     let (first, len) = source.range(copy.range)?;
     if len > OBJECT_MAX {
         return Err(in_source(ObjectError::TooLarge { limit: OBJECT_MAX }));
     }
-    let runs = source.runs(first, len)?;
-    let algorithms = open.checksum.map(|checksum| checksum.algorithm).into_iter().collect();
+    let content = source.content(store, Span { first, len })?;
+    let algorithms: Vec<_> = open.checksum.map(|checksum| checksum.algorithm).into_iter().collect();
     let (version, source_version) = (source.version(), source.shown_version());
-    let can_share = source.group() == open.group && 2 * runs.len() < ROWS_MAX as usize / 2;
+    // Frames are numbered from the start of their body, so a range of ciphertext is not a body.
+    let can_share = key.is_none()
+        && source.key().is_none()
+        && source.group() == open.group
+        && 2 * content.runs.len() < ROWS_MAX as usize / 2;
     let done = if can_share && !source.is_doubtful(store) {
         let verified = match source.known(first, len, open.checksum) {
             Some(verified) => verified,
-            None => source.open(store, &runs, algorithms).await?.digest(store).await?,
+            None => source.open(store, content, algorithms).await?.digest(store).await?,
         };
-        let bytes = PartBytes::Copied { source: version, first };
-        let part = new_part(open, &copy.upload, copy.number, len, verified, bytes);
-        commit(store, open, &copy.upload, part, Vec::new()).await?
+        let (recorded, bytes) =
+            (Recorded::plain(&verified), PartBytes::Copied { source: version, first });
+        let part =
+            Part { size: len, recorded, checksums: verified.checksums, bytes, small: Vec::new() };
+        commit(store, open, part).await?
     } else {
-        let body = pin!(source.open(store, &runs, algorithms).await?);
-        let taken = intake::take(store, open.group, Some(len), body).await.map_err(from_source)?;
-        Some(commit_taken(store, open, &copy.upload, copy.number, taken).await?)
+        let body = pin!(source.open(store, content, algorithms.clone()).await?);
+        let how = Reception { group: open.group, announced: Some(len), algorithms, key };
+        let taken = intake::take_with(store, how, body).await.map_err(from_source)?;
+        Some(commit_taken(store, open, taken).await?)
     };
     Ok(done.map(|done| PartDone { source_version, ..done }))
 }

@@ -1,19 +1,23 @@
 //! Getting an object, or only its metadata.
 
+pub(crate) mod content;
+
 use std::pin::Pin;
 
 use bytes::Bytes;
 use coffer_types::{GroupId, ObjectKey, PartNumber};
 use futures::{Stream, StreamExt, stream};
 
-use super::find::{self, Found};
+use self::content::{Content, Location, once};
+use super::find::{self, Found, Target};
 use super::{ObjectError, ReadCondition, VersionId, VersionInfo};
 use crate::bucket::BucketRef;
 use crate::damage::DamagedVersion;
+use crate::encryption::DataKey;
 use crate::extents::Opened;
-use crate::metadata::query;
-use crate::metadata::rows::{ExtentRun, cut};
-use crate::model::ReadOptions;
+use crate::keys::{self, Span};
+use crate::lifecycle;
+use crate::model::{Expiration, ReadOptions};
 use crate::ports::ReadError;
 use crate::store::Store;
 
@@ -75,51 +79,107 @@ pub struct ObjectRead {
     pub body: ByteStream,
 }
 
-/// Finds a version; range and part are ignored.
+/// Finds a version; range and part are ignored. This works without the version's key, but then its
+/// checksums are left out if the key hides them.
 pub(crate) fn head(store: &Store, get: &GetObject) -> Result<VersionInfo, ObjectError> {
     let target = find::target(store, &get.bucket)?;
-    let found = find::version(&target, &get.key, get.version)?;
-    let info = query::info(get.key.clone(), found.seq, found.row, found.is_latest);
+    let found = expected_version(&target, &get.key, get.version, &get.options)?;
+    head_of(store, &target, get, found)
+}
+
+/// The same for a version that was found.
+pub(crate) fn head_of(
+    store: &Store,
+    target: &Target,
+    get: &GetObject,
+    found: Found,
+) -> Result<VersionInfo, ObjectError> {
+    let (envelope, customer_key) = (&found.row.key_envelope, &get.options.customer_key);
+    let data_key = keys::for_metadata(store, envelope.as_deref(), customer_key.as_ref())?;
+    let info = describe(target, get.key.clone(), found, data_key.as_deref())?;
     find::check(&get.condition, &info)?;
     Ok(info)
 }
 
+/// Finds a version, which must be the one that the call was authorized for.
+pub(crate) fn expected_version(
+    target: &Target,
+    key: &ObjectKey,
+    id: Option<VersionId>,
+    options: &ReadOptions,
+) -> Result<Found, ObjectError> {
+    let found = find::version(target, key, id)?;
+    if options.expected.is_some_and(|expected| expected != found.seq) {
+        return Err(ObjectError::Conflict);
+    }
+    Ok(found)
+}
+
+/// The metadata of a version as a reader gets it, who has its data key or not.
+pub(crate) fn describe(
+    target: &Target,
+    key: ObjectKey,
+    found: Found,
+    data_key: Option<&DataKey>,
+) -> Result<VersionInfo, ObjectError> {
+    let mut info = target.info(key, found)?;
+    let VersionInfo { checksums, checksum_kind, etag, encryption, .. } = &mut info;
+    keys::reveal(data_key, encryption.as_ref(), checksums, *checksum_kind, etag);
+    info.expiration = lifecycle::expiration_of(&target.view, target.bucket, &target.row, &info)?;
+    Ok(info)
+}
+
+/// When a lifecycle rule will remove a version that was just written. The write has succeeded, so
+/// a failure here only means that the date is not reported.
+pub(crate) fn expiration_of_new(
+    store: &Store,
+    bucket: &BucketRef,
+    key: &ObjectKey,
+    version: VersionId,
+) -> Option<Expiration> {
+    let target = find::target(store, bucket).ok()?;
+    let found = find::version(&target, key, Some(version)).ok()?;
+    describe(&target, key.clone(), found, None).ok()?.expiration
+}
+
 /// Whether a read or the scrub has found the version damaged since startup.
 pub(crate) fn is_damaged(store: &Store, get: GetObject) -> Result<bool, ObjectError> {
-    let Found { seq, row, is_latest } =
-        find::version(&find::target(store, &get.bucket)?, &get.key, get.version)?;
-    let VersionInfo { key, version, .. } = query::info(get.key, seq, row, is_latest);
-    let bucket = Some(get.bucket.name().clone());
-    Ok(store.failed_reads().has(&DamagedVersion { bucket, key, version, seq }))
+    let target = find::target(store, &get.bucket)?;
+    let found = find::version(&target, &get.key, get.version)?;
+    let info = target.info(get.key, found)?;
+    Ok(store.failed_reads().has(&damage_name(&get.bucket, &info)))
+}
+
+/// How a version is named in the list of damaged ones.
+pub(crate) fn damage_name(bucket: &BucketRef, info: &VersionInfo) -> DamagedVersion {
+    DamagedVersion {
+        bucket: Some(bucket.name().clone()),
+        key: info.key.clone(),
+        version: info.version,
+        seq: info.position,
+    }
 }
 
 /// Finds a version and opens its bytes. A small read is complete when this returns; a large one
 /// continues while the body is polled.
 pub(crate) async fn get(store: &Store, get: GetObject) -> Result<ObjectRead, ObjectError> {
     let pass = store.read_gate().enter();
-    let target = find::target(store, &get.bucket)?;
-    let found = find::version(&target, &get.key, get.version)?;
-    let Found { seq, mut row, is_latest } = found;
-    let extents = std::mem::take(&mut row.extents);
-    let holder = row.parts.as_ref().map(|parts| parts.holder);
-    let info = query::info(get.key, seq, row, is_latest);
-    find::check(&get.condition, &info)?;
-    let range = get.range.filter(|_| get.condition.range_counts(&info));
-    let range = wanted_range(&info, range, get.part)?;
-    let (first, len) = range.unwrap_or((0, info.size));
-    let runs = match holder {
-        None => cut(&extents, 0, first, len),
-        Some(holder) => query::runs(&target.view, target.bucket, holder, &info.parts, first, len)?,
+    // In a block, so that none of its values are kept in the future.
+    let (info, range, group, content) = {
+        let target = find::target(store, &get.bucket)?;
+        let mut found = expected_version(&target, &get.key, get.version, &get.options)?;
+        let customer_key = get.options.customer_key.as_ref();
+        let location = Location::take(store, &mut found.row, customer_key)?;
+        let info = describe(&target, get.key, found, location.key.as_deref())?;
+        find::check(&get.condition, &info)?;
+        let range = get.range.filter(|_| get.condition.range_counts(&info));
+        let range = wanted_range(&info, range, get.part)?;
+        let (first, len) = range.unwrap_or((0, info.size));
+        let wanted = Span { first, len };
+        let content = location.content(store, &target, &info.parts, customer_key, wanted)?;
+        (info, range, target.group, content)
     };
-    let group = target.group;
-    drop(target);
-    let named = || DamagedVersion {
-        bucket: Some(get.bucket.name().clone()),
-        key: info.key.clone(),
-        version: info.version,
-        seq,
-    };
-    let body = open(store, group, &runs, named).await?;
+    let body = open(store, group, content, || damage_name(&get.bucket, &info)).await?;
     drop(pass);
     Ok(ObjectRead { info, range, body })
 }
@@ -137,20 +197,20 @@ fn wanted_range(
     range.map(|wanted| wanted.within(info.size).ok_or(unsatisfiable)).transpose()
 }
 
-/// Opens the bytes of runs in order. When this returns, they are read or their extents are leased.
+/// Opens stored bytes as plaintext. When this returns, they are read or their extents are leased.
 /// `version` names the version to report if they cannot be read.
 pub(crate) async fn open(
     store: &Store,
     group: GroupId,
-    runs: &[ExtentRun],
+    content: Content,
     version: impl Fn() -> DamagedVersion,
 ) -> Result<ByteStream, ObjectError> {
-    if runs.is_empty() {
+    let Some(stored) = content.read(store, group).await.transpose() else {
         return Ok(stream::empty().boxed());
-    }
-    let opened = store.extents().open(group, runs).await;
+    };
+    let opened = stored.and_then(|stored| content.decrypt(store, stored));
     Ok(match opened.map_err(|error| failed(store, &version(), error))? {
-        Opened::Whole(bytes) => stream::once(std::future::ready(Ok(bytes))).boxed(),
+        Opened::Whole(bytes) => once(bytes),
         Opened::Pieces(body) => {
             let (store, version) = (store.clone(), version());
             body.map(move |piece| piece.map_err(|error| failed(&store, &version, error))).boxed()
@@ -181,6 +241,7 @@ mod tests {
     use coffer_types::{ExtentId, WriterEpoch};
 
     use super::*;
+    use crate::metadata::rows::{ExtentRun, cut};
 
     #[test]
     fn ranges_within_an_object() {

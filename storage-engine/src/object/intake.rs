@@ -5,20 +5,28 @@
 //! and the fragments in the drive's bounded queue. When memory is short, a fragment is written
 //! before it is full, and a small body as if it were a large one. Nothing is committed here. The
 //! extents that were written for a failed body are released at once.
+//!
+//! Encryption happens between the digests and the writer, so the log and the drives get only
+//! ciphertext.
 
 use std::pin::Pin;
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use coffer_types::{ChecksumAlgorithm, GroupId};
+use coffer_types::{ChecksumAlgorithm, ChecksumValue, GroupId};
 
 use super::ObjectError;
 use super::body::{Body, Next, next};
 use super::crc::CombinedCrc;
 use super::digest::{Digests, Verified};
+use crate::encryption::DataKey;
+use crate::encryption::frames::{FRAME_LEN, STORED_FRAME_LEN, stored_len, stored_size};
 use crate::extents::{ExtentWriter, Pieces, Written};
+use crate::keys::BodySealer;
 use crate::limits::OBJECT_MAX;
 use crate::metadata::MetadataError;
-use crate::metadata::command::NewExtent;
+use crate::metadata::command::{NewExtent, Sealed};
+use crate::model::{ChecksumKind, EncryptionInfo, TagRow};
 use crate::ports::SmallShard;
 use crate::store::Store;
 
@@ -30,9 +38,46 @@ pub(crate) struct Taken {
     pub(crate) extents: Vec<NewExtent>,
     pub(crate) small: Vec<SmallShard>,
     pub(crate) written: Written,
+    /// The key that encrypts it, if one does.
+    pub(crate) key: Option<Box<DataKey>>,
+}
+
+/// What a command stores about a body, apart from its extents.
+pub(crate) struct Recorded {
+    pub(crate) etag: TagRow,
+    pub(crate) checksums: Vec<ChecksumValue>,
+    pub(crate) crc64: u64,
+    pub(crate) sealed: Option<Sealed>,
+}
+
+impl Recorded {
+    /// For a body that is not encrypted.
+    pub(crate) fn plain(verified: &Verified) -> Self {
+        let Verified { md5, checksums, crc64 } = verified;
+        Self { etag: TagRow::Md5(*md5), checksums: checksums.clone(), crc64: *crc64, sealed: None }
+    }
 }
 
 impl Taken {
+    /// Its digests as they are stored, and its envelope.
+    pub(crate) fn recorded(&self) -> Recorded {
+        let mut recorded = Recorded::plain(&self.verified);
+        let Some(key) = &self.key else { return recorded };
+        if key.envelope().master.hides_digests() {
+            recorded.etag = key.etag(self.verified.md5);
+            let etag = recorded.etag.to_etag();
+            key.toggle_checksums(&mut recorded.checksums, ChecksumKind::FullObject, &etag);
+            recorded.crc64 = key.toggle_crc64(recorded.crc64, &etag);
+        }
+        let (stored_size, envelope) = (stored_size(self.size), key.envelope().encode());
+        Recorded { sealed: Some(Sealed { stored_size, envelope }), ..recorded }
+    }
+
+    /// How it is encrypted, if it is.
+    pub(crate) fn encryption(&self) -> Option<EncryptionInfo> {
+        self.key.as_ref().map(|key| key.envelope().master.info())
+    }
+
     /// Writes a small body as if it were a large one: there is no room for it in the log.
     pub(crate) async fn spill(
         &mut self,
@@ -50,7 +95,7 @@ impl Taken {
     }
 }
 
-/// Receives a body.
+/// Receives a body, and stores its bytes as they are.
 pub(crate) async fn take(
     store: &Store,
     group: GroupId,
@@ -58,43 +103,61 @@ pub(crate) async fn take(
     body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<Taken, ObjectError> {
     let algorithms = body.algorithms();
-    take_with(store, group, announced, algorithms, body).await
+    // Stored bytes may be ciphertext, which is longer than its object.
+    let limit = stored_size(OBJECT_MAX);
+    receive(store, Reception { group, announced, algorithms, key: None }, limit, body).await
 }
 
-/// Receives a body and computes these checksums of it.
-pub(crate) async fn take_with(
+/// How to receive a body.
+pub(crate) struct Reception {
+    pub(crate) group: GroupId,
+    /// The length that it must have, if one was announced.
+    pub(crate) announced: Option<u64>,
+    /// The checksums to compute.
+    pub(crate) algorithms: Vec<ChecksumAlgorithm>,
+    /// The key to encrypt it with, which must not have encrypted anything else.
+    pub(crate) key: Option<Box<DataKey>>,
+}
+
+/// Receives the body of an object or a part.
+pub(crate) fn take_with(
     store: &Store,
-    group: GroupId,
-    announced: Option<u64>,
-    algorithms: Vec<ChecksumAlgorithm>,
+    how: Reception,
+    body: Pin<&mut (dyn Body + '_)>,
+) -> impl Future<Output = Result<Taken, ObjectError>> {
+    receive(store, how, OBJECT_MAX, body)
+}
+
+async fn receive(
+    store: &Store,
+    Reception { group, announced, algorithms, key }: Reception,
+    size_max: u64,
     mut body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<Taken, ObjectError> {
-    let mut intake = Intake::new(store, group, Digests::new(algorithms));
+    let mut intake = Intake::new(store, group, Digests::new(algorithms), key);
     let limit = announced.unwrap_or(u64::MAX);
+    // The last fragment of an extent has to be marked as the last. Only an announced length shows
+    // whether it is, so without one a byte is kept back.
+    let kept = usize::from(announced.is_none());
+    // How many of the waiting bytes are copies that the last early write has left.
+    let mut left_over = 0;
     loop {
-        // The last fragment of an extent has to be marked as the last. Only an announced length
-        // shows whether it is, so without one a byte is kept back.
-        let kept = usize::from(announced.is_none());
-        let holds = intake.waiting.len > kept;
+        let holds = intake.waiting.len > left_over;
         let piece = match next(body.as_mut(), holds).await.map_err(ObjectError::Body)? {
             Next::Piece(piece) => piece,
             Next::Short => {
-                let pieces = intake.waiting.take(intake.waiting.len - kept);
-                // A copy, so that the byte does not keep the memory of its whole piece.
-                let rest = std::mem::take(&mut intake.waiting).join();
-                intake.waiting.push(Bytes::copy_from_slice(&rest));
-                drop(rest);
-                let is_end = announced == Some(intake.digests.len());
-                intake.append(pieces, is_end).await?;
+                intake.write_early(kept, announced == Some(intake.digests.len())).await?;
+                left_over = intake.waiting.len;
                 continue;
             }
             Next::End => break,
         };
+        left_over = 0;
         let actual = intake.digests.len() + piece.len() as u64;
         if actual > limit {
             return Err(ObjectError::WrongLength { expected: limit, actual });
         }
-        if actual > OBJECT_MAX {
+        if actual > size_max {
             return Err(ObjectError::TooLarge { limit: OBJECT_MAX });
         }
         intake.push(piece).await?;
@@ -110,31 +173,92 @@ pub(crate) async fn take_with(
 struct Intake<'s> {
     store: &'s Store,
     digests: Digests,
+    /// Plaintext that is not written yet.
     waiting: Pieces,
     writer: ExtentWriter,
+    sealing: Option<Box<Sealing>>,
+}
+
+struct Sealing {
+    key: Box<DataKey>,
+    sealer: BodySealer,
 }
 
 impl<'s> Intake<'s> {
-    fn new(store: &'s Store, group: GroupId, digests: Digests) -> Self {
-        Self { store, digests, waiting: Pieces::default(), writer: store.extents().writer(group) }
+    fn new(store: &'s Store, group: GroupId, digests: Digests, key: Option<Box<DataKey>>) -> Self {
+        let sealing = key.map(|key| {
+            let sealer = BodySealer::new(key.cipher(), store.frame_buffers().clone());
+            Box::new(Sealing { key, sealer })
+        });
+        let (waiting, writer) = (Pieces::default(), store.extents().writer(group));
+        Self { store, digests, waiting, writer, sealing }
+    }
+
+    /// The plaintext to write at once: what fills a fragment, but at least one frame.
+    fn batch_len(&self) -> usize {
+        let fragment_max = self.store.limits().fragment_max;
+        match self.sealing {
+            None => fragment_max,
+            Some(_) => (fragment_max / STORED_FRAME_LEN).max(1) * FRAME_LEN,
+        }
     }
 
     async fn push(&mut self, piece: Bytes) -> Result<(), ObjectError> {
         self.digests.update(&piece);
         self.waiting.push(piece);
-        let fragment_max = self.store.limits().fragment_max;
+        let batch_len = self.batch_len();
         // One fragment always stays in memory: it may be the last one of the extent, which has to
         // be marked as such.
-        while self.waiting.len > fragment_max {
-            let pieces = self.waiting.take(fragment_max);
+        while self.waiting.len > batch_len {
+            let pieces = self.waiting.take(batch_len);
             self.append(pieces, false).await?;
         }
         Ok(())
     }
 
+    /// Gives up the pieces of the body because memory is short. All but `kept` bytes are written,
+    /// except for a frame that is not full yet.
+    async fn write_early(&mut self, kept: usize, is_end: bool) -> Result<(), MetadataError> {
+        let mut len = self.waiting.len - kept;
+        if self.sealing.is_some() && !is_end {
+            len -= len % FRAME_LEN;
+        }
+        let pieces = self.waiting.take(len);
+        // A copy, so that the rest does not keep the memory of its whole pieces.
+        let rest = std::mem::take(&mut self.waiting).list.concat();
+        self.waiting.push(rest.into());
+        if pieces.len == 0 { Ok(()) } else { self.append(pieces, is_end).await }
+    }
+
     async fn append(&mut self, pieces: Pieces, is_end: bool) -> Result<(), MetadataError> {
         self.digests.update_md5(self.store, &pieces.list).await?;
-        Ok(self.writer.append(pieces.list, is_end).await?)
+        match self.seal(&pieces, is_end) {
+            None => Ok(self.writer.append(pieces.list, is_end).await?),
+            Some(frames) => Box::pin(self.append_frames(frames, pieces, is_end)).await,
+        }
+    }
+
+    /// The plaintext is held until the drives have taken its frames, because only it counts against
+    /// the memory of uploads.
+    async fn append_frames(
+        &mut self,
+        mut frames: Pieces,
+        plain: Pieces,
+        is_end: bool,
+    ) -> Result<(), MetadataError> {
+        while frames.len > 0 {
+            let fragment = frames.take(frames.len.min(self.store.limits().fragment_max));
+            self.writer.append(fragment.list, is_end && frames.len == 0).await?;
+        }
+        drop(plain);
+        Ok(())
+    }
+
+    /// The frames of the next plaintext; `None` if the body is not encrypted.
+    fn seal(&mut self, plain: &Pieces, is_end: bool) -> Option<Pieces> {
+        let frames = self.sealing.as_mut()?.sealer.seal(plain, is_end);
+        self.store.keyring().encrypted_bytes.fetch_add(plain.len as u64, Ordering::Relaxed);
+        Some(frames)
     }
 
     async fn finish(
@@ -143,18 +267,21 @@ impl<'s> Intake<'s> {
         expected: &super::body::ExpectedDigests,
     ) -> Result<Taken, ObjectError> {
         let rest = std::mem::take(&mut self.waiting);
-        let is_small = self.writer.is_empty() && rest.len <= self.store.limits().small_max;
+        let rest_len = if self.sealing.is_some() { stored_len(rest.len) } else { rest.len };
+        let is_small = self.writer.is_empty() && rest_len <= self.store.limits().small_max;
         let mut small = Vec::new();
         if is_small && rest.len > 0 {
-            let bytes = rest.join();
-            self.digests.update_md5(self.store, std::slice::from_ref(&bytes)).await?;
+            self.digests.update_md5(self.store, &rest.list).await?;
+            let bytes = self.seal(&rest, true).unwrap_or(rest).join();
             small.push(self.writer.small(bytes));
         } else if rest.len > 0 {
             self.append(rest, true).await?;
         }
         let (extents, written) = self.writer.flush().await.map_err(MetadataError::from)?;
-        let verified = self.digests.verify(expected, crc64_of(&extents)).await?;
-        Ok(Taken { size, verified, extents, small, written })
+        let crc64 =
+            self.sealing.as_ref().map_or_else(|| crc64_of(&extents), |it| it.sealer.crc64());
+        let verified = self.digests.verify(expected, crc64).await?;
+        Ok(Taken { size, verified, extents, small, written, key: self.sealing.map(|it| it.key) })
     }
 }
 

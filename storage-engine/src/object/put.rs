@@ -5,12 +5,14 @@ use std::pin::Pin;
 use coffer_types::{BucketId, GroupId, ObjectKey, Timestamp};
 
 use super::body::Body;
-use super::intake::{self, Taken};
-use super::{ETag, ObjectError, StoredHeader, VersionId, WriteCondition, find};
+use super::find::Target;
+use super::intake::{self, Reception, Recorded, Taken};
+use super::{ETag, ObjectError, StoredHeader, VersionId, WriteCondition, find, get};
 use crate::bucket::BucketRef;
-use crate::metadata::command::{Command, Outcome, PutVersion};
+use crate::keys;
+use crate::metadata::command::{Command, Outcome, PutVersion, WriteExtras};
 use crate::metadata::{condition, query};
-use crate::model::{EncryptionInfo, Expiration, TagRow, WriteOptions};
+use crate::model::{EncryptionInfo, Expiration, WriteOptions};
 use crate::store::Store;
 
 /// What to put.
@@ -54,6 +56,32 @@ pub struct PutDone {
     pub expiration: Option<Expiration>,
 }
 
+/// What a write keeps of its bucket while it waits.
+#[derive(Clone, Copy)]
+pub(crate) struct Destination {
+    pub(crate) bucket: BucketId,
+    pub(crate) group: GroupId,
+    has_lifecycle: bool,
+}
+
+impl Destination {
+    pub(crate) fn of(target: &Target) -> Self {
+        let has_lifecycle = target.row.lifecycle.is_some();
+        Self { bucket: target.bucket, group: target.group, has_lifecycle }
+    }
+
+    /// When a lifecycle rule will remove a version that was just written here.
+    pub(crate) fn expiration(
+        self,
+        store: &Store,
+        bucket: &BucketRef,
+        key: &ObjectKey,
+        version: VersionId,
+    ) -> Option<Expiration> {
+        self.has_lifecycle.then(|| get::expiration_of_new(store, bucket, key, version))?
+    }
+}
+
 /// Puts an object. Its bytes are durable before the command or, if they are few, with it in the
 /// same flush. The conditions are decided when the command is applied, in log order.
 pub(crate) async fn put(
@@ -62,53 +90,59 @@ pub(crate) async fn put(
     body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<PutDone, ObjectError> {
     store.refuse_if_full()?;
-    let target = find::target(store, &put.bucket)?;
-    // This refuses a put early, before its body is received, and loads the index pages that `apply`
-    // will read.
-    let current = query::current(target.key(&put.key))?;
-    condition::check(&put.condition, current.as_ref())
-        .map_err(|outcome| super::refusal(outcome, &put.bucket))?;
-    let (bucket, group) = (target.bucket, target.group);
-    drop(target);
-    let taken = intake::take(store, group, put.length, body).await?;
-    commit(store, (bucket, group), put, taken).await
+    let (to, encryption) = {
+        let target = find::target(store, &put.bucket)?;
+        target.check_attributes(store, put.options.attributes.as_deref())?;
+        // This refuses a put early, before its body is received, and loads the index pages that
+        // `apply` will read.
+        let current = query::current(target.key(&put.key))?;
+        condition::check(&put.condition, current.as_ref())
+            .map_err(|outcome| super::refusal(outcome, &put.bucket))?;
+        let encryption = keys::effective(store, &target.row, put.options.encryption.as_ref());
+        (Destination::of(&target), encryption)
+    };
+    let key = keys::for_write(store, &put.bucket, encryption).await?;
+    let how =
+        Reception { group: to.group, announced: put.length, algorithms: body.algorithms(), key };
+    let taken = intake::take_with(store, how, body).await?;
+    commit(store, to, put, taken).await
 }
 
 /// Commits a body that was received.
 pub(super) async fn commit(
     store: &Store,
-    (bucket, group): (BucketId, GroupId),
+    to: Destination,
     put: PutObject,
     taken: Taken,
 ) -> Result<PutDone, ObjectError> {
-    let Taken { size, verified, extents, small, written } = taken;
-    let etag = TagRow::Md5(verified.md5);
+    let (Recorded { etag, checksums, sealed, .. }, encryption) =
+        (taken.recorded(), taken.encryption());
+    let Taken { size, verified, extents, small, written, .. } = taken;
+    let key = to.has_lifecycle.then(|| put.key.clone());
     let command = Command::PutVersion(PutVersion {
-        bucket,
+        bucket: to.bucket,
         key: put.key,
         size,
-        etag: etag.clone(),
+        etag,
         headers: put.headers,
         user_metadata: put.user_metadata,
-        checksums: verified.checksums.clone(),
+        checksums,
         extents,
         condition: put.condition,
         class: put.class,
-    });
-    written.hand_over();
-    let (version, modified) = match store.propose_with(group, command, small).await? {
-        Outcome::Put { version, versioned, modified, .. } => {
-            (versioned.then(|| VersionId::from(version)), modified)
-        }
-        refused => return Err(super::refusal(refused, &put.bucket)),
-    };
-    Ok(PutDone {
-        version,
-        etag: etag.to_etag(),
-        size,
-        modified,
-        checksums: verified.checksums,
-        encryption: None,
-        expiration: None,
     })
+    .with_extras(WriteExtras { attributes: put.options.attributes, sealed });
+    written.hand_over();
+    match store.propose_with(to.group, command, small).await? {
+        Outcome::Put { version, versioned, modified, etag, .. } => Ok(PutDone {
+            version: versioned.then(|| version.into()),
+            etag: etag.to_etag(),
+            size,
+            modified,
+            checksums: verified.checksums,
+            encryption,
+            expiration: key.and_then(|key| to.expiration(store, &put.bucket, &key, version.into())),
+        }),
+        refused => Err(super::refusal(refused, &put.bucket)),
+    }
 }

@@ -2,25 +2,28 @@
 //!
 //! Within a group the copy refers to the extents of its source: the command names the source
 //! version, and apply resolves it or refuses. Between groups, where the source consists of very many
-//! pieces, and where a read of it has failed, the bytes are read, verified and written again.
+//! pieces, where a read of it has failed, and where the copy is encrypted differently, the bytes are
+//! read, verified and written again.
 
 pub(crate) mod source;
 
 use std::pin::pin;
 
-use coffer_types::{BucketId, ChecksumAlgorithm, ChecksumValue, GroupId, ObjectKey, Timestamp};
+use coffer_types::{ChecksumAlgorithm, ChecksumValue, ObjectKey, Timestamp};
 
-use super::intake;
-use super::put::{self, PutObject};
+use super::get::content::Content;
+use super::intake::{self, Reception};
+use super::put::{self, Destination, PutObject};
 use super::{
     ChecksumKind, ETag, ObjectError, ReadCondition, StoredHeader, VersionId, WriteCondition, find,
 };
 use crate::bucket::BucketRef;
+use crate::encryption::DataKey;
+use crate::keys::{self, Span};
 use crate::limits::{OBJECT_MAX, ROWS_MAX};
-use crate::metadata::command::{Command, CopyVersion, Outcome};
-use crate::metadata::rows::ExtentRun;
+use crate::metadata::command::{Command, CopyVersion, Outcome, WriteExtras};
 use crate::metadata::{condition, query};
-use crate::model::{EncryptionInfo, Expiration, ReadOptions, WriteOptions};
+use crate::model::{Attributes, EncryptionInfo, Expiration, ReadOptions, WriteOptions};
 use crate::store::Store;
 use source::{Source, from_source, in_source};
 
@@ -83,6 +86,15 @@ impl CopyTarget {
         }
         NewMetadata { headers, user_metadata }
     }
+
+    /// The attributes of the copy. Only tags are ever taken from the source.
+    fn attributes(&self, source: &Source) -> Option<Box<Attributes>> {
+        let mut attributes = self.options.attributes.as_deref().cloned().unwrap_or_default();
+        if self.copies_tags {
+            attributes.tags = source.tags();
+        }
+        (!attributes.is_empty()).then(|| Box::new(attributes))
+    }
 }
 
 /// A copy that is durable. Within a group it has the entity tag, the checksums and the parts of its
@@ -138,52 +150,71 @@ async fn try_copy(
         return Err(in_source(ObjectError::TooLarge { limit: OBJECT_MAX }));
     }
     let target = find::target(store, &to.bucket)?;
+    let attributes = to.attributes(&source);
+    target.check_attributes(store, attributes.as_deref())?;
     let current = query::current(target.key(&to.key))?;
     condition::check(&to.condition, current.as_ref())
         .map_err(|outcome| super::refusal(outcome, &to.bucket))?;
-    let (bucket, group) = (target.bucket, target.group);
+    let encryption = keys::effective(store, &target.row, to.options.encryption.as_ref());
+    let destination = Destination::of(&target);
     drop(target);
+    let key = keys::for_write(store, &to.bucket, encryption.clone()).await?;
     let metadata = to.metadata.clone().unwrap_or_else(|| to.described_by(source.metadata()));
-    let runs = source.runs(0, source.size())?;
-    let can_share = group == source.group() && source.rows_of_copy(&runs) <= ROWS_MAX as usize;
-    if can_share && !source.is_doubtful(store) {
-        share(store, source, runs, metadata, (bucket, group), to).await
+    let content = source.content(store, Span { first: 0, len: source.size() })?;
+    let can_share = destination.group == source.group()
+        && source.rows_of_copy(&content) <= ROWS_MAX as usize
+        && source.is_encrypted_like(encryption.as_ref(), key.as_deref())
+        && !source.is_doubtful(store);
+    let copying = Copying { source, content, metadata, attributes, destination };
+    if can_share {
+        share(store, copying, to).await
     } else {
-        rewrite(store, source, runs, metadata, (bucket, group), to).await.map(Some)
+        rewrite(store, copying, key, to).await.map(Some)
     }
 }
 
-/// Copies by reference: the copy refers to the extents of its source.
+/// A copy whose source and target were found.
+struct Copying {
+    source: Source,
+    content: Content,
+    metadata: NewMetadata,
+    attributes: Option<Box<Attributes>>,
+    destination: Destination,
+}
+
+/// Copies by reference: the copy refers to the extents of its source, and has its envelope.
 async fn share(
     store: &Store,
-    source: Source,
-    runs: Vec<ExtentRun>,
-    metadata: NewMetadata,
-    (bucket, group): (BucketId, GroupId),
+    Copying { source, content, metadata, attributes, destination }: Copying,
     to: &CopyTarget,
 ) -> Result<Option<CopyDone>, ObjectError> {
     let (version, source_version, etag) = (source.version(), source.shown_version(), source.etag());
-    let parts = source.parts();
+    let (parts, key) = (source.parts(), source.key().cloned());
     let (checksums, checksum_kind) = match source.checksums(to.checksum) {
         Some(known) => known,
         None => {
             let algorithms = to.checksum.into_iter().collect();
-            let verified = source.open(store, &runs, algorithms).await?.digest(store).await?;
+            let verified = source.open(store, content, algorithms).await?.digest(store).await?;
             (verified.checksums, ChecksumKind::FullObject)
         }
     };
+    let mut stored_checksums = checksums.clone();
+    if let Some(key) = &key {
+        key.toggle_checksums(&mut stored_checksums, checksum_kind, &etag);
+    }
     let command = Command::CopyVersion(CopyVersion {
-        bucket,
+        bucket: destination.bucket,
         key: to.key.clone(),
         source: version,
         headers: metadata.headers,
         user_metadata: metadata.user_metadata,
-        checksums: checksums.clone(),
+        checksums: stored_checksums,
         checksum_kind,
         condition: to.condition.clone(),
         class: to.class,
-    });
-    match store.propose(group, command).await? {
+    })
+    .with_extras(WriteExtras { attributes, sealed: None });
+    match store.propose(destination.group, command).await? {
         Outcome::Put { version, versioned, modified, .. } => Ok(Some(CopyDone {
             version: versioned.then(|| version.into()),
             source_version,
@@ -192,27 +223,26 @@ async fn share(
             checksums,
             checksum_kind,
             parts,
-            encryption: None,
-            expiration: None,
+            encryption: key.map(|key| key.envelope().master.info()),
+            expiration: destination.expiration(store, &to.bucket, &to.key, version.into()),
         })),
         Outcome::SourceGone => Ok(None),
         refused => Err(super::refusal(refused, &to.bucket)),
     }
 }
 
-/// Copies by rewriting: the copy gets extents of its own.
+/// Copies by rewriting: the copy gets extents of its own, encrypted with `key` if there is one.
 async fn rewrite(
     store: &Store,
-    source: Source,
-    runs: Vec<ExtentRun>,
-    metadata: NewMetadata,
-    (bucket, group): (BucketId, GroupId),
+    Copying { source, content, metadata, attributes, destination }: Copying,
+    key: Option<Box<DataKey>>,
     to: &CopyTarget,
 ) -> Result<CopyDone, ObjectError> {
     let (length, source_version) = (Some(source.size()), source.shown_version());
     let algorithms = source.algorithms(to.checksum);
-    let bytes = pin!(source.open(store, &runs, algorithms).await?);
-    let taken = intake::take(store, group, length, bytes).await.map_err(from_source)?;
+    let bytes = pin!(source.open(store, content, algorithms.clone()).await?);
+    let how = Reception { group: destination.group, announced: length, algorithms, key };
+    let taken = intake::take_with(store, how, bytes).await.map_err(from_source)?;
     let put = PutObject {
         bucket: to.bucket.clone(),
         key: to.key.clone(),
@@ -221,9 +251,9 @@ async fn rewrite(
         user_metadata: metadata.user_metadata,
         class: to.class,
         condition: to.condition.clone(),
-        options: WriteOptions::default(),
+        options: WriteOptions { attributes, encryption: None },
     };
-    let done = put::commit(store, (bucket, group), put, taken).await?;
+    let done = put::commit(store, destination, put, taken).await?;
     Ok(CopyDone {
         version: done.version,
         source_version,

@@ -11,15 +11,16 @@ use futures::StreamExt;
 use super::{CopySource, NewMetadata};
 use crate::bucket::Versioning;
 use crate::damage::DamagedVersion;
+use crate::encryption::DataKey;
+use crate::keys::Span;
 use crate::metadata::command::SourceVersion;
-use crate::metadata::query;
-use crate::metadata::rows::ExtentRun;
-use crate::model::{TagRow, UploadChecksum};
+use crate::model::{EncryptionRequest, TagRow, Tags, UploadChecksum};
 use crate::object::body::{Body, BodyError, ExpectedDigests};
 use crate::object::digest::{Digests, Verified};
-use crate::object::find::{Found, Target};
+use crate::object::find::Target;
+use crate::object::get::content::{Content, Location};
 use crate::object::get::{self, ByteRange, ByteStream};
-use crate::object::{ChecksumKind, ETag, ObjectError, VersionId, find};
+use crate::object::{ChecksumKind, ETag, ObjectError, VersionId, VersionInfo, find};
 use crate::read_gate::ReadPass;
 use crate::store::Store;
 
@@ -44,7 +45,10 @@ pub(crate) fn from_source(error: ObjectError) -> ObjectError {
 /// exists.
 pub(crate) struct Source {
     target: Target,
-    found: Found,
+    info: VersionInfo,
+    location: Location,
+    /// Its MD5, if its entity tag is known to be that.
+    md5: Option<[u8; 16]>,
     from: CopySource,
     _pass: ReadPass,
 }
@@ -58,8 +62,13 @@ impl Source {
     fn look(store: &Store, from: &CopySource) -> Result<Self, ObjectError> {
         let pass = store.read_gate().enter();
         let target = find::target(store, &from.bucket)?;
-        let found = find::version(&target, &from.key, from.version)?;
-        let info = query::info(from.key.clone(), found.seq, found.row.clone(), found.is_latest);
+        let mut found = get::expected_version(&target, &from.key, from.version, &from.options)?;
+        let location = Location::take(store, &mut found.row, from.options.customer_key.as_ref())?;
+        let md5 = match found.row.etag {
+            TagRow::Md5(md5) if location.key.is_none() => Some(md5),
+            _ => None,
+        };
+        let info = get::describe(&target, from.key.clone(), found, location.key.as_deref())?;
         // Nothing can have been modified since a date in the future. Clients expect that a copy
         // ignores such a date instead of failing.
         let mut condition = from.condition.clone();
@@ -69,11 +78,11 @@ impl Source {
             ObjectError::NotModified { .. } => ObjectError::PreconditionFailed("If-None-Match"),
             error => error,
         })?;
-        Ok(Self { target, found, from: from.clone(), _pass: pass })
+        Ok(Self { target, info, location, md5, from: from.clone(), _pass: pass })
     }
 
     pub(crate) fn size(&self) -> u64 {
-        self.found.row.size
+        self.info.size
     }
 
     pub(crate) fn group(&self) -> GroupId {
@@ -81,27 +90,45 @@ impl Source {
     }
 
     pub(crate) fn etag(&self) -> ETag {
-        self.found.row.etag.to_etag()
+        self.info.etag.clone()
     }
 
     /// How many parts it has; 0 for an object in one piece.
     pub(crate) fn parts(&self) -> u16 {
-        self.found.row.parts.as_ref().map_or(0, |parts| parts.layout.count())
+        self.info.parts.count()
     }
 
     /// How a command refers to it.
     pub(crate) fn version(&self) -> SourceVersion {
         let key = self.from.key.clone();
-        SourceVersion { bucket: self.target.bucket, key, version: self.found.seq }
+        SourceVersion { bucket: self.target.bucket, key, version: self.info.position }
     }
 
     /// The version id that clients get; nothing where its bucket was never versioned.
     pub(crate) fn shown_version(&self) -> Option<VersionId> {
-        (self.target.row.versioning != Versioning::Off).then_some(self.id())
+        (self.target.row.versioning != Versioning::Off).then_some(self.info.version)
     }
 
-    fn id(&self) -> VersionId {
-        if self.found.row.null { VersionId::Null } else { VersionId::Seq(self.found.seq) }
+    /// Its data key, if it is encrypted.
+    pub(crate) fn key(&self) -> Option<&DataKey> {
+        self.location.key.as_deref()
+    }
+
+    /// Whether it is stored as a new body with this request and key would be. Only then can a copy
+    /// share its bytes. After a rotation it is not, so a copy moves it to the current version.
+    pub(crate) fn is_encrypted_like(
+        &self,
+        request: Option<&EncryptionRequest>,
+        new_key: Option<&DataKey>,
+    ) -> bool {
+        if let Some(EncryptionRequest::Customer(key)) = request {
+            return self.from.options.customer_key.as_ref() == Some(key);
+        }
+        self.key().map(|key| &key.envelope().master) == new_key.map(|key| &key.envelope().master)
+    }
+
+    pub(crate) fn tags(&self) -> Tags {
+        self.info.attributes.as_ref().map(|it| it.tags.clone()).unwrap_or_default()
     }
 
     /// Whether a read of it has failed before. Then a copy must not share its bytes, but read them:
@@ -111,18 +138,13 @@ impl Source {
     }
 
     fn named(&self) -> DamagedVersion {
-        DamagedVersion {
-            bucket: Some(self.from.bucket.name().clone()),
-            key: self.from.key.clone(),
-            version: self.id(),
-            seq: self.found.seq,
-        }
+        get::damage_name(&self.from.bucket, &self.info)
     }
 
     /// Its headers and user metadata.
     pub(crate) fn metadata(&self) -> NewMetadata {
-        let row = &self.found.row;
-        NewMetadata { headers: row.headers.clone(), user_metadata: row.user_metadata.clone() }
+        let info = &self.info;
+        NewMetadata { headers: info.headers.clone(), user_metadata: info.user_metadata.clone() }
     }
 
     /// First offset and length of a range, all of which must lie inside.
@@ -136,22 +158,22 @@ impl Source {
         inside.ok_or_else(|| in_source(ObjectError::RangeNotSatisfiable { size }))
     }
 
-    /// The extents that hold some of its bytes.
-    pub(crate) fn runs(&self, first: u64, len: u64) -> Result<Vec<ExtentRun>, ObjectError> {
-        let Target { view, bucket, .. } = &self.target;
-        Ok(query::runs_of(view, *bucket, &self.found.row, first, len)?)
+    /// The stored bytes that hold some of its bytes.
+    pub(crate) fn content(&self, store: &Store, range: Span) -> Result<Content, ObjectError> {
+        let customer_key = self.from.options.customer_key.as_ref();
+        self.location.content(store, &self.target, &self.info.parts, customer_key, range)
     }
 
     /// How many rows change when all of it is copied.
-    pub(crate) fn rows_of_copy(&self, runs: &[ExtentRun]) -> usize {
+    pub(crate) fn rows_of_copy(&self, content: &Content) -> usize {
         const OF_THE_VERSION: usize = 16;
-        OF_THE_VERSION + usize::from(self.parts()) + 2 * runs.len()
+        OF_THE_VERSION + usize::from(self.parts()) + 2 * content.runs.len()
     }
 
     fn full_checksum(&self, algorithm: ChecksumAlgorithm) -> Option<&ChecksumValue> {
-        let row = &self.found.row;
-        let is_full = row.checksum_kind == ChecksumKind::FullObject;
-        row.checksums.iter().find(|sum| is_full && sum.algorithm() == algorithm)
+        let info = &self.info;
+        let is_full = info.checksum_kind == ChecksumKind::FullObject;
+        info.checksums.iter().find(|sum| is_full && sum.algorithm() == algorithm)
     }
 
     /// The checksums of a copy, which must have one of the algorithm `wanted`, if that is given;
@@ -161,7 +183,7 @@ impl Source {
         wanted: Option<ChecksumAlgorithm>,
     ) -> Option<(Vec<ChecksumValue>, ChecksumKind)> {
         match wanted {
-            None => Some((self.found.row.checksums.clone(), self.found.row.checksum_kind)),
+            None => Some((self.info.checksums.clone(), self.info.checksum_kind)),
             Some(algorithm) => {
                 let known = self.full_checksum(algorithm)?;
                 Some((vec![known.clone()], ChecksumKind::FullObject))
@@ -173,7 +195,7 @@ impl Source {
     pub(crate) fn algorithms(&self, wanted: Option<ChecksumAlgorithm>) -> Vec<ChecksumAlgorithm> {
         match wanted {
             Some(algorithm) => vec![algorithm],
-            None => self.found.row.checksums.iter().map(ChecksumValue::algorithm).collect(),
+            None => self.info.checksums.iter().map(ChecksumValue::algorithm).collect(),
         }
     }
 
@@ -184,7 +206,7 @@ impl Source {
         len: u64,
         upload: Option<UploadChecksum>,
     ) -> Option<Verified> {
-        let TagRow::Md5(md5) = self.found.row.etag else { return None };
+        let md5 = self.md5?;
         if first != 0 || len != self.size() {
             return None;
         }
@@ -197,15 +219,15 @@ impl Source {
         Some(Verified { md5, checksums, crc64 })
     }
 
-    /// Opens its bytes in `runs`. Their extents are not collected until they are read.
+    /// Opens some of its bytes. Their extents are not collected until they are read.
     pub(crate) async fn open(
         self,
         store: &Store,
-        runs: &[ExtentRun],
+        content: Content,
         algorithms: Vec<ChecksumAlgorithm>,
     ) -> Result<StoredBytes, ObjectError> {
         let bytes =
-            get::open(store, self.group(), runs, || self.named()).await.map_err(in_source)?;
+            get::open(store, self.group(), content, || self.named()).await.map_err(in_source)?;
         Ok(StoredBytes { bytes, algorithms })
     }
 }

@@ -1,0 +1,78 @@
+//! The part of the façade for encryption and its keys.
+
+mod lost;
+
+use coffer_types::AccountId;
+
+use super::Engine;
+use crate::bucket::BucketRef;
+use crate::keys::{
+    self, DefaultEncryption, EncryptionCounters, EncryptionRequest, KeyChange, KeyError, KeyInfo,
+    KeyRef, KeyUsage,
+};
+use crate::multipart::{self, BeginDone, BeginUpload, UploadRef};
+use crate::object::ObjectError;
+
+impl Engine {
+    /// Sets whether writes are encrypted with the managed key if neither they nor their bucket ask
+    /// for encryption. It is not stored: a start begins with `false`.
+    pub fn encrypt_by_default(&self, is_on: bool) {
+        keys::encrypt_by_default(&self.store, is_on);
+    }
+
+    /// What [`Self::encrypt_by_default`] has set.
+    pub fn encrypts_by_default(&self) -> bool {
+        keys::encrypts_by_default(&self.store)
+    }
+
+    /// Counters since the start.
+    pub fn encryption_counters(&self) -> EncryptionCounters {
+        keys::counters(&self.store)
+    }
+
+    /// Fails if writes to a bucket would fail with this default, because its key is not available.
+    pub fn check_default_key(
+        &self,
+        bucket: &BucketRef,
+        default: &DefaultEncryption,
+    ) -> Result<(), ObjectError> {
+        Ok(keys::check_default(&self.store, bucket, default)?)
+    }
+
+    /// The keys of an account, by name.
+    pub fn encryption_keys(&self, owner: AccountId) -> Result<Vec<KeyInfo>, KeyError> {
+        keys::manage::list(&self.store, owner)
+    }
+
+    /// Changes a key, and returns it as it is afterwards; a deleted one as it was.
+    pub async fn change_encryption_key(
+        &self,
+        key: &KeyRef,
+        change: KeyChange,
+    ) -> Result<KeyInfo, KeyError> {
+        keys::manage::change(&self.store, key, change).await
+    }
+
+    /// The buckets that have versions under a key. This reads the metadata of all versions of its
+    /// account.
+    pub async fn encryption_key_usage(&self, key: &KeyRef) -> Result<Vec<KeyUsage>, KeyError> {
+        keys::usage::of_key(&self.store, key).await
+    }
+
+    /// As [`Self::begin_upload`], and also returns how the upload is encrypted and when it expires.
+    pub async fn begin_described_upload(
+        &self,
+        begin: BeginUpload,
+    ) -> Result<BeginDone, ObjectError> {
+        multipart::begin::begin_described(&self.store, begin).await
+    }
+
+    /// Fails if an upload, open or recently completed, is not encrypted as `expected`.
+    pub fn check_upload_encryption(
+        &self,
+        upload: &UploadRef,
+        expected: &EncryptionRequest,
+    ) -> Result<(), ObjectError> {
+        multipart::list::check_encryption(&self.store, upload, expected)
+    }
+}

@@ -1,0 +1,58 @@
+//! Takes over keys from a backup, for objects that are restored as ciphertext.
+
+use coffer_types::{AccountId, GroupId};
+
+use super::{EncryptionError, KeyAccessError, resolve, ring};
+use crate::encryption::{KeyRecord, KeySet, KeyVersion, Sealer};
+use crate::metadata::rows::DocumentRow;
+use crate::store::Store;
+
+/// The keys of the store that a backup was made of. The default has none.
+#[derive(Default)]
+pub(crate) struct ForeignKeys(KeySet);
+
+impl ForeignKeys {
+    /// Opens documents of the kind [`super::KEY_DOCUMENTS`], each with the key of its row.
+    pub(crate) fn open(
+        sealer: &Sealer,
+        rows: impl IntoIterator<Item = (Vec<u8>, DocumentRow)>,
+    ) -> Self {
+        Self(KeySet::new(
+            0,
+            rows.into_iter().filter_map(|(key, row)| ring::open(sealer, &key, &row)),
+        ))
+    }
+}
+
+/// Makes sure that the store has the master key of an envelope. One that it lacks becomes a retired
+/// version of the owner's key of the same name, which is created if need be.
+pub(crate) async fn import(
+    store: &Store,
+    owner: AccountId,
+    envelope: &[u8],
+    foreign: &ForeignKeys,
+) -> Result<(), KeyAccessError> {
+    let envelope = resolve::decode(envelope)?;
+    let Some(stored) = envelope.master.stored() else { return Ok(()) };
+    // Restores run side by side, so a round can be lost to each of the others. Every lost round is
+    // another's progress, which is why there is no limit.
+    let mut tried = None;
+    loop {
+        let keys = ring::load(store)?;
+        if keys.version(stored.id).is_some() {
+            return Ok(());
+        }
+        let found = foreign.0.version(stored.id).filter(|_| tried != Some(keys.revision));
+        let KeyVersion { record: saved, key } =
+            found.ok_or_else(|| EncryptionError::KeyMissing(stored.name.to_owned()))?;
+        let mut record = keys.named(owner, saved.name.as_str()).cloned().unwrap_or_else(|| {
+            // New objects get a version that the other store does not have.
+            let now = store.world().clock.wall();
+            let new = KeyRecord::generate(owner, saved.name.clone(), now, store.rand());
+            KeyRecord { state: saved.state, ..new }
+        });
+        record.retired.push(key.clone());
+        store.propose(GroupId::SYSTEM, ring::put(store, &keys, &record)).await?;
+        tried = Some(keys.revision);
+    }
+}

@@ -1,0 +1,119 @@
+//! Listing and changing the keys of an account.
+
+use coffer_types::{AccountId, GroupId, Rand, Timestamp};
+
+use super::usage::{self, Bucket};
+use super::{DELETION_DAYS, KeyChange, KeyError, KeyInfo, KeyRef, KeyState, ring};
+use crate::encryption::{KeyRecord, KeySet, MasterKey};
+use crate::store::Store;
+
+/// The most keys that an account can create. All keys are held in memory.
+const KEYS_MAX: usize = 1_000;
+/// The most versions that rotation gives a key. They share one document.
+const VERSIONS_MAX: usize = 1_000;
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+
+/// The keys of an account, by name.
+pub(crate) fn list(store: &Store, owner: AccountId) -> Result<Vec<KeyInfo>, KeyError> {
+    let (keys, buckets) = (ring::load(store)?, usage::buckets(store)?);
+    Ok(keys.of_owner(owner).map(|record| info(record, &buckets)).collect())
+}
+
+fn info(record: &KeyRecord, buckets: &[Bucket]) -> KeyInfo {
+    let default_of = buckets.iter().filter(|bucket| bucket.defaults_to(record));
+    KeyInfo {
+        name: record.name.clone(),
+        state: record.state,
+        created: record.created,
+        rotated: record.rotated,
+        versions: record.versions().count(),
+        default_of: default_of.map(|bucket| bucket.name.clone()).collect(),
+    }
+}
+
+/// Changes a key, and returns it as it is afterwards; a deleted one as it was.
+pub(crate) async fn change(
+    store: &Store,
+    key: &KeyRef,
+    change: KeyChange,
+) -> Result<KeyInfo, KeyError> {
+    for _ in 0..ring::TRIES {
+        let (keys, mut buckets) = (ring::load(store)?, usage::buckets(store)?);
+        let record = changed(&keys, key, change, store.world().clock.wall(), store.rand())?;
+        let info = info(&record, &buckets);
+        if let (KeyChange::ScheduleDeletion { .. } | KeyChange::Delete, Some(bucket)) =
+            (change, info.default_of.first())
+        {
+            return Err(KeyError::IsDefault { name: info.name, bucket: bucket.clone() });
+        }
+        let command = if change == KeyChange::Delete {
+            // Without its key, a locked version is as good as removed.
+            buckets.retain(|bucket| bucket.row.lock.is_some());
+            if let Some(usage) = usage::among(store, buckets, &record).await?.into_iter().next() {
+                return Err(KeyError::ProtectsLocked { name: info.name, bucket: usage.bucket });
+            }
+            ring::remove(&keys, &record)
+        } else {
+            ring::put(store, &keys, &record)
+        };
+        if store.commit(GroupId::SYSTEM, command).await?.took_effect() {
+            return Ok(info);
+        }
+    }
+    Err(KeyError::Conflict)
+}
+
+/// The key after a change, if its state allows that.
+fn changed(
+    keys: &KeySet,
+    key: &KeyRef,
+    change: KeyChange,
+    now: Timestamp,
+    rand: &dyn Rand,
+) -> Result<KeyRecord, KeyError> {
+    let name = key.name.clone();
+    let Some(mut record) = keys.named(key.owner, name.as_str()).cloned() else {
+        return match change {
+            KeyChange::Create if name.is_managed() => Err(KeyError::Managed(name)),
+            KeyChange::Create if keys.of_owner(key.owner).count() >= KEYS_MAX => {
+                Err(KeyError::TooManyKeys(KEYS_MAX))
+            }
+            KeyChange::Create => Ok(KeyRecord::generate(key.owner, name, now, rand)),
+            _ => Err(KeyError::NotFound(name)),
+        };
+    };
+    match (change, record.state) {
+        (KeyChange::Create, _) => return Err(KeyError::Exists(name)),
+        (KeyChange::Rotate, KeyState::Enabled) => {
+            if record.versions().count() >= VERSIONS_MAX {
+                return Err(KeyError::TooManyVersions(VERSIONS_MAX));
+            }
+            record.retired.push(std::mem::replace(&mut record.current, MasterKey::generate(rand)));
+            record.rotated = Some(now);
+        }
+        _ if name.is_managed() => return Err(KeyError::Managed(name)),
+        (KeyChange::Delete, KeyState::PendingDeletion { after }) => {
+            if now < after {
+                return Err(KeyError::NotDue { name, after });
+            }
+        }
+        (KeyChange::CancelDeletion, KeyState::PendingDeletion { .. })
+        | (KeyChange::Disable, KeyState::Enabled | KeyState::Disabled) => {
+            record.state = KeyState::Disabled;
+        }
+        (_, KeyState::PendingDeletion { .. }) => return Err(KeyError::PendingDeletion(name)),
+        (KeyChange::Delete | KeyChange::CancelDeletion, _) => {
+            return Err(KeyError::NotScheduled(name));
+        }
+        (KeyChange::Rotate, _) => return Err(KeyError::Disabled(name)),
+        (KeyChange::Enable, _) => record.state = KeyState::Enabled,
+        (KeyChange::ScheduleDeletion { days }, _) => {
+            if !DELETION_DAYS.contains(&days) {
+                return Err(KeyError::InvalidWaitingPeriod);
+            }
+            let after = Timestamp::from_millis(now.as_millis() + u64::from(days) * DAY_MS);
+            record.state = KeyState::PendingDeletion { after };
+        }
+    }
+    Ok(record)
+}
