@@ -2,6 +2,7 @@
 //! more. Accounts, groups and policies are not sealed, and stay.
 
 use coffer_storage_engine::Engine;
+use coffer_storage_engine::keys::KEY_DOCUMENTS;
 use coffer_types::AuditTopic;
 
 use crate::AccessError;
@@ -19,20 +20,26 @@ pub struct Forgotten {
     pub access_keys: Vec<String>,
     /// How many users. Their names were sealed, too.
     pub users: usize,
+    /// How many keys that encrypt objects. Those objects stay, and can only be deleted.
+    pub encryption_keys: usize,
 }
 
 /// Removes everything that the store's key does not open, and signs everybody out. Returns `None`
 /// and changes nothing if it opens everything. Calling it again finishes an interrupted call.
 pub async fn forget_secrets(engine: &Engine) -> Result<Option<Forgotten>, AccessError> {
     let mut sealed = Vec::new();
-    for kind in SEALED {
+    for kind in SEALED.iter().copied().chain([KEY_DOCUMENTS]) {
         sealed.extend(engine.unreadable_documents(kind)?.iter().map(|name| remove(kind, name)));
     }
     if sealed.is_empty() {
         return Ok(None);
     }
     let of = |kind| sealed.iter().filter(move |put| put.kind == kind).map(|put| put.name.clone());
-    let forgotten = Forgotten { access_keys: of(ACCESS_KEY).collect(), users: of(USER).count() };
+    let forgotten = Forgotten {
+        access_keys: of(ACCESS_KEY).collect(),
+        users: of(USER).count(),
+        encryption_keys: of(KEY_DOCUMENTS).count(),
+    };
     // Sessions go first: they would be valid for a later key with the same id.
     let mut puts = Vec::new();
     for kind in [SESSION, LINK] {
@@ -54,10 +61,17 @@ fn entry(engine: &Engine, forgotten: &Forgotten) -> Result<Option<Entry>, Access
     let accounts = engine.documents(ACCOUNT)?;
     let mut accounts = accounts.iter().flat_map(|account| record::decode_account(&account.bytes));
     Ok(accounts.find(|account| account.root).map(|root| Entry {
-        before: properties([
-            ("users", forgotten.users.to_string()),
-            ("access keys", forgotten.access_keys.len().to_string()),
-        ]),
+        before: properties(
+            [
+                ("users", forgotten.users.to_string()),
+                ("access keys", forgotten.access_keys.len().to_string()),
+            ]
+            .into_iter()
+            .chain(
+                (forgotten.encryption_keys > 0)
+                    .then(|| ("encryption keys", forgotten.encryption_keys.to_string())),
+            ),
+        ),
         ..Entry::new(root.id, AuditTopic::Identity, "coffer:ResetStoreKey", "server".to_owned())
     }))
 }

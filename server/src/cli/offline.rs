@@ -4,6 +4,9 @@
 use std::future::Future;
 
 use coffer_access::Forgotten;
+use coffer_runtime::system_world;
+use coffer_storage_engine::Engine;
+use coffer_storage_engine::keys::KeyUsage;
 
 use crate::cli::output::print;
 use crate::cli::serve;
@@ -36,16 +39,31 @@ pub(crate) fn rebuild_index(settings: &Settings) -> Result<(), Failure> {
 }
 
 /// Replaces a store key that is lost.
-pub(crate) fn reset_store_key(settings: &Settings, yes: bool) -> Result<(), Failure> {
+pub(crate) fn reset_store_key(
+    settings: &Settings,
+    yes: bool,
+    discard_encrypted: bool,
+) -> Result<(), Failure> {
     if !yes {
         return Err(Failure::usage(
-            "this deletes all users, access keys and share links, even if the old key is found \
-             later; buckets, objects, groups and policies are kept. Add --yes if the store key is \
-             permanently lost",
+            "this deletes all users, access keys, share links and encryption keys, even if the old \
+             key is found later; buckets, unencrypted objects, groups and policies are kept. Add \
+             --yes if the store key is permanently lost",
         ));
     }
     settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
-    let Some(Forgotten { access_keys, users }) = block_on(wiring::reset_store_key(settings))??
+    let survey =
+        Engine::versions_lost_with_store_key(wiring::engine_config(settings), system_world());
+    let lost = block_on(survey)?.map_err(|error| Failure::from_error(&error))?;
+    if !lost.is_empty() && !discard_encrypted {
+        return Err(Failure::failed(format!(
+            "encrypted objects can never be read without the lost store key: {}. Nothing was \
+             changed. Add --discard-encrypted to give them up",
+            describe_lost(&lost)
+        )));
+    }
+    let Some(Forgotten { access_keys, users, encryption_keys }) =
+        block_on(wiring::reset_store_key(settings))??
     else {
         return Err(Failure::failed("the store key is not lost; nothing was deleted"));
     };
@@ -57,7 +75,26 @@ pub(crate) fn reset_store_key(settings: &Settings, yes: bool) -> Result<(), Fail
          All share links were deleted.\n\
          The next start generates a new root key, unless one is configured.\n",
         access_keys.join(", ")
-    ))
+    ))?;
+    if encryption_keys > 0 {
+        print(&format!("Encryption keys deleted: {encryption_keys}\n"))?;
+    }
+    if lost.is_empty() {
+        return Ok(());
+    }
+    print(&format!("Still listed, but unreadable: {}.\n", describe_lost(&lost)))
+}
+
+/// Names the first buckets, with the number of their encrypted versions.
+fn describe_lost(lost: &[KeyUsage]) -> String {
+    const NAMED_MAX: usize = 20;
+    let describe =
+        |usage: &KeyUsage| format!("{} in {}", count(usage.versions, "version"), usage.bucket);
+    let mut named: Vec<_> = lost.iter().take(NAMED_MAX).map(describe).collect();
+    if lost.len() > NAMED_MAX {
+        named.push(format!("others in {}", count((lost.len() - NAMED_MAX) as u64, "bucket")));
+    }
+    named.join(", ")
 }
 
 fn render_report(report: &CheckReport, json: bool) -> Result<String, Failure> {
