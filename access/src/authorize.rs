@@ -1,29 +1,40 @@
-//! Authorization: a pure decision, and the value that proves an action was allowed.
+//! Authorization: a decision, and the value that proves an action was allowed.
 //!
 //! An account may do everything with what it owns, its users what their policies allow there, and
-//! others what the policy of a bucket lets them do.
+//! others what the policy of a bucket or an access control list lets them do. A decision reads the
+//! engine only if it depends on the tags, the owner or the list of an object.
 
+mod attribute_keys;
+mod binding;
 mod decision;
 mod entries;
 mod explain;
+mod extras;
 mod facts;
+mod grants;
 mod headers;
 mod missing;
+mod object_acls;
 mod own_keys;
 mod repositories;
 mod shares;
+mod stored;
 
 use std::sync::Arc;
 
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::engine::Asker;
 
+use self::binding::Basis;
 use self::decision::Decision;
 pub use self::explain::{Decided, Explanation, Place};
 use self::facts::Facts;
+use self::headers::RetainedHeaders;
 pub use self::headers::{
     ApiHeaders, AuthType, Headers, ListingParameters, Signature, UNSIGNED_PAYLOAD,
 };
+use self::stored::Stored;
+use crate::acl::Acl;
 use crate::action::{Action, BucketSetting, ChangePassword};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
@@ -113,7 +124,27 @@ pub struct Authorized<A, T> {
     sent: Sent,
     /// Boxed, because most requests have none and this value is moved often.
     headers: Option<Box<ApiHeaders>>,
+    /// Present if the request may have to be decided again.
+    basis: Option<Box<Basis>>,
     input: T,
+}
+
+impl<T> Authorized<BucketSetting, T> {
+    /// All settings of buckets share one type of proof, so the action is compared here.
+    pub(crate) fn expect_action(&self, action: BucketSetting) {
+        assert_eq!(self.action, action, "the proof is for another setting");
+    }
+}
+
+/// How a request is decided.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    /// A refusal is counted for the audit.
+    Counted,
+    /// The same, but a caller who may list the bucket may find out that the object is missing.
+    CountedOrMissing,
+    /// Nothing is counted.
+    Silent,
 }
 
 impl<A: Action, T> Authorized<A, T> {
@@ -167,13 +198,7 @@ impl Access {
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, Denied> {
-        if let Err(denied) = self.decide_on(principal, from, action, &input) {
-            let resource = input.resource();
-            self.count_refusal(principal, from.0, name_on(action, resource), resource, denied);
-            return Err(denied);
-        }
-        let (sent, headers) = (from.0.clone(), from.1.retain().map(Box::new));
-        Ok(Authorized { action, principal: principal.clone(), sent, headers, input })
+        self.require(principal, from, action, input).map_err(|denied| denied.cause)
     }
 
     /// Like [`Self::authorize`], with an error that names the action.
@@ -184,9 +209,21 @@ impl Access {
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, ActionDenied> {
-        let name = name_on(action, input.resource());
-        self.authorize(principal, from, action, input)
-            .map_err(|cause| ActionDenied { action: name, cause })
+        self.prove(principal, from, action, input, Mode::Counted)
+    }
+
+    /// Like [`Self::authorize`], for a call that is executed rather than tried. If the permission
+    /// depends on the tags or the list of an object that does not exist, a caller who may list it
+    /// gets a proof that holds only while it is missing, and so learns that, as on AWS.
+    pub fn authorize_or_missing<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        principal: &Principal,
+        from: (&Sent, &dyn Headers),
+        action: A,
+        input: T,
+    ) -> Result<Authorized<A, T>, Denied> {
+        let proof = self.prove(principal, from, action, input, Mode::CountedOrMissing);
+        proof.map_err(|denied| denied.cause)
     }
 
     /// The same for what an answer has only for some. Nobody asked for it, so nothing is counted.
@@ -197,22 +234,68 @@ impl Access {
         action: A,
         input: T,
     ) -> Result<Authorized<A, T>, Denied> {
-        self.decide_on(principal, from, action, &input)?;
-        let (sent, headers) = (from.0.clone(), from.1.retain().map(Box::new));
-        Ok(Authorized { action, principal: principal.clone(), sent, headers, input })
+        self.prove(principal, from, action, input, Mode::Silent).map_err(|denied| denied.cause)
     }
 
-    fn decide_on<A: Action, T: Subject<Of = A::Of>>(
+    fn prove<A: Action, T: Subject<Of = A::Of>>(
+        &self,
+        principal: &Principal,
+        from: (&Sent, &dyn Headers),
+        action: A,
+        input: T,
+        mode: Mode,
+    ) -> Result<Authorized<A, T>, ActionDenied> {
+        let (resource, details) = (input.resource(), input.details());
+        let stored = Stored::new(self.lookup(), resource);
+        let name = name_on(action, resource);
+        if let Err(denied) = self.decide_on(principal, from, name, &input, &stored) {
+            // Only calls on an existing version can be bound to its absence.
+            let needs_version = details.creates_object.is_none() && details.condition.is_none();
+            let may_find_missing = mode == Mode::CountedOrMissing
+                && needs_version
+                && denied.cause != Denied::ByPolicy
+                && stored.was_missing()
+                && self.may_know_absence(principal, from, resource).is_ok();
+            if !may_find_missing {
+                if mode != Mode::Silent {
+                    self.count_refusal(principal, from.0, denied.action, resource, denied.cause);
+                }
+                return Err(denied);
+            }
+        }
+        let position = stored.consulted();
+        let needs_basis =
+            position.is_some() || (details.copies_tags && self.asks_for_headers(principal));
+        let basis =
+            needs_basis.then(|| Box::new(Basis { position, headers: RetainedHeaders::of(from.1) }));
+        let (sent, headers) = (from.0.clone(), from.1.retain().map(Box::new));
+        Ok(Authorized { action, principal: principal.clone(), sent, headers, basis, input })
+    }
+
+    /// Decides about an action, and about the further ones that its input needs.
+    fn decide_on(
         &self,
         principal: &Principal,
         (sent, headers): (&Sent, &dyn Headers),
-        action: A,
-        input: &T,
-    ) -> Result<(), Denied> {
-        let resource = input.resource();
-        let details = facts::as_sent(input.details(), headers);
-        let facts = Facts { sent, headers, details, version: None };
-        self.decide(principal, name_on(action, resource), resource, facts)
+        action: &'static str,
+        input: &impl Subject,
+        stored: &Stored<'_>,
+    ) -> Result<(), ActionDenied> {
+        let (resource, details) = (input.resource(), facts::as_sent(input.details(), headers));
+        let facts = Facts { stored: Some(stored), ..Facts::new(sent, headers, details) };
+        let decide = |action| {
+            let decided = self.decide(principal, action, resource, &facts).or_else(|denied| {
+                if !stored.consulted_upload() {
+                    return Err(denied);
+                }
+                // The upload was allowed to begin, under one of the two assumptions.
+                let facts = Facts { defaults_were_requested: true, ..facts };
+                self.decide(principal, action, resource, &facts)
+            });
+            decided.map_err(|cause| ActionDenied { action, cause })
+        };
+        decide(action)?;
+        extras::extra_actions(details.requested).into_iter().try_for_each(decide)
     }
 
     /// Decides whether `principal` may do anything at all to a resource. This can run before the
@@ -223,8 +306,7 @@ impl Access {
         (sent, headers): (&Sent, &dyn Headers),
         resource: Resource<'_>,
     ) -> Result<(), Denied> {
-        let facts = Facts { sent, headers, details: Details::default(), version: None };
-        self.decide(principal, ANYTHING, resource, facts)
+        self.decide(principal, ANYTHING, resource, &Facts::new(sent, headers, Details::default()))
     }
 
     /// What a bucket says about access.
@@ -233,10 +315,25 @@ impl Access {
         id.map_or_else(|| Arc::new(BucketRules::NEW), |id| self.rules_of(id))
     }
 
+    /// The owner and the grants of a bucket.
+    pub fn bucket_acl(&self, read: &Authorized<BucketSetting, BucketRef>) -> Acl {
+        read.expect_action(BucketSetting::GetBucketAcl);
+        let owner = read.input().owner().expect("whoever is authorized has looked the bucket up");
+        self.bucket_rules(read).acl.clone().unwrap_or_else(|| Acl::private(owner))
+    }
+
+    /// Whether no decision about the tags in a bucket can go against this caller.
+    pub(crate) fn has_full_control(&self, principal: &Principal, bucket: &BucketRef) -> bool {
+        let resource = Resource::Bucket(bucket);
+        principal.is_account()
+            && of_owner(principal, resource).is_ok()
+            && self.glance().rules_of(resource).is_none_or(|rules| rules.policy.is_none())
+    }
+
     /// Whether the headers of this sender's requests may matter to a decision.
     pub fn asks_for_headers(&self, sender: &Principal) -> bool {
         let has_policies = sender.account().is_some() && !sender.is_account();
-        has_policies || !self.glance().rules.is_empty()
+        has_policies || self.glance().rules.has_policies()
     }
 
     fn decide(
@@ -244,9 +341,9 @@ impl Access {
         principal: &Principal,
         action: &str,
         resource: Resource<'_>,
-        facts: Facts<'_>,
+        facts: &Facts<'_>,
     ) -> Result<(), Denied> {
-        let (directory, Facts { sent, headers, .. }) = (self.glance(), &facts);
+        let (directory, Facts { sent, headers, .. }) = (self.glance(), facts);
         let from = (*sent, *headers);
         if let Resource::Package(repository, package) = resource {
             return repositories::decide(
@@ -266,12 +363,13 @@ impl Access {
         principal: &Principal,
         action: &str,
         resource: Resource<'_>,
-        facts: Facts<'_>,
+        facts: &Facts<'_>,
     ) -> Result<(), Denied> {
         let own = of_owner(principal, resource);
-        let rules = directory.rules_of(resource).filter(|rules| rules.policy.is_some());
+        let rules =
+            directory.rules_of(resource).filter(|rules| rules.policy.is_some() || rules.has_acls());
         match rules {
-            // Only a bucket that has a policy can be open to others.
+            // Only a bucket that has a policy or lists can be open to others.
             None if own.is_err() || principal.is_account() => return own,
             Some(rules) if own.is_err() && !rules.reaches_outsiders() => return own,
             _ => {}

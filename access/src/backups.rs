@@ -12,7 +12,7 @@ use coffer_storage_engine::bucket::{
 };
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::object::list::ListObjects;
-use coffer_types::{AuditTopic, BucketName, Timestamp};
+use coffer_types::{AuditTopic, BucketId, BucketName, Timestamp};
 
 use crate::account::KeyOrigin;
 use crate::action::{self, Action};
@@ -20,7 +20,7 @@ use crate::backup_state::{LastBackup, Remote};
 use crate::directory::each;
 use crate::entry::{Entry, properties};
 use crate::policy::Principal;
-use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES};
+use crate::record::{self, BACKUP, BACKUP_REMOTE, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP};
 use crate::rules::BucketRules;
 use crate::{Access, AccessError, Authorized, DocumentStore, People, Server, Store, documents};
 
@@ -106,8 +106,8 @@ impl BackupBook {
     }
 
     /// The bucket that objects of `saved` come back into. One that is created under its own name,
-    /// which its policy names, gets that policy before any object. Who may use a bucket that exists
-    /// is never changed. If `saved` had a policy, this also returns whether that is in effect.
+    /// which its policy names, gets all its rules before any object; under another name, only those
+    /// that give nobody access. A bucket that exists keeps its own. If `saved` had a policy, this also returns whether that is in effect.
     pub async fn bucket_for(
         &self,
         restore: &Authorized<action::RestoreBucket, Server>,
@@ -125,15 +125,19 @@ impl BackupBook {
             name: name.clone(),
             owner,
             location: saved.location.clone(),
-            object_lock: false,
+            object_lock: saved.lock.is_some(),
         };
-        let rules = backup.document(BUCKET_RULES, &record::name_of(saved.id)).await?;
-        let rules = rules.map(|bytes| record::decode_rules(&bytes)).transpose().map_err(refused)?;
-        let returning = rules.clone().filter(|_| is_ours && name == saved.name);
-        if let Some(rules) = returning.as_ref().filter(|_| engine.bucket(&name).is_err()) {
-            self.check_no_heir(rules, backup.summary().time)?;
+        let rules = saved_rules(backup, saved.id).await?;
+        let is_returning = is_ours && name == saved.name;
+        if is_returning && engine.bucket(&name).is_err() {
+            self.check_no_heir(&rules, backup.summary().time)?;
+        }
+        let exclusive = self.access.lock_or_repository.lock().await;
+        if create.object_lock && engine.bucket(&name).is_err() {
+            self.access.check_no_repository(&name, owner).map_err(refused)?;
         }
         let made = engine.audited(record::encode_entry(&entry)).create_bucket(create).await;
+        drop(exclusive);
         let is_new = made.is_ok();
         let made = match made {
             Err(BucketError::Exists { .. }) => engine.bucket(&name),
@@ -146,9 +150,11 @@ impl BackupBook {
                  under another name"
             )));
         }
-        if let Some(rules) = returning.filter(|_| is_new) {
+        if is_new {
+            let first = if is_returning { rules.clone() } else { rules.without_access() };
             let by = (restore.asker(), entry);
-            self.people.restore_rules((&bucket).into(), rules, by).await.map_err(refused)?;
+            self.people.initialize_rules((&bucket).into(), first, by).await.map_err(refused)?;
+            bucket = engine.restore_bucket_settings(backup, &saved.name, &bucket).await?;
         }
         // Clients that wrote to the old bucket may have written to the new one by now.
         let is_fresh =
@@ -158,7 +164,7 @@ impl BackupBook {
             engine.set_versioning(&(&bucket).into(), bucket.versioning).await.map_err(refused)?;
         }
         let now = self.access.rules_of(bucket.id).policy_tag();
-        Ok((bucket, rules.and_then(|rules| rules.policy_tag()).map(|then| Some(then) == now)))
+        Ok((bucket, rules.policy_tag().map(|then| Some(then) == now)))
     }
 
     /// A restore adds what is missing. Among the objects of a repository, that would be what was deleted
@@ -194,6 +200,18 @@ impl BackupBook {
         }
         Ok(())
     }
+}
+
+/// The rules that a bucket had in a backup.
+async fn saved_rules(backup: &Backup, id: BucketId) -> Result<BucketRules, BackupError> {
+    let mut rules = match backup.document(BUCKET_RULES, &record::name_of(id)).await? {
+        Some(bytes) => record::decode_rules(&bytes).map_err(refused)?,
+        None => BucketRules::NEW,
+    };
+    if backup.document(DELETED_DEFAULT, &record::deleted_default(id, OWNERSHIP)).await?.is_some() {
+        rules.delete_ownership_without_acls();
+    }
+    Ok(rules)
 }
 
 fn refused(error: impl Error) -> BackupError {

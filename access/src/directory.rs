@@ -10,24 +10,29 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use arc_swap::{ArcSwap, Guard};
+use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::documents::Document;
 use coffer_types::{
     AccountId, BucketId, GroupName, PolicyName, SessionId, Timestamp, UserId, UserName,
 };
+use tokio::sync::Mutex;
 
 use crate::account::{AccessKey, Account, KeyOrigin};
+use crate::cors::Cors;
 use crate::deployment::Deployment;
 use crate::documents::DocumentStore;
 use crate::grant::{self, Grant};
 use crate::identity::{Group, NamedPolicy, Session, UnusedLink, User, Who};
+use crate::lookup::Lookup;
 use crate::record::{
-    self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, DELETED_DEFAULT, GROUP, LINK, POLICY, PUBLIC_ACCESS,
-    REPOSITORY, RecordError, SESSION, USER,
+    self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, DELETED_DEFAULT, GROUP, LINK, OWNERSHIP, POLICY,
+    PUBLIC_ACCESS, REPOSITORY, RecordError, SESSION, USER,
 };
 use crate::repository::{Repositories, Repository};
 use crate::resource::Resource;
 use crate::rules::{AllRules, BucketRules};
 use crate::tally::Tally;
+use crate::website::Website;
 use crate::{AccessError, Principal, policy_warnings};
 
 /// All accounts, and who gets in. Shared by all protocol crates.
@@ -39,6 +44,9 @@ pub struct Access {
     today: AtomicU32,
     /// Entries of the audit that are not written yet.
     pub(crate) tally: Tally,
+    lookup: Option<Box<dyn Lookup>>,
+    /// Held while a bucket gets object lock or a repository, because it must not have both.
+    pub(crate) lock_or_repository: Mutex<()>,
 }
 
 /// A snapshot. Each map has its own `Arc`, so that a change copies only the one that it changes.
@@ -66,14 +74,29 @@ impl Access {
     pub fn load(store: &impl DocumentStore) -> Result<Self, AccessError> {
         let directory = Directory::read(store)?;
         directory.log_policy_warnings();
-        let directory = ArcSwap::from_pointee(directory);
-        Ok(Self { directory, today: AtomicU32::default(), tally: Tally::default() })
+        Ok(Self::new(directory, store.lookup()))
+    }
+
+    pub(crate) fn new(directory: Directory, lookup: Option<Box<dyn Lookup>>) -> Self {
+        let (today, tally, lock_or_repository) = Default::default();
+        Self {
+            directory: ArcSwap::from_pointee(directory),
+            today,
+            tally,
+            lookup,
+            lock_or_repository,
+        }
+    }
+
+    /// Reads the attributes of versions and uploads.
+    pub(crate) fn lookup(&self) -> Option<&dyn Lookup> {
+        self.lookup.as_deref()
     }
 
     /// Nobody is known, and no bucket has rules.
     #[cfg(test)]
     pub(crate) fn empty() -> Self {
-        Self { directory: ArcSwap::default(), today: AtomicU32::default(), tally: Tally::default() }
+        Self::new(Directory::default(), None)
     }
 
     /// Reads everything again. Only a start does so: later, each change replaces what it changed.
@@ -108,11 +131,21 @@ impl Access {
 
     /// What a bucket says about access.
     pub(crate) fn rules_of(&self, id: BucketId) -> Arc<BucketRules> {
-        let rules = self.directory.load().rules.get(&id).cloned();
+        let rules = self.directory.load().rules.get(id).cloned();
         rules.unwrap_or_else(|| Arc::new(BucketRules::NEW))
     }
 
-    /// The same for a moment, which costs less.
+    /// The CORS rules of a bucket. This needs no proof: browsers ask without credentials.
+    pub fn cors_of(&self, bucket: &BucketRef) -> Option<Arc<Cors>> {
+        self.glance().rules_of(Resource::Bucket(bucket))?.cors.clone()
+    }
+
+    /// The website of a bucket. This needs no proof: each of its objects is authorized.
+    pub fn website_of(&self, bucket: &BucketRef) -> Option<Arc<Website>> {
+        self.glance().rules_of(Resource::Bucket(bucket))?.website.clone()
+    }
+
+    /// The directory for a moment, which costs less than a snapshot.
     pub(crate) fn glance(&self) -> Guard<Arc<Directory>> {
         self.directory.load()
     }
@@ -261,7 +294,7 @@ impl Directory {
 
     /// What the bucket of a resource says about access, if it has other rules than a new one.
     pub(crate) fn rules_of(&self, resource: Resource<'_>) -> Option<&BucketRules> {
-        self.rules.get(&resource.bucket()?.id()?).map(|rules| &**rules)
+        self.rules.get(resource.bucket()?.id()?).map(|rules| &**rules)
     }
 
     /// The account that a resource belongs to. The server belongs to whoever may ask about it.
@@ -330,22 +363,30 @@ impl Directory {
     }
 }
 
-/// What buckets say about access. An earlier release only noted that the block of public access was
-/// deleted, which had no effect.
+/// The rules of all buckets. Earlier releases only noted that the block of public access or the
+/// object ownership was deleted.
 fn read_rules(store: &impl DocumentStore) -> Result<AllRules, AccessError> {
-    let unblocked: Vec<_> = each(store, DELETED_DEFAULT, |document| {
-        let is_block = document.name.ends_with(PUBLIC_ACCESS);
-        Ok(record::bucket_of(&document.name).filter(|_| is_block))
-    })?;
-    let none = Arc::new(BucketRules { policy: None, block: None });
-    let unblocked = unblocked.into_iter().flatten().map(|id| (id, Arc::clone(&none)));
-    let mut rules: AllRules = unblocked.collect();
+    let deleted: Vec<String> = each(store, DELETED_DEFAULT, |document| Ok(document.name.clone()))?;
+    let lacking = |setting: &'static str| {
+        let names = deleted.iter().filter(move |name| name.ends_with(setting));
+        names.filter_map(|name| record::bucket_of(name))
+    };
+    let unblocked = BucketRules { block: None, ..BucketRules::NEW };
+    let mut rules: HashMap<_, _> =
+        lacking(PUBLIC_ACCESS).map(|id| (id, unblocked.clone())).collect();
     let known: Vec<_> = each(store, BUCKET_RULES, |document| {
         let rules = record::decode_rules(&document.bytes)?;
-        Ok(record::bucket_of(&document.name).map(|id| (id, Arc::new(rules))))
+        Ok(record::bucket_of(&document.name).map(|id| (id, rules)))
     })?;
     rules.extend(known.into_iter().flatten());
-    Ok(rules)
+    for id in lacking(OWNERSHIP) {
+        rules.entry(id).or_insert(BucketRules::NEW).delete_ownership_without_acls();
+    }
+    let mut all = AllRules::default();
+    for (id, rules) in rules {
+        all.insert(id, Arc::new(rules));
+    }
+    Ok(all)
 }
 
 /// Decodes all documents of a kind.

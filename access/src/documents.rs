@@ -10,6 +10,7 @@ use coffer_storage_engine::engine::Asker;
 use zeroize::Zeroizing;
 
 use crate::entry::Entry;
+use crate::lookup::Lookup;
 use crate::record::{self, SEALED};
 
 /// A store for documents. In production it is the [`Engine`].
@@ -23,6 +24,11 @@ pub trait DocumentStore: Clone + Send + Sync + 'static {
     /// See [`Engine::is_settled`].
     fn is_settled(&self) -> bool {
         true
+    }
+
+    /// The attributes of versions and uploads, if this store has any.
+    fn lookup(&self) -> Option<Box<dyn Lookup>> {
+        None
     }
 
     /// The same store, whose log names `asker` with each change.
@@ -80,6 +86,10 @@ impl DocumentStore for Engine {
 
     fn is_settled(&self) -> bool {
         Engine::is_settled(self)
+    }
+
+    fn lookup(&self) -> Option<Box<dyn Lookup>> {
+        Some(Box::new(self.clone()))
     }
 
     fn asked_by(&self, asker: Asker) -> Self {

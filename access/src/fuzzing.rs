@@ -58,7 +58,9 @@ pub fn policies(text: &str, key: &str) {
                 let action = ActionName::find("s3:GetObject").expect("an action");
                 let request = Request { action, target: Target::Object("photos", key), context };
                 let is_allowed = policy::decide(&all, &request).is_allowed();
-                assert!(policy::may_any(&all, &context, Area::Bucket("photos")) || !is_allowed);
+                assert!(
+                    policy::may_any(&all, &context, Area::Bucket("photos"), &[]) || !is_allowed
+                );
             }
         }
     }

@@ -14,12 +14,14 @@
 //! authorization does not compile. Looking up a key never touches the engine.
 
 mod account;
+pub mod acl;
 pub mod action;
 mod audit;
 mod authorize;
 mod backup_state;
 mod backups;
 mod client;
+pub mod cors;
 mod credentials;
 mod deployment;
 mod directory;
@@ -32,7 +34,9 @@ mod grant;
 mod identity;
 pub mod job;
 mod job_state;
+mod lookup;
 mod lost_key;
+mod new_bucket;
 mod pace;
 mod people;
 pub mod policy;
@@ -47,6 +51,7 @@ pub mod share;
 mod share_state;
 mod store;
 mod tally;
+pub mod website;
 
 pub use account::{AccessKey, Account, KeyOrigin, KeyTerms};
 pub use audit::{Audit, AuditFilter, ListedEntry};
@@ -67,7 +72,9 @@ pub use identity::{
     Attached, Group, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf, PolicyOf,
     PolicyVersion, Server, SessionOf, User, UserOf,
 };
+pub use lookup::Lookup;
 pub use lost_key::{Forgotten, forget_secrets};
+pub use new_bucket::NewBucket;
 pub use pace::one_by_one;
 pub use people::{
     BucketAccess, CreatedUser, Export, KeyInfo, KeyPermissions, Link, Missing, People, PeopleError,
@@ -77,10 +84,13 @@ pub use people::{
 pub use principal::Principal;
 pub use record::RecordError;
 pub use repository::{PackageOf, Repository, RepositoryTerms};
-pub use resource::{Details, Identity, ObjectsOf, Resource, Subject};
+pub use resource::{Details, Identity, ObjectsOf, Requested, Resource, Subject};
 pub use rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 pub use secret::Secret;
-pub use store::{OwnUpload, RepositoryReader, RepositoryWriter, Store, WriteError};
+pub use store::{
+    FoundAcl, ObjectAclError, OwnUpload, Owners, RepositoryReader, RepositoryWriter, Store,
+    UploadOwners, WriteError,
+};
 
 /// Why accounts or keys could not be loaded or changed.
 #[derive(Debug, thiserror::Error)]

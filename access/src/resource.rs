@@ -3,7 +3,8 @@
 
 use std::borrow::Cow;
 
-use coffer_storage_engine::bucket::{BucketRef, CreateBucket, ListBuckets};
+use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes};
+use coffer_storage_engine::bucket::{BucketRef, ListBuckets};
 use coffer_storage_engine::multipart::{
     BeginUpload, CompleteUpload, CopyPart, ListParts, ListUploads, PutPart, UploadRef,
 };
@@ -12,14 +13,16 @@ use coffer_storage_engine::object::delete::DeleteObject;
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListObjects, ListVersions};
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{VersionId, WriteCondition};
-use coffer_types::{AccountId, BucketName, GroupName, ObjectKey, PolicyName, UserName};
+use coffer_storage_engine::object::{VersionId, WriteCondition, WriteOptions};
+use coffer_types::{AccountId, BucketName, GroupName, ObjectKey, PolicyName, UploadId, UserName};
 
+use crate::acl::{AclRequest, SetBucketAcl, SetObjectAcl};
 use crate::action::{Bucket, Object, Package, Service};
 use crate::identity::{
     GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf, PolicyOf, Server, SessionOf,
     UserOf,
 };
+use crate::new_bucket::NewBucket;
 use crate::repository::{PackageOf, Repository};
 
 /// The resource that an action applies to.
@@ -145,6 +148,41 @@ pub struct Details<'a> {
     pub creates_object: Option<bool>,
     /// The precondition of a write or a delete.
     pub condition: Option<&'a WriteCondition>,
+    /// What the call sets.
+    pub requested: Requested<'a>,
+    /// For a copy: whether it takes the tags of its source, which are not known yet.
+    pub copies_tags: bool,
+}
+
+/// What a call sets beyond the bytes of an object. It decides which further actions the call needs,
+/// and gives condition keys their values.
+#[derive(Clone, Copy, Debug, Default)]
+pub enum Requested<'a> {
+    /// Nothing.
+    #[default]
+    Nothing,
+    /// The attributes and the encryption of a new version or upload.
+    Write(&'a WriteOptions),
+    /// Whatever this open upload was begun with.
+    Upload(UploadId),
+    /// An attribute of an existing version.
+    Change(&'a AttributeChange),
+    /// The access control list of an existing bucket or version.
+    Acl(&'a AclRequest),
+    /// The settings of a new bucket.
+    Bucket(&'a NewBucket),
+    /// A delete overrides a retention in governance mode.
+    Bypass,
+}
+
+impl<'a> Requested<'a> {
+    pub(crate) fn upload(self) -> Option<UploadId> {
+        if let Self::Upload(upload) = self { Some(upload) } else { None }
+    }
+
+    fn into_details(self) -> Details<'a> {
+        Details { requested: self, ..Details::default() }
+    }
 }
 
 /// The input of a call, which names the resource that the call applies to.
@@ -181,13 +219,18 @@ fn listing<'a>(prefix: &'a str, delimiter: &'a str, limit: usize) -> Details<'a>
 }
 
 /// The details of a write that creates an object.
-fn creation(condition: &WriteCondition) -> Details<'_> {
-    Details { creates_object: Some(true), condition: Some(condition), ..Details::default() }
+fn creation<'a>(condition: &'a WriteCondition, requested: Requested<'a>) -> Details<'a> {
+    Details { creates_object: Some(true), condition: Some(condition), ..requested.into_details() }
 }
 
 /// The details of a write that starts a multipart upload or adds a part.
-fn upload_step() -> Details<'static> {
-    Details { creates_object: Some(false), ..Details::default() }
+fn upload_step(requested: Requested<'_>) -> Details<'_> {
+    Details { creates_object: Some(false), ..requested.into_details() }
+}
+
+fn deletion(delete: &DeleteObject) -> Details<'_> {
+    let requested = if delete.bypass_governance { Requested::Bypass } else { Requested::Nothing };
+    Details { condition: Some(&delete.condition), ..requested.into_details() }
 }
 
 /// Objects of a bucket whose keys are not known yet. With this input, the decision is whether an
@@ -208,7 +251,6 @@ macro_rules! subjects {
             }
 
             $(fn details(&self) -> Details<'_> {
-                #[allow(unused_variables)] // some details are the same for every input
                 let $it = self;
                 $details
             })?
@@ -230,8 +272,13 @@ subjects! {
     NewKey(Service) |key| Resource::Identity(key.account, Identity::owner(key.user.as_ref()));
     KeyOf(Service) |key| Resource::Identity(key.account, Identity::owner(key.user.as_ref()));
     ListBuckets(Service) |list| Resource::BucketsOf(list.owner);
-    CreateBucket(Bucket) |create| Resource::NewBucket(&create.name, create.owner),
-        Details { location: create.location.as_deref(), ..Details::default() };
+    NewBucket(Bucket) |new| Resource::NewBucket(&new.bucket.name, new.bucket.owner),
+        Details {
+            location: new.bucket.location.as_deref(),
+            ..Requested::Bucket(new).into_details()
+        };
+    SetBucketAcl(Bucket) |set| Resource::Bucket(&set.bucket),
+        Requested::Acl(&set.acl).into_details();
     BucketRef(Bucket) |bucket| Resource::Bucket(bucket);
     ListObjects(Bucket) |list| Resource::Bucket(&list.bucket),
         listing(&list.prefix, &list.delimiter, list.limit);
@@ -244,16 +291,26 @@ subjects! {
     GetObject(Object) |get| Resource::Object(&get.bucket, &get.key, get.version);
     CopySource(Object) |copy| Resource::Object(&copy.bucket, &copy.key, copy.version);
     DeleteObject(Object) |delete| Resource::Object(&delete.bucket, &delete.key, delete.version),
-        Details { condition: Some(&delete.condition), ..Details::default() };
+        deletion(delete);
+    ChangeAttributes(Object) |it| Resource::Object(&it.bucket, &it.key, it.version),
+        Requested::Change(&it.change).into_details();
+    SetObjectAcl(Object) |set| Resource::Object(&set.bucket, &set.key, set.version),
+        Requested::Acl(&set.acl).into_details();
     PutObject(Object) |put| Resource::Object(&put.bucket, &put.key, None),
-        creation(&put.condition);
+        creation(&put.condition, Requested::Write(&put.options));
     CopyTarget(Object) |copy| Resource::Object(&copy.bucket, &copy.key, None),
-        creation(&copy.condition);
-    BeginUpload(Object) |begin| Resource::Object(&begin.bucket, &begin.key, None), upload_step();
-    UploadRef(Object) |upload| Resource::Object(&upload.bucket, &upload.key, None);
-    PutPart(Object) |put| put.upload.resource(), upload_step();
-    CopyPart(Object) |copy| copy.upload.resource(), upload_step();
+        Details {
+            copies_tags: copy.copies_tags,
+            ..creation(&copy.condition, Requested::Write(&copy.options))
+        };
+    BeginUpload(Object) |begin| Resource::Object(&begin.bucket, &begin.key, None),
+        upload_step(Requested::Write(&begin.options));
+    UploadRef(Object) |upload| Resource::Object(&upload.bucket, &upload.key, None),
+        Requested::Upload(upload.upload).into_details();
+    PutPart(Object) |put| put.upload.resource(), upload_step(Requested::Upload(put.upload.upload));
+    CopyPart(Object) |copy| copy.upload.resource(),
+        upload_step(Requested::Upload(copy.upload.upload));
     CompleteUpload(Object) |complete| complete.upload.resource(),
-        creation(&complete.condition);
-    ListParts(Object) |list| list.upload.resource();
+        creation(&complete.condition, Requested::Upload(complete.upload.upload));
+    ListParts(Object) |list| list.upload.resource(), list.upload.details();
 }

@@ -123,6 +123,13 @@ actions! {
     CancelJob(Service): "coffer:CancelJob";
     ListShares(Service): "coffer:ListShares";
     RevokeShare(Service): "coffer:RevokeShare";
+    ListEncryptionKeys(Service): "coffer:ListEncryptionKeys";
+    CreateEncryptionKey(Service): "coffer:CreateEncryptionKey";
+    RotateEncryptionKey(Service): "coffer:RotateEncryptionKey";
+    // Enables and disables a key.
+    UpdateEncryptionKey(Service): "coffer:UpdateEncryptionKey";
+    // Also needed to schedule and to cancel a deletion.
+    DeleteEncryptionKey(Service): "coffer:DeleteEncryptionKey";
     ListUsers(Service): "iam:ListUsers";
     GetUser(Service): "iam:GetUser";
     CreateUser(Service): "iam:CreateUser";
@@ -190,12 +197,15 @@ mod tests {
     #[test]
     fn policies_know_every_name() {
         let objects = [
+            ObjectSetting::BypassGovernanceRetention,
             ObjectSetting::DeleteObjectTagging,
             ObjectSetting::GetObjectAcl,
             ObjectSetting::GetObjectLegalHold,
             ObjectSetting::GetObjectRetention,
             ObjectSetting::GetObjectTagging,
             ObjectSetting::PutObjectAcl,
+            ObjectSetting::PutObjectLegalHold,
+            ObjectSetting::PutObjectRetention,
             ObjectSetting::PutObjectTagging,
         ];
         let objects = objects.iter().flat_map(|action| [action.name(), action.name_of_version()]);

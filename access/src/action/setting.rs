@@ -63,11 +63,13 @@ settings_of_buckets! {
     PutBucketCors: "s3:PutBucketCORS";
     PutBucketLogging: "s3:PutBucketLogging";
     PutBucketNotification: "s3:PutBucketNotification";
+    PutBucketObjectLockConfiguration: "s3:PutBucketObjectLockConfiguration";
     PutBucketOwnershipControls: "s3:PutBucketOwnershipControls";
     PutBucketPolicy: "s3:PutBucketPolicy";
     PutBucketPublicAccessBlock: "s3:PutBucketPublicAccessBlock";
     PutBucketRequestPayment: "s3:PutBucketRequestPayment";
     PutBucketTagging: "s3:PutBucketTagging";
+    PutBucketWebsite: "s3:PutBucketWebsite";
     PutEncryptionConfiguration: "s3:PutEncryptionConfiguration";
     PutIntelligentTieringConfiguration: "s3:PutIntelligentTieringConfiguration";
     PutInventoryConfiguration: "s3:PutInventoryConfiguration";
@@ -79,6 +81,8 @@ settings_of_buckets! {
 /// An action on a setting of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ObjectSetting {
+    /// `s3:BypassGovernanceRetention`, which is needed in addition to the action that overrides.
+    BypassGovernanceRetention,
     /// `s3:DeleteObjectTagging`
     DeleteObjectTagging,
     /// `s3:GetObjectAcl`
@@ -91,6 +95,10 @@ pub enum ObjectSetting {
     GetObjectTagging,
     /// `s3:PutObjectAcl`
     PutObjectAcl,
+    /// `s3:PutObjectLegalHold`
+    PutObjectLegalHold,
+    /// `s3:PutObjectRetention`
+    PutObjectRetention,
     /// `s3:PutObjectTagging`
     PutObjectTagging,
 }
@@ -100,12 +108,15 @@ impl Action for ObjectSetting {
 
     fn name(self) -> &'static str {
         match self {
+            Self::BypassGovernanceRetention => "s3:BypassGovernanceRetention",
             Self::DeleteObjectTagging => "s3:DeleteObjectTagging",
             Self::GetObjectAcl => "s3:GetObjectAcl",
             Self::GetObjectLegalHold => "s3:GetObjectLegalHold",
             Self::GetObjectRetention => "s3:GetObjectRetention",
             Self::GetObjectTagging => "s3:GetObjectTagging",
             Self::PutObjectAcl => "s3:PutObjectAcl",
+            Self::PutObjectLegalHold => "s3:PutObjectLegalHold",
+            Self::PutObjectRetention => "s3:PutObjectRetention",
             Self::PutObjectTagging => "s3:PutObjectTagging",
         }
     }
@@ -117,7 +128,11 @@ impl Action for ObjectSetting {
             Self::GetObjectTagging => "s3:GetObjectVersionTagging",
             Self::PutObjectAcl => "s3:PutObjectVersionAcl",
             Self::PutObjectTagging => "s3:PutObjectVersionTagging",
-            Self::GetObjectLegalHold | Self::GetObjectRetention => self.name(),
+            Self::BypassGovernanceRetention
+            | Self::GetObjectLegalHold
+            | Self::GetObjectRetention
+            | Self::PutObjectLegalHold
+            | Self::PutObjectRetention => self.name(),
         }
     }
 }

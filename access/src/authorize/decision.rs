@@ -7,6 +7,7 @@ use std::sync::Arc;
 use coffer_types::UserId;
 
 use super::facts::{Facts, KeyValues};
+use super::grants::Grants;
 use super::{ANYTHING, Principal};
 use crate::account::Account;
 use crate::action::{self, Action};
@@ -32,6 +33,8 @@ pub(super) struct Decision<'a> {
     caller: Caller<'a>,
     owner: Option<AccountRef<'a>>,
     policies: Policies<'a, Grant>,
+    /// The access control lists, if the bucket has them enabled.
+    grants: Option<Grants<'a>>,
 }
 
 impl<'a> Decision<'a> {
@@ -57,23 +60,24 @@ impl<'a> Decision<'a> {
                 key: key.map(Borrow::borrow),
                 bucket: rules.and_then(|rules| Some(&rules.policy.as_ref()?.compiled)),
             },
+            grants: rules.filter(|rules| rules.has_acls()).and_then(|rules| {
+                let caller = principal.account().map(|account| account.id);
+                Some(Grants { rules, bucket_owner: resource.owner()?, caller })
+            }),
         }
     }
 
-    /// What the policies say about a request. `None` if they were only asked whether they may allow
+    /// What the policies and the access control lists say about a request. `None` if they were only asked whether they may allow
     /// something, and they may: because the action is [`ANYTHING`], or because the keys of the
     /// objects are not known yet.
     pub(super) fn verdict(
         &self,
         action: &str,
         resource: Resource<'_>,
-        mut facts: Facts<'_>,
+        facts: &Facts<'_>,
     ) -> Option<Verdict<'a>> {
         const NOTHING: Verdict<'_> = Verdict::Missing { identity: true, key: false, bucket: false };
-        if let Resource::Object(_, _, version) = resource {
-            facts.version = version.map(|version| version.to_string());
-        }
-        let values = KeyValues { facts: &facts, directory: self.directory };
+        let values = KeyValues::new(facts, self.directory, action, resource);
         let context = self.context(&values);
         let name = resource.bucket().map_or("", |bucket| bucket.name().as_str());
         let area = match resource {
@@ -81,7 +85,8 @@ impl<'a> Decision<'a> {
             _ => (action == ANYTHING).then_some(Area::Bucket(name)),
         };
         if let Some(area) = area {
-            return (!policy::may_any(&self.policies, &context, area)).then_some(NOTHING);
+            let may = policy::may_any(&self.policies, &context, area, &self.granted_actions());
+            return (!may).then_some(NOTHING);
         }
         let identity;
         let target = match resource {
@@ -97,14 +102,23 @@ impl<'a> Decision<'a> {
             Resource::Service | Resource::Server => Target::Identity("*"),
             Resource::Bucket(_) | Resource::ObjectsOf(_) => Target::Bucket(name),
         };
-        let Some(action) = ActionName::find(action) else { return Some(NOTHING) };
-        Some(policy::decide(&self.policies, &Request { action, target, context }))
+        let Some(known) = ActionName::find(action) else { return Some(NOTHING) };
+        let request = Request { action: known, target, context };
+        let by_policies = policy::decide(&self.policies, &request);
+        let Some(grants) = self.grants else { return Some(by_policies) };
+        let Policies { identity, key, .. } = self.policies;
+        let by_own = || policy::decide(&Policies { identity, key, bucket: None }, &request);
+        Some(grants.verdict(action, facts, by_policies, by_own))
+    }
+
+    fn granted_actions(&self) -> Vec<ActionName> {
+        self.grants.map(Grants::bucket_actions).unwrap_or_default()
     }
 
     /// Whether the policy of a bucket lets the caller write to this key of a repository.
     pub(super) fn may_bypass(&self, bucket: &str, key: &str, facts: &Facts<'_>) -> bool {
         let action = ActionName::find(action::BypassRepository.name()).expect("it is in the table");
-        let values = KeyValues { facts, directory: self.directory };
+        let values = KeyValues::general(facts, self.directory);
         let context = self.context(&values);
         let request = Request { action, target: Target::Object(bucket, key), context };
         let said = self.policies.bucket.map(|policy| policy.evaluate(&request));
@@ -127,7 +141,7 @@ impl<'a> Decision<'a> {
 
     /// The first folders of a bucket that the policies name for the caller.
     pub(super) fn folders(&self, name: &str, facts: &Facts<'_>) -> Vec<String> {
-        let values = KeyValues { facts, directory: self.directory };
+        let values = KeyValues::general(facts, self.directory);
         let context = self.context(&values);
         let mut seen = BTreeSet::new();
         let named = self.statements().flat_map(|statement| statement.folders(name, &context));
@@ -141,13 +155,14 @@ impl<'a> Decision<'a> {
         prefix: &str,
         facts: &Facts<'_>,
     ) -> Vec<ActionName> {
-        let values = KeyValues { facts, directory: self.directory };
-        policy::possible_actions(&self.policies, &self.context(&values), bucket, prefix)
+        let values = KeyValues::general(facts, self.directory);
+        let (context, granted) = (self.context(&values), self.granted_actions());
+        policy::possible_actions(&self.policies, &context, bucket, prefix, &granted)
     }
 
     /// The listing prefixes that conditions of the policies name for the caller.
     pub(super) fn prefixes(&self, facts: &Facts<'_>) -> Vec<String> {
-        let values = KeyValues { facts, directory: self.directory };
+        let values = KeyValues::general(facts, self.directory);
         let context = self.context(&values);
         self.statements().flat_map(|statement| statement.prefixes(&context)).collect()
     }

@@ -3,10 +3,13 @@
 use std::collections::BTreeSet;
 
 use coffer_storage_engine::bucket::BucketRef;
+use coffer_types::{AccountId, ObjectKey};
 
 use super::decision::Decision;
 use super::facts::Facts;
+use super::stored::Stored;
 use super::{Authorized, Headers, Principal};
+use crate::acl::{Grantee, Permission};
 use crate::action::{self, Action};
 use crate::client::Sent;
 use crate::directory::Access;
@@ -14,6 +17,7 @@ use crate::grant::Grant;
 use crate::identity::PeopleOf;
 use crate::policy::{ActionName, Reason, Side, Statement, Verdict};
 use crate::resource::{Details, Resource};
+use crate::rules::BucketRules;
 
 /// Whether something is allowed, and which statement says so.
 #[derive(Clone, Debug)]
@@ -23,6 +27,8 @@ pub struct Explanation {
     /// The statement that decided. Without one, nothing allows it, or an account does it with what
     /// it owns.
     pub decided: Option<Decided>,
+    /// Whether an access control list or the ownership of the object allows it, and no statement.
+    pub by_acl: bool,
 }
 
 /// A statement that decided.
@@ -64,18 +70,25 @@ impl Access {
             }
             other => other,
         };
-        let facts = || Facts { sent, headers, details, version: None };
+        let stored = Stored::new(self.lookup(), resource);
+        let facts = Facts { stored: Some(&stored), ..Facts::new(sent, headers, details) };
         let allowed = if action == action::CreateShare.name() {
             let transfers = [action::GetObject.name(), action::PutObject.name()];
             self.check_sharing(principal, (sent, headers), resource).is_ok()
-                && transfers.iter().any(|it| self.decide(principal, it, resource, facts()).is_ok())
+                && transfers.iter().any(|it| self.decide(principal, it, resource, &facts).is_ok())
         } else {
-            self.decide(principal, action, resource, facts()).is_ok()
+            self.decide(principal, action, resource, &facts).is_ok()
         };
         let directory = self.glance();
         let rules = directory.rules_of(resource);
         let decision = Decision::new(&directory, principal, resource, rules);
-        let reason = match decision.verdict(action, resource, facts()) {
+        let verdict = decision.verdict(action, resource, &facts);
+        let is_owner = principal.account().map(|account| account.id) == resource.owner();
+        let by_acl = allowed
+            && verdict == Some(Verdict::Allowed(None))
+            && rules.is_some_and(BucketRules::has_acls)
+            && !(is_owner && principal.user().is_none());
+        let reason = match verdict {
             Some(Verdict::Allowed(reason)) if allowed => reason,
             Some(Verdict::Denied(reason)) if !allowed => Some(reason),
             _ => None,
@@ -88,7 +101,7 @@ impl Access {
             };
             Decided { place, statement: statement.clone() }
         });
-        Explanation { allowed, decided }
+        Explanation { allowed, decided, by_acl }
     }
 
     /// The folders that the principal's policies name and allow listing, without duplicates.
@@ -100,13 +113,13 @@ impl Access {
     ) -> Vec<String> {
         let (directory, resource) = (self.glance(), Resource::Bucket(bucket));
         let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
-        let facts = Facts { sent, headers, details: Details::default(), version: None };
+        let facts = Facts::new(sent, headers, Details::default());
         let mut folders = decision.folders(bucket.name().as_str(), &facts);
         folders.retain(|folder| {
             let details =
                 Details { prefix: Some(folder), delimiter: Some("/"), ..Details::default() };
-            let facts = Facts { sent, headers, details, version: None };
-            let verdict = decision.verdict(action::ListBucket.name(), resource, facts);
+            let facts = Facts::new(sent, headers, details);
+            let verdict = decision.verdict(action::ListBucket.name(), resource, &facts);
             matches!(verdict, Some(Verdict::Allowed(_)))
         });
         folders
@@ -124,7 +137,7 @@ impl Access {
         let can_share = self.check_sharing(principal, (sent, headers), resource).is_ok();
         let directory = self.glance();
         let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
-        let facts = Facts { sent, headers, details: Details::default(), version: None };
+        let facts = Facts::new(sent, headers, Details::default());
         let actions = decision.possible_actions(bucket.name().as_str(), prefix, &facts);
         let mut names: Vec<_> = actions.into_iter().map(ActionName::as_str).collect();
         let transfers = [action::GetObject.name(), action::PutObject.name()];
@@ -142,6 +155,32 @@ impl Access {
     ) -> BTreeSet<String> {
         let own = bucket.id().filter(|_| bucket.owner() == Some(tries.input().0));
         own.map(|id| self.rules_of(id).readers()).unwrap_or_default()
+    }
+
+    /// The numbers of the other accounts that can read an object through its access control list.
+    pub fn acl_readers(
+        &self,
+        tries: &Authorized<action::SimulatePrincipalPolicy, PeopleOf>,
+        bucket: &BucketRef,
+        key: &ObjectKey,
+    ) -> BTreeSet<String> {
+        let own = tries.input().0;
+        let stored = Stored::new(self.lookup(), Resource::Object(bucket, key, None));
+        let Some(found) = stored.version().get().filter(|_| bucket.owner() == Some(own)) else {
+            return BTreeSet::new();
+        };
+        let acl = self.effective_access(bucket, &found.attributes).acl;
+        let directory = self.glance();
+        let rules = directory.rules_of(Resource::Bucket(bucket));
+        let is_open = rules.is_some_and(BucketRules::honors_public_acls)
+            && acl.holders(Permission::Read).any(Grantee::is_public);
+        let reads = |id: AccountId| {
+            is_open
+                || id == acl.owner
+                || acl.holders(Permission::Read).any(|it| it == Grantee::Account(id))
+        };
+        let others = directory.accounts.values().filter(|it| it.id != own && reads(it.id));
+        others.map(|account| account.number().to_string()).collect()
     }
 
     /// Whether somebody could be allowed an action on anything at all, so that it is worth offering.

@@ -1,13 +1,15 @@
 //! The values of the condition keys that depend on the request. `docs/policies.md` lists them.
 
-use coffer_storage_engine::object::TagCondition;
+use coffer_storage_engine::object::{TagCondition, VersionId};
 use coffer_types::Timestamp;
 
+use super::attribute_keys::AttributeKeys;
 use super::headers::{AuthType, Headers};
+use super::stored::Stored;
 use crate::client::{Client, Sent, TlsVersion};
 use crate::directory::{Access, Directory};
 use crate::policy::{self, Key, Value};
-use crate::resource::Details;
+use crate::resource::{Details, Resource};
 
 impl Access {
     /// Sets the value of `aws:RequestedRegion`, once at startup. The region in a signature is not
@@ -18,22 +20,55 @@ impl Access {
 }
 
 /// What conditions may ask of a request.
+#[derive(Clone, Copy)]
 pub(super) struct Facts<'a> {
     pub(super) sent: &'a Sent,
     pub(super) headers: &'a dyn Headers,
     pub(super) details: Details<'a>,
-    pub(super) version: Option<String>,
+    /// What is stored about its object; `None` if the question is not about a particular one.
+    pub(super) stored: Option<&'a Stored<'a>>,
+    /// An upload does not record whether it asked for a private list or for its encryption, or got
+    /// them by default. This says which to assume.
+    pub(super) defaults_were_requested: bool,
+}
+
+impl<'a> Facts<'a> {
+    pub(super) fn new(sent: &'a Sent, headers: &'a dyn Headers, details: Details<'a>) -> Self {
+        Self { sent, headers, details, stored: None, defaults_were_requested: false }
+    }
 }
 
 /// The facts of a request, together with those of the server.
 pub(super) struct KeyValues<'a> {
-    pub(super) facts: &'a Facts<'a>,
-    pub(super) directory: &'a Directory,
+    facts: &'a Facts<'a>,
+    directory: &'a Directory,
+    version: Option<VersionId>,
+    attributes: AttributeKeys<'a>,
+}
+
+impl<'a> KeyValues<'a> {
+    /// For an action on a resource.
+    pub(super) fn new(
+        facts: &'a Facts<'a>,
+        directory: &'a Directory,
+        action: &'a str,
+        resource: Resource<'_>,
+    ) -> Self {
+        let version = if let Resource::Object(_, _, version) = resource { version } else { None };
+        let region = directory.deployment.region.get().map_or("", |region| region);
+        let attributes = AttributeKeys::new(facts, action, resource.owner(), region);
+        Self { facts, directory, version, attributes }
+    }
+
+    /// For questions about no particular action or resource.
+    pub(super) fn general(facts: &'a Facts<'a>, directory: &'a Directory) -> Self {
+        Self::new(facts, directory, "", Resource::Service)
+    }
 }
 
 impl policy::Facts for KeyValues<'_> {
-    fn value(&self, key: Key, _tag: &str) -> Value<'_> {
-        let Facts { sent, headers, details, version } = self.facts;
+    fn value(&self, key: Key, tag: &str) -> Value<'_> {
+        let Facts { sent, headers, details, .. } = self.facts;
         let text = |text| Value::optional(Some(text));
         match key {
             Key::CurrentTime => time(sent.time),
@@ -51,6 +86,7 @@ impl policy::Facts for KeyValues<'_> {
                 text(match signature.auth_type {
                     AuthType::Header => "REST-HEADER",
                     AuthType::Query => "REST-QUERY-STRING",
+                    AuthType::Post => "POST",
                 })
             }),
             Key::SignatureVersion => headers.signature().map_or(Value::Absent, |signature| {
@@ -74,13 +110,13 @@ impl policy::Facts for KeyValues<'_> {
             Key::ObjectCreationOperation => {
                 details.creates_object.map_or(Value::Absent, Value::Flag)
             }
-            Key::VersionId => Value::optional(version.as_deref()),
-            // No wildcard, so that a new key cannot be left without a value by accident. Nothing
-            // has tags, and the others follow from the caller, so they do not get here.
-            Key::ExistingObjectTag
-            | Key::RequestObjectTag
-            | Key::RequestObjectTagKeys
-            | Key::Absent(_)
+            Key::VersionId => self
+                .version
+                .map_or(Value::Absent, |version| Value::Text(version.to_string().into())),
+            Key::Attribute(key) => self.attributes.value(key, tag),
+            // No wildcard, so that a new key cannot be left without a value by accident. These
+            // follow from the caller, so they do not get here.
+            Key::Absent(_)
             | Key::EpochTime
             | Key::PrincipalAccount
             | Key::PrincipalArn
@@ -115,14 +151,8 @@ impl KeyValues<'_> {
                 let unwanted = condition.and_then(|condition| condition.if_none_match.as_ref());
                 Value::optional(matches!(unwanted, Some(TagCondition::Any)).then_some("*"))
             }
-            // The gateway accepts these values in any case.
+            // The gateway accepts this value in any case.
             ("x-amz-storage-class", Some(class)) => Value::Text(class.to_ascii_uppercase().into()),
-            ("x-amz-acl", Some(acl)) => Value::Text(acl.to_ascii_lowercase().into()),
-            ("x-amz-object-ownership", Some(ownership))
-                if ownership.eq_ignore_ascii_case("BucketOwnerEnforced") =>
-            {
-                Value::optional(Some("BucketOwnerEnforced"))
-            }
             _ => Value::optional(value),
         }
     }
@@ -147,7 +177,7 @@ impl KeyValues<'_> {
     }
 }
 
-fn time(time: Timestamp) -> Value<'static> {
+pub(super) fn time(time: Timestamp) -> Value<'static> {
     Value::Time(i64::try_from(time.as_secs()).unwrap_or(i64::MAX))
 }
 

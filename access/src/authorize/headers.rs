@@ -51,6 +51,8 @@ pub enum AuthType {
     Header,
     /// In the query: a presigned URL.
     Query,
+    /// In the fields of a form.
+    Post,
 }
 
 /// How a request is signed.
@@ -98,6 +100,31 @@ impl Signature {
 impl Headers for () {
     fn header(&self, _name: &str) -> Option<&str> {
         None
+    }
+}
+
+/// A copy of what policies can ask of a request, for deciding about it again.
+#[derive(Debug)]
+pub(super) struct RetainedHeaders {
+    values: Vec<(&'static str, Box<str>)>,
+    signature: Option<Signature>,
+}
+
+impl RetainedHeaders {
+    pub(super) fn of(headers: &dyn Headers) -> Self {
+        let values = crate::policy::header_names();
+        let values = values.filter_map(|name| Some((name, headers.header(name)?.into())));
+        Self { values: values.collect(), signature: headers.signature() }
+    }
+}
+
+impl Headers for RetainedHeaders {
+    fn header(&self, name: &str) -> Option<&str> {
+        self.values.iter().find(|(known, _)| *known == name).map(|(_, value)| &**value)
+    }
+
+    fn signature(&self) -> Option<Signature> {
+        self.signature
     }
 }
 

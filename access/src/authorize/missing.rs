@@ -24,21 +24,27 @@ impl Access {
     pub fn may_reveal(
         &self,
         principal: &Principal,
-        (sent, headers): (&Sent, &dyn Headers),
+        from: (&Sent, &dyn Headers),
         object: Resource<'_>,
         error: &ObjectError,
     ) -> Result<(), Denied> {
+        if reveals_absence(error) { self.may_know_absence(principal, from, object) } else { Ok(()) }
+    }
+
+    pub(super) fn may_know_absence(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        object: Resource<'_>,
+    ) -> Result<(), Denied> {
         let Resource::Object(bucket, key, version) = object else { return Ok(()) };
-        if !reveals_absence(error) {
-            return Ok(());
-        }
         let (directory, bucket, key) = (self.glance(), Resource::Bucket(bucket), key.as_str());
-        let facts = |details| Facts { sent, headers, details, version: None };
+        let facts = |details| Facts::new(sent, headers, details);
         let actions = [action::ListBucket.name(), action::ListBucketVersions.name()];
         let actions = if version.is_some() { &actions[..] } else { &actions[..1] };
         let may_list = |details| {
             actions.iter().any(|action| {
-                Self::decide_by_policies(&directory, principal, action, bucket, facts(details))
+                Self::decide_by_policies(&directory, principal, action, bucket, &facts(details))
                     .is_ok()
             })
         };

@@ -40,9 +40,9 @@ impl Access {
         resource: Resource<'_>,
     ) -> bool {
         let directory = self.snapshot();
-        let facts = Facts { sent, headers, details: Details::default(), version: None };
+        let facts = Facts::new(sent, headers, Details::default());
         let decision = Decision::new(&directory, principal, resource, None);
-        let verdict = decision.verdict(action.name(), resource, facts);
+        let verdict = decision.verdict(action.name(), resource, &facts);
         principal.is_account() || matches!(verdict, Some(Verdict::Allowed(_)))
     }
 }

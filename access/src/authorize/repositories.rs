@@ -27,7 +27,7 @@ pub(super) fn decide(
     principal: &Principal,
     action: &str,
     (repository, package): (&Repository, Option<&str>),
-    facts: Facts<'_>,
+    facts: &Facts<'_>,
 ) -> Result<(), Denied> {
     let (resource, reads) =
         (Resource::Package(repository, package), action == action::ReadPackage.name());
@@ -80,10 +80,10 @@ fn bypass(
 ) -> Result<(), Denied> {
     let resource = Resource::Bucket(bucket);
     let decision = Decision::new(directory, principal, resource, directory.rules_of(resource));
-    let facts = Facts { sent, headers, details: Details::default(), version: None };
+    let facts = Facts::new(sent, headers, Details::default());
     let administer = action::AdministerRepository.name();
     let may = decision.may_bypass(bucket.name().as_str(), key, &facts)
-        && decide(directory, principal, administer, (repository, None), facts).is_ok();
+        && decide(directory, principal, administer, (repository, None), &facts).is_ok();
     if may { Ok(()) } else { Err(Denied::Repository) }
 }
 
@@ -148,6 +148,7 @@ impl Access {
             principal,
             sent,
             headers: None,
+            basis: None,
             input: key,
         })
     }
@@ -165,7 +166,7 @@ impl Access {
             Principal::User(user) => Who::User(user.id.clone()),
         };
         let now = self.glance().principal(&who, sent.time).ok_or(Denied::Anonymous)?;
-        let facts = Facts { sent, headers, details: Details::default(), version: None };
-        self.decide(&now, action, of.resource(), facts)
+        let facts = Facts::new(sent, headers, Details::default());
+        self.decide(&now, action, of.resource(), &facts)
     }
 }

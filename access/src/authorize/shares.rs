@@ -25,8 +25,8 @@ impl Access {
         let directory = self.glance();
         let decision = Decision::new(&directory, principal, resource, directory.rules_of(resource));
         let is_denied = |resource| {
-            let facts = Facts { sent, headers, details: Details::default(), version: None };
-            let verdict = decision.verdict(action::CreateShare.name(), resource, facts);
+            let facts = Facts::new(sent, headers, Details::default());
+            let verdict = decision.verdict(action::CreateShare.name(), resource, &facts);
             matches!(verdict, Some(Verdict::Denied(_)))
         };
         if is_denied(resource) || resource.bucket().map(Resource::Bucket).is_some_and(is_denied) {

@@ -1,5 +1,7 @@
 //! Which requests are allowed, and what a proof records.
 
+mod binding;
+
 use coffer_storage_engine::bucket::{BucketInfo, BucketRef, CreateBucket, ListBuckets, Versioning};
 use coffer_storage_engine::object::list::ListObjects;
 use coffer_storage_engine::object::{ReadCondition, ReadOptions, get::GetObject};
@@ -114,7 +116,7 @@ fn accounts_list_and_create_their_own_buckets_alone() {
     let create = CreateBucket { name: name(), owner: EVE, location: None, object_lock: false };
     let eve_alone = [Err(Denied::NotOwner), Ok(()), Err(Denied::Anonymous)];
     assert_eq!(decisions(action::ListAllMyBuckets, &list), eve_alone);
-    assert_eq!(decisions(action::CreateBucket, &create), eve_alone);
+    assert_eq!(decisions(action::CreateBucket, &crate::NewBucket::from(create)), eve_alone);
 }
 
 #[test]
@@ -166,7 +168,7 @@ fn with_policy(statement: &str, block: Option<PublicAccessBlock>) -> Access {
     let (access, bucket) = (Access::empty(), bucket_of_ada());
     let text = format!(r#"{{"Version": "2012-10-17", "Statement": {{{statement}}}}}"#);
     let policy = BucketPolicy::parse(&text, &bucket).unwrap_or_else(|error| panic!("{error}"));
-    let rules = BucketRules { policy: Some(Arc::new(policy)), block };
+    let rules = BucketRules { policy: Some(Arc::new(policy)), block, ..BucketRules::NEW };
     access.change(|directory| {
         for (id, name) in [(ADA, "ada"), (EVE, "eve")] {
             let name = AccountName::parse(name).expect("valid");

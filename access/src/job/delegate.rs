@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use coffer_storage_engine::attributes::Attributes;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::ObjectError;
 use coffer_types::{AccountId, Clock, Timestamp, UserId};
 
 use super::Origin;
+use crate::acl::AclError;
 use crate::action::Action;
 use crate::identity::Who;
 use crate::{
@@ -125,6 +127,16 @@ impl Delegate {
             let from = (&sent, &self.headers as _);
             self.access.possible_actions(&principal, from, bucket, "").contains(&action)
         })
+    }
+
+    /// The value of `Attributes::access` for a copy of a version onto its own key that keeps its
+    /// grants; `None` if it shares nothing. As with any copy, the sender's account owns the result.
+    pub fn kept_acl(
+        &self,
+        bucket: &BucketRef,
+        source: &Attributes,
+    ) -> Result<Option<Vec<u8>>, AclError> {
+        self.access.kept_acl(self.account, bucket, source)
     }
 
     /// See [`Access::may_reveal`].

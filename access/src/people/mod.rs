@@ -10,6 +10,7 @@
 //! the documents have, and a change whose client has left is not cut off between the two.
 
 mod bucket_access;
+mod bucket_settings;
 mod cookie;
 mod draft;
 mod error;
@@ -22,6 +23,7 @@ mod key;
 mod key_permissions;
 mod link;
 mod members;
+mod new_bucket;
 mod new_password;
 mod password;
 mod places;
@@ -39,8 +41,8 @@ mod upkeep;
 mod user;
 
 use std::future::Future;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::ports::World;
@@ -64,6 +66,7 @@ pub(crate) use self::throttle::{Throttle, network};
 pub use self::user::{CreatedUser, UserChange, UserInfo};
 
 use self::hashing::Hashing;
+use crate::acl::Ownership;
 use crate::{Access, DocumentStore};
 
 /// Signs people in, and keeps their records. Cheap to clone. A change that has begun is finished
@@ -80,6 +83,8 @@ struct Inner<S> {
     order: Arc<Mutex<()>>,
     /// Whether new buckets block public access.
     blocks_new: AtomicBool,
+    /// The object ownership of buckets that are created without one.
+    default_ownership: OnceLock<Ownership>,
     cookie: Cookie,
     hashing: Hashing,
     throttle: Throttle,
@@ -94,6 +99,7 @@ impl<S: DocumentStore> People<S> {
             access,
             order: Arc::default(),
             blocks_new: true.into(),
+            default_ownership: OnceLock::new(),
             cookie: Cookie::of(root),
             hashing: Hashing::new(Arc::clone(&world.runtime)),
             throttle: Throttle::default(),

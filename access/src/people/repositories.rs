@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use coffer_storage_engine::documents::DocumentError;
-use coffer_types::{AuditTopic, RepositoryName};
+use coffer_types::{AccountId, AuditTopic, BucketName, RepositoryName};
 
-use super::{Inner, People};
+use super::{Inner, People, RulesError};
 use crate::action::AdministerRepository;
 use crate::record::{self, REPOSITORY};
 use crate::repository::{PackageOf, Repositories, Repository};
-use crate::{Authorized, DocumentStore, documents};
+use crate::{Access, Authorized, DocumentStore, documents};
 
 /// How many repositories an account may have.
 const REPOSITORIES_MAX: usize = 1_000;
@@ -28,6 +28,12 @@ pub enum RepositoryError {
     /// Another one answers at one of its host names.
     #[error("another repository uses the host name {0}: remove it there first")]
     HostTaken(String),
+    /// Its bucket has object lock.
+    #[error(
+        "the bucket {0} has object lock, and a repository has to delete its own files: choose \
+         another bucket"
+    )]
+    Locked(BucketName),
     /// The account has too many.
     #[error("an account can have at most {REPOSITORIES_MAX} repositories")]
     TooMany,
@@ -42,6 +48,7 @@ pub enum RepositoryError {
 impl<S: DocumentStore> People<S> {
     /// Whether the repository of this proof could be created now.
     pub fn check_new_repository(&self, create: &Proof) -> Result<(), RepositoryError> {
+        self.0.access.check_no_lock(&create.input().repository)?;
         check(&self.0.access.snapshot().repositories, None, Some(&create.input().repository))
     }
 
@@ -78,6 +85,10 @@ impl<S: DocumentStore> Inner<S> {
         old: Option<Arc<Repository>>,
         new: Option<Arc<Repository>>,
     ) -> Result<(), RepositoryError> {
+        let _exclusive = self.access.lock_or_repository.lock().await;
+        if old.is_none() {
+            self.access.check_no_lock(&proof.input().repository)?;
+        }
         let all = Arc::clone(&self.access.snapshot().repositories);
         check(&all, old.as_deref(), new.as_deref())?;
         let name = &proof.input().repository.name;
@@ -97,6 +108,26 @@ impl<S: DocumentStore> Inner<S> {
         let all = Arc::new(others.chain(new).collect());
         self.access.change(|directory| directory.repositories = all);
         Ok(())
+    }
+}
+
+impl Access {
+    fn check_no_lock(&self, repository: &Repository) -> Result<(), RepositoryError> {
+        if self.lookup().is_some_and(|lookup| lookup.has_object_lock(&repository.bucket)) {
+            return Err(RepositoryError::Locked(repository.bucket.clone()));
+        }
+        Ok(())
+    }
+
+    /// Fails if a bucket cannot get object lock, because a repository uses it.
+    pub(crate) fn check_no_repository(
+        &self,
+        bucket: &BucketName,
+        owner: AccountId,
+    ) -> Result<(), RulesError> {
+        let directory = self.glance();
+        let found = directory.repositories.in_bucket(bucket).iter().find(|it| it.owner == owner);
+        found.map_or(Ok(()), |repository| Err(RulesError::Repository(repository.name.clone())))
     }
 }
 

@@ -1,19 +1,19 @@
 //! Changing what a bucket says about who may use it.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
-use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::engine::Asker;
-use coffer_types::{AuditTopic, BucketId};
+use coffer_types::{AuditTopic, RepositoryName};
 
 use super::{Inner, People};
-use crate::action::{Action, BucketSetting, DeleteBucket};
+use crate::acl::AclError;
+use crate::action::{BucketSetting, DeleteBucket};
 use crate::policy::PolicyError;
-use crate::record::{self, BUCKET_RULES};
+use crate::record::{self, BUCKET_RULES, DELETED_DEFAULT, OWNERSHIP, PUBLIC_ACCESS};
 use crate::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
-use crate::{Authorized, DocumentStore, Entry, documents};
+use crate::{Authorized, DocumentStore, Entry, Subject, documents};
 
 /// Why the rules of a bucket were not changed.
 #[derive(Debug, thiserror::Error)]
@@ -31,6 +31,18 @@ pub enum RulesError {
     /// The policy is not the one that the caller has read.
     #[error("the policy was modified after you loaded it")]
     Changed,
+    /// The access control list or the ownership is rejected.
+    #[error(transparent)]
+    Acl(#[from] AclError),
+    /// Object lock was requested for the bucket of a repository.
+    #[error(
+        "the bucket holds the package repository {0}, which has to delete its own files: use \
+         another bucket for object lock"
+    )]
+    Repository(RepositoryName),
+    /// The engine did not create or change the bucket.
+    #[error(transparent)]
+    Bucket(#[from] BucketError),
     /// The change could not be stored.
     #[error(transparent)]
     Store(#[from] DocumentError),
@@ -55,14 +67,14 @@ impl SeenPolicy {
 }
 
 impl<S: DocumentStore> People<S> {
-    /// Gives a bucket the rules that it had in a backup, unless it has a policy.
-    pub(crate) async fn restore_rules(
+    /// Gives a new bucket its first rules, unless a client has been faster.
+    pub(crate) async fn initialize_rules(
         &self,
         bucket: BucketRef,
-        saved: BucketRules,
+        first: BucketRules,
         by: (Asker, Entry),
     ) -> Result<(), RulesError> {
-        let change = |now: BucketRules| Ok(if now.policy.is_some() { now } else { saved });
+        let change = |now: BucketRules| Ok(if now == BucketRules::NEW { first } else { now });
         self.0.in_order(move |people| people.store_rules(bucket, by, change)).await
     }
 
@@ -73,7 +85,7 @@ impl<S: DocumentStore> People<S> {
         text: &str,
         seen: SeenPolicy,
     ) -> Result<(), RulesError> {
-        expect(&put, BucketSetting::PutBucketPolicy);
+        put.expect_action(BucketSetting::PutBucketPolicy);
         let policy = Arc::new(BucketPolicy::parse(text, put.input())?);
         self.change_rules(put, move |rules| {
             seen.check(&rules)?;
@@ -91,7 +103,7 @@ impl<S: DocumentStore> People<S> {
         delete: Authorized<BucketSetting, BucketRef>,
         seen: SeenPolicy,
     ) -> Result<(), RulesError> {
-        expect(&delete, BucketSetting::DeleteBucketPolicy);
+        delete.expect_action(BucketSetting::DeleteBucketPolicy);
         let change =
             move |rules| seen.check(&rules).map(|()| BucketRules { policy: None, ..rules });
         self.change_rules(delete, change).await
@@ -103,26 +115,9 @@ impl<S: DocumentStore> People<S> {
         put: Authorized<BucketSetting, BucketRef>,
         block: Option<PublicAccessBlock>,
     ) -> Result<(), RulesError> {
-        expect(&put, BucketSetting::PutBucketPublicAccessBlock);
+        put.expect_action(BucketSetting::PutBucketPublicAccessBlock);
         let change = move |rules| Ok(BucketRules { block, ..rules });
         self.change_rules(put, change).await
-    }
-
-    /// Says whether new buckets block public access. They do until this is called.
-    pub fn block_new_buckets(&self, block: bool) {
-        self.0.blocks_new.store(block, Ordering::Relaxed);
-    }
-
-    /// Gives a new bucket the block of public access that new buckets shall have. If the server stops
-    /// before, the bucket blocks everything.
-    pub async fn set_up_bucket(
-        &self,
-        made: Authorized<BucketSetting, BucketRef>,
-    ) -> Result<(), RulesError> {
-        if self.0.blocks_new.load(Ordering::Relaxed) {
-            return Ok(());
-        }
-        self.put_public_access_block(made, None).await
     }
 
     /// Removes what is known of a bucket that was deleted.
@@ -133,13 +128,15 @@ impl<S: DocumentStore> People<S> {
         self.0.in_order(move |people| people.remove_rules(deleted)).await
     }
 
-    async fn change_rules(
+    pub(super) async fn change_rules(
         &self,
-        proof: Authorized<BucketSetting, BucketRef>,
+        proof: Authorized<BucketSetting, impl Subject>,
         change: impl FnOnce(BucketRules) -> Result<BucketRules, RulesError> + Send + 'static,
     ) -> Result<(), RulesError> {
         let by = (proof.asker(), self.0.access.entry(AuditTopic::Buckets, &proof));
-        self.0.in_order(move |people| people.store_rules(proof.into_input(), by, change)).await
+        let bucket = proof.input().resource().bucket().expect("a setting has a bucket").clone();
+        drop(proof);
+        self.0.in_order(move |people| people.store_rules(bucket, by, change)).await
     }
 }
 
@@ -148,14 +145,19 @@ impl<S: DocumentStore> Inner<S> {
         self: Arc<Self>,
         deleted: Authorized<DeleteBucket, BucketRef>,
     ) -> Result<(), DocumentError> {
-        let known = |id: &BucketId| self.access.snapshot().rules.contains_key(id);
-        let Some(id) = deleted.input().id().filter(known) else {
+        let Some(id) =
+            deleted.input().id().filter(|id| self.access.glance().rules.get(*id).is_some())
+        else {
             return Ok(());
         };
-        let remove = documents::remove(BUCKET_RULES, record::name_of(id));
-        self.store.asked_by(deleted.asker()).put_document(remove).await?;
+        let removals = vec![
+            documents::remove(BUCKET_RULES, record::name_of(id)),
+            documents::remove(DELETED_DEFAULT, record::deleted_default(id, OWNERSHIP)),
+            documents::remove(DELETED_DEFAULT, record::deleted_default(id, PUBLIC_ACCESS)),
+        ];
+        self.store.asked_by(deleted.asker()).put_documents(removals).await?;
         self.access.change(|directory| {
-            Arc::make_mut(&mut directory.rules).remove(&id);
+            Arc::make_mut(&mut directory.rules).remove(id);
         });
         Ok(())
     }
@@ -176,13 +178,21 @@ impl<S: DocumentStore> Inner<S> {
             return Ok(());
         }
         let bytes = record::encode_rules(bucket.name(), &after);
-        let put = documents::write(BUCKET_RULES, record::name_of(id), bytes);
+        let mut puts = vec![documents::write(BUCKET_RULES, record::name_of(id), bytes)];
+        if before.predates_acls {
+            // The rules say it from now on, and the old document would override them.
+            puts.push(documents::remove(DELETED_DEFAULT, record::deleted_default(id, OWNERSHIP)));
+        }
         (entry.before, entry.after) = (before.properties(), after.properties());
+        // These documents can be long, so only the entry that changes one repeats it.
+        let (old, new) = (entry.before.clone(), entry.after.clone());
+        let is_large = |name: &str| ["tags", "cors", "website"].contains(&name);
+        entry.before.retain(|property| !is_large(&property.0) || !new.contains(property));
+        entry.after.retain(|property| !is_large(&property.0) || !old.contains(property));
         // A bucket has to be closed to the public on a full drive, too.
-        let is_urgent = after.policy.is_none() || after.block != before.block;
         let store = self.store.asked_by(asker);
-        let store = if is_urgent { store.urgent() } else { store };
-        store.commit(vec![put], &entry).await?;
+        let store = if adds_document(&before, &after) { store } else { store.urgent() };
+        store.commit(puts, &entry).await?;
         self.access.change(|directory| {
             Arc::make_mut(&mut directory.rules).insert(id, Arc::new(after));
         });
@@ -190,7 +200,10 @@ impl<S: DocumentStore> Inner<S> {
     }
 }
 
-/// All settings of buckets share one type of proof, so the action is compared here.
-fn expect(proof: &Authorized<BucketSetting, BucketRef>, action: BucketSetting) {
-    assert_eq!(proof.action().name(), action.name(), "the proof is for another setting");
+/// Whether a change writes a new policy, new tags, new CORS rules or a new website.
+fn adds_document(before: &BucketRules, after: &BucketRules) -> bool {
+    (after.policy.is_some() && after.policy != before.policy)
+        || (after.tags.is_some() && after.tags != before.tags)
+        || (after.cors.is_some() && after.cors != before.cors)
+        || (after.website.is_some() && after.website != before.website)
 }

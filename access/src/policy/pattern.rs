@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use super::error::Problem;
 use super::glob::{MANY, ONE, Text, glob};
 use super::json::Node;
-use super::names::{Key, find_key};
+use super::names::{AttributeKey, Key, find_key};
 use super::request::Context;
 use super::warning::Warnings;
 
@@ -183,7 +183,9 @@ fn variable_of(inside: &str) -> Result<Part, Problem> {
         }
     };
     let (key, tag) = find_key(name.trim())?;
-    if key == Key::RequestObjectTagKeys {
+    if key == Key::Attribute(AttributeKey::RequestObjectTagKeys)
+        || key == Key::Attribute(AttributeKey::TagKeys)
+    {
         return Err(Problem::refused(format!(
             "{name} has several values and cannot be a variable"
         )));

@@ -46,7 +46,6 @@ impl Condition {
             // Requests without a signature have a value, too.
             Key::UserId | Key::PrincipalAccount => !self.may_be(ANONYMOUS),
             Key::SourceIp | Key::PrincipalArn => true,
-            Key::Header(name) => name == "x-amz-server-side-encryption-aws-kms-key-id",
             Key::Absent(name) => GROUPS.contains(&name),
             _ => false,
         };

@@ -14,13 +14,15 @@ use super::request::{Caller, Context};
 use super::resource::Area;
 use super::{ActionName, Policy};
 
-/// Whether there is an action in this area that the policies may allow.
+/// Whether there is an action in this area that the policies may allow. `granted` are the actions
+/// that an access control list adds to those of the bucket's policy.
 pub fn may_any<P: Borrow<Policy>>(
     policies: &Policies<'_, P>,
     context: &Context<'_>,
     area: Area<'_>,
+    granted: &[ActionName],
 ) -> bool {
-    !possible(policies, context, area).is_empty()
+    !possible(policies, context, area, granted).is_empty()
 }
 
 /// The actions that the policies may allow on a bucket, or on its objects under a prefix.
@@ -29,9 +31,11 @@ pub fn possible_actions<P: Borrow<Policy>>(
     context: &Context<'_>,
     bucket: &str,
     prefix: &str,
+    granted: &[ActionName],
 ) -> Vec<ActionName> {
-    let on_bucket = possible(policies, context, Area::Bucket(bucket)).and(ActionSet::ON_BUCKETS);
-    let actions = on_bucket.or(possible(policies, context, Area::Below(bucket, prefix)));
+    let on_bucket =
+        possible(policies, context, Area::Bucket(bucket), granted).and(ActionSet::ON_BUCKETS);
+    let actions = on_bucket.or(possible(policies, context, Area::Below(bucket, prefix), granted));
     ActionName::all().filter(|action| actions.has(*action)).collect()
 }
 
@@ -39,6 +43,7 @@ fn possible<P: Borrow<Policy>>(
     policies: &Policies<'_, P>,
     context: &Context<'_>,
     area: Area<'_>,
+    granted: &[ActionName],
 ) -> ActionSet {
     let reach = |policy: &Policy| Reach::of(policy, area, context);
     let all = area.actions().fold(ActionSet::default(), |all, (_, actions)| all.or(actions));
@@ -52,7 +57,10 @@ fn possible<P: Borrow<Policy>>(
         }
     };
     let key = policies.key.map_or(everything, reach);
-    let bucket = policies.bucket.map(reach).unwrap_or_default();
+    let mut bucket = policies.bucket.map(reach).unwrap_or_default();
+    if !granted.is_empty() {
+        bucket.allowed = bucket.allowed.or(all.and(ActionSet::of(|it| granted.contains(&it))));
+    }
     let allowed = match context.caller {
         Caller::Anonymous => bucket.allowed,
         _ if context.is_own() => identity.allowed.or(bucket.allowed),

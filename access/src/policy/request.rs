@@ -22,6 +22,11 @@ impl AccountNumber {
         Self(FIRST + u64::from_be_bytes(*start) % (9 * FIRST))
     }
 
+    /// The ARN of one of the account's encryption keys.
+    pub fn key_arn(self, region: &str, name: &str) -> String {
+        format!("arn:aws:kms:{region}:{self}:key/{name}")
+    }
+
     /// From exactly 12 digits.
     pub fn parse(text: &str) -> Option<Self> {
         let digits = text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit());

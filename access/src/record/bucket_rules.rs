@@ -1,20 +1,44 @@
 //! `bucket_rules`, version 1: bucket: text · policy: 0, or 1 and text · block: 0, or 1 and four
 //! booleans. The document is named by the id of the bucket, which no other bucket ever gets.
+//!
+//! Version 2 appends: ownership: 0, or 1 and its number · whether it was deleted before ACLs
+//! existed: boolean · and four options: ACL · tags · CORS rules · website. Rules that need none of
+//! this are still written as version 1, which earlier releases read.
 
 use std::sync::Arc;
 
+use coffer_storage_engine::attributes::Tags;
 use coffer_types::{BucketId, BucketName, WriterEpoch};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use super::RecordError;
+use crate::acl::{Acl, Ownership};
+use crate::cors::Cors;
 use crate::rules::{BucketPolicy, BucketRules, PublicAccessBlock};
+use crate::website::Website;
 
 #[derive(Serialize, Deserialize)]
 struct RulesV1 {
     bucket: BucketName,
     policy: Option<Box<str>>,
     block: Option<PublicAccessBlock>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct RulesV2 {
+    first: RulesV1,
+    ownership: Option<Ownership>,
+    predates_acls: bool,
+    acl: Option<Acl>,
+    tags: Option<Tags>,
+    cors: Option<Cors>,
+    website: Option<Website>,
+}
+
+/// The name of the document which says that a setting was deleted from a bucket.
+pub(crate) fn deleted_default(id: BucketId, setting: &str) -> String {
+    format!("{}/{setting}", name_of(id))
 }
 
 /// The name of a document about a bucket.
@@ -33,19 +57,42 @@ pub(crate) fn bucket_of(name: &str) -> Option<BucketId> {
 /// Encodes the rules of a bucket.
 pub(crate) fn encode_rules(bucket: &BucketName, rules: &BucketRules) -> Zeroizing<Vec<u8>> {
     let policy = rules.policy.as_ref().map(|policy| policy.text.clone());
-    super::encode(1, &RulesV1 { bucket: bucket.clone(), policy, block: rules.block })
+    let first = RulesV1 { bucket: bucket.clone(), policy, block: rules.block };
+    let BucketRules { policy, block, ownership, predates_acls, acl, tags, cors, website } =
+        rules.clone();
+    if *rules == (BucketRules { policy, block, ..BucketRules::NEW }) {
+        return super::encode(1, &first);
+    }
+    let (cors, website) = (cors.as_deref().cloned(), website.as_deref().cloned());
+    super::encode(2, &RulesV2 { first, ownership, predates_acls, acl, tags, cors, website })
 }
 
 /// Decodes them, and compiles the policy.
 pub(crate) fn decode_rules(bytes: &[u8]) -> Result<BucketRules, RecordError> {
-    let RulesV1 { bucket, policy, block } = super::decode(bytes)?;
+    let (version, record) = super::versioned(bytes, 2)?;
+    if version == 1 {
+        return compile(super::parse(record)?);
+    }
+    let RulesV2 { first, ownership, predates_acls, acl, tags, cors, website } =
+        super::parse(record)?;
+    let (cors, website) = (cors.map(Arc::new), website.map(Arc::new));
+    Ok(BucketRules { ownership, predates_acls, acl, tags, cors, website, ..compile(first)? })
+}
+
+fn compile(RulesV1 { bucket, policy, block }: RulesV1) -> Result<BucketRules, RecordError> {
     let policy = policy.map(|text| BucketPolicy::parse(&text, &bucket.into())).transpose();
-    Ok(BucketRules { policy: policy?.map(Arc::new), block })
+    Ok(BucketRules { policy: policy?.map(Arc::new), block, ..BucketRules::NEW })
 }
 
 #[cfg(test)]
 mod tests {
+    use coffer_storage_engine::attributes::Tag;
+    use coffer_types::AccountId;
+
     use super::*;
+    use crate::acl::CannedAcl;
+    use crate::cors::CorsRule;
+    use crate::website::WebsiteSettings;
 
     const POLICY: &str = r#"{"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":"*",
         "Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}}"#;
@@ -56,7 +103,8 @@ mod tests {
         let policy = BucketPolicy::parse(POLICY, &name.clone().into()).expect("valid");
         assert!(policy.is_public);
         let block = PublicAccessBlock { policy: true, ..PublicAccessBlock::default() };
-        let rules = BucketRules { policy: Some(Arc::new(policy)), block: Some(block) };
+        let rules =
+            BucketRules { policy: Some(Arc::new(policy)), block: Some(block), ..BucketRules::NEW };
         let len = POLICY.len();
         let golden = [
             &b"\x01\x06photos\x01"[..],
@@ -69,6 +117,40 @@ mod tests {
         assert_eq!(*encode_rules(&name, &rules), golden);
         assert_eq!(decode_rules(&golden).expect("decodes"), rules);
         assert_eq!(decode_rules(b"\x01\x06photos\0\0").expect("decodes").block, None);
+    }
+
+    #[test]
+    fn golden_bytes_of_version_2() {
+        let owner = AccountId::from_bytes([7; 32]);
+        let tag = Tag { key: "k".into(), value: "v".into() };
+        let cors = CorsRule {
+            id: None,
+            origins: vec!["*".into()],
+            methods: vec!["GET".into()],
+            headers: Vec::new(),
+            expose_headers: Vec::new(),
+            max_age_seconds: Some(9),
+        };
+        let website = WebsiteSettings { index_document: Some("i".into()), ..Default::default() };
+        let rules = BucketRules {
+            block: None,
+            ownership: Some(Ownership::ObjectWriter),
+            acl: Some(CannedAcl::PublicRead.expand(owner, owner)),
+            tags: Some(Tags::of_bucket(vec![tag]).expect("valid")),
+            cors: Some(Arc::new(Cors::new(vec![cors]).expect("valid"))),
+            website: Some(Arc::new(Website::new(website).expect("valid"))),
+            ..BucketRules::NEW
+        };
+        let golden = [
+            &b"\x02\x06photos\0\0\x01\x02\0"[..],
+            &[&[1][..], &[7; 32], &[2, 0], &[7; 32], &[4, 1, 0]].concat(),
+            b"\x01\x01\x01k\x01v",
+            b"\x01\x01\0\x01\x01*\x01\x03GET\0\0\x01\x09",
+            b"\x01\x01\x01i\0\0\0",
+        ]
+        .concat();
+        assert_eq!(*encode_rules(&BucketName::parse("photos").expect("valid"), &rules), golden);
+        assert_eq!(decode_rules(&golden).expect("decodes"), rules);
     }
 
     #[test]

@@ -13,7 +13,7 @@
 //! | `policy`, the canonical id of its account, `/` and its name | 1 | no |
 //! | `policy_history`, named like its policy | 1 | no |
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
-//! | `bucket_rules`, the bucket's id | 1 | no |
+//! | `bucket_rules`, the bucket's id | 2 | no |
 //! | `repository`, its name | 1 | no |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
 //! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 | yes |
@@ -30,6 +30,7 @@ mod entry;
 mod group;
 pub(crate) mod job;
 mod link;
+mod object_access;
 mod policy;
 mod policy_history;
 mod repository;
@@ -50,10 +51,13 @@ use crate::policy::PolicyError;
 pub(crate) use self::access_key::{decode_access_key, encode_access_key};
 pub(crate) use self::account::{decode_account, encode_account};
 pub(crate) use self::backup::{decode_last, decode_remote, encode_last, encode_remote};
-pub(crate) use self::bucket_rules::{bucket_of, decode_rules, encode_rules, name_of};
+pub(crate) use self::bucket_rules::{
+    bucket_of, decode_rules, deleted_default, encode_rules, name_of,
+};
 pub(crate) use self::entry::{decode_entry, encode_entry, trail};
 pub(crate) use self::group::{decode_group, encode_group};
 pub(crate) use self::link::{decode_link, encode_link};
+pub(crate) use self::object_access::{access_of, encode_access};
 pub(crate) use self::policy::{decode_policy, encode_policy};
 pub(crate) use self::policy_history::{decode_history, encode_history};
 pub(crate) use self::repository::{decode_repository, encode_repository};
@@ -88,11 +92,13 @@ pub(crate) const BACKUP_REMOTE: &str = "backup_remote";
 pub(crate) const REPOSITORY: &str = "repository";
 /// Document kind of what buckets say about access.
 pub(crate) const BUCKET_RULES: &str = "bucket_rules";
-/// Document kind of settings that every bucket is created with and that were deleted from one. These
-/// documents are empty; each is named by the id of the bucket, `/` and the setting.
+/// Document kind of settings that every bucket is created with and that were deleted from one. Only
+/// earlier releases wrote these documents. They are empty; each is named by the id of the bucket, `/` and the setting.
 pub(crate) const DELETED_DEFAULT: &str = "deleted-default";
 /// In the names of those: the setting that blocks public access.
 pub(crate) const PUBLIC_ACCESS: &str = "publicAccessBlock";
+/// In the names of those: the object ownership.
+pub(crate) const OWNERSHIP: &str = "ownershipControls";
 
 /// The kinds that hold secrets.
 pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER, BACKUP_REMOTE, share::SHARE];

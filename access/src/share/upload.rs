@@ -10,7 +10,9 @@ use bytes::Bytes;
 use coffer_storage_engine::bucket::BucketRef;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_storage_engine::object::put::PutObject;
-use coffer_storage_engine::object::{ObjectError, StoredHeader, TagCondition, WriteCondition};
+use coffer_storage_engine::object::{
+    ObjectError, StoredHeader, TagCondition, WriteCondition, WriteOptions,
+};
 use coffer_types::ObjectKey;
 use coffer_types::printable::is_unprintable;
 use futures::FutureExt;
@@ -135,6 +137,7 @@ pub(super) fn put_request(
             if_none_match: Some(TagCondition::Any),
             ..WriteCondition::default()
         },
+        options: WriteOptions::default(),
     }
 }
 

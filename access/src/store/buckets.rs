@@ -1,8 +1,8 @@
-//! The calls that look up, list, create, change, empty and delete buckets.
+//! The calls that look up, list, change, empty and delete buckets.
 
 use coffer_storage_engine::bucket::{
-    BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, CreateBucket,
-    DropOnceOutcome, ListBuckets, SweepProgress, Versioning,
+    BucketError, BucketInfo, BucketMoment, BucketPage, BucketRef, BucketStats, DropOnceOutcome,
+    ListBuckets, SweepProgress, Versioning,
 };
 use coffer_types::{AuditTopic, BucketName};
 
@@ -16,17 +16,6 @@ impl Store {
     /// Looks up a bucket. This needs no proof, because authorization has to know the owner first.
     pub fn bucket(&self, name: &BucketName) -> Result<BucketInfo, BucketError> {
         self.engine.bucket(name)
-    }
-
-    /// Creates a bucket.
-    pub async fn create_bucket(
-        &self,
-        create: Authorized<action::CreateBucket, CreateBucket>,
-    ) -> Result<BucketInfo, BucketError> {
-        let mut entry = self.access.entry(AuditTopic::Buckets, &create);
-        entry.after = properties(create.input().location.clone().map(|it| ("location", it)));
-        let engine = self.audited(&create, &entry);
-        engine.create_bucket(create.into_input()).await.inspect(|_| entry.log())
     }
 
     /// Deletes an empty bucket.

@@ -3,13 +3,19 @@
 //! authorization, or authorizes another action, does not compile. The metadata log records for each
 //! change who requested it.
 //!
-//! Nothing is decided or converted here. Only the server calls the engine directly, for what needs
+//! A proof that depends on a stored version is bound to it (`bound`). Only the server calls the engine directly, for what needs
 //! no permission, such as status and statistics.
 
+mod attributes;
+pub(crate) mod bound;
 mod buckets;
-mod defaults;
+mod copies;
 mod drives;
+mod keys;
+mod lifecycle;
 mod objects;
+mod owners;
+mod protection;
 mod repositories;
 mod scrub;
 mod uploads;
@@ -25,6 +31,8 @@ use crate::directory::Access;
 use crate::entry::{Entry, properties};
 use crate::{DocumentStore, Server, record};
 
+pub use self::attributes::{FoundAcl, ObjectAclError};
+pub use self::owners::{Owners, UploadOwners};
 pub use self::repositories::{RepositoryReader, RepositoryWriter, WriteError};
 pub use self::uploads::OwnUpload;
 

@@ -7,16 +7,15 @@ use bytes::Bytes;
 use coffer_storage_engine::engine::ObjectRead;
 use coffer_storage_engine::multipart::PartPage;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
-use coffer_storage_engine::object::copy::{CopyDone, CopySource, CopyTarget};
 use coffer_storage_engine::object::delete::{DeleteDone, DeleteObject};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::list::{ListObjects, ListVersions, ObjectPage, VersionPage};
 use coffer_storage_engine::object::put::{PutDone, PutObject};
-use coffer_storage_engine::object::{ObjectError, VersionId, VersionInfo};
+use coffer_storage_engine::object::{ObjectError, VersionInfo};
 use coffer_types::ChecksumAlgorithm;
 
 use super::Store;
-use crate::action::{self, ObjectSetting};
+use crate::action;
 use crate::authorize::{Authorized, Denied, Headers};
 use crate::resource::Resource;
 
@@ -52,7 +51,8 @@ impl Store {
     /// Puts an object. When this returns, data and metadata are durable.
     ///
     /// A sender can hold its last byte back until a repository has published a file under the same
-    /// key. Then the body fails with [`Denied::Repository`].
+    /// key, or until somebody has written an object that the sender may not replace. Then the body
+    /// fails with [`Denied`].
     pub async fn put_object(
         &self,
         put: Authorized<action::PutObject, PutObject>,
@@ -61,9 +61,20 @@ impl Store {
     ) -> Result<PutDone, ObjectError> {
         let (principal, sent) = (put.principal().clone(), put.sent().clone());
         let (bucket, key) = (put.input().bucket.clone(), put.input().key.clone());
+        let engine = self.changed_by(&put);
+        let (mut input, bound) = match put.position() {
+            None => (put.into_input(), None),
+            Some(_) => (put.input().clone(), Some(Box::new(put))),
+        };
+        self.access.attribute_write(&principal, &bucket, &mut input.options);
         let resource = Resource::Object(&bucket, &key, None);
-        let allows = || self.access.spares_still(&principal, (&sent, headers), resource);
-        self.changed_by(&put).put_object(put.into_input(), pin!(Guarded { body, allows })).await
+        let allows = || {
+            if let Some(put) = &bound {
+                self.access.confirm(put).map_err(|denied| denied.cause)?;
+            }
+            self.access.spares_still(&principal, (&sent, headers), resource)
+        };
+        engine.put_object(input, pin!(Guarded { body, allows })).await
     }
 
     /// Finds a version and opens its bytes.
@@ -71,7 +82,7 @@ impl Store {
         &self,
         get: Authorized<action::GetObject, GetObject>,
     ) -> Result<ObjectRead, ObjectError> {
-        self.engine.get_object(get.into_input()).await
+        self.bound(get, |get| self.engine.get_object(get)).await
     }
 
     /// Finds a version.
@@ -79,7 +90,7 @@ impl Store {
         &self,
         get: Authorized<action::GetObject, GetObject>,
     ) -> Result<VersionInfo, ObjectError> {
-        self.engine.head_object(get.into_input()).await
+        self.bound(get, |get| self.engine.head_object(get)).await
     }
 
     /// The metadata of a version, and a page of its parts in order of their numbers: at most
@@ -90,33 +101,21 @@ impl Store {
         after: u16,
         limit: usize,
     ) -> Result<(VersionInfo, PartPage), ObjectError> {
-        self.engine.object_parts(get.into_input(), after, limit).await
+        self.bound(get, |get| self.engine.object_parts(get, after, limit)).await
     }
 
-    /// Finds a version for a sender who is only allowed to access its settings. Returns nothing but
-    /// the version id.
-    pub async fn find_object(
-        &self,
-        get: Authorized<ObjectSetting, GetObject>,
-    ) -> Result<VersionId, ObjectError> {
-        self.engine.head_object(get.into_input()).await.map(|info| info.version)
-    }
-
-    /// Deletes a version or hides a key.
+    /// Deletes a version or hides a key. Overriding a retention is audited.
     pub async fn delete_object(
         &self,
         delete: Authorized<action::DeleteObject, DeleteObject>,
     ) -> Result<DeleteDone, ObjectError> {
-        self.changed_by(&delete).delete_object(delete.into_input()).await
-    }
-
-    /// Copies an object. Both rights are proved: to read the source and to write the target.
-    pub async fn copy_object(
-        &self,
-        source: Authorized<action::GetObject, CopySource>,
-        target: Authorized<action::PutObject, CopyTarget>,
-    ) -> Result<CopyDone, ObjectError> {
-        self.changed_by(&target).copy_object(source.into_input(), target.into_input()).await
+        let input = delete.input();
+        let bypass = input.bypass_governance.then(|| self.bypass_entry(&delete, &input.bucket));
+        let Some(entry) = bypass.flatten().map(Box::new) else {
+            return self.changed_by(&delete).delete_object(delete.into_input()).await;
+        };
+        let engine = self.audited(&delete, &entry);
+        Box::pin(engine.delete_object(delete.into_input())).await.inspect(|_| entry.log())
     }
 
     /// A page of current objects.

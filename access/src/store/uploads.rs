@@ -43,7 +43,7 @@ impl Store {
     ) -> Result<OwnUpload, ObjectError> {
         let engine = self.changed_by(&begin);
         let (bucket, key) = (begin.input().bucket.clone(), begin.input().key.clone());
-        let upload = engine.begin_upload(begin.into_input()).await?;
+        let upload = engine.begin_upload(self.attributed(begin)).await?;
         Ok(OwnUpload { engine, upload: UploadRef { bucket, key, upload, customer_key: None } })
     }
 
@@ -52,7 +52,14 @@ impl Store {
         &self,
         begin: Authorized<action::PutObject, BeginUpload>,
     ) -> Result<UploadId, ObjectError> {
-        self.changed_by(&begin).begin_upload(begin.into_input()).await
+        self.changed_by(&begin).begin_upload(self.attributed(begin)).await
+    }
+
+    fn attributed(&self, begin: Authorized<action::PutObject, BeginUpload>) -> BeginUpload {
+        let principal = begin.principal().clone();
+        let mut begin = begin.into_input();
+        self.access.attribute_write(&principal, &begin.bucket, &mut begin.options);
+        begin
     }
 
     /// Puts a part. When this returns, it is durable.
@@ -71,7 +78,8 @@ impl Store {
         source: Authorized<action::GetObject, CopySource>,
         copy: Authorized<action::PutObject, CopyPart>,
     ) -> Result<PartDone, ObjectError> {
-        self.changed_by(&copy).copy_part(source.into_input(), copy.into_input()).await
+        let engine = self.changed_by(&copy);
+        self.bound(source, |source| engine.copy_part(source, copy.input().clone())).await
     }
 
     /// Makes an object from the parts of an upload.

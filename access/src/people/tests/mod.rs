@@ -3,5 +3,6 @@
 
 mod changes;
 mod policies;
+mod rules;
 mod sign_in;
 pub(crate) mod world;

@@ -103,6 +103,8 @@ actions! {
         CreateSignInLink DrainDrive GetOverview ListAuditEntries ListBackups ListMetrics
         ListSessions ListSettings RestoreBucket RevokeSession SetBackupRemote SetPace
         VerifyBackups;
+    "coffer" on Other: CreateEncryptionKey DeleteEncryptionKey ListEncryptionKeys
+        RotateEncryptionKey UpdateEncryptionKey;
     // What the administration of users, groups, policies and keys needs.
     "iam" on Other:
         AddUserToGroup AttachGroupPolicy AttachUserPolicy ChangePassword CreateAccessKey CreateGroup

@@ -2,8 +2,9 @@
 //!
 //! Each key has the value that it has on AWS; `docs/policies.md` lists them. [`Key::Absent`] is only
 //! for keys that AWS also omits from a comparable request: one by an IAM user outside any
-//! organization or VPC, to a bucket without tags, access points or object lock.
+//! organization or VPC, to a bucket without access points or attribute-based access control.
 
+use crate::acl::Permission;
 use crate::policy::error::Problem;
 
 /// What a condition can ask about a request.
@@ -51,7 +52,7 @@ pub enum Key {
     MaxKeys,
     /// `s3:VersionId`
     VersionId,
-    /// `s3:authType`: `REST-HEADER` or `REST-QUERY-STRING`.
+    /// `s3:authType`: `REST-HEADER`, `REST-QUERY-STRING` or `POST`.
     AuthType,
     /// `s3:signatureversion`: `AWS4-HMAC-SHA256`, or `AWS` for version 2.
     SignatureVersion,
@@ -65,14 +66,45 @@ pub enum Key {
     ObjectCreationOperation,
     /// `s3:x-amz-…`, `s3:if-match`, `s3:if-none-match`: the request's header of this name.
     Header(&'static str),
+    /// A key about tags, object lock, encryption or access control lists.
+    Attribute(AttributeKey),
+    /// A key that no request to this store has.
+    Absent(&'static str),
+}
+
+/// A key about what a request sets on an object or a bucket, or about what the object has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AttributeKey {
     /// `s3:ExistingObjectTag/…`: a tag of the object.
     ExistingObjectTag,
     /// `s3:RequestObjectTag/…`: a tag that the request gives to the object.
     RequestObjectTag,
     /// `s3:RequestObjectTagKeys`: the names of all those tags.
     RequestObjectTagKeys,
-    /// A key that no request to this store has.
-    Absent(&'static str),
+    /// `aws:RequestTag/…`: a tag of a new bucket.
+    RequestTag,
+    /// `aws:TagKeys`: the names of all those tags.
+    TagKeys,
+    /// `s3:object-lock-mode`
+    LockMode,
+    /// `s3:object-lock-retain-until-date`
+    RetainUntilDate,
+    /// `s3:object-lock-remaining-retention-days`
+    RemainingRetentionDays,
+    /// `s3:object-lock-legal-hold`
+    LegalHold,
+    /// `s3:x-amz-server-side-encryption`
+    Encryption,
+    /// `s3:x-amz-server-side-encryption-aws-kms-key-id`
+    EncryptionKeyId,
+    /// `s3:x-amz-server-side-encryption-customer-algorithm`
+    CustomerAlgorithm,
+    /// `s3:x-amz-acl`
+    CannedAcl,
+    /// `s3:x-amz-grant-…`
+    Grant(Permission),
+    /// `s3:x-amz-object-ownership`
+    ObjectOwnership,
 }
 
 impl Key {
@@ -113,15 +145,6 @@ impl Key {
                 "is never true, because this server has no multi-factor authentication: it is \
                  false in the console and absent for access keys",
             ),
-            Self::ExistingObjectTag | Self::RequestObjectTag | Self::RequestObjectTagKeys => {
-                Some("never has a value, because this server does not support tags")
-            }
-            Self::Header(name)
-                if name.starts_with("x-amz-grant-")
-                    || name.starts_with("x-amz-server-side-encryption") =>
-            {
-                Some("never has a value, because this server rejects requests with that header")
-            }
             Self::Absent(_) => Some(
                 "never has a value on this server: conditions on it are false, except negated \
                  ones and those with IfExists or ForAllValues, which are true",
@@ -161,29 +184,39 @@ const KEYS: &[(&str, Key)] = &[
     ("s3:TlsVersion", Key::TlsVersion),
     ("s3:LocationConstraint", Key::LocationConstraint),
     ("s3:ObjectCreationOperation", Key::ObjectCreationOperation),
-    ("s3:ExistingObjectTag/", Key::ExistingObjectTag),
-    ("s3:RequestObjectTag/", Key::RequestObjectTag),
-    ("s3:RequestObjectTagKeys", Key::RequestObjectTagKeys),
+];
+
+/// The same for attributes.
+const ATTRIBUTES: &[(&str, AttributeKey)] = &[
+    ("aws:RequestTag/", AttributeKey::RequestTag),
+    ("aws:TagKeys", AttributeKey::TagKeys),
+    ("s3:ExistingObjectTag/", AttributeKey::ExistingObjectTag),
+    ("s3:RequestObjectTag/", AttributeKey::RequestObjectTag),
+    ("s3:RequestObjectTagKeys", AttributeKey::RequestObjectTagKeys),
+    ("s3:object-lock-legal-hold", AttributeKey::LegalHold),
+    ("s3:object-lock-mode", AttributeKey::LockMode),
+    ("s3:object-lock-remaining-retention-days", AttributeKey::RemainingRetentionDays),
+    ("s3:object-lock-retain-until-date", AttributeKey::RetainUntilDate),
+    ("s3:x-amz-acl", AttributeKey::CannedAcl),
+    ("s3:x-amz-grant-full-control", AttributeKey::Grant(Permission::FullControl)),
+    ("s3:x-amz-grant-read", AttributeKey::Grant(Permission::Read)),
+    ("s3:x-amz-grant-read-acp", AttributeKey::Grant(Permission::ReadAcp)),
+    ("s3:x-amz-grant-write", AttributeKey::Grant(Permission::Write)),
+    ("s3:x-amz-grant-write-acp", AttributeKey::Grant(Permission::WriteAcp)),
+    ("s3:x-amz-object-ownership", AttributeKey::ObjectOwnership),
+    ("s3:x-amz-server-side-encryption", AttributeKey::Encryption),
+    ("s3:x-amz-server-side-encryption-aws-kms-key-id", AttributeKey::EncryptionKeyId),
+    ("s3:x-amz-server-side-encryption-customer-algorithm", AttributeKey::CustomerAlgorithm),
 ];
 
 /// Keys that stand for a header of the same name.
 const HEADERS: &[&str] = &[
     "s3:if-match",
     "s3:if-none-match",
-    "s3:x-amz-acl",
     "s3:x-amz-bucket-namespace",
     "s3:x-amz-content-sha256",
     "s3:x-amz-copy-source",
-    "s3:x-amz-grant-full-control",
-    "s3:x-amz-grant-read",
-    "s3:x-amz-grant-read-acp",
-    "s3:x-amz-grant-write",
-    "s3:x-amz-grant-write-acp",
     "s3:x-amz-metadata-directive",
-    "s3:x-amz-object-ownership",
-    "s3:x-amz-server-side-encryption",
-    "s3:x-amz-server-side-encryption-aws-kms-key-id",
-    "s3:x-amz-server-side-encryption-customer-algorithm",
     "s3:x-amz-storage-class",
     "s3:x-amz-website-redirect-location",
 ];
@@ -200,7 +233,6 @@ const ABSENT: &[&str] = &[
     "aws:PrincipalServiceName",
     "aws:PrincipalServiceNamesList",
     "aws:PrincipalTag/",
-    "aws:RequestTag/",
     "aws:ResourceOrgID",
     "aws:ResourceOrgPaths",
     "aws:ResourceTag/",
@@ -212,17 +244,12 @@ const ABSENT: &[&str] = &[
     "aws:SourceOwner",
     "aws:SourceVpc",
     "aws:SourceVpce",
-    "aws:TagKeys",
     "aws:VpcSourceIp",
     "s3:AccessPointNetworkOrigin",
     "s3:BucketTag/",
     "s3:DataAccessPointAccount",
     "s3:DataAccessPointArn",
     "s3:InventoryAccessibleOptionalFields",
-    "s3:object-lock-legal-hold",
-    "s3:object-lock-mode",
-    "s3:object-lock-remaining-retention-days",
-    "s3:object-lock-retain-until-date",
 ];
 
 /// The key with this name, and the tag that it names, if any.
@@ -240,10 +267,18 @@ pub(in crate::policy) fn find_key(name: &str) -> Result<(Key, Box<str>), Problem
     Ok((key, tag.into()))
 }
 
+/// The request headers that a condition key can depend on.
+pub(crate) fn header_names() -> impl Iterator<Item = &'static str> {
+    let keys = HEADERS.iter().copied().chain(ATTRIBUTES.iter().map(|(name, _)| *name));
+    let headers = keys.filter(|name| name.starts_with("s3:x-amz-"));
+    headers.map(|name| &name["s3:".len()..]).chain(["user-agent", "referer"])
+}
+
 fn all() -> impl Iterator<Item = (&'static str, Key)> {
     let headers = HEADERS.iter().map(|name| (*name, Key::Header(&name["s3:".len()..])));
     let absent = ABSENT.iter().map(|name| (*name, Key::Absent(name)));
-    KEYS.iter().copied().chain(headers).chain(absent)
+    let attributes = ATTRIBUTES.iter().map(|(name, key)| (*name, Key::Attribute(*key)));
+    KEYS.iter().copied().chain(attributes).chain(headers).chain(absent)
 }
 
 #[cfg(test)]
@@ -266,9 +301,9 @@ mod tests {
     #[test]
     fn keys_are_found_without_case_and_families_need_a_tag() {
         assert_eq!(find_key("AWS:sourceip").map(|found| found.0), Ok(Key::SourceIp));
-        assert_eq!(find_key("s3:x-amz-acl").map(|found| found.0), Ok(Key::Header("x-amz-acl")));
+        assert_eq!(find_key("s3:if-match").map(|found| found.0), Ok(Key::Header("if-match")));
         let tag = find_key("s3:ExistingObjectTag/a/b");
-        assert_eq!(tag, Ok((Key::ExistingObjectTag, "a/b".into())));
+        assert_eq!(tag, Ok((Key::Attribute(AttributeKey::ExistingObjectTag), "a/b".into())));
         for unknown in ["s3:ExistingObjectTag/", "s3:ExistingObjectTag", "aws:SourceIp/x", ""] {
             assert!(find_key(unknown).is_err(), "{unknown}");
         }

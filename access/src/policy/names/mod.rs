@@ -4,7 +4,8 @@ mod actions;
 mod keys;
 
 pub use actions::ActionName;
-pub use keys::Key;
+pub(crate) use keys::header_names;
+pub use keys::{AttributeKey, Key};
 
 pub(super) use actions::{ActionSet, On};
 pub(super) use keys::find_key;

@@ -202,11 +202,11 @@ proptest! {
         }));
         let early = crate::policy::Context { facts: &nothing, ..asked.context };
         if decide(&policies, &asked).is_allowed() {
-            prop_assert!(may_any(&policies, &early, Area::Bucket("photos")));
+            prop_assert!(may_any(&policies, &early, Area::Bucket("photos"), &[]));
             if let Target::Object(bucket, key) = asked.target {
-                prop_assert!(may_any(&policies, &early, Area::Object(bucket, key)));
+                prop_assert!(may_any(&policies, &early, Area::Object(bucket, key), &[]));
                 let folder = key.rfind('/').map_or("", |end| &key[..=end]);
-                prop_assert!(may_any(&policies, &early, Area::Below(bucket, folder)));
+                prop_assert!(may_any(&policies, &early, Area::Below(bucket, folder), &[]));
             }
         }
     }

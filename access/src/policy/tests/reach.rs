@@ -77,7 +77,7 @@ fn may(policies: &[&str], who: &str, area: Area<'_>) -> bool {
     let facts = World::new(&json!({}));
     let asked = format!("{who} ListBucket photos");
     let context = request(&asked, &facts).context;
-    may_any(&Policies { identity: &identity, key: None, bucket: None }, &context, area)
+    may_any(&Policies { identity: &identity, key: None, bucket: None }, &context, area, &[])
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn an_account_still_reaches_a_bucket_that_denies_everything() {
         let asked = format!("{who} ListBucket photos");
         let key = key.map(|ready| Policy::parse(ready.text, Kind::Identity).expect("valid"));
         let policies = Policies { identity: &identity, key: key.as_ref(), bucket: Some(&bucket) };
-        let may = may_any(&policies, &request(&asked, &facts).context, Area::Bucket("photos"));
+        let may = may_any(&policies, &request(&asked, &facts).context, Area::Bucket("photos"), &[]);
         assert_eq!(may, reached, "{who}");
     }
 }

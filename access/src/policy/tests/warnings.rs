@@ -73,7 +73,11 @@ fn keys_and_variables_that_never_have_a_value_get_a_warning() {
             "Condition": {"StringEquals": {key: value}}});
         warnings(&statement, Kind::Identity)
     };
-    for key in ["aws:SourceVpc", "s3:ExistingObjectTag/x", "s3:x-amz-server-side-encryption"] {
+    for key in ["s3:ExistingObjectTag/x", "s3:x-amz-server-side-encryption", "s3:x-amz-grant-read"]
+    {
+        assert_eq!(deny(key, "x"), [""; 0]);
+    }
+    for key in ["aws:SourceVpc", "aws:ResourceTag/x", "s3:BucketTag/x"] {
         let found = deny(key, "x");
         assert!(found.len() == 1 && found[0].contains(key), "{found:?}");
     }

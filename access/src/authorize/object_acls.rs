@@ -1,0 +1,162 @@
+//! The owner and the access control list that an object gets, and those that it shows.
+
+use coffer_storage_engine::attributes::Attributes;
+use coffer_storage_engine::bucket::{BucketInfo, BucketRef};
+use coffer_storage_engine::object::WriteOptions;
+use coffer_types::{AccountId, ObjectKey};
+
+use super::facts::Facts;
+use crate::acl::{Acl, AclError, AclRequest, AclTarget, CannedAcl, ObjectAccess, Ownership};
+use crate::action::{self, Action};
+use crate::client::Sent;
+use crate::directory::Access;
+use crate::principal::Principal;
+use crate::record::{access_of, encode_access};
+use crate::resource::{Details, Resource};
+use crate::rules::BucketRules;
+
+impl Access {
+    /// The value of `Attributes::access` for an object that is written with this list; `None` if
+    /// the list changes nothing.
+    pub fn acl_for_new_object(
+        &self,
+        principal: &Principal,
+        sent: &Sent,
+        bucket: &BucketInfo,
+        key: &ObjectKey,
+        request: &AclRequest,
+    ) -> Result<Option<Vec<u8>>, AclError> {
+        let rules = self.rules_of(bucket.id);
+        if !rules.has_acls() {
+            return self.check_no_op(sent, &bucket.into(), key, request).map(|()| None);
+        }
+        let writer = principal.account().map(|account| account.id);
+        let default_owner = writer.unwrap_or(bucket.owner);
+        let mut acl = self.resolve_acl(request, &rules, default_owner, bucket.owner)?;
+        // Grants that mean the same count too: they satisfy a policy that requires the canned list.
+        if rules.effective_ownership() == Ownership::BucketOwnerPreferred
+            && CannedAcl::equal_to(&acl, bucket.owner)
+                .any(|it| it == CannedAcl::BucketOwnerFullControl)
+        {
+            acl = Acl::private(bucket.owner);
+        }
+        Ok((acl != Acl::private(default_owner))
+            .then(|| encode_access(&ObjectAccess { acl, writer })))
+    }
+
+    /// The value of `Attributes::access` for a new version by `writer` that keeps the grants of an
+    /// earlier one; `None` if that shares nothing.
+    pub(crate) fn kept_acl(
+        &self,
+        writer: AccountId,
+        bucket: &BucketRef,
+        earlier: &Attributes,
+    ) -> Result<Option<Vec<u8>>, AclError> {
+        let earlier = self.effective_access(bucket, earlier).acl;
+        if !earlier.is_shared() {
+            return Ok(None);
+        }
+        let directory = self.glance();
+        let block = directory.rules_of(Resource::Bucket(bucket)).and_then(|rules| rules.block);
+        if earlier.is_public() && block.is_some_and(|block| block.acls) {
+            return Err(AclError::Blocked);
+        }
+        let acl = Acl { owner: writer, ..earlier };
+        Ok(Some(encode_access(&ObjectAccess { acl, writer: Some(writer) })))
+    }
+
+    /// Whether objects of this bucket can be public on their own.
+    pub fn may_have_public_objects(&self, bucket: &BucketRef) -> bool {
+        let directory = self.glance();
+        let rules = directory.rules_of(Resource::Bucket(bucket));
+        rules.is_some_and(|rules| rules.honors_public_acls() && rules.reaches_outsiders())
+    }
+
+    /// The list to store for a bucket or an object of `owner`, where lists are enabled.
+    pub(crate) fn resolve_acl(
+        &self,
+        request: &AclRequest,
+        rules: &BucketRules,
+        owner: AccountId,
+        bucket_owner: AccountId,
+    ) -> Result<Acl, AclError> {
+        let blocks_public = rules.block.is_some_and(|block| block.acls);
+        let target = AclTarget { owner, bucket_owner, blocks_public };
+        request.resolve(target, |id| self.account(id).is_some())
+    }
+
+    /// Where lists are disabled, accepts one that describes what is true of the object anyway.
+    pub(crate) fn check_no_op(
+        &self,
+        sent: &Sent,
+        bucket: &BucketRef,
+        key: &ObjectKey,
+        request: &AclRequest,
+    ) -> Result<(), AclError> {
+        let is_owner_only = bucket.owner().is_some_and(|owner| request.is_owner_only(owner));
+        let is_true = is_owner_only
+            || (*request == AclRequest::Canned(CannedAcl::PublicRead)
+                && self.is_public_by_policy(sent, Resource::Object(bucket, key, None)));
+        if is_true { Ok(()) } else { Err(AclError::Disabled) }
+    }
+
+    fn is_public_by_policy(&self, sent: &Sent, object: Resource<'_>) -> bool {
+        // The writer's own address must not make a policy for some networks look public.
+        let sent = Sent {
+            client: crate::Client { address: crate::Client::UNKNOWN.address, ..sent.client },
+            session: None,
+            ..sent.clone()
+        };
+        let facts = Facts::new(&sent, &(), Details::default());
+        self.decide(&Principal::Anonymous, action::GetObject.name(), object, &facts).is_ok()
+    }
+
+    /// Records who writes a version: as the author of its legal hold, and as its owner where the
+    /// bucket lets other accounts own objects.
+    pub(crate) fn attribute_write(
+        &self,
+        principal: &Principal,
+        bucket: &BucketRef,
+        options: &mut WriteOptions,
+    ) {
+        if let Some(hold) = options.attributes.as_mut().and_then(|it| it.legal_hold.as_mut()) {
+            hold.by = self.display_name(principal);
+        }
+        let writer = principal.account().map(|account| account.id);
+        let Some(bucket_owner) = bucket.owner().filter(|owner| Some(*owner) != writer) else {
+            return;
+        };
+        if self.has_acls(bucket) {
+            let acl = Acl::private(writer.unwrap_or(bucket_owner));
+            let attributes = options.attributes.get_or_insert_default();
+            attributes.access.get_or_insert_with(|| encode_access(&ObjectAccess { acl, writer }));
+        }
+    }
+
+    /// The user's name, or else the account's.
+    pub(crate) fn display_name(&self, principal: &Principal) -> String {
+        let user = self.glance().name_of(principal).map(|name| name.to_string());
+        let account = || principal.account().map(|account| account.name.to_string());
+        user.or_else(account).unwrap_or_else(|| "an anonymous user".to_owned())
+    }
+
+    /// Whether access control lists count in a bucket.
+    pub fn has_acls(&self, bucket: &BucketRef) -> bool {
+        self.glance().rules_of(Resource::Bucket(bucket)).is_some_and(BucketRules::has_acls)
+    }
+
+    /// The owner and the list that count for a version. Where lists are disabled, stored ones are
+    /// kept but have no effect.
+    pub(crate) fn effective_access(
+        &self,
+        bucket: &BucketRef,
+        attributes: &Attributes,
+    ) -> ObjectAccess {
+        let owner = bucket.owner().expect("whoever is authorized has looked the bucket up");
+        if self.has_acls(bucket) {
+            access_of(attributes, owner)
+        } else {
+            ObjectAccess::private(owner)
+        }
+    }
+}

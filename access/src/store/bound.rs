@@ -1,0 +1,101 @@
+//! Runs a call on the version that its proof is bound to.
+
+use coffer_storage_engine::attributes::ChangeAttributes;
+use coffer_storage_engine::object::ObjectError;
+use coffer_storage_engine::object::copy::CopySource;
+use coffer_storage_engine::object::get::GetObject;
+use coffer_types::VersionSeq;
+
+use super::Store;
+use crate::action::Action;
+use crate::authorize::Authorized;
+use crate::directory::Access;
+use crate::resource::Subject;
+
+/// How often a call starts over while its version keeps being replaced.
+pub(super) const ATTEMPTS_MAX: usize = 32;
+
+/// An input that can name the position of the version that the call must find.
+pub(crate) trait Bindable: Subject + Clone {
+    fn expected(&mut self) -> &mut Option<VersionSeq>;
+}
+
+impl Bindable for GetObject {
+    fn expected(&mut self) -> &mut Option<VersionSeq> {
+        &mut self.options.expected
+    }
+}
+
+impl Bindable for CopySource {
+    fn expected(&mut self) -> &mut Option<VersionSeq> {
+        &mut self.options.expected
+    }
+}
+
+impl Bindable for ChangeAttributes {
+    fn expected(&mut self) -> &mut Option<VersionSeq> {
+        &mut self.expected
+    }
+}
+
+impl Store {
+    /// Runs `call` with the input of the proof.
+    pub(super) async fn bound<A: Action, T: Bindable, R, F>(
+        &self,
+        proof: Authorized<A, T>,
+        call: impl Fn(T) -> F,
+    ) -> Result<R, ObjectError>
+    where
+        F: Future<Output = Result<R, ObjectError>>,
+    {
+        if proof.position().is_none() {
+            return call(proof.into_input()).await;
+        }
+        // Boxed, so that the futures of all other requests stay small.
+        Box::pin(until_stable(&self.access, proof, call)).await
+    }
+}
+
+/// Runs `call` until it finds the version that the proof is bound to.
+pub(crate) async fn until_stable<A: Action, T: Bindable, R, F>(
+    access: &Access,
+    mut proof: Authorized<A, T>,
+    call: impl Fn(T) -> F,
+) -> Result<R, ObjectError>
+where
+    F: Future<Output = Result<R, ObjectError>>,
+{
+    for _ in 0..ATTEMPTS_MAX {
+        let position = proof.position();
+        let conflict = match call(bound_input(&proof)?).await {
+            Err(error) if is_conflict(&error) => error,
+            done => return done,
+        };
+        access.renew(&mut proof)?;
+        if proof.position() == position && !proof.expects_absence() {
+            return Err(conflict);
+        }
+    }
+    Err(ObjectError::Conflict)
+}
+
+/// The input of a proof, expecting the version that the proof is bound to.
+fn bound_input<A: Action, T: Bindable>(proof: &Authorized<A, T>) -> Result<T, ObjectError> {
+    let mut input = proof.input().clone();
+    if let Some(position) = proof.position() {
+        let own = input.expected().replace(position);
+        // The caller has an expectation of its own, and it has already failed.
+        if own.is_some_and(|own| own != position) && !proof.expects_absence() {
+            return Err(ObjectError::Conflict);
+        }
+    }
+    Ok(input)
+}
+
+pub(super) fn is_conflict(error: &ObjectError) -> bool {
+    match error {
+        ObjectError::Conflict => true,
+        ObjectError::Source(error) => is_conflict(error),
+        _ => false,
+    }
+}
