@@ -36,6 +36,8 @@ pub(crate) struct Api {
     /// What the URLs of this store begin with; `None` for the address that each request was sent
     /// to.
     pub(crate) url: Option<String>,
+    /// Whether SSE-C is accepted over plain HTTP.
+    pub(crate) allow_insecure_customer_keys: bool,
 }
 
 /// A request whose sender is known, but which is not authorized yet.
@@ -45,7 +47,7 @@ pub(crate) struct Asked {
     access: Arc<Access>,
     /// Its headers, if a decision may need them.
     pub(crate) headers: Asking,
-    principal: Principal,
+    pub(crate) principal: Principal,
     /// The account that must own the bucket, if the request names one.
     expected_owner: ExpectedOwner,
     /// The account that must own the source bucket of a copy, if the request names one.
@@ -170,7 +172,7 @@ impl Asked {
         expected: &ExpectedOwner,
     ) -> Result<Authorized<A, T>, Failure> {
         let from = (&self.sent, &self.headers as &dyn Headers);
-        let authorized = self.access.authorize(&self.principal, from, action, input)?;
+        let authorized = self.access.authorize_or_missing(&self.principal, from, action, input)?;
         let bucket = authorized.input().resource().bucket();
         bucket.and_then(BucketRef::owner).map_or(Ok(()), |owner| expected.check(owner))?;
         Ok(authorized)

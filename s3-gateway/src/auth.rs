@@ -17,6 +17,10 @@ use crate::request::RequestState;
 use crate::unbuilt;
 use crate::workarounds::signature;
 
+/// The operations that the access control list of an object can allow.
+const GRANTED_ON_OBJECTS: [&str; 5] =
+    ["GetObject", "HeadObject", "GetObjectAttributes", "GetObjectAcl", "PutObjectAcl"];
+
 /// Secrets by access key.
 pub(crate) struct Secrets(pub(crate) Arc<Access>);
 
@@ -80,6 +84,11 @@ pub(crate) fn admit_stranger(
     let bucket = bucket.filter(|_| operation != "CreateBucket");
     let bucket = bucket.map(|name| api.bucket(name)).transpose()?;
     let bucket = bucket.as_ref().map(BucketRef::from);
+    // Whether an object is public is known only once it has been looked up.
+    let may_be_public = |bucket| api.access.may_have_public_objects(bucket);
+    if GRANTED_ON_OBJECTS.contains(&operation) && bucket.as_ref().is_some_and(may_be_public) {
+        return Ok(());
+    }
     let resource = bucket.as_ref().map_or(Resource::Service, Resource::Bucket);
     api.access.admit(&Principal::Anonymous, (sent, headers), resource).map_err(|denied| {
         let action = format!("s3:{operation}");

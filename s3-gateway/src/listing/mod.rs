@@ -1,16 +1,19 @@
 //! What listings have in common: page sizes, how names are written, tokens, and the documents.
 //!
-//! Pure functions: they convert parameters to requests for the engine, and its pages to text.
+//! They convert parameters to requests for the engine, and its pages to text.
+
+mod owner;
 
 use std::borrow::Cow;
 
 use coffer_storage_engine::multipart::UploadChecksum;
 use coffer_storage_engine::object::list::{ListEntry, ObjectPage, ObjectSummary, VersionPage};
 use coffer_storage_engine::object::{ChecksumSet, ETag, VersionInfo};
-use coffer_types::{AccountId, Timestamp};
+use coffer_types::Timestamp;
 use crc_fast::CrcAlgorithm;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
+pub(crate) use self::owner::{ListedOwners, Owner};
 use crate::error::Failure;
 use crate::storage_class;
 use crate::wire;
@@ -105,31 +108,6 @@ fn token_sum(last: &str) -> [u8; 4] {
     u32::try_from(sum).expect("a CRC-32 has 32 bits").to_be_bytes()
 }
 
-/// The owner that a listing shows.
-#[derive(Clone, Debug)]
-pub(crate) struct Owner {
-    id: String,
-    name: String,
-}
-
-impl Owner {
-    pub(crate) fn new(id: AccountId, name: String) -> Self {
-        Self { id: id.to_string(), name }
-    }
-
-    pub(crate) fn write(&self, document: &mut Document) {
-        self.write_as(document, "Owner");
-    }
-
-    /// As an element of another name.
-    pub(crate) fn write_as(&self, document: &mut Document, element: &str) {
-        document.open(element);
-        document.fixed("ID", &self.id);
-        document.text("DisplayName", &self.name);
-        document.close(element);
-    }
-}
-
 /// The capacity to reserve for the text of a page.
 pub(crate) fn room_for(entries: usize) -> usize {
     entries * 416 + 1_024
@@ -140,11 +118,11 @@ pub(crate) fn write_objects(
     document: &mut Document,
     names: Names,
     page: &ObjectPage,
-    owner: Option<&Owner>,
+    owners: Option<&ListedOwners<'_>>,
 ) -> usize {
     for entry in &page.entries {
         if let ListEntry::Item(object) = entry {
-            write_object(document, names, object, owner);
+            write_object(document, names, object, owners);
         }
     }
     write_common_prefixes(document, names, &page.entries);
@@ -155,14 +133,14 @@ fn write_object(
     document: &mut Document,
     names: Names,
     object: &ObjectSummary,
-    owner: Option<&Owner>,
+    owners: Option<&ListedOwners<'_>>,
 ) {
     document.open("Contents");
     names.write(document, "Key", object.key.as_str());
     write_time(document, "LastModified", object.modified);
     write_bytes(document, &object.etag, object.checksums, object.size);
-    if let Some(owner) = owner {
-        owner.write(document);
+    if let Some(owners) = owners {
+        owners.write_of_key(document, &object.key);
     }
     storage_class::write(document, object.class);
     document.close("Contents");
@@ -173,7 +151,7 @@ fn write_object(
 fn write_bytes(document: &mut Document, etag: &ETag, checksums: ChecksumSet, size: u64) {
     write_etag(document, etag);
     for algorithm in checksums.algorithms() {
-        document.fixed("ChecksumAlgorithm", wire::algorithm_name(algorithm));
+        document.fixed("ChecksumAlgorithm", algorithm.name());
     }
     if checksums.algorithms().next().is_some() {
         document.fixed("ChecksumType", wire::kind_name(checksums.kind()));
@@ -197,7 +175,7 @@ pub(crate) fn write_etag(document: &mut Document, etag: &ETag) {
 
 /// Writes which checksum an upload was begun with.
 pub(crate) fn write_checksum(document: &mut Document, checksum: UploadChecksum) {
-    document.fixed("ChecksumAlgorithm", wire::algorithm_name(checksum.algorithm));
+    document.fixed("ChecksumAlgorithm", checksum.algorithm.name());
     document.fixed("ChecksumType", wire::kind_name(checksum.kind));
 }
 
@@ -221,17 +199,22 @@ pub(crate) fn write_versions(
     document: &mut Document,
     names: Names,
     page: &VersionPage,
-    owner: &Owner,
+    owners: &ListedOwners<'_>,
 ) {
     for entry in &page.entries {
         if let ListEntry::Item(version) = entry {
-            write_version(document, names, version, owner);
+            write_version(document, names, version, owners);
         }
     }
     write_common_prefixes(document, names, &page.entries);
 }
 
-fn write_version(document: &mut Document, names: Names, version: &VersionInfo, owner: &Owner) {
+fn write_version(
+    document: &mut Document,
+    names: Names,
+    version: &VersionInfo,
+    owners: &ListedOwners<'_>,
+) {
     let marker = version.is_delete_marker;
     let element = if marker { "DeleteMarker" } else { "Version" };
     document.open(element);
@@ -244,7 +227,7 @@ fn write_version(document: &mut Document, names: Names, version: &VersionInfo, o
         write_bytes(document, &version.etag, checksums, version.size);
         storage_class::write(document, version.class);
     }
-    owner.write(document);
+    owners.write_of_version(document, version);
     document.close(element);
 }
 

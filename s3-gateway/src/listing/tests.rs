@@ -1,7 +1,7 @@
 //! Parameters and documents of listings.
 
 use coffer_storage_engine::object::{ChecksumKind, PartLayout, VersionId};
-use coffer_types::{ChecksumAlgorithm, ChecksumValue, ObjectKey, VersionSeq};
+use coffer_types::{AccountId, ChecksumAlgorithm, ChecksumValue, ObjectKey, VersionSeq};
 
 use super::*;
 
@@ -60,7 +60,7 @@ fn tokens_come_back_as_they_went_and_garbage_does_not() {
 fn objects_come_before_common_prefixes() {
     let entries = vec![object("a"), ListEntry::CommonPrefix("b/".to_owned()), object("c")];
     let page = ObjectPage { entries, next: None };
-    let owner = Owner::new(AccountId::from_bytes([1; 32]), "ada".to_owned());
+    let owner = ListedOwners::from(Owner::new(AccountId::from_bytes([1; 32]), "ada".to_owned()));
     let mut document = Document::without_namespace(0);
     assert_eq!(write_objects(&mut document, Names::Plain, &page, Some(&owner)), 3);
     let text = document.finish("x");
@@ -95,7 +95,7 @@ fn versions_and_delete_markers_have_their_own_elements() {
             checksums: vec![],
             checksum_kind: ChecksumKind::FullObject,
             parts: PartLayout::default(),
-            position: coffer_types::VersionSeq(0),
+            position: VersionSeq(0),
             attributes: None,
             encryption: None,
             expiration: None,
@@ -103,7 +103,7 @@ fn versions_and_delete_markers_have_their_own_elements() {
     };
     let entries =
         vec![version(VersionId::Seq(VersionSeq(1)), true), version(VersionId::Null, false)];
-    let owner = Owner::new(AccountId::from_bytes([1; 32]), String::new());
+    let owner = ListedOwners::from(Owner::new(AccountId::from_bytes([1; 32]), String::new()));
     let mut document = Document::without_namespace(0);
     write_versions(&mut document, Names::Plain, &VersionPage { entries, next: None }, &owner);
     let text = document.finish("x");

@@ -1,17 +1,18 @@
 //! `CreateBucket`: <https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateBucket.html>.
 
-use coffer_access::action::{self, BucketSetting};
-use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
+use coffer_access::acl::AclError;
+use coffer_access::{NewBucket, RulesError, action};
+use coffer_storage_engine::bucket::{BucketError, CreateBucket};
 use coffer_types::BucketName;
 use s3s::dto::{CreateBucketConfiguration, CreateBucketInput, CreateBucketOutput};
 use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::config::DEFAULT_REGION;
-use crate::error::{Code, Failure};
-use crate::location;
+use crate::error::{Code, Failure, as_sentence};
 use crate::wire;
 use crate::workarounds::document;
+use crate::{acl, location, tagging};
 
 pub(crate) async fn create_bucket(
     api: &Api,
@@ -27,25 +28,36 @@ pub(crate) async fn create_bucket(
     let owner = asked.account_id().ok_or(coffer_access::Denied::Anonymous)?;
     let in_default_region =
         api.region() == DEFAULT_REGION && location::is_default(location.as_deref());
-    let create = CreateBucket { name: name.clone(), owner, location, object_lock: false };
-    let create = asked.may(action::CreateBucket, create)?;
-    match api.store.create_bucket(create).await {
-        Ok(made) => {
-            let made = BucketRef::from(&made);
-            let block = BucketSetting::PutBucketPublicAccessBlock;
-            // The bucket of somebody who may not lift the block keeps it.
-            if let Some(set_up) = asked.if_allowed(block, made) {
-                api.people.set_up_bucket(set_up).await?;
+    let tags = input.create_bucket_configuration.and_then(|configuration| configuration.tags);
+    let object_lock = input.object_lock_enabled_for_bucket == Some(true);
+    let new = NewBucket {
+        bucket: CreateBucket { name: name.clone(), owner, location, object_lock },
+        ownership: acl::ownership(&request.headers)?,
+        acl: acl::requested(&request.headers)?,
+        tags: tagging::of_bucket(tags.unwrap_or_default())?,
+    };
+    let create = asked.may(action::CreateBucket, new.clone())?;
+    match api.people.create_bucket(create, &asked.headers).await {
+        Ok(_) => {}
+        // The region us-east-1 answers a repeated creation by the owner with success. That must
+        // not suggest that the bucket has settings which it lacks.
+        Err(RulesError::Bucket(BucketError::Exists { owner: present, name }))
+            if present == owner =>
+        {
+            let existing = api.store.bucket(&name)?;
+            let is_repeat = in_default_region
+                && location::is_default(existing.location.as_deref())
+                && api.access.has_settings_of(&existing, &new);
+            if !is_repeat {
+                let failure = Failure::of(Code::BucketAlreadyOwnedByYou);
+                return Err(failure.element("BucketName", name.as_str()));
             }
         }
-        // The region us-east-1 answers a repeated creation by the owner with success.
-        Err(BucketError::Exists { owner: present, name })
-            if present == owner
-                && in_default_region
-                && location::is_default(api.store.bucket(&name)?.location.as_deref()) => {}
-        Err(BucketError::Exists { owner: present, name }) if present == owner => {
-            let failure = Failure::of(Code::BucketAlreadyOwnedByYou);
-            return Err(failure.element("BucketName", name.as_str()));
+        Err(RulesError::Acl(error @ AclError::Blocked)) => {
+            return Err(Failure::new(
+                Code::InvalidBucketAclWithBlockPublicAccess,
+                as_sentence(&error),
+            ));
         }
         Err(error) => return Err(error.into()),
     }
@@ -53,13 +65,10 @@ pub(crate) async fn create_bucket(
     Ok(S3Response::new(CreateBucketOutput { bucket_arn: Some(wire::bucket_arn(&name)), location }))
 }
 
-/// Only the location of a configuration is supported.
+/// Only the location and the tags of a configuration are supported.
 fn check_configuration(configuration: &CreateBucketConfiguration) -> Result<(), Failure> {
     if configuration.bucket.is_some() || configuration.location.is_some() {
         return Err(Failure::not_implemented("A directory bucket"));
-    }
-    if configuration.tags.as_ref().is_some_and(|tags| !tags.is_empty()) {
-        return Err(Failure::not_implemented("Tagging"));
     }
     Ok(())
 }

@@ -20,9 +20,13 @@ pub(crate) async fn get_bucket_policy_status(
     let bucket = api.bucket(&request.input.bucket)?;
     let read = asked.may(BucketSetting::GetBucketPolicyStatus, BucketRef::from(&bucket))?;
     let rules = api.access.bucket_rules(&read);
-    let policy = rules.policy.as_ref().ok_or_else(|| no_policy(bucket.name.as_str()))?;
+    let is_public = match &rules.policy {
+        _ if rules.has_public_acl() => true,
+        Some(policy) => policy.is_public,
+        None => return Err(no_policy(bucket.name.as_str())),
+    };
     let mut document = Document::new("PolicyStatus", 64);
-    document.plain("IsPublic", policy.is_public);
+    document.plain("IsPublic", is_public);
     asked.state.answer(document.finish("PolicyStatus"));
     Ok(S3Response::new(GetBucketPolicyStatusOutput::default()))
 }

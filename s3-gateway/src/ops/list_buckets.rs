@@ -44,7 +44,7 @@ pub(crate) async fn list_buckets(
     }
 
     let mut document = Document::new("ListAllMyBucketsResult", 128 * page.buckets.len());
-    Owner::new(owner, api.display_name(owner)).write(&mut document);
+    Owner::of(api, owner).write(&mut document);
     document.open("Buckets");
     for bucket in &page.buckets {
         document.open("Bucket");

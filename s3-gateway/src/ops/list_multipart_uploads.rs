@@ -10,7 +10,7 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::error::Failure;
-use crate::listing::{self, Names, Owner};
+use crate::listing::{self, ListedOwners, Names};
 use crate::storage_class;
 use crate::xml::Document;
 
@@ -30,14 +30,14 @@ pub(crate) async fn list_multipart_uploads(
         limit: listing::page_size("max-uploads", input.max_uploads)?,
     };
     let list = asked.may(action::ListBucketMultipartUploads, view.clone())?;
+    let owners = ListedOwners::new(api, bucket.owner, &list);
     let page = match view.limit {
         0 => UploadPage { entries: Vec::new(), next: None },
         _ => api.store.list_uploads(list).await?,
     };
-    let owner = Owner::new(bucket.owner, api.display_name(bucket.owner));
     let room = listing::room_for(page.entries.len());
     let mut document = Document::new("ListMultipartUploadsResult", room);
-    write(&mut document, names, &view, &page, &owner);
+    write(&mut document, names, &view, &page, &owners);
     asked.state.answer(document.finish("ListMultipartUploadsResult"));
     Ok(S3Response::new(ListMultipartUploadsOutput::default()))
 }
@@ -47,7 +47,7 @@ fn write(
     names: Names,
     view: &ListUploads,
     page: &UploadPage,
-    owner: &Owner,
+    owners: &ListedOwners<'_>,
 ) {
     document.plain("Bucket", &view.bucket);
     let (key, upload) = match &view.after {
@@ -66,7 +66,7 @@ fn write(
     document.plain("IsTruncated", page.next.is_some());
     for entry in &page.entries {
         if let ListEntry::Item(upload) = entry {
-            write_upload(document, names, upload, owner);
+            write_upload(document, names, upload, owners);
         }
     }
     listing::write_common_prefixes(document, names, &page.entries);
@@ -87,14 +87,16 @@ fn write_next_markers(document: &mut Document, names: Names, page: &UploadPage) 
     document.text("NextUploadIdMarker", &upload);
 }
 
-/// Who began an upload is not stored. It is the owner of the bucket, because nobody else is allowed
-/// to.
-fn write_upload(document: &mut Document, names: Names, upload: &UploadSummary, owner: &Owner) {
+fn write_upload(
+    document: &mut Document,
+    names: Names,
+    upload: &UploadSummary,
+    owners: &ListedOwners<'_>,
+) {
     document.open("Upload");
     names.write(document, "Key", upload.key.as_str());
     document.plain("UploadId", upload.upload);
-    owner.write_as(document, "Initiator");
-    owner.write(document);
+    owners.write_of_upload(document, &upload.key, upload.upload);
     storage_class::write(document, upload.class);
     listing::write_time(document, "Initiated", upload.initiated);
     if let Some(checksum) = upload.checksum {

@@ -9,7 +9,7 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::error::Failure;
-use crate::listing::{self, Names, Owner};
+use crate::listing::{self, ListedOwners, Names};
 use crate::xml::Document;
 
 pub(crate) async fn list_object_versions(
@@ -28,13 +28,13 @@ pub(crate) async fn list_object_versions(
         limit: listing::page_size("maxKeys", input.max_keys)?,
     };
     let list = asked.may(action::ListBucketVersions, view.clone())?;
+    let owners = ListedOwners::new(api, bucket.owner, &list);
     let page = match view.limit {
         0 => VersionPage { entries: Vec::new(), next: None },
         _ => api.store.list_versions(list).await?,
     };
-    let owner = Owner::new(bucket.owner, api.display_name(bucket.owner));
     let mut document = Document::new("ListVersionsResult", listing::room_for(page.entries.len()));
-    write(&mut document, names, &view, &page, &owner);
+    write(&mut document, names, &view, &page, &owners);
     asked.state.answer(document.finish("ListVersionsResult"));
     Ok(S3Response::new(ListObjectVersionsOutput::default()))
 }
@@ -44,7 +44,7 @@ fn write(
     names: Names,
     view: &ListVersions,
     page: &VersionPage,
-    owner: &Owner,
+    owners: &ListedOwners<'_>,
 ) {
     document.plain("Name", &view.bucket);
     names.write(document, "Prefix", &view.prefix);
@@ -67,7 +67,7 @@ fn write(
     }
     names.declare(document);
     document.plain("IsTruncated", page.next.is_some());
-    listing::write_versions(document, names, page, owner);
+    listing::write_versions(document, names, page, owners);
 }
 
 /// The place to continue from. A version without a key is refused.

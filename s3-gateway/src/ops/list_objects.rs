@@ -7,7 +7,7 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::error::Failure;
-use crate::listing::{self, Names, Owner};
+use crate::listing::{self, ListedOwners, Names};
 use crate::xml::Document;
 
 pub(crate) async fn list_objects(
@@ -28,13 +28,13 @@ pub(crate) async fn list_objects(
     };
     let view = list.clone();
     let list = asked.may(action::ListBucket, list)?;
+    let owners = ListedOwners::new(api, bucket.owner, &list);
     let page = match limit {
         0 => ObjectPage { entries: Vec::new(), next: None },
         _ => api.store.list_objects(list).await?,
     };
-    let owner = Owner::new(bucket.owner, api.display_name(bucket.owner));
     let mut document = Document::new("ListBucketResult", listing::room_for(page.entries.len()));
-    write(&mut document, names, &view, &page, &owner);
+    write(&mut document, names, &view, &page, &owners);
     asked.state.answer(document.finish("ListBucketResult"));
     Ok(S3Response::new(ListObjectsOutput::default()))
 }
@@ -44,7 +44,7 @@ fn write(
     names: Names,
     view: &ListObjects,
     page: &ObjectPage,
-    owner: &Owner,
+    owners: &ListedOwners<'_>,
 ) {
     document.plain("Name", &view.bucket);
     // The prefix is encoded like the other names, although boto3 does not decode it
@@ -66,5 +66,5 @@ fn write(
     }
     names.declare(document);
     document.plain("IsTruncated", page.next.is_some());
-    listing::write_objects(document, names, page, Some(owner));
+    listing::write_objects(document, names, page, Some(owners));
 }

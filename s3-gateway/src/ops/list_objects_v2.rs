@@ -7,7 +7,7 @@ use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::error::Failure;
-use crate::listing::{self, Names, Owner};
+use crate::listing::{self, ListedOwners, Names};
 use crate::xml::Document;
 
 /// What is needed to write a page, besides its entries.
@@ -46,18 +46,23 @@ pub(crate) async fn list_objects_v2(
         start_after: listing::non_empty(input.start_after),
     };
     let list = asked.may(action::ListBucket, view.list.clone())?;
+    let owners = fetch_owner.then(|| ListedOwners::new(api, bucket.owner, &list));
     let page = match view.list.limit {
         0 => ObjectPage { entries: Vec::new(), next: None },
         _ => api.store.list_objects(list).await?,
     };
-    let owner = fetch_owner.then(|| Owner::new(bucket.owner, api.display_name(bucket.owner)));
     let mut document = Document::new("ListBucketResult", listing::room_for(page.entries.len()));
-    write(&mut document, &view, &page, owner.as_ref());
+    write(&mut document, &view, &page, owners.as_ref());
     asked.state.answer(document.finish("ListBucketResult"));
     Ok(S3Response::new(ListObjectsV2Output::default()))
 }
 
-fn write(document: &mut Document, view: &View, page: &ObjectPage, owner: Option<&Owner>) {
+fn write(
+    document: &mut Document,
+    view: &View,
+    page: &ObjectPage,
+    owners: Option<&ListedOwners<'_>>,
+) {
     let View { names, list, token, start_after } = view;
     document.plain("Name", &list.bucket);
     names.write(document, "Prefix", &list.prefix);
@@ -77,5 +82,5 @@ fn write(document: &mut Document, view: &View, page: &ObjectPage, owner: Option<
     }
     names.declare(document);
     document.plain("IsTruncated", page.next.is_some());
-    listing::write_objects(document, *names, page, owner);
+    listing::write_objects(document, *names, page, owners);
 }

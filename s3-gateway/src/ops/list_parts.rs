@@ -3,43 +3,46 @@
 use coffer_access::action;
 use coffer_storage_engine::multipart::{ListParts, PartSummary};
 use coffer_types::ObjectKey;
+use hyper::header::HeaderMap;
 use s3s::dto::{ListPartsInput, ListPartsOutput};
 use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::checksum::Shown;
-use crate::error::Failure;
-use crate::listing::{self, Owner};
+use crate::error::{self, Failure};
+use crate::listing::{self, ListedOwners};
 use crate::parts::{self, Paging};
 use crate::storage_class;
 use crate::xml::Document;
+use crate::{encryption, lifecycle};
 
 pub(crate) async fn list_parts(
     api: &Api,
     request: S3Request<ListPartsInput>,
 ) -> Result<S3Response<ListPartsOutput>, Failure> {
     let asked = api.asked(&request)?;
+    let encryption = encryption::Requested::parse(api, &asked, &request.headers)?;
     let input = request.input;
     let key = ObjectKey::parse(input.key)?;
     let paging = Paging::parse(input.part_number_marker, input.max_parts)?;
     let bucket = api.bucket(&input.bucket)?;
     let list = ListParts {
-        upload: parts::upload_ref(&bucket, &key, &input.upload_id)?,
+        upload: parts::upload_with_key(&bucket, &key, &input.upload_id, &encryption)?,
         after: paging.after,
         limit: paging.wanted(),
     };
+    let upload = list.upload.upload;
     let list = asked.may(action::ListMultipartUploadParts, list)?;
+    let owners = ListedOwners::new(api, bucket.owner, &list);
     let page = api.store.list_parts(list).await;
-    let page = page.map_err(Failure::from).map_err(parts::about_upload(&input.upload_id))?;
+    let page = page.map_err(error::of_upload).map_err(parts::about_upload(&input.upload_id))?;
     let (page, last) = paging.cut(page);
 
-    let owner = Owner::new(bucket.owner, api.display_name(bucket.owner));
     let mut document = Document::new("ListPartsResult", listing::room_for(page.parts.len()));
     document.text("Bucket", bucket.name.as_str());
     document.text("Key", key.as_str());
     document.text("UploadId", &input.upload_id);
-    owner.write_as(&mut document, "Initiator");
-    owner.write(&mut document);
+    owners.write_of_upload(&mut document, &key, upload);
     storage_class::write(&mut document, page.class);
     document.plain("PartNumberMarker", paging.after);
     document.plain("NextPartNumberMarker", last);
@@ -52,7 +55,9 @@ pub(crate) async fn list_parts(
         write_part(&mut document, part);
     }
     asked.state.answer(document.finish("ListPartsResult"));
-    Ok(S3Response::new(ListPartsOutput::default()))
+    let mut headers = HeaderMap::new();
+    lifecycle::add_abort(&mut headers, page.expiration.as_ref());
+    Ok(S3Response::with_headers(ListPartsOutput::default(), headers))
 }
 
 fn write_part(document: &mut Document, part: &PartSummary) {

@@ -7,28 +7,15 @@ use s3s::dto::{PutPublicAccessBlockInput, PutPublicAccessBlockOutput};
 use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
-use crate::error::{Code, Failure};
+use crate::error::Failure;
 use crate::workarounds::document;
-
-const ELEMENTS: [&[u8]; 5] = [
-    b"PublicAccessBlockConfiguration",
-    b"BlockPublicAcls",
-    b"IgnorePublicAcls",
-    b"BlockPublicPolicy",
-    b"RestrictPublicBuckets",
-];
 
 pub(crate) async fn put_public_access_block(
     api: &Api,
     request: S3Request<PutPublicAccessBlockInput>,
 ) -> Result<S3Response<PutPublicAccessBlockOutput>, Failure> {
     let asked = api.asked(&request)?;
-    // The library skips elements that it does not know, and a mistyped switch would be off.
-    let written = asked.state.document().concat();
-    if !document::elements(&written).all(|name| ELEMENTS.contains(&name)) {
-        return Err(Failure::of(Code::MalformedXml));
-    }
-    document::verify(&asked.state, &request.headers, document::Digest::Optional)?;
+    document::verify_setting(&asked.state, &request.headers)?;
     let bucket = api.bucket(&request.input.bucket)?;
     let put = asked.may(BucketSetting::PutBucketPublicAccessBlock, BucketRef::from(&bucket))?;
     let wanted = request.input.public_access_block_configuration;
