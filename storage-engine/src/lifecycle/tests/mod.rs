@@ -2,6 +2,7 @@
 
 mod harness;
 mod races;
+mod random;
 mod time;
 mod upkeep;
 
@@ -231,8 +232,6 @@ fn a_preview_counts_in_pages_what_the_rules_then_remove() {
     it.pass(2 * DAY);
     it.set_rules(&rules);
     it.pass(Duration::ZERO);
-    let done = it.status().total.done;
-    // Hiding `a/2` has pushed one more of its versions out of those that are kept.
-    assert_eq!(done, RemovalCounts { noncurrent: 128, bytes: removals.bytes + 1, ..removals });
+    assert_eq!(it.status().total.done, removals);
     assert_eq!("0".parse::<PreviewCursor>(), Err(InvalidCursor));
 }
