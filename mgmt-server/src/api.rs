@@ -7,7 +7,7 @@ use coffer_access::share::Shares;
 use coffer_access::{Access, Audit, Authorized, People, Server, Store, action};
 use coffer_mgmt_api::{
     BackupJob, BackupState, Backups, CreateBackup, ListBackups, ListMetrics, Metrics, Overview,
-    Place, RestoreBucket, SetBackupRemote, Settings, VerifyBackups,
+    Place, RestoreBucket, ServerDefaults, SetBackupRemote, Settings, VerifyBackups,
 };
 use coffer_package_registries::Registries;
 use coffer_types::Clock;
@@ -29,6 +29,11 @@ pub trait Process: Send + Sync + 'static {
 
     /// The settings in effect.
     fn settings(&self, allowed: &Authorized<action::ListSettings, Server>) -> Settings;
+
+    /// The settings that affect every bucket.
+    fn server_defaults(&self) -> ServerDefaults {
+        ServerDefaults::default()
+    }
 
     /// Whether the store is in a temporary directory that is deleted at exit.
     fn is_ephemeral(&self) -> bool {

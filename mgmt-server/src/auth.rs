@@ -94,11 +94,13 @@ pub(crate) async fn identify(
     needs: Needs,
     head: &Parts,
     body: Body,
+    body_max: usize,
     visit: &Visit,
 ) -> Result<(Sender, Bytes), Failure> {
     let sender = match Way::of(needs, &head.headers)? {
         Way::Signature => {
-            let (principal, signed) = verify(head, body, &api.access, &visit.sent).await?;
+            let (principal, signed) =
+                verify(head, body, body_max, &api.access, &visit.sent).await?;
             let body = signed.body.clone();
             return Ok((Sender { principal, session: None, signed: Some(signed) }, body));
         }
@@ -108,20 +110,21 @@ pub(crate) async fn identify(
                 resumed.ok_or_else(Failure::signed_out)
             };
             resume(acts)?;
-            let body = body::read(body).await?;
+            let body = body::read(body, body_max).await?;
             // The session may have ended while the body was on its way.
             let (principal, session) = resume(false)?;
             return Ok((Sender { principal, session: Some(session), signed: None }, body));
         }
         Way::None => Sender { principal: Principal::Anonymous, session: None, signed: None },
     };
-    Ok((sender, body::read(body).await?))
+    Ok((sender, body::read(body, body_max).await?))
 }
 
 /// Checks the signature, then reads the body that it covers.
 async fn verify(
     head: &Parts,
     body: Body,
+    body_max: usize,
     access: &Access,
     sent: &Sent,
 ) -> Result<(Principal, Signed), Failure> {
@@ -136,7 +139,7 @@ async fn verify(
     // It may be locked, or have expired, also while the body was on its way.
     let principal = || access.principal(claim.access_key(), now).ok_or_else(Failure::wrong_key);
     principal().inspect_err(count)?;
-    let body = body::read(body).await?;
+    let body = body::read(body, body_max).await?;
     let principal = principal()?;
     if !claim.covers_body(&body) {
         return Err(Failure::other_body());

@@ -2,7 +2,7 @@
 
 use axum::BoxError;
 use bytes::Bytes;
-use coffer_mgmt_api::{BODY_MAX, Endpoint, has_fields};
+use coffer_mgmt_api::{Endpoint, has_fields};
 use coffer_types::text_file;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::body::Body;
@@ -11,17 +11,17 @@ use serde::de::DeserializeOwned;
 use crate::failure::Failure;
 
 /// Reads a whole body. If its declared length is too long, nothing is read.
-pub(crate) async fn read<B>(body: B) -> Result<Bytes, Failure>
+pub(crate) async fn read<B>(body: B, max: usize) -> Result<Bytes, Failure>
 where
     B: Body<Data = Bytes>,
     B::Error: Into<BoxError>,
 {
-    if body.size_hint().lower() > BODY_MAX as u64 {
-        return Err(Failure::too_large());
+    if body.size_hint().lower() > max as u64 {
+        return Err(Failure::too_large(max));
     }
-    match Limited::new(body, BODY_MAX).collect().await {
+    match Limited::new(body, max).collect().await {
         Ok(whole) => Ok(whole.to_bytes()),
-        Err(error) if error.is::<LengthLimitError>() => Err(Failure::too_large()),
+        Err(error) if error.is::<LengthLimitError>() => Err(Failure::too_large(max)),
         Err(error) => Err(Failure::broken_body(&*error)),
     }
 }
@@ -72,7 +72,7 @@ fn name_of(path: &serde_path_to_error::Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use coffer_mgmt_api::{CreateBucket, CreateUser, EmptyBucket, GetMe, RevokeSession};
+    use coffer_mgmt_api::{BODY_MAX, CreateBucket, CreateUser, EmptyBucket, GetMe, RevokeSession};
     use http_body_util::Full;
     use hyper::body::Frame;
     use serde::Deserialize;
@@ -101,10 +101,13 @@ mod tests {
 
     #[tokio::test]
     async fn a_body_is_read_up_to_the_bound_whether_it_tells_its_length_or_not() {
-        assert_eq!(read(body(BODY_MAX)).await.expect("allowed").len(), BODY_MAX);
-        assert_eq!(read(Unknown(body(BODY_MAX))).await.expect("allowed").len(), BODY_MAX);
-        assert_eq!(read(body(BODY_MAX + 1)).await.expect_err("too long").status(), 413);
-        assert_eq!(read(Unknown(body(BODY_MAX + 1))).await.expect_err("too long").status(), 413);
+        assert_eq!(read(body(BODY_MAX), BODY_MAX).await.expect("allowed").len(), BODY_MAX);
+        assert_eq!(read(Unknown(body(BODY_MAX)), BODY_MAX).await.expect("allowed").len(), BODY_MAX);
+        assert_eq!(read(body(BODY_MAX + 1), BODY_MAX).await.expect_err("too long").status(), 413);
+        assert_eq!(
+            read(Unknown(body(BODY_MAX + 1)), BODY_MAX).await.expect_err("too long").status(),
+            413
+        );
     }
 
     #[test]

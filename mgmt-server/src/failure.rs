@@ -6,9 +6,11 @@
 //! not.
 
 mod backup;
+mod key;
 mod object;
 mod package;
 mod people;
+mod setting;
 mod share;
 mod store;
 
@@ -19,7 +21,7 @@ use std::fmt::Display;
 use axum::BoxError;
 use axum::response::Response;
 use coffer_mgmt_api::signature::{ALGORITHM, Refused};
-use coffer_mgmt_api::{BODY_MAX, CONSOLE_HEADER, PROBLEM_KIND, PROBLEM_TYPE, Problem};
+use coffer_mgmt_api::{CONSOLE_HEADER, PROBLEM_KIND, PROBLEM_TYPE, Problem};
 use coffer_types::RequestId;
 use coffer_types::text_file::DecodeError;
 use hyper::StatusCode;
@@ -90,6 +92,16 @@ impl Failure {
         self
     }
 
+    /// The problem's code.
+    pub(crate) fn problem_code(&self) -> String {
+        self.code.map_or_else(|| pascal_case(self.kind), str::to_owned)
+    }
+
+    /// Appends a further sentence to the detail.
+    pub(crate) fn adding(self, more: &str) -> Self {
+        Self { detail: format!("{}; {more}", self.detail).into(), ..self }
+    }
+
     /// What is wrong, for an answer that lists several failures.
     pub(crate) fn into_detail(self) -> String {
         self.detail.into_owned()
@@ -123,7 +135,7 @@ impl Failure {
     }
 
     /// A field that is well-formed JSON, but has an unacceptable value.
-    fn invalid_field(field: &str, detail: String) -> Self {
+    pub(crate) fn invalid_field(field: &str, detail: String) -> Self {
         Self::bad_request("malformed-body", "Invalid parameter", detail)
             .code("InvalidParameter")
             .in_field(field)
@@ -243,6 +255,7 @@ impl Failure {
             "invalid-bucket-name" => "Invalid bucket name",
             "invalid-access-key" => "Invalid access key ID",
             "invalid-group-name" => "Invalid group name",
+            "invalid-key-name" => "Invalid key name",
             "invalid-policy-name" => "Invalid policy name",
             "invalid-repository-name" => "Invalid repository name",
             "invalid-session-id" => "Invalid session ID",
@@ -265,8 +278,8 @@ impl Failure {
     }
 
     /// The body is longer than allowed.
-    pub(crate) fn too_large() -> Self {
-        let detail = format!("the request body is limited to {BODY_MAX} bytes");
+    pub(crate) fn too_large(max: usize) -> Self {
+        let detail = format!("the request body is limited to {max} bytes");
         let title = "Request body too large";
         Self::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", title, detail)
             .code("BodyTooLarge")
@@ -314,9 +327,9 @@ impl Failure {
 
     /// Builds the response for the client, and logs the failure if it needs an operator.
     pub(crate) fn answer(self, id: RequestId) -> Response {
-        let Self { status, kind, code, title, detail, extras, cause } = self;
+        let code = self.problem_code();
+        let Self { status, kind, title, detail, extras, cause, .. } = self;
         let Extras { hint, field, header } = *extras;
-        let code = code.map_or_else(|| pascal_case(kind), str::to_owned);
         if status == StatusCode::INTERNAL_SERVER_ERROR || cause.is_some() {
             tracing::error!(request_id = %id, kind, code, cause = cause.as_deref(), "{detail}");
         }

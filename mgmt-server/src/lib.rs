@@ -21,6 +21,7 @@ mod auth;
 mod body;
 mod failure;
 mod handlers;
+mod model;
 mod moment;
 mod mounts;
 mod objects;

@@ -174,7 +174,8 @@ async fn carry_out<E: Handled>(
         cookies: text_of(&head.headers, &header::COOKIE),
         headers: ApiHeaders::default(),
     };
-    let (sender, body) = auth::identify(api, E::LINE.needs, &head, body, &visit).await?;
+    let (sender, body) =
+        auth::identify(api, E::LINE.needs, &head, body, E::LINE.body_max(), &visit).await?;
     *actor = api.people.actor(&sender.principal);
     let at = placeholder.ok_or_else(|| "the path is not valid UTF-8".to_owned());
     let at = at.and_then(|text| E::At::from_path(&text));

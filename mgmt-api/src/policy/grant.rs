@@ -19,8 +19,16 @@ const DESCRIBE: &[&str] = &["s3:GetBucketLocation", "s3:GetBucketVersioning"];
 const LIST: &[&str] = &["s3:ListBucket", "s3:ListBucketVersions", "s3:ListBucketMultipartUploads"];
 const READ: &[&str] = &["s3:GetObject*"];
 /// Without `s3:DeleteObjectVersion`, so that a writer cannot destroy earlier versions.
-const WRITE: &[&str] =
-    &["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"];
+const WRITE: &[&str] = &[
+    "s3:PutObject",
+    "s3:DeleteObject",
+    "s3:AbortMultipartUpload",
+    "s3:ListMultipartUploadParts",
+    "s3:PutObjectTagging",
+    "s3:DeleteObjectTagging",
+];
+/// What releases without tags wrote. Their stored policies are still shown as grants.
+const WRITE_WITHOUT_TAGS: &[&str] = WRITE.split_at(4).0;
 
 /// Access to the objects of one bucket, or to those with one prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,7 +43,7 @@ pub struct BucketGrant {
     /// Download objects and their earlier versions.
     #[serde(default)]
     pub read: bool,
-    /// Upload, overwrite and delete objects, but not delete versions permanently.
+    /// Upload, overwrite, tag and delete objects, but not delete versions permanently.
     #[serde(default)]
     pub write: bool,
     /// List objects, versions and multipart uploads.
@@ -101,10 +109,10 @@ impl Statement {
 /// The text of the policy that allows exactly these grants. If they allow nothing, the policy has no
 /// statement, and the server rejects it.
 pub fn policy_from_grants(grants: &[BucketGrant]) -> String {
-    serde_json::to_string_pretty(&document(grants)).expect("plain fields always become JSON")
+    serde_json::to_string_pretty(&document(grants, WRITE)).expect("plain fields always become JSON")
 }
 
-fn document(grants: &[BucketGrant]) -> Document {
+fn document(grants: &[BucketGrant], write: &'static [&'static str]) -> Document {
     let grants = merged(grants.iter().cloned());
     let arns = |wanted: fn(&BucketGrant) -> bool, arn: fn(&BucketGrant) -> String| {
         grants.iter().filter(|grant| wanted(grant)).map(arn).collect()
@@ -127,7 +135,7 @@ fn document(grants: &[BucketGrant]) -> Document {
     }
     statement.extend([
         Statement::allow("Read", READ, arns(|grant| grant.read, objects)),
-        Statement::allow("Write", WRITE, arns(|grant| grant.write, objects)),
+        Statement::allow("Write", write, arns(|grant| grant.write, objects)),
     ]);
     statement.retain(|statement| !statement.resource.is_empty());
     Document { version: "2012-10-17", statement }
@@ -171,7 +179,9 @@ pub fn grants_from_policy(text: &str) -> Option<Vec<BucketGrant>> {
     }
     // The loop only guesses. Generating the policy again proves that nothing was missed.
     let grants = merged(found);
-    (serde_json::to_value(document(&grants)).ok()? == policy).then_some(grants)
+    let matches =
+        |write| serde_json::to_value(document(&grants, write)).is_ok_and(|it| it == policy);
+    (matches(WRITE) || matches(WRITE_WITHOUT_TAGS)).then_some(grants)
 }
 
 /// `text` as a policy pattern that matches only itself.
@@ -208,6 +218,14 @@ mod tests {
             ];
             assert_eq!(grants_from_policy(&policy_from_grants(&grants)), Some(grants), "{prefix}");
         }
+    }
+
+    #[test]
+    fn a_write_grant_from_before_tags_is_recognized() {
+        let grants = vec![BucketGrant::read_write(bucket("photos"), String::new())];
+        let old = serde_json::to_string(&document(&grants, WRITE_WITHOUT_TAGS)).expect("JSON");
+        assert!(!old.contains("Tagging") && policy_from_grants(&grants).contains("Tagging"));
+        assert_eq!(grants_from_policy(&old), Some(grants));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Errors about objects, their versions and their uploads. Most of them belong to reading and
 //! writing bytes, which is not done here; they are told as they are.
 
+use coffer_access::Denied;
 use coffer_storage_engine::bucket::BucketError;
 use coffer_storage_engine::object::ObjectError;
 use hyper::StatusCode;
@@ -46,6 +47,16 @@ impl From<ObjectError> for Failure {
             ObjectError::NoSuchVersion(id) => {
                 Self::no_such_object(format!("version {id} does not exist"))
                     .specifically("NoSuchVersion", "Version not found")
+            }
+            ObjectError::Encryption(error) => error.into(),
+            ObjectError::NotPermitted(action) => Self::from(Denied::NotAllowed).for_action(action),
+            ObjectError::Locked(_) => {
+                let title = "Version is locked";
+                Self::new(StatusCode::CONFLICT, "object-locked", title, error.to_string())
+            }
+            ObjectError::LockNotEnabled => Self::lock_not_enabled(),
+            ObjectError::RetentionInPast => {
+                Self::invalid_field("retention.until", error.to_string())
             }
             ObjectError::Conflict => Self::conflict(error.to_string()),
             ObjectError::PreconditionFailed(_) | ObjectError::NotModified { .. } => {

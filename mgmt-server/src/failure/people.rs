@@ -140,6 +140,12 @@ impl From<RulesError> for Failure {
                     .code("MalformedPolicy")
             }
             RulesError::Changed => PeopleError::Changed.into(),
+            RulesError::Acl(error) => error.into(),
+            RulesError::Bucket(error) => error.into(),
+            RulesError::Repository(_) => {
+                let title = "Bucket holds a repository";
+                Self::new(StatusCode::CONFLICT, "bucket-has-repository", title, error.to_string())
+            }
             RulesError::Store(error) => error.into(),
         }
     }

@@ -109,6 +109,23 @@ impl From<BucketError> for Failure {
                 Self::new(StatusCode::CONFLICT, "conflict", "Bucket is not empty", detail)
                     .code("BucketNotEmpty")
             }
+            BucketError::LockNeedsVersioning(name) => {
+                let detail =
+                    format!("object lock requires versioning: enable it for bucket {name}");
+                let title = "Versioning is not enabled";
+                Self::new(StatusCode::CONFLICT, "versioning-not-enabled", title, detail)
+            }
+            BucketError::LockKeepsVersioning(name) => Self::bucket_locked(format!(
+                "bucket {name} has object lock, so its versioning cannot be suspended"
+            )),
+            BucketError::Locked(name) => Self::bucket_locked(format!(
+                "bucket {name} has object lock, so it cannot be emptied in one step: delete the \
+                 versions that are not locked with `coffer object delete --all-versions`, or let \
+                 a lifecycle rule remove them"
+            )),
+            BucketError::InvalidRetentionPeriod => {
+                Self::invalid_field("defaultRetention", error.to_string())
+            }
             BucketError::Metadata(error) => error.into(),
         }
     }

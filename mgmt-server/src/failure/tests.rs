@@ -45,7 +45,7 @@ async fn mistakes_in_requests() {
         (Failure::other_body(), 401, "altered-body"),
         (Failure::signed_out(), 401, "signed-out"),
         (Failure::foreign(), 403, "foreign-request"),
-        (Failure::too_large(), 413, "too-large"),
+        (Failure::too_large(1), 413, "too-large"),
         (Failure::path("invalid-bucket-name", "x".to_owned()), 400, "invalid-bucket-name"),
         (Failure::no_moment(), 400, "no-moment"),
         (Failure::replayed(), 409, "replayed"),

@@ -8,6 +8,7 @@ use super::me::api_actions;
 use super::policies::texts;
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::model::encryption;
 use crate::route::{Asked, Handled, Reply};
 
 impl Handled for GetBucket {
@@ -39,6 +40,9 @@ pub(super) fn shown<E: Endpoint>(
         let from = (&asked.visit.sent, asked.headers());
         api.access.listable_folders(&asked.principal, from, &bucket.into())
     };
+    let may = |setting| asked.allowed(setting, BucketRef::from(bucket)).is_ok();
+    let encryption =
+        bucket.encryption.as_ref().filter(|_| may(BucketSetting::GetEncryptionConfiguration));
     Ok(Bucket {
         name: bucket.name.clone(),
         created: bucket.created,
@@ -48,6 +52,8 @@ pub(super) fn shown<E: Endpoint>(
         folders,
         access: access_of(api, asked, bucket),
         allowed_actions: allowed_actions(asked, bucket, ""),
+        object_lock: bucket.lock.is_some() && may(BucketSetting::GetBucketObjectLockConfiguration),
+        encryption: encryption.map(|it| encryption::shown(&it.default)),
     })
 }
 
@@ -82,9 +88,10 @@ pub(super) fn access_of<E: Endpoint>(
         asked.allowed(BucketSetting::GetBucketPolicyStatus, BucketRef::from(bucket)).ok()?;
     let rules = api.access.bucket_rules(&status);
     let mut principals = rules.shared_with();
-    let public_policy = rules.is_public();
+    let public_policy = rules.is_public() && rules.policy.as_ref().is_some_and(|it| it.is_public);
+    let public_acl = rules.is_public() && rules.has_public_acl();
     let public_repository = api.access.has_public_repository(status.input(), None);
-    let reach = match (principals.is_empty(), public_policy || public_repository) {
+    let reach = match (principals.is_empty(), rules.is_public() || public_repository) {
         (_, true) => Reach::Public,
         (true, false) => Reach::Private,
         (false, false) => Reach::Shared,
@@ -107,6 +114,8 @@ pub(super) fn access_of<E: Endpoint>(
         has_policy: rules.policy.is_some(),
         blocks_public: rules.block.is_some_and(|block| block.policy),
         public_policy,
+        public_acl,
+        acls_enabled: rules.has_acls(),
         public_repository,
         editable: readable && may(BucketSetting::PutBucketPolicy),
         warnings,

@@ -1,10 +1,11 @@
 //! `POST /api/v1/buckets/{bucket}/delete`: deletes objects, or versions of them.
 
-use coffer_access::{ObjectsOf, action, one_by_one};
+use coffer_access::{Authorized, ObjectsOf, action, one_by_one};
 use coffer_mgmt_api::{DeleteObjects, Deleted, Doomed, NotDeleted};
-use coffer_storage_engine::bucket::BucketRef;
-use coffer_storage_engine::object::WriteCondition;
+use coffer_storage_engine::attributes::{LockReason, RetentionMode};
+use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::delete::DeleteObject;
+use coffer_storage_engine::object::{ObjectError, WriteCondition};
 use futures::stream::StreamExt;
 
 use super::versions;
@@ -23,9 +24,9 @@ impl Handled for DeleteObjects {
         if asked.what.objects.len() > OBJECTS_MAX {
             return Err(Failure::too_many_objects(OBJECTS_MAX));
         }
-        let bucket = BucketRef::from(&api.store.bucket(&asked.at)?);
+        let bucket = api.store.bucket(&asked.at)?;
         // Whoever may delete nothing here gets one error, not one for each object.
-        asked.may(action::DeleteObject, ObjectsOf(bucket.clone()))?;
+        asked.may(action::DeleteObject, ObjectsOf((&bucket).into()))?;
         let deletes = asked.what.objects.iter().map(|doomed| delete(api, &asked, &bucket, doomed));
         let deletes: Vec<_> = deletes.collect();
         let deletes = one_by_one(deletes).buffered(AT_ONCE);
@@ -38,26 +39,44 @@ impl Handled for DeleteObjects {
 async fn delete(
     api: &Api,
     asked: &Asked<DeleteObjects>,
-    bucket: &BucketRef,
+    bucket: &BucketInfo,
     doomed: &Doomed,
 ) -> Option<NotDeleted> {
-    let failure = try_to_delete(api, asked, bucket.clone(), doomed).await.err()?;
-    Some(NotDeleted { key: doomed.key.clone(), detail: failure.into_detail() })
+    let (failure, bypassable) = match authorize(asked, bucket, doomed) {
+        Ok(delete) => {
+            let error = api.store.delete_object(delete).await.err()?;
+            let bypassable = is_bypassable(&error);
+            (error.into(), bypassable)
+        }
+        Err(failure) => (failure, false),
+    };
+    let (key, code) = (doomed.key.clone(), failure.problem_code());
+    Some(NotDeleted { key, code, detail: failure.into_detail(), bypassable })
 }
 
-async fn try_to_delete(
-    api: &Api,
+fn authorize(
     asked: &Asked<DeleteObjects>,
-    bucket: BucketRef,
+    bucket: &BucketInfo,
     doomed: &Doomed,
-) -> Result<(), Failure> {
+) -> Result<Authorized<action::DeleteObject, DeleteObject>, Failure> {
+    // The bypass needs a permission of its own, so it is requested only where it can matter.
+    let can_be_locked = bucket.lock.is_some() && doomed.version.is_some();
     let delete = DeleteObject {
-        bucket,
+        bucket: bucket.into(),
         key: doomed.key.clone(),
         version: doomed.version.as_deref().map(versions::parse).transpose()?,
         condition: WriteCondition::default(),
-        bypass_governance: false,
+        bypass_governance: asked.what.bypass_governance && can_be_locked,
     };
-    api.store.delete_object(asked.may(action::DeleteObject, delete)?).await?;
-    Ok(())
+    asked.may(action::DeleteObject, delete)
+}
+
+fn is_bypassable(error: &ObjectError) -> bool {
+    let ObjectError::Locked(
+        LockReason::Retention(retention) | LockReason::RetentionNotElapsed { retention, .. },
+    ) = error
+    else {
+        return false;
+    };
+    retention.mode == RetentionMode::Governance
 }

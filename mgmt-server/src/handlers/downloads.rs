@@ -124,7 +124,10 @@ async fn authenticate(
     let principal = if head.headers.contains_key(header::AUTHORIZATION) {
         let (agent, headers) = (String::new(), ApiHeaders::default());
         let visit = Visit { sent: sent.clone(), agent, cookies, headers };
-        auth::identify(api, Needs::Sender, &head, body, &visit).await?.0.principal
+        auth::identify(api, Needs::Sender, &head, body, coffer_mgmt_api::BODY_MAX, &visit)
+            .await?
+            .0
+            .principal
     } else {
         let is_activity = auth::check_bytes(&head.method, &head.headers)?;
         let resumed = api.people.resume(&cookies, &sent, is_activity);

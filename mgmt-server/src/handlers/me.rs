@@ -1,6 +1,6 @@
 //! `GET /api/v1/me`: who is asking, and what they may do. Whoever signs in gets the same answer.
 
-use coffer_access::action::{self, Action};
+use coffer_access::action::{self, Action, ObjectSetting};
 use coffer_access::{Principal, SignedIn};
 use coffer_mgmt_api::signature::Refused;
 use coffer_mgmt_api::{ENDPOINTS, GetMe, Me, Needs, PersonKind};
@@ -52,6 +52,11 @@ pub(super) fn api_actions() -> impl Iterator<Item = &'static str> {
         action::GetObject.name_of_version(),
         action::CreateShare.name(),
         action::CancelJob.name(),
+        ObjectSetting::BypassGovernanceRetention.name(),
+        ObjectSetting::GetObjectLegalHold.name(),
+        ObjectSetting::GetObjectRetention.name(),
+        ObjectSetting::PutObjectTagging.name_of_version(),
+        ObjectSetting::PutObjectAcl.name_of_version(),
     ])
 }
 

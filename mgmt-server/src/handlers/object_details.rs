@@ -2,14 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use coffer_access::action::ObjectSetting;
 use coffer_access::{ObjectsOf, action};
 use coffer_http_common::metadata::{RAW_BYTES, USER_METADATA_MAX, storage_class};
 use coffer_mgmt_api::{
-    ArchiveListing, EDITABLE_HEADERS, GetObjectDetails, ListArchive, ObjectDetails, UpdateMetadata,
+    ArchiveListing, EDITABLE_HEADERS, Endpoint, Expiration, GetObjectDetails, ListArchive,
+    ObjectDetails, UpdateMetadata,
 };
+use coffer_storage_engine::keys::EncryptionInfo;
 use coffer_storage_engine::object::copy::NewMetadata;
-use coffer_storage_engine::object::{ChecksumKind, ObjectError, StoredHeader, VersionInfo};
-use coffer_types::{ChecksumAlgorithm, ChecksumValue};
+use coffer_storage_engine::object::{
+    ChecksumKind, ObjectError, StoredHeader, VersionId, VersionInfo,
+};
+use coffer_types::{ChecksumValue, ObjectKey};
 use hyper::StatusCode;
 use hyper::header::HeaderName;
 
@@ -17,8 +22,9 @@ use super::caller::bucket_client;
 use super::versions;
 use crate::api::Api;
 use crate::failure::Failure;
+use crate::model::{acl, encryption, lock, tags};
 use crate::objects::archive;
-use crate::objects::client::{OperationError, if_unchanged};
+use crate::objects::client::{BucketClient, OperationError, if_unchanged};
 use crate::objects::copy::ObjectCopy;
 use crate::route::{Asked, Handled, Reply};
 
@@ -30,7 +36,7 @@ impl Handled for GetObjectDetails {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ObjectDetails>, Failure> {
         let client = bucket_client(api, &asked, &api.store.bucket(&asked.at)?)?;
         let version = asked.what.version_id.as_deref().map(versions::parse).transpose()?;
-        Ok(Reply::new(details(client.head(&asked.what.key, version).await?)))
+        describe(&asked, &client, &asked.what.key, version).await
     }
 }
 
@@ -58,7 +64,7 @@ impl Handled for UpdateMetadata {
                 Err(changed())
             }
             Err(error) => Err(error.into()),
-            Ok(_) => Ok(Reply::new(details(client.head(key, None).await?))),
+            Ok(_) => describe(&asked, &client, key, None).await,
         }
     }
 }
@@ -79,10 +85,47 @@ impl Handled for ListArchive {
     }
 }
 
+/// The details of a version, with those of its attributes that the caller may read.
+async fn describe<E: Endpoint + Sync>(
+    asked: &Asked<E>,
+    client: &BucketClient,
+    key: &ObjectKey,
+    version: Option<VersionId>,
+) -> Result<Reply<ObjectDetails>, Failure>
+where
+    E::At: Sync,
+{
+    let mut info = client.head(key, version).await?;
+    let attributes = info.attributes.take().unwrap_or_default();
+    let allowed = |action| asked.allowed(action, client.read_of(key, version));
+    let mut details = details(info);
+    details.lockable = client.store.bucket(client.bucket.name())?.lock.is_some();
+    if allowed(ObjectSetting::GetObjectTagging).is_ok() {
+        details.tags = Some(tags::shown(&attributes.tags));
+    }
+    if allowed(ObjectSetting::GetObjectRetention).is_ok() {
+        details.may_read_retention = true;
+        details.retention = attributes.retention.map(lock::shown_retention);
+    }
+    if allowed(ObjectSetting::GetObjectLegalHold).is_ok() {
+        details.may_read_legal_hold = true;
+        details.legal_hold = attributes.legal_hold.clone().map(lock::shown_hold);
+    }
+    if let Ok(get) = allowed(ObjectSetting::GetObjectAcl) {
+        let found = client.store.object_acl(get)?;
+        details.acl = Some(acl::shown(&found.acl, asked.access.has_acls(&client.bucket)));
+    }
+    Ok(Reply::new(details))
+}
+
+/// The details that `s3:GetObject` alone reveals.
 fn details(info: VersionInfo) -> ObjectDetails {
     let pair = |header: &StoredHeader| (header.name.clone(), text(header).to_owned());
     let editable = info.headers.iter().filter(|header| is_editable(&header.name));
     let redirect = info.headers.iter().find(|header| header.name == REDIRECT_LOCATION);
+    // Without the customer key, the stored checksums cannot be unmasked.
+    let checksums =
+        info.checksums.iter().filter(|_| info.encryption != Some(EncryptionInfo::Customer));
     ObjectDetails {
         version_id: info.version.to_string(),
         latest: info.is_latest,
@@ -90,7 +133,7 @@ fn details(info: VersionInfo) -> ObjectDetails {
         modified_at: info.modified,
         etag: info.etag.to_string(),
         storage_class: storage_class(info.class).to_owned(),
-        checksums: info.checksums.iter().map(checksum).collect(),
+        checksums: checksums.map(checksum).collect(),
         composite_checksums: info.checksum_kind == ChecksumKind::Composite,
         parts: info.parts.count(),
         headers: editable.map(pair).collect(),
@@ -98,6 +141,15 @@ fn details(info: VersionInfo) -> ObjectDetails {
         redirect_location: redirect.map(|header| text(header).to_owned()),
         revision: revision(&info),
         key: info.key,
+        encryption: info.encryption.map(encryption::shown_of_version),
+        expiration: info.expiration.map(|it| Expiration { date: it.date, rule: it.rule.clone() }),
+        tags: None,
+        lockable: false,
+        may_read_retention: false,
+        may_read_legal_hold: false,
+        retention: None,
+        legal_hold: None,
+        acl: None,
     }
 }
 
@@ -106,13 +158,7 @@ fn revision(info: &VersionInfo) -> String {
 }
 
 fn checksum(value: &ChecksumValue) -> (String, String) {
-    let name = match value.algorithm() {
-        ChecksumAlgorithm::Crc32 => "CRC32",
-        ChecksumAlgorithm::Crc32c => "CRC32C",
-        ChecksumAlgorithm::Crc64Nvme => "CRC64NVME",
-        ChecksumAlgorithm::Sha1 => "SHA1",
-        ChecksumAlgorithm::Sha256 => "SHA256",
-    };
+    let name = value.algorithm().name();
     (name.to_owned(), base64_simd::STANDARD.encode_to_string(value.as_bytes()))
 }
 

@@ -31,10 +31,15 @@ impl Handled for ListReaders {
             let object = Resource::Object(&bucket, &asked.what.key, None);
             let (sent, headers) = simulated(&asked.visit, *who != Principal::Anonymous);
             let told = api.access.explain(who, (&sent, &headers), action::GetObject.name(), object);
-            told.allowed.then(|| Reader { name: name_of(who), statement: told.decided.map(shown) })
+            told.allowed.then(|| Reader {
+                name: name_of(who),
+                statement: told.decided.map(shown),
+                by_acl: told.by_acl,
+            })
         };
         let is_published = api.access.has_public_repository(&bucket, Some(asked.what.key.as_str()));
-        let published = is_published.then_some(Reader { name: None, statement: None });
+        let published =
+            is_published.then_some(Reader { name: None, statement: None, by_acl: false });
         if let Some(everybody) = reads(&Principal::Anonymous).or(published) {
             return Ok(Reply::new(Readers {
                 readers: vec![everybody],
@@ -44,6 +49,7 @@ impl Handled for ListReaders {
         }
         let mut found = Readers { readers: Vec::new(), more: 0, perhaps: Vec::new() };
         let mut perhaps = api.access.named_readers(&tries, &bucket);
+        perhaps.extend(api.access.acl_readers(&tries, &bucket, &asked.what.key));
         let mut all = pin!(one_by_one(api.people.principals(&tries)));
         while let Some(who) = all.next().await {
             match reads(&who) {

@@ -36,7 +36,7 @@ impl Handled for TryAccess {
         let (sent, headers) = simulated(&asked.visit, is_signed);
         let from = (&sent, &headers as &dyn Headers);
         let explain = |resource| api.access.explain(&who, from, action.as_str(), resource);
-        let Explanation { allowed, decided } = if action.as_str().starts_with("iam:") {
+        let Explanation { allowed, decided, by_acl } = if action.as_str().starts_with("iam:") {
             let named = Named::parse(resource).map_err(|why| Failure::no_resource(&why))?;
             explain(Resource::Identity(account, named.identity()))
         } else if action::ON_PACKAGES.contains(&action.as_str()) {
@@ -62,7 +62,7 @@ impl Handled for TryAccess {
                 }
             }
         };
-        Ok(Reply::new(TriedAccess { allowed, statement: decided.map(shown) }))
+        Ok(Reply::new(TriedAccess { allowed, statement: decided.map(shown), by_acl }))
     }
 }
 

@@ -1,4 +1,4 @@
-//! Mounts the endpoints for buckets and their settings.
+//! Mounts the endpoints for buckets.
 
 use coffer_mgmt_api as api;
 

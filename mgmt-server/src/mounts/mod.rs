@@ -1,7 +1,9 @@
 //! Connects each endpoint to its handler, in the order of the endpoint table.
 
+mod bucket_settings;
 mod buckets;
 mod identity;
+mod keys;
 mod objects;
 mod openapi;
 mod packages;
@@ -30,6 +32,8 @@ impl Routes {
         server::mount(&mut routes);
         identity::mount(&mut routes);
         buckets::mount(&mut routes);
+        bucket_settings::mount(&mut routes);
+        keys::mount(&mut routes);
         objects::mount(&mut routes);
         shares::mount(&mut routes);
         packages::mount(&mut routes);

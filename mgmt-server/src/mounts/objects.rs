@@ -17,6 +17,11 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::CountObjects>();
     routes.mount::<api::GetObjectDetails>();
     routes.mount::<api::UpdateMetadata>();
+    routes.mount::<api::SetObjectTags>();
+    routes.mount::<api::DeleteObjectTags>();
+    routes.mount::<api::SetObjectAcl>();
+    routes.mount::<api::SetRetention>();
+    routes.mount::<api::SetLegalHold>();
     routes.mount::<api::ListArchive>();
     routes.mount::<api::CreateZipDownload>();
     routes.mount::<api::CreateJob>();

@@ -1,5 +1,6 @@
 //! One bucket as one caller may use it. Every call is authorized when it is made.
 
+use coffer_access::acl::AclError;
 use coffer_access::job::{Delegate, DelegateError};
 use coffer_access::{Resource, Store, action};
 use coffer_storage_engine::bucket::BucketRef;
@@ -22,6 +23,8 @@ pub(crate) enum OperationError {
     Access(#[from] DelegateError),
     #[error(transparent)]
     Object(#[from] ObjectError),
+    #[error("its ACL cannot be kept: {0}")]
+    Acl(#[from] AclError),
     #[error("the selected object or version {:?} does not exist", .0.as_str())]
     NotFound(ObjectKey),
     /// The operation is not possible with this object.
@@ -62,6 +65,7 @@ impl From<OperationError> for Failure {
         match error {
             OperationError::Access(error) => error.into(),
             OperationError::Object(error) => error.into(),
+            OperationError::Acl(error) => error.into(),
             OperationError::NotFound(_) => {
                 let detail = error.to_string();
                 Self::new(StatusCode::NOT_FOUND, "no-such-object", "Object not found", detail)
@@ -133,7 +137,7 @@ impl BucketClient {
     }
 
     /// Hides that an object is missing from a caller who may not list it.
-    fn concealed(
+    pub(crate) fn concealed(
         &self,
         key: &ObjectKey,
         version: Option<VersionId>,

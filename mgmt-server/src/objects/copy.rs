@@ -1,16 +1,23 @@
-//! Copies one object of any size, with its metadata and storage class.
+//! Copies one object of any size, with its metadata, storage class, tags and encryption.
+//!
+//! A copy onto the same key keeps the ACL too; any other is private. Retention and legal hold stay
+//! with the source version, and the copy gets its bucket's default retention.
 
-use coffer_access::action;
+use coffer_access::action::{self, ObjectSetting};
 use coffer_access::job::Delegate;
 use coffer_http_common::metadata::storage_class;
+use coffer_storage_engine::attributes::{Attributes, Tags};
 use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::keys::{
+    DefaultEncryption, EncryptionError, EncryptionInfo, EncryptionRequest,
+};
 use coffer_storage_engine::multipart::{
     BeginUpload, CompleteUpload, CopyPart, ListedPart, UploadRef,
 };
 use coffer_storage_engine::object::copy::{CopySource, CopyTarget, NewMetadata};
 use coffer_storage_engine::object::get::ByteRange;
 use coffer_storage_engine::object::{
-    ReadOptions, VersionId, VersionInfo, WriteCondition, WriteOptions,
+    ObjectError, ReadOptions, VersionId, VersionInfo, WriteCondition, WriteOptions,
 };
 use coffer_types::{ObjectKey, PartNumber, Timestamp};
 
@@ -24,6 +31,30 @@ const PART_SIZE: u64 = 512 << 20;
 /// The `x-amz-storage-class` that an S3 client would send to keep the class of `source`.
 fn class_header(source: &VersionInfo) -> Option<&'static str> {
     Some(storage_class(source.class)).filter(|class| *class != "STANDARD")
+}
+
+/// The tags of a version, if it has any.
+pub(super) fn tags_of(version: &VersionInfo) -> Option<&Tags> {
+    version.attributes.as_ref().map(|attributes| &attributes.tags).filter(|tags| !tags.is_empty())
+}
+
+/// What a copy requests so that it is never less protected than its source. `default` is that of
+/// another destination bucket, which wins unless it is weaker.
+fn kept_encryption(
+    source: Option<&EncryptionInfo>,
+    default: Option<&DefaultEncryption>,
+) -> Result<Option<EncryptionRequest>, ObjectError> {
+    Ok(match (source, default) {
+        (Some(EncryptionInfo::Customer), _) => {
+            return Err(ObjectError::Encryption(EncryptionError::CustomerKeyRequired));
+        }
+        (None, _) => None,
+        (Some(_), Some(DefaultEncryption::Named(key))) => {
+            Some(EncryptionRequest::Named(key.clone()))
+        }
+        (Some(EncryptionInfo::Named(key)), _) => Some(EncryptionRequest::Named(Some(key.clone()))),
+        (Some(EncryptionInfo::Managed), _) => Some(EncryptionRequest::Managed),
+    })
 }
 
 /// A copy from the bucket of a client.
@@ -56,8 +87,9 @@ impl ObjectCopy<'_> {
         let source = format!("{}/{}", client.bucket.name(), self.source.key.as_str());
         let class = class_header(self.source);
         let caller = client.caller.copying_from(&source, class, self.metadata.is_some());
+        let options = self.options(client)?;
         if self.source.size > SINGLE_COPY_MAX {
-            return self.in_parts(client, &caller, should_stop).await;
+            return self.in_parts(client, &caller, options, should_stop).await;
         }
         let source = caller.authorize(action::GetObject, self.source_in(client))?;
         let target = CopyTarget {
@@ -68,7 +100,7 @@ impl ObjectCopy<'_> {
             class: self.source.class,
             checksum: None,
             condition: self.condition,
-            options: WriteOptions::default(),
+            options,
             copies_tags: true,
         };
         let target = caller.authorize(action::PutObject, target)?;
@@ -76,27 +108,46 @@ impl ObjectCopy<'_> {
         Ok(Copied { version: done.version, modified: done.modified })
     }
 
+    /// The encryption and the ACL of the copy.
+    fn options(&self, client: &BucketClient) -> Result<WriteOptions, OperationError> {
+        let is_same_bucket = self.bucket.name() == client.bucket.name();
+        let access = match self.source.attributes.as_deref() {
+            Some(attributes) if is_same_bucket && *self.key == self.source.key => {
+                client.caller.kept_acl(self.bucket, attributes)?
+            }
+            _ => None,
+        };
+        let destination = client.store.bucket(self.bucket.name()).ok().filter(|_| !is_same_bucket);
+        let default = destination.and_then(|bucket| bucket.encryption).map(|it| it.default);
+        Ok(WriteOptions {
+            attributes: access.map(|access| {
+                Box::new(Attributes { access: Some(access), ..Attributes::default() })
+            }),
+            encryption: kept_encryption(self.source.encryption.as_ref(), default.as_ref())?,
+        })
+    }
+
     async fn in_parts(
         &self,
         client: &BucketClient,
         caller: &Delegate,
+        mut options: WriteOptions,
         should_stop: &(dyn Fn() -> bool + Sync),
     ) -> Result<Copied, OperationError> {
+        // Only a single copy takes the tags along by itself.
+        if let Some(tags) = tags_of(self.source) {
+            let read = client.read_of(&self.source.key, self.version);
+            drop(caller.authorize(ObjectSetting::GetObjectTagging, read)?);
+            options.attributes.get_or_insert_default().tags = tags.clone();
+        }
         let NewMetadata { headers, user_metadata } =
             self.metadata.clone().unwrap_or_else(|| NewMetadata {
                 headers: self.source.headers.clone(),
                 user_metadata: self.source.user_metadata.clone(),
             });
         let (bucket, key, class) = (self.bucket.clone(), self.key.clone(), self.source.class);
-        let begin = BeginUpload {
-            bucket,
-            key,
-            headers,
-            user_metadata,
-            class,
-            checksum: None,
-            options: WriteOptions::default(),
-        };
+        let begin =
+            BeginUpload { bucket, key, headers, user_metadata, class, checksum: None, options };
         let own =
             client.store.begin_own_upload(caller.authorize(action::PutObject, begin)?).await?;
         let copied = self.copy_parts(client, caller, own.upload(), should_stop).await;

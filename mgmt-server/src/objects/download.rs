@@ -12,6 +12,8 @@ use coffer_access::action;
 use coffer_access::job::Delegate;
 use coffer_http_common::zip::{self, ENTRIES_MAX, NAME_BYTES_MAX, ZipEntry, ZipError};
 use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::keys::{EncryptionError, EncryptionInfo};
+use coffer_storage_engine::object::ObjectError;
 use coffer_types::Timestamp;
 use futures::{Stream, TryStreamExt, stream};
 use hyper::StatusCode;
@@ -98,9 +100,7 @@ pub(crate) async fn check(
     while let Some(row) = walk.next(client).await? {
         scanned += 1;
         if let Row::Object(found) = row {
-            client
-                .caller
-                .authorize(action::GetObject, client.read_of(&found.key, found.version))?;
+            check_readable(client, &found).await?;
             totals.objects += 1;
             totals.bytes += found.size;
             name_bytes += entry_name(selected, &found).len();
@@ -120,6 +120,21 @@ pub(crate) async fn check(
         }
     }
     Ok(totals)
+}
+
+/// Once the download has begun, an object that cannot be decrypted could only break it off.
+async fn check_readable(client: &BucketClient, found: &Found) -> Result<(), Failure> {
+    let get = client.read_of(&found.key, found.version);
+    let error =
+        match client.store.head_object(client.caller.authorize(action::GetObject, get)?).await {
+            Ok(info) if info.encryption == Some(EncryptionInfo::Customer) => {
+                EncryptionError::CustomerKeyRequired
+            }
+            Err(ObjectError::Encryption(error)) => error,
+            // The download itself deals with objects that are gone.
+            Ok(_) | Err(_) => return Ok(()),
+        };
+    Err(Failure::from(error).adding(&format!("leave out {:?}", found.key.as_str())))
 }
 
 /// The archive of a selection.

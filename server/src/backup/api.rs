@@ -159,7 +159,7 @@ impl BackupService for Backups {
         allowed: Authorized<action::RestoreBucket, Server>,
         restore: RestoreBucket,
     ) -> Result<BackupJob, BackupRequestError> {
-        let RestoreBucket { target, number, at, bucket, prefix, into } = restore;
+        let RestoreBucket { target, number, at, bucket, prefix, into, passphrase } = restore;
         let (target, name) = (self.target(target.as_deref())?, into.unwrap_or(bucket.clone()));
         if number.is_some() && at.is_some() {
             return Err(BackupRequestError::InvalidField(
@@ -171,7 +171,11 @@ impl BackupService for Backups {
         let title =
             format!("Restore of {bucket}/{} from {target} into {name}", prefix.escape_debug());
         self.begin(allowed, title, async move |service, allowed, progress| {
-            let backup = &service.repository(&target)?.find(which).await?;
+            let mut backup = service.repository(&target)?.find(which).await?;
+            if let Some(passphrase) = &passphrase {
+                backup.unlock(passphrase.expose())?;
+            }
+            let backup = &backup;
             let from = &backup.bucket(&bucket).await?;
             let (into, has_policy) =
                 &service.book.bucket_for(&allowed, (backup, &from.info), (name, &prefix)).await?;

@@ -23,13 +23,13 @@ use serde_json::Value;
 const PATIENCE: Duration = Duration::from_mins(2);
 
 /// A server on `data` in a folder of its own, in which commands run.
-struct Site {
-    server: Server,
+pub(crate) struct Site {
+    pub(crate) server: Server,
     folder: tempfile::TempDir,
 }
 
 impl Site {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::with(|_| String::new())
     }
 
@@ -44,7 +44,7 @@ impl Site {
     }
 
     /// Starts the server again, on this drive.
-    fn serve(&mut self, drive: &str) {
+    pub(crate) fn serve(&mut self, drive: &str) {
         self.server = start(Launch::on(&self.at(drive)).config(&self.at("settings.toml")));
     }
 
@@ -63,7 +63,7 @@ impl Site {
 
     /// Runs a command that has to end with this code, and to say these words.
     #[track_caller]
-    fn run(&self, line: &str, code: i32, words: &str) -> String {
+    pub(crate) fn run(&self, line: &str, code: i32, words: &str) -> String {
         let output = run_for_output(&mut self.command(line), PATIENCE);
         assert!(output.code == Some(code) && output.text.contains(words), "{line}: {output:?}");
         output.text

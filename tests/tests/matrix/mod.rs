@@ -7,6 +7,7 @@ mod callers;
 mod objects;
 mod repositories;
 mod s3;
+mod settings;
 
 use coffer_tests::{Keys, Launch, Request, Response, Server, Visitor, coffer, manage};
 use serde_json::{Value, json};
@@ -54,7 +55,9 @@ fn make(server: &Server, path: &str, name: &str, body: &Value) -> String {
 /// A request that succeeds if its sender may make it: the value of the placeholder, with the query
 /// if there is one, and the body.
 fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
-    if let Some(request) = objects::valid(server, line) {
+    if let Some(request) =
+        objects::valid(server, line).or_else(|| settings::valid(server, line, number))
+    {
         return request;
     }
     let Keys { access, secret } = &server.keys;
@@ -194,7 +197,9 @@ fn about_backups(server: &Server, name: &str) -> String {
 fn expected(line: &Line, caller: Caller) -> u16 {
     let needs_nothing = line.needs == "nothing";
     // A job needs the permissions of what it does, and another user's link `coffer:RevokeShare`.
-    let needs_action = line.needs.is_object() || matches!(&*line.name, "CreateJob" | "RevokeShare");
+    // Reading settings needs any permission in the bucket.
+    let needs_action = line.needs.is_object()
+        || matches!(&*line.name, "CreateJob" | "RevokeShare" | "GetBucketSettings");
     match caller {
         Caller::ForeignPage => 403,
         Caller::Nobody | Caller::SignedOut if !needs_nothing => 401,
@@ -245,6 +250,8 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         },
         // They get as far as the engine, which knows no such drive, and has only one.
         _ if line.path.starts_with(DRIVES) && line.method == "POST" => 409,
+        // The key is not scheduled for deletion, and no test can wait for that.
+        _ if line.name == "DeleteKmsKey" => 409,
         Caller::Administrator => line.status,
         // Access keys have no passwords.
         _ if line.name == "ChangePassword" => 400,
@@ -296,6 +303,8 @@ fn everybody_may_do_what_the_table_says_and_nothing_else() {
     server.create_bucket(KEPT);
     let put = Request::new("PUT", &format!("/{KEPT}/{KEY}")).length(1);
     assert_eq!(server.call(&put, b"x").status, 200);
+
+    settings::prepare(&server);
 
     let others = Others::of(&server, other);
     let table = table();

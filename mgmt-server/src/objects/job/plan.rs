@@ -24,6 +24,8 @@ pub(crate) struct Plan {
     pub(super) position: u64,
     /// Whether the job must stop if versioning is suspended, which would replace null versions.
     pub(super) requires_versioning: bool,
+    /// Whether deletions override retention in governance mode.
+    pub(super) bypasses_governance: bool,
 }
 
 /// What to do with each object.
@@ -75,11 +77,12 @@ impl Plan {
             }
         };
         let requires_versioning = check_versioning(bucket, request)?;
+        let bypasses_governance = check_bypass(&client, bucket, request)?;
         // A caller who may not list the selection gets an error instead of a failed job.
         Walk::new(Arc::clone(&selected), WalkCursor::default()).next(&client).await?;
         let position = jobs.log_position(&client.bucket)?;
         client.caller = client.caller.detached();
-        Ok(Self { client, selected, operation, position, requires_versioning })
+        Ok(Self { client, selected, operation, position, requires_versioning, bypasses_governance })
     }
 
     /// What the audit log says about a job.
@@ -106,6 +109,7 @@ impl Plan {
             ("destination", destination.map(|to| format!("{}/{}", to.bucket, to.prefix))),
             ("as of", request.as_of.map(|time| time.as_millis().to_string())),
             ("only deleted", request.only_deleted.then(|| "true".to_owned())),
+            ("bypass governance", self.bypasses_governance.then(|| "true".to_owned())),
         ];
         properties.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
     }
@@ -170,6 +174,22 @@ fn check_versioning(bucket: &BucketInfo, request: &CreateJob) -> Result<bool, Fa
     }
     let (kind, title) = ("versioning-not-enabled", "Versioning is not enabled");
     Err(Failure::new(StatusCode::CONFLICT, kind, title, detail))
+}
+
+/// Returns whether the job bypasses governance. Without object lock there is nothing to bypass.
+fn check_bypass(
+    client: &BucketClient,
+    bucket: &BucketInfo,
+    request: &CreateJob,
+) -> Result<bool, Failure> {
+    if request.bypass_governance && request.kind != JobKind::DeleteVersions {
+        let detail = "bypassGovernance is valid only for deleteVersions";
+        return Err(invalid("bypassGovernance", detail));
+    }
+    if !request.bypass_governance || bucket.lock.is_none() {
+        return Ok(false);
+    }
+    require(client, action::ObjectSetting::BypassGovernanceRetention).map(|()| true)
 }
 
 fn view(request: &CreateJob) -> Result<View, Failure> {

@@ -14,7 +14,7 @@ use futures::TryStreamExt;
 use super::dates::{Dates, Written};
 use super::plan::{Destination, INVALID_DESTINATION_KEY, Operation, Plan};
 use crate::objects::client::{BucketClient, OperationError, if_absent, if_unchanged};
-use crate::objects::copy::ObjectCopy;
+use crate::objects::copy::{ObjectCopy, tags_of};
 use crate::objects::lister::Found;
 
 const SOURCE_CHANGED: &str = "the object was copied, but not deleted because it changed meanwhile";
@@ -95,7 +95,7 @@ impl Step<'_> {
             key,
             version: self.found.version,
             condition,
-            bypass_governance: false,
+            bypass_governance: self.plan.bypasses_governance,
         }
     }
 
@@ -217,11 +217,12 @@ impl Step<'_> {
     }
 }
 
-/// Whether two versions have the same bytes and metadata.
+/// Whether two versions have the same bytes, metadata and tags.
 fn is_same(a: &VersionInfo, b: &VersionInfo) -> bool {
     a.etag == b.etag
         && a.size == b.size
         && a.class == b.class
         && a.headers == b.headers
         && a.user_metadata == b.user_metadata
+        && tags_of(a) == tags_of(b)
 }

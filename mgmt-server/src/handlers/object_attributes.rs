@@ -1,0 +1,110 @@
+//! Changes the tags, ACL, retention and legal hold of a version.
+
+use coffer_access::action::ObjectSetting;
+use coffer_access::{ObjectAclError, acl as model};
+use coffer_mgmt_api::{
+    DeleteObjectTags, Endpoint, SetLegalHold, SetObjectAcl, SetObjectTags, SetRetention,
+};
+use coffer_storage_engine::attributes::{AttributeChange, ChangeAttributes, LegalHold, Tags};
+use coffer_storage_engine::object::VersionId;
+use coffer_types::{BucketName, ObjectKey};
+
+use super::caller::bucket_client;
+use super::versions;
+use crate::api::Api;
+use crate::failure::Failure;
+use crate::model::{acl, lock, tags};
+use crate::objects::client::BucketClient;
+use crate::route::{Asked, Handled, Reply};
+
+/// The version that a request names.
+struct Target {
+    client: BucketClient,
+    key: ObjectKey,
+    version: Option<VersionId>,
+}
+
+impl Target {
+    fn new<E: Endpoint<At = BucketName>>(
+        api: &Api,
+        asked: &Asked<E>,
+        key: &ObjectKey,
+        version_id: Option<&str>,
+    ) -> Result<Self, Failure> {
+        let client = bucket_client(api, asked, &api.store.bucket(&asked.at)?)?;
+        Ok(Self { client, key: key.clone(), version: version_id.map(versions::parse).transpose()? })
+    }
+
+    async fn change(
+        self,
+        action: ObjectSetting,
+        change: AttributeChange,
+    ) -> Result<Reply<()>, Failure> {
+        let Self { client, key, version } = self;
+        let input = ChangeAttributes {
+            bucket: client.bucket.clone(),
+            key: key.clone(),
+            version,
+            expected: None,
+            change,
+        };
+        let changed = client.store.change_attributes(client.caller.authorize(action, input)?).await;
+        changed.map_err(|error| client.concealed(&key, version, error))?;
+        Ok(Reply::new(()))
+    }
+}
+
+impl Handled for SetObjectTags {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        let Self { key, version_id, tags } = &asked.what;
+        let target = Target::new(api, &asked, key, version_id.as_deref())?;
+        let tags = tags::parse(tags, Tags::of_object)?;
+        target.change(ObjectSetting::PutObjectTagging, AttributeChange::Tags(tags)).await
+    }
+}
+
+impl Handled for DeleteObjectTags {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        let Self { key, version_id } = &asked.what;
+        let target = Target::new(api, &asked, key, version_id.as_deref())?;
+        target
+            .change(ObjectSetting::DeleteObjectTagging, AttributeChange::Tags(Tags::default()))
+            .await
+    }
+}
+
+impl Handled for SetRetention {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        let Self { key, version_id, retention, bypass_governance } = &asked.what;
+        let target = Target::new(api, &asked, key, version_id.as_deref())?;
+        let change = AttributeChange::Retention {
+            retention: retention.map(lock::parse_retention),
+            bypass_governance: *bypass_governance,
+        };
+        target.change(ObjectSetting::PutObjectRetention, change).await
+    }
+}
+
+impl Handled for SetLegalHold {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        let Self { key, version_id, on } = &asked.what;
+        let target = Target::new(api, &asked, key, version_id.as_deref())?;
+        let change = AttributeChange::LegalHold(LegalHold::requested(*on));
+        target.change(ObjectSetting::PutObjectLegalHold, change).await
+    }
+}
+
+impl Handled for SetObjectAcl {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
+        let Self { key, version_id, canned, grants } = &asked.what;
+        let Target { client, version, .. } = Target::new(api, &asked, key, version_id.as_deref())?;
+        let acl = acl::parse(canned.as_deref(), grants.as_deref())?;
+        let input =
+            model::SetObjectAcl { bucket: client.bucket.clone(), key: key.clone(), version, acl };
+        match api.store.put_object_acl(asked.may(ObjectSetting::PutObjectAcl, input)?).await {
+            Ok(_) => Ok(Reply::new(())),
+            Err(ObjectAclError::Object(error)) => Err(client.concealed(key, version, error).into()),
+            Err(ObjectAclError::Acl(error)) => Err(error.into()),
+        }
+    }
+}
