@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::error::Error;
 
-use coffer_access::{Denied, PeopleError, RepositoryError, SignInError, WriteError};
+use coffer_access::{Denied, PeopleError, RepositoryError, RulesError, SignInError, WriteError};
 use coffer_storage_engine::bucket::BucketError;
 use coffer_storage_engine::changes::CommitError;
 use coffer_storage_engine::documents::DocumentError;
@@ -205,6 +205,9 @@ impl From<ObjectError> for Failure {
             ObjectError::NoSuchKey { .. } | ObjectError::NoSuchUpload => Kind::NotFound,
             ObjectError::PreconditionFailed(_) | ObjectError::NothingToMatch => Kind::Precondition,
             ObjectError::TooLarge { .. } => Kind::TooLarge,
+            ObjectError::NotPermitted(_) => Kind::Denied,
+            // Only an operator can resolve these, for example by enabling the bucket's key.
+            ObjectError::Encryption(_) | ObjectError::Locked(_) => Kind::Conflict,
             _ => Kind::Invalid,
         };
         Self::new(kind, error.to_string())
@@ -259,6 +262,16 @@ impl From<RepositoryError> for Failure {
     fn from(error: RepositoryError) -> Self {
         match error {
             RepositoryError::Store(error) => error.into(),
+            other => Self::new(Kind::Conflict, other.to_string()),
+        }
+    }
+}
+
+impl From<RulesError> for Failure {
+    fn from(error: RulesError) -> Self {
+        match error {
+            RulesError::Bucket(error) => error.into(),
+            RulesError::Store(error) => error.into(),
             other => Self::new(Kind::Conflict, other.to_string()),
         }
     }

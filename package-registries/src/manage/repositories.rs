@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use coffer_access::action::{self, AdministerRepository};
-use coffer_access::{Denied, Repository, RepositoryTerms};
+use coffer_access::{Denied, NewBucket, Repository, RepositoryTerms, RulesError};
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ReadCondition, ReadOptions};
@@ -250,8 +250,9 @@ impl Asker {
                 location: None,
                 object_lock: false,
             };
-            match store.create_bucket(self.authorize_in_s3(action::CreateBucket, create)?).await {
-                Ok(_) | Err(BucketError::Exists { .. }) => {}
+            let create = self.authorize_in_s3(action::CreateBucket, NewBucket::from(create))?;
+            match self.shared.people.create_bucket(create, &self.headers).await {
+                Ok(_) | Err(RulesError::Bucket(BucketError::Exists { .. })) => {}
                 Err(error) => return Err(error.into()),
             }
         }

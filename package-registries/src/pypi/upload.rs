@@ -152,7 +152,7 @@ fn check_fields(fields: &Fields, received: &Received) -> Result<(), Failure> {
         return Err(Failure::invalid("the only :action is file_upload"));
     }
     let digests = [
-        ("md5_digest", Some(received.staged.etag().to_string())),
+        ("md5_digest", Some(hex(&received.staged.md5()))),
         ("sha256_digest", checksum(received.staged.checksums(), ChecksumAlgorithm::Sha256)),
         ("blake2_256_digest", received.blake2.clone()),
     ];

@@ -3,12 +3,13 @@
 //! A small object that is named by a digest says at which path such bytes were last put. It is only
 //! a hint: bytes are hashed again before they are shared, so that a new file never inherits damage.
 
+use bytes::Bytes;
 use coffer_storage_engine::object::{ETag, ObjectError, ReadCondition, VersionInfo};
 use coffer_types::ObjectKey;
 use coffer_types::package::Checked;
 use futures::TryStreamExt;
 
-use super::{Commit, Reader, Stored, Writer, noted};
+use super::{Commit, Reader, Stored, Wanted, Writer, noted};
 use crate::digest::{Algorithm, Digest, Hasher};
 use crate::failure::{Failure, Kind};
 
@@ -96,7 +97,10 @@ impl Writer {
             if let Some(path) = reader.hint(digest).await.filter(|path| at > 0 || path != own)
                 && let Some(info) = reader.intact(&path, digest).await
             {
-                return Twin::of(info);
+                // A shared object keeps its encryption, which must be what a new body would get.
+                let new = self.stage_bytes(Bytes::new(), Wanted::default()).await.ok()?;
+                let is_protected_alike = info.encryption == new.encryption();
+                return Twin::of(info).filter(|_| is_protected_alike);
             }
         }
         None
