@@ -1,6 +1,7 @@
 //! A `coffer` of its own: the release binary on a new drive, on free ports of loopback. Also a
 //! versitygw, to compare it with.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::net::{SocketAddr, TcpListener};
@@ -31,6 +32,8 @@ const LOOK_AT_MEMORY: Duration = Duration::from_millis(20);
 pub(super) struct Drive {
     folder: TempDir,
     credentials: Credentials,
+    /// Environment variables of every command on it.
+    settings: BTreeMap<&'static str, String>,
 }
 
 impl Drive {
@@ -45,7 +48,13 @@ impl Drive {
             text
         });
         let credentials = Credentials { access_key: "COFFERBENCHMEASURES1".to_owned(), secret_key };
-        Ok(Self { folder, credentials })
+        Ok(Self { folder, credentials, settings: BTreeMap::new() })
+    }
+
+    /// The same drive, with a setting that its server gets as an environment variable.
+    pub(super) fn with_setting(mut self, variable: &'static str, value: String) -> Self {
+        self.settings.insert(variable, value);
+        self
     }
 
     fn log(&self) -> PathBuf {
@@ -68,7 +77,7 @@ impl Drive {
                 command.env_remove(name);
             }
         }
-        command.current_dir(self.folder.path());
+        command.envs(&self.settings).current_dir(self.folder.path());
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         Ok(command)
     }
