@@ -23,8 +23,8 @@ use coffer_mgmt_api::Setting;
 use self::output::print;
 use self::remote::{
     ApiArgs, AuditArgs, BackupArgs, BucketCommand, CommandGroup, DriveCommand, EmptyArgs,
-    GroupCommand, JobCommand, KeyCommand, ObjectCommand, PolicyCommand, RestoreArgs, ScrubArgs,
-    ShareCommand, StatusArgs, UserCommand,
+    GroupCommand, JobCommand, KeyCommand, KmsCommand, ObjectCommand, PolicyCommand, RestoreArgs,
+    ScrubArgs, ShareCommand, StatusArgs, UserCommand,
 };
 use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
 use crate::failure::Failure;
@@ -66,6 +66,8 @@ enum Command {
     Policy(Box<CommandGroup<PolicyCommand>>),
     /// Create, rotate and delete access keys
     Key(Box<CommandGroup<KeyCommand>>),
+    /// Create, rotate, disable and delete the keys that encrypt objects
+    Kms(Box<CommandGroup<KmsCommand>>),
     /// Permanently delete all objects, versions and multipart uploads in a bucket, or under a
     /// prefix
     Empty(Box<EmptyArgs>),
@@ -107,13 +109,17 @@ enum Command {
         accept_degraded: bool,
     },
     /// Replace a lost store key; deletes all users, access keys and share links, and keeps buckets,
-    /// objects, groups and policies
+    /// unencrypted objects, groups and policies
     ResetStoreKey {
         #[command(flatten)]
         drive: DriveArgs,
         /// Confirm the deletion
         #[arg(long)]
         yes: bool,
+        /// Also give up all objects that are encrypted with SSE-S3 or SSE-KMS, which can never be
+        /// read without the lost key
+        #[arg(long)]
+        discard_encrypted: bool,
         /// Continue even if drives are missing that may still hold the key
         #[arg(long)]
         accept_degraded: bool,
@@ -301,6 +307,7 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
         Command::Group(group) => group.run(),
         Command::Policy(group) => group.run(),
         Command::Key(group) => group.run(),
+        Command::Kms(group) => group.run(),
         Command::Empty(args) => remote::empty(&args),
         Command::Backup(args) => remote::backup(*args),
         Command::Restore(args) => args.run(|flags| {
@@ -323,12 +330,13 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
             loaded.settings.protection.accept_degraded |= accept_degraded;
             offline::rebuild_index(&loaded.settings)
         }
-        Command::ResetStoreKey { drive, yes, accept_degraded } => {
+        Command::ResetStoreKey { drive, yes, discard_encrypted, accept_degraded } => {
             let mut flags = drive.flags().without_root_key();
             flags
                 .values
                 .extend(accept_degraded.then(|| ("accept_degraded", vec!["true".to_owned()])));
-            offline::reset_store_key(&load_for_drive(&flags, log)?.0.settings, yes)
+            let settings = load_for_drive(&flags, log)?.0.settings;
+            offline::reset_store_key(&settings, yes, discard_encrypted)
         }
         Command::Health { drive, json } => {
             let is_named = !drive.drives.is_empty();

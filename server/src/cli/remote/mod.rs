@@ -6,6 +6,7 @@
 //! ```
 //! Secrets come from a file or the environment, never from the command line, which others can read.
 
+mod acl;
 mod api;
 mod archive;
 mod audit;
@@ -23,6 +24,7 @@ mod credentials;
 mod iam;
 mod interrupt;
 mod job;
+mod kms;
 mod new_file;
 mod object;
 mod passphrase;
@@ -34,6 +36,7 @@ mod session;
 mod share;
 mod signin;
 mod status;
+mod tags;
 mod transfer;
 mod versioning;
 
@@ -55,6 +58,7 @@ pub(crate) use self::empty::{EmptyArgs, empty};
 pub(crate) use self::health::health;
 pub(crate) use self::iam::{GroupCommand, KeyCommand, PolicyCommand, UserCommand};
 pub(crate) use self::job::JobCommand;
+pub(crate) use self::kms::KmsCommand;
 pub(crate) use self::object::ObjectCommand;
 pub(crate) use self::registry::RegistryArgs;
 pub(crate) use self::restore::RestoreArgs;

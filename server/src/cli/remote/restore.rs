@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use coffer_access::LastBackup;
-use coffer_mgmt_api::{JobState, RestoreBucket};
+use coffer_mgmt_api::{Hidden, JobState, RestoreBucket};
 use coffer_runtime::system_world;
 use coffer_storage_engine::backup::{Backup, Progress, Which};
 use coffer_storage_engine::documents::DocumentError;
@@ -45,17 +45,19 @@ pub(crate) struct RestoreArgs {
     /// DRIVE
     #[arg(long, value_name = "FILE", group = "key")]
     store_key_file: Option<String>,
-    /// File with the passphrase that encrypts the store key in the backup
+    /// File with the passphrase that encrypts the store key in the backup; with --bucket, needed
+    /// only for encrypted objects of another store
     #[arg(long, value_name = "FILE", group = "key")]
     passphrase_file: Option<PathBuf>,
-    /// Restore without the store key; users, access keys and share links are not restored
+    /// Restore without the store key; users, access keys and share links are not restored, and
+    /// objects encrypted with SSE-S3 or SSE-KMS cannot be read
     #[arg(long, group = "key")]
     without_store_key: bool,
     /// Restore the readable part of a corrupt backup; `coffer check` then lists what is missing
     #[arg(long)]
     accept_loss: bool,
     /// Restore only this bucket, into the running server; existing objects are not overwritten
-    #[arg(long, value_name = "NAME", value_parser = BucketName::parse, conflicts_with_all = ["drive", "key", "accept_loss"])]
+    #[arg(long, value_name = "NAME", value_parser = BucketName::parse, conflicts_with_all = ["drive", "store_key_file", "without_store_key", "accept_loss"])]
     bucket: Option<BucketName>,
     /// Restore only keys with this prefix
     #[arg(long, conflicts_with = "drive")]
@@ -76,7 +78,9 @@ impl RestoreArgs {
         let Self { number, at, .. } = self;
         if let Some(bucket) = self.bucket {
             let (target, prefix) = (Some(self.source.to_string()), self.prefix.unwrap_or_default());
-            let restore = RestoreBucket { target, number, at, bucket, prefix, into: self.into };
+            let passphrase = self.passphrase_file.as_deref().map(passphrase::read).transpose()?;
+            let (into, passphrase) = (self.into, passphrase.map(|text| Hidden::new(text.as_str())));
+            let restore = RestoreBucket { target, number, at, bucket, prefix, into, passphrase };
             self.job.set_remote(false, Some(self.source.to_string()))?;
             return self.job.follow(self.job.call(&restore)?);
         }
@@ -144,8 +148,8 @@ fn ask_for_key(was_given: bool, is_in_backup: bool) -> Failure {
     let or = if is_in_backup { ", or the backup's passphrase with --passphrase-file" } else { "" };
     Failure::usage(format!(
         "{what}: pass your copy of store.key with --store-key-file{or}. If it is lost, \
-         --without-store-key restores everything except users, access keys and share links. \
-         Nothing was changed"
+         --without-store-key restores everything except users, access keys and share links, and \
+         leaves objects encrypted with SSE-S3 or SSE-KMS unreadable. Nothing was changed"
     ))
 }
 
@@ -169,7 +173,8 @@ fn describe_restore(
     if !has_secrets {
         list(
             "The store has a new store key, and gets a new root key at its first start. Share \
-             links were not restored. Create these again:",
+             links were not restored, and objects encrypted with SSE-S3 or SSE-KMS cannot be read. \
+             Create these again:",
             false,
         );
     }

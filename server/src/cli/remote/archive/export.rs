@@ -6,7 +6,9 @@ use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use coffer_mgmt_api::{Bucket, Versioning};
+use coffer_mgmt_api::{
+    Bucket, BucketSettingName as Setting, GetBucketSettings, GetObjectDetails, Tag, Versioning,
+};
 use coffer_types::{BucketName, ObjectKey};
 use serde::Serialize;
 
@@ -14,7 +16,7 @@ use super::writer::ArchiveWriter;
 use super::{FORMAT_VERSION, Header, Manifest, ObjectRecord};
 use crate::cli::output::{json, note, warn};
 use crate::cli::remote::new_file::{NewFile, follow_link, is_standard_output};
-use crate::cli::remote::s3::{Attributes, S3Client, S3Error, S3Response};
+use crate::cli::remote::s3::{Attributes, S3Client, S3Error, S3Response, tags};
 use crate::cli::remote::session::{S3Args, Session};
 use crate::cli::remote::transfer::{ConflictArgs, Transfer};
 use crate::cli::table::joined;
@@ -80,7 +82,11 @@ impl ExportArgs {
             }
         };
 
-        let not_included = not_included(&bucket, exported.deleted);
+        if exported.decrypted > 0 {
+            let objects = count(exported.decrypted, "object");
+            warn(&format!("the archive is not encrypted, but {objects} in it were: protect it"));
+        }
+        let not_included = not_included(session, &bucket, &exported);
         let Manifest { objects, bytes: size, sha256 } = &exported.manifest;
         let text = format!(
             "Exported {} ({}) from {}.\nSHA-256 of the contents: {sha256}\nNot included: {}.\n",
@@ -123,6 +129,8 @@ struct Exported {
     manifest: Manifest,
     /// Objects that were listed, and deleted before they were read.
     deleted: u64,
+    /// Objects that are encrypted on the server.
+    decrypted: u64,
 }
 
 fn export(
@@ -146,12 +154,12 @@ fn export(
     }
     let mut writer = ArchiveWriter::new(BufWriter::new(output), header)?;
     let progress = Transfer::new("Exported", ConflictArgs::default());
-    let mut deleted = 0;
+    let (mut deleted, mut decrypted) = (0, 0);
     for key in keys {
         let key = key?;
         let failed =
             |why: Failure| Failure::failed(format!("cannot export {:?}: {why}", key.as_str()));
-        let (record, mut response) = match open_object(s3, bucket, &key) {
+        let (mut record, mut response) = match open_object(s3, bucket, &key) {
             Ok(opened) => opened,
             Err(error) if error.has_code("NoSuchKey") => {
                 deleted += 1;
@@ -159,11 +167,15 @@ fn export(
             }
             Err(error) => return Err(failed(error.into())),
         };
+        if tags::are_announced(&response) {
+            record.tags = tags_of(session, bucket, &record).map_err(failed)?;
+        }
+        decrypted += u64::from(record.attributes.encryption.is_some());
         let next_chunk = || Ok(response.chunk()?.inspect(|chunk| progress.advance(chunk.len())));
         writer.append(&record, next_chunk).map_err(failed)?;
         progress.record(key.as_str(), Ok(record.attributes.size))?;
     }
-    Ok(Exported { manifest: writer.finish()?, deleted })
+    Ok(Exported { manifest: writer.finish()?, deleted, decrypted })
 }
 
 /// The record and the data of one and the same version.
@@ -181,7 +193,7 @@ fn open_object<'a>(
             Some(Vec::new())
         };
         let Some(parts) = parts else { continue };
-        let record = ObjectRecord { key: key.clone(), attributes, parts };
+        let record = ObjectRecord { key: key.clone(), attributes, parts, tags: Vec::new() };
         if !record.has_consistent_parts() {
             return Err(S3Error::Malformed("the parts do not add up to the object"));
         }
@@ -190,14 +202,43 @@ fn open_object<'a>(
     Err(S3Error::KeepsChanging)
 }
 
-fn not_included(bucket: &Bucket, deleted: u64) -> Vec<String> {
+fn tags_of(
+    session: &Session,
+    bucket: &BucketName,
+    record: &ObjectRecord,
+) -> Result<Vec<Tag>, Failure> {
+    let request = GetObjectDetails { key: record.key.clone(), version_id: None };
+    let details = session.call(bucket, &request)?;
+    if details.etag != record.attributes.etag {
+        return Err(Failure::failed("it was replaced while its tags were read"));
+    }
+    details.tags.ok_or_else(|| Failure::failed("access denied for s3:GetObjectTagging"))
+}
+
+fn not_included(session: &Session, bucket: &Bucket, exported: &Exported) -> Vec<String> {
     let mut items = Vec::new();
-    if deleted > 0 {
-        items.push(format!("{} deleted during the export", count(deleted, "object")));
+    if exported.deleted > 0 {
+        items.push(format!("{} deleted during the export", count(exported.deleted, "object")));
     }
-    if bucket.versioning != Versioning::Off {
-        items.push("noncurrent versions and delete markers".to_owned());
-    }
-    items.extend(["incomplete multipart uploads", "the bucket policy"].map(str::to_owned));
+    let settings = session.call(&bucket.name, &GetBucketSettings {}).unwrap_or_default();
+    // Without the permission to read a setting, it may be set.
+    let is_set = |name, is_set: bool| is_set || !settings.readable.contains(&name);
+    let has_acls = settings.acl.as_ref().is_some_and(|acl| acl.enabled);
+    let left_out = [
+        (bucket.versioning != Versioning::Off, "noncurrent versions and delete markers"),
+        (true, "incomplete multipart uploads"),
+        (true, "the bucket policy"),
+        (is_set(Setting::Tags, !settings.tags.is_empty()), "the bucket's tags"),
+        (is_set(Setting::Cors, !settings.cors.is_empty()), "CORS rules"),
+        (is_set(Setting::Website, settings.website.is_some()), "the website configuration"),
+        (is_set(Setting::Acl, has_acls), "ACLs and object ownership"),
+        (is_set(Setting::Lifecycle, !settings.lifecycle.is_empty()), "lifecycle rules"),
+        (
+            is_set(Setting::ObjectLock, bucket.object_lock),
+            "object lock with its retentions and legal holds",
+        ),
+        (is_set(Setting::Encryption, bucket.encryption.is_some()), "the default encryption"),
+    ];
+    items.extend(left_out.into_iter().filter(|(applies, _)| *applies).map(|(_, it)| it.to_owned()));
     items
 }

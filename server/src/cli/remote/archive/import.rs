@@ -16,7 +16,7 @@ use super::reader::{ArchiveError, ArchiveReader, CHUNK_MAX};
 use super::{Header, Manifest, ObjectRecord};
 use crate::cli::output::warn;
 use crate::cli::prompt::{input_name, is_standard_stream};
-use crate::cli::remote::s3::{S3Client, S3Error, S3Request};
+use crate::cli::remote::s3::{S3Client, S3Error, S3Request, encryption, tags};
 use crate::cli::remote::session::{S3Args, Session};
 use crate::cli::remote::transfer::{ConflictArgs, NotTransferred, Totals, Transfer};
 use crate::cli::remote::versioning::warn_if_suspended;
@@ -79,7 +79,10 @@ impl ImportArgs {
 
         session.clean_up_on_interrupt()?;
         let transfer = Transfer::new("Imported", self.conflicts);
-        let importer = Importer { s3: &s3, bucket: &self.bucket, transfer: &transfer };
+        let has_default_encryption =
+            session.bucket(&self.bucket).is_ok_and(|bucket| bucket.encryption.is_some());
+        let importer =
+            Importer { s3: &s3, bucket: &self.bucket, has_default_encryption, transfer: &transfer };
         let result = importer.import_all(&mut reader);
         let totals = transfer.finish(result)?;
         let sha256 = reader.manifest().sha256;
@@ -109,7 +112,7 @@ impl ImportArgs {
             Err(error) if error.no_bucket() => {}
             _ => return Ok(()),
         }
-        session.call(&(), &CreateBucket { name: self.bucket.clone() })?;
+        session.call(&(), &CreateBucket::new(self.bucket.clone()))?;
         if header.versioning_enabled
             && let Err(error) = session.call(&self.bucket, &SetVersioning { enabled: true })
         {
@@ -134,6 +137,8 @@ fn verify(input: &File) -> Result<Manifest, Failure> {
 struct Importer<'a> {
     s3: &'a S3Client,
     bucket: &'a BucketName,
+    /// If so, it replaces the encryption that objects had, whose keys may not exist here.
+    has_default_encryption: bool,
     transfer: &'a Transfer,
 }
 
@@ -155,11 +160,15 @@ impl Importer<'_> {
         record: &ObjectRecord,
         reader: &mut ArchiveReader<impl Read>,
     ) -> Result<u64, NotTransferred> {
-        let ObjectRecord { key, attributes, parts } = record;
+        let ObjectRecord { key, attributes, parts, tags } = record;
         let overwrite = self.transfer.overwrites();
         self.check_destination(record)?;
 
-        let headers = attributes.upload_headers().expect("the reader has validated them");
+        let mut headers = attributes.upload_headers().expect("the reader has validated them");
+        headers.extend(tags::headers(tags));
+        if let Some(had) = attributes.encryption.as_ref().filter(|_| !self.has_default_encryption) {
+            headers.extend(encryption::headers(had)?);
+        }
         let etag = if parts.is_empty() {
             let request = S3Request::object(Method::PUT, self.bucket, key)
                 .headers(headers)
@@ -176,7 +185,15 @@ impl Importer<'_> {
             }
             upload.complete(overwrite)?
         };
-        if etag != attributes.etag {
+        // With SSE-KMS, the same data gets another ETag each time.
+        if etag != attributes.etag
+            && !self
+                .s3
+                .head(self.bucket, key)
+                .ok()
+                .flatten()
+                .is_some_and(|it| it.has_same_data(attributes))
+        {
             return Err(NotTransferred::Failed(format!(
                 "the object was written, but its ETag is {etag}, not {} as in the archive",
                 attributes.etag
@@ -191,7 +208,7 @@ impl Importer<'_> {
         let overwrite = self.transfer.overwrites();
         // The write is conditional, so it is safe without this check.
         let Ok(Some(found)) = self.s3.head(self.bucket, key) else { return Ok(()) };
-        let is_same = found.etag == attributes.etag && found.headers == attributes.headers;
+        let is_same = found.has_same_data(attributes) && found.headers == attributes.headers;
         if !is_same || self.transfer.skips_existing() {
             return if overwrite { Ok(()) } else { Err(NotTransferred::Exists) };
         }

@@ -3,7 +3,8 @@
 //! ```text
 //! bucket.json               format version, bucket, prefix, time of the export
 //! bucket.sha256
-//! objects/000000001.json    key, ETag, headers, metadata, S3 checksums, part sizes
+//! objects/000000001.json    key, ETag, headers, metadata, S3 checksums, part sizes, tags, and
+//!                           how the server encrypts it
 //! objects/000000001.data
 //! objects/000000001.sha256  of the two entries before it, as `sha256sum` prints them
 //! ...
@@ -21,6 +22,7 @@ mod tests;
 mod writer;
 
 use aws_lc_rs::digest::{Context, SHA256};
+use coffer_mgmt_api::Tag;
 use coffer_types::{BucketName, ObjectKey, PartNumber, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -53,6 +55,8 @@ struct ObjectRecord {
     attributes: Attributes,
     /// Empty unless it was a multipart upload, whose ETag depends on these boundaries.
     parts: Vec<Part>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    tags: Vec<Tag>,
 }
 
 impl ObjectRecord {

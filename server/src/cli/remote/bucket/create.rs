@@ -9,6 +9,8 @@ use coffer_types::{BucketName, Timestamp};
 use serde::Serialize;
 
 use super::BucketArg;
+use super::encryption::DefaultMode;
+use super::lock::DefaultRetentionArgs;
 use crate::cli::remote::call_error::CallError;
 use crate::cli::remote::iam::new_key::KeyPrinter;
 use crate::cli::remote::session::Session;
@@ -16,12 +18,27 @@ use crate::cli::values::expiry;
 use crate::failure::Failure;
 
 #[derive(Args)]
+#[command(mut_arg("mode", |mode| mode.requires("object_lock")))]
 pub(crate) struct CreateArgs {
     #[command(flatten)]
     bucket: BucketArg,
     /// Enable versioning, so that deleted and overwritten objects can be restored
     #[arg(long)]
     versioning: bool,
+    /// Enable object lock and versioning; neither can be turned off again
+    #[arg(long)]
+    object_lock: bool,
+    #[command(flatten)]
+    retention: DefaultRetentionArgs,
+    /// Encrypt new objects: sse-s3 uses a key that the server manages, sse-kms a named key
+    #[arg(long, value_name = "MODE", ignore_case = true)]
+    encryption: Option<DefaultMode>,
+    /// With sse-kms: a key from `coffer kms list` [default: the key named default]
+    #[arg(long, value_name = "KEY", requires = "encryption")]
+    kms_key: Option<String>,
+    /// Copy versioning, tags, CORS, website, ownership, lifecycle and encryption from this bucket
+    #[arg(long, value_name = "BUCKET", value_parser = BucketName::parse)]
+    copy_settings_from: Option<BucketName>,
     /// Also create an access key that can read and write only this bucket, and print it as shell
     /// variables
     #[arg(long)]
@@ -44,8 +61,15 @@ impl CreateArgs {
     pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
         let name = &self.bucket.name;
         let printer = self.with_key.then(|| KeyPrinter::new(session)).transpose()?;
-        let mut bucket = session.call(&(), &CreateBucket { name: name.clone() })?;
-        if self.versioning {
+        let request = CreateBucket {
+            name: name.clone(),
+            object_lock: self.object_lock,
+            default_retention: self.retention.get(),
+            encryption: self.encryption.map(|mode| mode.with_key(self.kms_key.clone())),
+            copy_settings_from: self.copy_settings_from.clone(),
+        };
+        let mut bucket = session.call(&(), &request)?;
+        if self.versioning && bucket.versioning != Versioning::Enabled {
             session.call(name, &SetVersioning { enabled: true }).map_err(|error| {
                 roll_back(session, name, &format!("cannot enable versioning: {error}"))
             })?;

@@ -1,7 +1,16 @@
 //! `coffer bucket`: buckets and their settings. Export and import are in [`super::archive`].
 
+mod access;
+mod cors;
 mod create;
+mod document;
+mod encryption;
+mod lifecycle;
+mod lock;
 mod policy;
+mod settings;
+mod tags;
+mod website;
 
 use clap::{Args, Subcommand, ValueEnum};
 use coffer_mgmt_api::{
@@ -11,8 +20,17 @@ use coffer_mgmt_api::{
 use coffer_types::BucketName;
 use serde_json::json;
 
+use self::access::{AclCommand, OwnershipCommand, PublicAccessCommand};
+use self::cors::CorsCommand;
 use self::create::CreateArgs;
+use self::encryption::EncryptionCommand;
+pub(super) use self::encryption::describe as describe_encryption;
+use self::lifecycle::LifecycleCommand;
+use self::lock::LockCommand;
+pub(super) use self::lock::{Mode, mode_name};
 use self::policy::PolicyArgs;
+use self::tags::TagsCommand;
+use self::website::WebsiteCommand;
 use super::archive::{ExportArgs, ImportArgs};
 use super::iam::key::all_keys;
 use super::session::{Run, Session, warn_all};
@@ -47,9 +65,36 @@ pub(crate) enum BucketCommand {
     },
     /// Show, set or delete a bucket policy
     Policy(PolicyArgs),
+    /// Show or change Block Public Access
+    #[command(subcommand)]
+    PublicAccess(PublicAccessCommand),
+    /// Show or set object ownership, which enables and disables ACLs
+    #[command(subcommand)]
+    Ownership(OwnershipCommand),
+    /// Show, set or reset the bucket's ACL
+    #[command(subcommand)]
+    Acl(AclCommand),
+    /// Show, set or delete the bucket's tags
+    #[command(subcommand)]
+    Tags(TagsCommand),
+    /// Let browsers use the bucket from other origins
+    #[command(subcommand)]
+    Cors(CorsCommand),
+    /// Serve the bucket as a static website
+    #[command(subcommand)]
+    Website(WebsiteCommand),
+    /// Expire objects, old versions and incomplete uploads by rules
+    #[command(subcommand)]
+    Lifecycle(LifecycleCommand),
+    /// Enable object lock, and set the default retention
+    #[command(subcommand)]
+    Lock(LockCommand),
+    /// Show, set or delete the default encryption
+    #[command(subcommand)]
+    Encryption(EncryptionCommand),
     /// Write the current objects to a tar archive, with metadata and SHA-256 checksums
     Export(ExportArgs),
-    /// Verify an exported archive and upload its objects, with their original ETags
+    /// Verify an exported archive and upload its objects, with their tags and original ETags
     Import(ImportArgs),
 }
 
@@ -89,6 +134,15 @@ impl Run for BucketCommand {
                 session.report(&json!({ "name": name, "versioning": state }), &sentence)
             }
             Self::Policy(args) => args.run(session),
+            Self::PublicAccess(command) => command.run(session),
+            Self::Ownership(command) => command.run(session),
+            Self::Acl(command) => command.run(session),
+            Self::Tags(command) => command.run(session),
+            Self::Cors(command) => command.run(session),
+            Self::Website(command) => command.run(session),
+            Self::Lifecycle(command) => command.run(session),
+            Self::Lock(command) => command.run(session),
+            Self::Encryption(command) => command.run(session),
             Self::Export(args) => args.run(session),
             Self::Import(args) => args.run(session),
         }
@@ -120,6 +174,12 @@ fn show(session: &Session, name: &BucketName) -> Result<(), Failure> {
         ("Created", date_time(bucket.created)),
         ("Versioning", versioning(bucket.versioning).to_owned()),
     ];
+    if bucket.object_lock {
+        fields.push(("Object lock", "Enabled".to_owned()));
+    }
+    if bucket.encryption.is_some() {
+        fields.push(("Default encryption", describe_encryption(bucket.encryption.as_ref())));
+    }
     if let Some(Content { objects, versions, delete_markers, bytes: size }) = bucket.content {
         fields.extend([
             ("Objects", objects.to_string()),
@@ -135,6 +195,7 @@ fn show(session: &Session, name: &BucketName) -> Result<(), Failure> {
             ("Shared with", joined(&status.shared_with)),
             ("Bucket policy", yes_or_no(status.has_policy)),
             ("Block public access", yes_or_no(status.blocks_public)),
+            ("ACLs enabled", yes_or_no(status.acls_enabled)),
         ]);
     }
     session.print(&bucket, || details(fields))

@@ -258,6 +258,7 @@ fn simulate(session: &Session, args: SimulateArgs) -> Result<(), Failure> {
     let sentence = match (&result.statement, result.allowed) {
         (Some(statement), true) => format!("Allowed by {}.", describe(statement)),
         (Some(statement), false) => format!("Denied by {}.", describe(statement)),
+        (None, true) if result.by_acl => "Allowed by an ACL, or as the object's owner.".to_owned(),
         (None, true) => "Allowed: the account's own keys have full access.".to_owned(),
         (None, false) => "Denied: no statement allows this request.".to_owned(),
     };

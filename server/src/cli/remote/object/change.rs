@@ -168,11 +168,14 @@ pub(crate) struct DeleteArgs {
     #[arg(value_name = "BUCKET/KEY")]
     path: ObjectPath,
     /// Permanently delete all versions and delete markers
-    #[arg(long)]
+    #[arg(long, group = "versions")]
     all_versions: bool,
     /// Permanently delete this version of a single object
-    #[arg(long, value_name = "ID", conflicts_with = "all_versions")]
+    #[arg(long, value_name = "ID", group = "versions")]
     version_id: Option<String>,
+    /// Also delete versions under retention in governance mode
+    #[arg(long, requires = "versions")]
+    bypass_governance: bool,
     #[command(flatten)]
     recursive: RecursiveArg,
     #[command(flatten)]
@@ -207,8 +210,11 @@ impl DeleteArgs {
             self.confirm(session, &selection, of_versions, is_reversible)?;
         }
         let kind = if of_versions { JobKind::DeleteVersions } else { JobKind::Delete };
-        let request =
-            CreateJob { require_versioning: is_reversible, ..CreateJob::new(kind, selection) };
+        let request = CreateJob {
+            require_versioning: is_reversible,
+            bypass_governance: self.bypass_governance,
+            ..CreateJob::new(kind, selection)
+        };
         self.wait.run_job(session, path, &request, self.not_found()).map(drop)
     }
 

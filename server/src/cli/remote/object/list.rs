@@ -7,12 +7,14 @@ use coffer_mgmt_api::{
 use coffer_types::Timestamp;
 use serde_json::json;
 
+use super::attributes::{describe_hold, describe_retention};
 use super::no_match;
 use crate::cli::output::{self, print_page};
 use crate::cli::progress::ProgressLine;
+use crate::cli::remote::bucket::describe_encryption;
 use crate::cli::remote::call_error::CallError;
 use crate::cli::remote::session::Session;
-use crate::cli::remote::versioning;
+use crate::cli::remote::{tags, versioning};
 use crate::cli::table::{details, table, yes_or_no};
 use crate::cli::terminal::escape;
 use crate::cli::values::{ObjectPath, time};
@@ -165,6 +167,15 @@ pub(super) fn show(
         for (label, map) in maps {
             fields.extend(map.iter().map(|(name, value)| (label, format!("{name}: {value}"))));
         }
+        fields.extend(object.tags.iter().flatten().map(|tag| ("Tag", tags::text(tag))));
+        let expiration = object.expiration.as_ref();
+        let optional_fields = [
+            ("Encryption", object.encryption.as_ref().map(|it| describe_encryption(Some(it)))),
+            ("Retention", object.retention.map(describe_retention)),
+            ("Legal hold", object.legal_hold.as_ref().map(describe_hold)),
+            ("Expires", expiration.map(|it| format!("{} by rule {}", date_time(it.date), it.rule))),
+        ];
+        fields.extend(optional_fields.into_iter().filter_map(|(label, text)| Some((label, text?))));
         details(fields)
     })
 }

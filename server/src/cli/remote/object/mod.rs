@@ -1,5 +1,6 @@
-//! `coffer object`: list, transfer, copy, move, delete and restore objects.
+//! `coffer object`: list, transfer, copy, move, delete, restore, tag and lock objects.
 
+mod attributes;
 mod change;
 mod download;
 mod list;
@@ -7,6 +8,7 @@ mod upload;
 
 use clap::{Args, Subcommand};
 
+use self::attributes::{AclCommand, HoldArgs, RetentionCommand, TagsCommand};
 use self::change::{CopyArgs, DeleteArgs, MoveArgs, RestoreArgs};
 use self::download::DownloadArgs;
 use self::list::ListArgs;
@@ -50,6 +52,17 @@ pub(crate) enum ObjectCommand {
     Delete(DeleteArgs),
     /// Restore deleted objects, or the versions that were current at an earlier time
     Restore(RestoreArgs),
+    /// Show, set or delete the tags of an object
+    #[command(subcommand)]
+    Tags(TagsCommand),
+    /// Show or set the ACL of an object
+    #[command(subcommand)]
+    Acl(AclCommand),
+    /// Set or remove the retention of a version, in a bucket with object lock
+    #[command(subcommand)]
+    Retention(RetentionCommand),
+    /// Place or lift a legal hold, which protects a version for as long as it is on
+    Hold(HoldArgs),
 }
 
 impl Run for ObjectCommand {
@@ -64,6 +77,10 @@ impl Run for ObjectCommand {
             Self::Move(args) => args.run(session),
             Self::Delete(args) => args.run(session),
             Self::Restore(args) => args.run(session),
+            Self::Tags(command) => command.run(session),
+            Self::Acl(command) => command.run(session),
+            Self::Retention(command) => command.run(session),
+            Self::Hold(args) => args.run(session),
         }
     }
 }

@@ -176,6 +176,8 @@ impl Uploader<'_> {
         let mut part = read_part()?;
         if (part.len() as u64) < part_size {
             let request = S3Request::object(Method::PUT, bucket, key).headers(self.headers(key));
+            // A bucket with a default retention takes no object without a checksum.
+            let request = request.headers(Checksums::of_body(&part).headers()?);
             self.s3.send(&request.overwriting(overwrite), &part)?;
             self.transfer.advance(part.len());
             return Ok(part.len() as u64);

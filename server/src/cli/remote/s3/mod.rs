@@ -3,10 +3,12 @@
 //! General S3 libraries normalize keys such as `a/../b` and choose their own part boundaries. An
 //! export must keep both.
 
+pub(super) mod encryption;
 mod error;
 mod multipart;
 mod objects;
 mod request;
+pub(super) mod tags;
 
 use std::io;
 use std::sync::Arc;

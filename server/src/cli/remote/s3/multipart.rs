@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use aws_lc_rs::digest::{SHA256, digest};
 use coffer_types::{BucketName, ObjectKey};
 use hyper::header::HeaderName;
 use hyper::{HeaderMap, Method};
@@ -11,7 +12,18 @@ use serde::{Deserialize, Serialize};
 
 use super::{S3Client, S3Error, S3Request};
 
-const ALGORITHMS: [&str; 5] = ["CRC32", "CRC32C", "CRC64NVME", "SHA1", "SHA256"];
+const ALGORITHMS: [&str; 10] = [
+    "CRC32",
+    "CRC32C",
+    "CRC64NVME",
+    "SHA1",
+    "SHA256",
+    "MD5",
+    "SHA512",
+    "XXHASH64",
+    "XXHASH3",
+    "XXHASH128",
+];
 /// Lifts the minimum part size of S3. The console uploads smaller parts behind a proxy that limits
 /// bodies, and an import must repeat them to keep the ETag.
 const SMALL_PARTS_HEADER: &str = "x-coffer-small-parts";
@@ -26,6 +38,12 @@ impl Checksums {
     fn collect<'a>(value_of: impl Fn(&str) -> Option<&'a str>) -> Self {
         let pair = |algorithm: &str| Some((algorithm.to_owned(), value_of(algorithm)?.to_owned()));
         Self(ALGORITHMS.into_iter().filter_map(pair).collect())
+    }
+
+    /// The SHA-256 of a body.
+    pub(crate) fn of_body(body: &[u8]) -> Self {
+        let digest = base64_simd::STANDARD.encode_to_string(digest(&SHA256, body));
+        Self(BTreeMap::from([("SHA256".to_owned(), digest)]))
     }
 
     pub(super) fn from_headers(headers: &HeaderMap) -> Self {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use coffer_mgmt_api::EDITABLE_HEADERS;
+use coffer_mgmt_api::{EDITABLE_HEADERS, Encryption, EncryptionMode};
 use coffer_types::{BucketName, ObjectKey};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{HeaderMap, Method, StatusCode};
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, percent_encode};
 use serde::{Deserialize, Serialize};
 
-use super::{Checksums, S3Client, S3Error, S3Request, S3Response};
+use super::{Checksums, S3Client, S3Error, S3Request, S3Response, encryption};
 
 /// The headers that are stored with an object, besides its content headers and user metadata.
 const S3_HEADERS: [&str; 2] = ["x-amz-storage-class", "x-amz-website-redirect-location"];
@@ -31,6 +31,9 @@ pub(crate) struct Attributes {
     /// Stored headers and user metadata, with percent-encoded values.
     pub(crate) headers: BTreeMap<String, String>,
     pub(crate) checksums: Checksums,
+    /// How the server stores it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) encryption: Option<Encryption>,
 }
 
 impl Attributes {
@@ -48,6 +51,7 @@ impl Attributes {
             last_modified: text(header::LAST_MODIFIED).map(str::to_owned),
             headers: stored.collect(),
             checksums: Checksums::from_headers(headers),
+            encryption: encryption::from_headers(headers),
         })
     }
 
@@ -56,10 +60,27 @@ impl Attributes {
         self.etag.contains('-')
     }
 
+    /// Whether the ETag says nothing about the data, as with SSE-KMS.
+    fn has_opaque_etag(&self) -> bool {
+        self.encryption.as_ref().is_some_and(|it| it.mode != EncryptionMode::SseS3)
+    }
+
+    /// Whether two objects are known to have the same data.
+    pub(crate) fn has_same_data(&self, other: &Self) -> bool {
+        if !self.has_opaque_etag() && !other.has_opaque_etag() {
+            return self.etag == other.etag;
+        }
+        let is_shared = |own| other.checksums.iter().any(|theirs| theirs == own);
+        self.size == other.size && self.checksums.iter().any(is_shared)
+    }
+
     /// Headers that make the server reject data that does not match the ETag or the checksums of a
     /// single-part object.
     pub(crate) fn digest_headers(&self) -> Result<HeaderMap, S3Error> {
         let mut headers = self.checksums.headers()?;
+        if self.has_opaque_etag() {
+            return Ok(headers);
+        }
         let md5 = hex_simd::decode_to_vec(&self.etag).map_err(|_| S3Error::Unsendable)?;
         let md5 = HeaderValue::try_from(base64_simd::STANDARD.encode_to_string(md5));
         headers.insert("content-md5", md5.expect("base64 is ASCII"));

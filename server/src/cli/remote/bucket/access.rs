@@ -1,0 +1,169 @@
+//! `coffer bucket ownership`, `acl` and `public-access`.
+
+use clap::{Subcommand, ValueEnum};
+use coffer_mgmt_api::{
+    BucketSettingName, DeleteBucketAcl, DeleteOwnership, ObjectOwnership, PublicAccessBlock,
+    SetBucketAcl, SetOwnership, SetPublicAccessBlock,
+};
+use coffer_types::BucketName;
+use serde_json::json;
+
+use super::{BucketArg, settings};
+use crate::cli::prompt::Confirmation;
+use crate::cli::remote::acl::{self, NewAcl};
+use crate::cli::remote::session::{Run, Session};
+use crate::cli::table::{details, yes_or_no};
+use crate::failure::Failure;
+
+#[derive(Subcommand)]
+pub(crate) enum OwnershipCommand {
+    /// Show who owns new objects, and whether ACLs are enabled
+    Show(BucketArg),
+    /// Set object ownership; all values but bucket-owner-enforced enable ACLs
+    Set {
+        #[command(flatten)]
+        bucket: BucketArg,
+        /// Object ownership
+        ownership: Ownership,
+    },
+    /// Delete the ownership controls; as on AWS, this enables ACLs
+    Delete {
+        #[command(flatten)]
+        bucket: BucketArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+}
+
+/// The aliases are S3's names.
+#[derive(Clone, Copy, ValueEnum)]
+pub(crate) enum Ownership {
+    #[value(alias = "BucketOwnerEnforced")]
+    BucketOwnerEnforced,
+    #[value(alias = "BucketOwnerPreferred")]
+    BucketOwnerPreferred,
+    #[value(alias = "ObjectWriter")]
+    ObjectWriter,
+}
+
+impl Run for OwnershipCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::Show(BucketArg { name }) => {
+                let settings = settings::read(session, &name, BucketSettingName::Ownership)?;
+                report_ownership(session, &name, settings.ownership)
+            }
+            Self::Set { bucket: BucketArg { name }, ownership } => {
+                let ownership = match ownership {
+                    Ownership::BucketOwnerEnforced => ObjectOwnership::BucketOwnerEnforced,
+                    Ownership::BucketOwnerPreferred => ObjectOwnership::BucketOwnerPreferred,
+                    Ownership::ObjectWriter => ObjectOwnership::ObjectWriter,
+                };
+                session.call(&name, &SetOwnership { ownership })?;
+                report_ownership(session, &name, Some(ownership))
+            }
+            Self::Delete { bucket: BucketArg { name }, confirmation } => {
+                let question = "and so enable ACLs?";
+                confirmation
+                    .ask(&format!("Delete the ownership controls of {name}, {question}"))?;
+                session.call(&name, &DeleteOwnership {})?;
+                session.report_deleted("the ownership controls of bucket", name.as_str())
+            }
+        }
+    }
+}
+
+fn report_ownership(
+    session: &Session,
+    name: &BucketName,
+    ownership: Option<ObjectOwnership>,
+) -> Result<(), Failure> {
+    let state = match ownership {
+        Some(ObjectOwnership::BucketOwnerEnforced) => "bucket-owner-enforced: ACLs are disabled",
+        Some(ObjectOwnership::BucketOwnerPreferred) => "bucket-owner-preferred: ACLs are enabled",
+        Some(ObjectOwnership::ObjectWriter) => "object-writer: ACLs are enabled",
+        None => "not set: ACLs are enabled",
+    };
+    let sentence = format!("Object ownership of bucket {name} is {state}.");
+    session.report(&json!({ "ownership": ownership }), &sentence)
+}
+
+#[derive(Subcommand)]
+pub(crate) enum AclCommand {
+    /// List the grants of the bucket's ACL
+    Show(BucketArg),
+    /// Replace the ACL; on a bucket, read allows listing, and not reading objects
+    Set {
+        #[command(flatten)]
+        bucket: BucketArg,
+        #[command(flatten)]
+        acl: NewAcl,
+    },
+    /// Reset the ACL to private
+    Delete(BucketArg),
+}
+
+impl Run for AclCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::Show(BucketArg { name }) => {
+                let settings = settings::read(session, &name, BucketSettingName::Acl)?;
+                acl::print(session, &settings.acl.unwrap_or_default())
+            }
+            Self::Set { bucket: BucketArg { name }, acl: NewAcl { canned, grants } } => {
+                let request = SetBucketAcl { canned, grants };
+                session.call(&name, &request)?;
+                session.report(&request, &format!("Set the ACL of bucket {name}."))
+            }
+            Self::Delete(BucketArg { name }) => {
+                session.call(&name, &DeleteBucketAcl {})?;
+                session.report_deleted("the grants of bucket", name.as_str())
+            }
+        }
+    }
+}
+
+#[derive(Subcommand)]
+pub(crate) enum PublicAccessCommand {
+    /// Show the four switches of Block Public Access
+    Show(BucketArg),
+    /// Turn all four on: public policies and ACLs are rejected, and existing ones stop working
+    Block(BucketArg),
+    /// Turn all four off, so that a policy or an ACL can make objects public
+    Allow(BucketArg),
+}
+
+impl Run for PublicAccessCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::Show(BucketArg { name }) => {
+                let settings = settings::read(session, &name, BucketSettingName::PublicAccessBlock);
+                let block = settings?.public_access_block.unwrap_or_default();
+                session.print(&SetPublicAccessBlock { block }, || {
+                    details([
+                        ("Block public ACLs", yes_or_no(block.block_public_acls)),
+                        ("Ignore public ACLs", yes_or_no(block.ignore_public_acls)),
+                        ("Block public policy", yes_or_no(block.block_public_policy)),
+                        ("Restrict public buckets", yes_or_no(block.restrict_public_buckets)),
+                    ])
+                })
+            }
+            Self::Block(BucketArg { name }) => set_block(session, &name, true),
+            Self::Allow(BucketArg { name }) => set_block(session, &name, false),
+        }
+    }
+}
+
+fn set_block(session: &Session, name: &BucketName, on: bool) -> Result<(), Failure> {
+    let request = SetPublicAccessBlock {
+        block: PublicAccessBlock {
+            block_public_acls: on,
+            ignore_public_acls: on,
+            block_public_policy: on,
+            restrict_public_buckets: on,
+        },
+    };
+    session.call(name, &request)?;
+    let state = if on { "on" } else { "off" };
+    session.report(&request, &format!("Turned Block Public Access {state} for bucket {name}."))
+}

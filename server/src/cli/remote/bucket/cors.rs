@@ -1,0 +1,129 @@
+//! `coffer bucket cors`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{BucketSettingName, CorsRule, DeleteCors, SetCors};
+use coffer_types::BucketName;
+
+use super::{BucketArg, document, settings};
+use crate::cli::output::note;
+use crate::cli::prompt::Confirmation;
+use crate::cli::remote::session::{Run, Session};
+use crate::cli::table::{joined, optional, table};
+use crate::failure::Failure;
+use crate::units::count;
+
+#[derive(Subcommand)]
+pub(crate) enum CorsCommand {
+    /// List the CORS rules; --json prints them as `set` reads them
+    Show(BucketArg),
+    /// Add a rule that allows browsers to send requests from other origins
+    Add(AddArgs),
+    /// Replace all rules
+    Set {
+        #[command(flatten)]
+        bucket: BucketArg,
+        /// JSON file in the format of `show --json` or of the AWS CLI; - reads standard input
+        #[arg(long)]
+        file: PathBuf,
+    },
+    /// Delete all rules
+    Delete {
+        #[command(flatten)]
+        bucket: BucketArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+}
+
+#[derive(Args)]
+pub(crate) struct AddArgs {
+    #[command(flatten)]
+    bucket: BucketArg,
+    /// Allowed origin, with its scheme and at most one *; repeatable
+    #[arg(long, required = true, value_delimiter = ',')]
+    origin: Vec<String>,
+    /// Allowed method: GET, HEAD, PUT, POST or DELETE; repeatable
+    #[arg(long, value_delimiter = ',', default_value = "GET,HEAD")]
+    method: Vec<String>,
+    /// Request header that pages may send; repeatable
+    #[arg(long, value_delimiter = ',', default_value = "*")]
+    header: Vec<String>,
+    /// Response header that pages may read; repeatable
+    #[arg(long, value_name = "HEADER", value_delimiter = ',', default_value = "ETag")]
+    expose: Vec<String>,
+    /// How long browsers may cache a preflight response
+    #[arg(long, value_name = "SECONDS")]
+    max_age: Option<u32>,
+    /// Name of the rule
+    #[arg(long)]
+    id: Option<String>,
+}
+
+impl Run for CorsCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::Show(BucketArg { name }) => show(session, &name),
+            Self::Add(args) => args.run(session),
+            Self::Set { bucket: BucketArg { name }, file } => {
+                set(session, &name, &document::cors(&file)?)
+            }
+            Self::Delete { bucket: BucketArg { name }, confirmation } => {
+                confirmation.ask(&format!("Delete the CORS rules of bucket {name}?"))?;
+                session.call(&name, &DeleteCors {})?;
+                session.report_deleted("the CORS rules of bucket", name.as_str())
+            }
+        }
+    }
+}
+
+impl AddArgs {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        let name = &self.bucket.name;
+        let trimmed = |values: &[String]| -> Vec<String> {
+            values.iter().map(|value| value.trim().to_owned()).collect()
+        };
+        let rule = CorsRule {
+            allowed_origins: trimmed(&self.origin),
+            allowed_methods: self.method.iter().map(|it| it.trim().to_ascii_uppercase()).collect(),
+            allowed_headers: trimmed(&self.header),
+            expose_headers: trimmed(&self.expose),
+            max_age_seconds: self.max_age,
+            id: self.id,
+        };
+        let mut rules = settings::read(session, name, BucketSettingName::Cors)?.cors;
+        // A setup script can run twice.
+        if !rules.contains(&rule) {
+            rules.push(rule);
+        }
+        set(session, name, &SetCors { rules })
+    }
+}
+
+fn set(session: &Session, name: &BucketName, request: &SetCors) -> Result<(), Failure> {
+    session.call(name, request)?;
+    let rules = count(request.rules.len() as u64, "CORS rule");
+    session.report(request, &format!("Bucket {name} now has {rules}."))
+}
+
+fn show(session: &Session, name: &BucketName) -> Result<(), Failure> {
+    let settings = settings::read(session, name, BucketSettingName::Cors)?;
+    let origins = &settings.server.cors_origins;
+    if settings.cors.is_empty() && !origins.is_empty() && !session.json {
+        note(&format!("Without rules, s3.cors_origins applies: {}", joined(origins)));
+    }
+    let row = |rule: &CorsRule| {
+        [
+            optional(rule.id.as_ref()),
+            joined(&rule.allowed_origins),
+            joined(&rule.allowed_methods),
+            joined(&rule.allowed_headers),
+            joined(&rule.expose_headers),
+            optional(rule.max_age_seconds),
+        ]
+    };
+    let header = ["ID", "ORIGINS", "METHODS", "HEADERS", "EXPOSED", "MAX AGE"];
+    let document = SetCors { rules: settings.cors };
+    session.print(&document, || table(header, document.rules.iter().map(row)))
+}

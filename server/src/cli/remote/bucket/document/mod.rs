@@ -1,0 +1,98 @@
+//! Files with a bucket's CORS, lifecycle or website configuration.
+//!
+//! A file is JSON in the format of the management API, whose names start in lower case, or in that
+//! of the AWS CLI, whose names start in upper case. Both reject unknown fields. The values are
+//! validated by the server.
+
+mod aws;
+mod aws_lifecycle;
+#[cfg(test)]
+mod tests;
+
+use std::path::Path;
+
+use coffer_mgmt_api::{SetCors, SetLifecycle, SetWebsite};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::cli::prompt::{input_name, read_input};
+use crate::failure::Failure;
+
+/// Why a file is not a configuration.
+#[derive(Debug, thiserror::Error)]
+enum InvalidDocument {
+    #[error("it is empty")]
+    Empty,
+    #[error("it is XML, but must be JSON as the AWS CLI or `show --json` prints it")]
+    Xml,
+    #[error("it must be a JSON object")]
+    NotAnObject,
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+    #[error("rule {}: {problem}", .index + 1)]
+    Rule { index: usize, problem: String },
+}
+
+pub(super) fn cors(file: &Path) -> Result<SetCors, Failure> {
+    read(file, "CORS", parse_cors)
+}
+
+pub(super) fn lifecycle(file: &Path) -> Result<SetLifecycle, Failure> {
+    read(file, "lifecycle", parse::<_, aws_lifecycle::Configuration>)
+}
+
+pub(super) fn website(file: &Path) -> Result<SetWebsite, Failure> {
+    read(file, "website", parse::<_, aws::WebsiteConfiguration>)
+}
+
+fn read<T>(
+    file: &Path,
+    kind: &str,
+    parse: fn(&str) -> Result<T, InvalidDocument>,
+) -> Result<T, Failure> {
+    parse(&read_input(file)?).map_err(|error| {
+        Failure::usage(format!("{} is not a {kind} configuration: {error}", input_name(file)))
+    })
+}
+
+fn parse_cors(text: &str) -> Result<SetCors, InvalidDocument> {
+    // The AWS console shows CORS rules as a bare array.
+    if text.trim_start().starts_with('[') {
+        return aws::CorsConfiguration { rules: serde_json::from_str(text)? }.try_into();
+    }
+    parse::<_, aws::CorsConfiguration>(text)
+}
+
+fn parse<Request, Aws>(text: &str) -> Result<Request, InvalidDocument>
+where
+    Request: DeserializeOwned,
+    Aws: DeserializeOwned + TryInto<Request, Error = InvalidDocument>,
+{
+    match text.trim_start().chars().next() {
+        None => return Err(InvalidDocument::Empty),
+        Some('<') => return Err(InvalidDocument::Xml),
+        Some(_) => {}
+    }
+    let Value::Object(fields) = serde_json::from_str(text)? else {
+        return Err(InvalidDocument::NotAnObject);
+    };
+    // The text is parsed again, so that errors have a line and duplicate fields are noticed.
+    if fields.keys().any(|name| name.starts_with(char::is_uppercase)) {
+        serde_json::from_str::<Aws>(text)?.try_into()
+    } else {
+        Ok(serde_json::from_str(text)?)
+    }
+}
+
+/// Converts each rule, and names the first one that is invalid.
+fn convert_rules<From, To>(
+    rules: Vec<From>,
+    convert: fn(From) -> Result<To, String>,
+) -> Result<Vec<To>, InvalidDocument> {
+    let numbered = rules.into_iter().enumerate();
+    numbered
+        .map(|(index, rule)| {
+            convert(rule).map_err(|problem| InvalidDocument::Rule { index, problem })
+        })
+        .collect()
+}

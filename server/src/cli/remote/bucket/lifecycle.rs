@@ -1,0 +1,296 @@
+//! `coffer bucket lifecycle`.
+
+use std::path::PathBuf;
+
+use clap::builder::NonEmptyStringValueParser;
+use clap::{ArgGroup, Args, Subcommand};
+use coffer_mgmt_api::{
+    BucketSettingName, DeleteLifecycle, GetLifecycleStatus, LifecyclePreview, LifecycleRule,
+    PreviewLifecycle, SetLifecycle, Tag,
+};
+use coffer_types::{BucketName, Timestamp};
+
+use super::{BucketArg, document, settings};
+use crate::cli::output::warn;
+use crate::cli::progress::ProgressLine;
+use crate::cli::prompt::Confirmation;
+use crate::cli::remote::session::{Run, Session};
+use crate::cli::remote::tags;
+use crate::cli::table::{details, joined, optional, table, yes_or_no};
+use crate::cli::values::{expiry, time};
+use crate::config::size;
+use crate::failure::Failure;
+use crate::units::{bytes, count, date_time};
+
+#[derive(Subcommand)]
+pub(crate) enum LifecycleCommand {
+    /// List the lifecycle rules; --json prints them as `set` reads them
+    Show(BucketArg),
+    /// Add a rule, or replace the one with the same --id; it applies to existing objects too
+    Add(Box<AddArgs>),
+    /// Replace all rules; they apply to existing objects too
+    Set {
+        #[command(flatten)]
+        bucket: BucketArg,
+        /// JSON file in the format of `show --json` or of the AWS CLI; - reads standard input
+        #[arg(long)]
+        file: PathBuf,
+    },
+    /// Delete one rule, or all of them
+    Delete {
+        #[command(flatten)]
+        bucket: BucketArg,
+        /// Rule to delete [default: all rules, after a confirmation]
+        #[arg(long)]
+        id: Option<String>,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Count what rules would delete, without changing anything
+    Preview {
+        #[command(flatten)]
+        bucket: BucketArg,
+        /// JSON file with the rules to try; - reads standard input [default: the bucket's rules]
+        #[arg(long)]
+        file: Option<PathBuf>,
+        /// Count what is due by then: a duration such as 30d, or a time [default: now]
+        #[arg(long, value_name = "WHEN", value_parser = expiry)]
+        at: Option<Timestamp>,
+    },
+    /// Show how many deletions are due, and how many are done
+    Status(BucketArg),
+}
+
+#[derive(Args)]
+#[command(group = ArgGroup::new("action").required(true).multiple(true))]
+pub(crate) struct AddArgs {
+    #[command(flatten)]
+    bucket: BucketArg,
+    /// Name of the rule [default: generated]
+    #[arg(long)]
+    id: Option<String>,
+    /// Only keys that start with this, such as logs/ [default: the whole bucket]
+    // An unset shell variable must not select the whole bucket.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    prefix: Option<String>,
+    /// Only objects with this tag; repeatable
+    #[arg(long, value_name = "KEY=VALUE", value_parser = tags::parse)]
+    tag: Vec<Tag>,
+    /// Only objects larger than this, such as 10MiB
+    #[arg(long, value_name = "SIZE", value_parser = size)]
+    larger_than: Option<usize>,
+    /// Only objects smaller than this
+    #[arg(long, value_name = "SIZE", value_parser = size)]
+    smaller_than: Option<usize>,
+    /// Expire objects this many days after they were written; permanent without versioning
+    #[arg(long, value_name = "DAYS", group = "action")]
+    expire_days: Option<u32>,
+    /// Expire all matching objects from this date on, such as 2027-01-01
+    #[arg(long, value_name = "DATE", value_parser = time, group = "action")]
+    expire_date: Option<Timestamp>,
+    /// Permanently delete versions this many days after they became noncurrent
+    #[arg(long, value_name = "DAYS", group = "action")]
+    noncurrent_days: Option<u32>,
+    /// Keep this many of the newest noncurrent versions, whatever their age
+    #[arg(long, value_name = "NUMBER", requires = "noncurrent_days")]
+    keep_noncurrent: Option<u32>,
+    /// Remove delete markers that have no versions left behind them
+    #[arg(long, group = "action")]
+    expire_delete_markers: bool,
+    /// Abort incomplete multipart uploads this many days after they began
+    #[arg(long, value_name = "DAYS", group = "action")]
+    abort_uploads_days: Option<u32>,
+    /// Only count what the rule would delete now
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    confirmation: Confirmation,
+}
+
+impl Run for LifecycleCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::Show(BucketArg { name }) => show(session, &name),
+            Self::Add(args) => args.run(session),
+            Self::Set { bucket: BucketArg { name }, file } => {
+                set(session, &name, &document::lifecycle(&file)?)
+            }
+            Self::Delete { bucket: BucketArg { name }, id: Some(id), .. } => {
+                delete_rule(session, &name, &id)
+            }
+            Self::Delete { bucket: BucketArg { name }, id: None, confirmation } => {
+                confirmation.ask(&format!("Delete all lifecycle rules of bucket {name}?"))?;
+                session.call(&name, &DeleteLifecycle {})?;
+                session.report_deleted("the lifecycle rules of bucket", name.as_str())
+            }
+            Self::Preview { bucket: BucketArg { name }, file, at } => {
+                let rules = match &file {
+                    Some(file) => document::lifecycle(file)?.rules,
+                    None => current(session, &name)?,
+                };
+                if rules.is_empty() && file.is_none() {
+                    let advice = "pass some with --file";
+                    return Err(Failure::failed(format!("bucket {name} has no rules: {advice}")));
+                }
+                preview(session, &name, PreviewLifecycle { rules, at, cursor: None })
+            }
+            Self::Status(BucketArg { name }) => status(session, &name),
+        }
+    }
+}
+
+impl AddArgs {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        let name = &self.bucket.name;
+        let mut rule = LifecycleRule {
+            id: self.id.unwrap_or_default(),
+            enabled: true,
+            prefix: self.prefix.unwrap_or_default(),
+            tags: self.tag,
+            larger_than: self.larger_than.map(|size| size as u64),
+            smaller_than: self.smaller_than.map(|size| size as u64),
+            expire_days: self.expire_days,
+            expire_date: self.expire_date,
+            expire_delete_markers: self.expire_delete_markers,
+            noncurrent_days: self.noncurrent_days,
+            keep_noncurrent: self.keep_noncurrent,
+            abort_uploads_days: self.abort_uploads_days,
+        };
+        rule.tags.sort_by(|a, b| a.key.cmp(&b.key));
+        if self.dry_run {
+            let request = PreviewLifecycle { rules: vec![rule], ..PreviewLifecycle::default() };
+            return preview(session, name, request);
+        }
+        let expires = rule.expire_days.is_some() || rule.expire_date.is_some();
+        if expires && filters(&rule).is_empty() {
+            let question = format!("The rule has no filter. Expire every object in {name}?");
+            self.confirmation.ask(&question)?;
+        }
+        let mut rules = current(session, name)?;
+        add_rule(&mut rules, rule);
+        set(session, name, &SetLifecycle { rules })
+    }
+}
+
+/// Adding the same rule twice changes nothing, so that a setup script can run again.
+fn add_rule(rules: &mut Vec<LifecycleRule>, new: LifecycleRule) {
+    if new.id.is_empty() {
+        let is_same =
+            |old: &LifecycleRule| *old == LifecycleRule { id: old.id.clone(), ..new.clone() };
+        if !rules.iter().any(is_same) {
+            rules.push(new);
+        }
+    } else if let Some(old) = rules.iter_mut().find(|old| old.id == new.id) {
+        *old = new;
+    } else {
+        rules.push(new);
+    }
+}
+
+fn current(session: &Session, name: &BucketName) -> Result<Vec<LifecycleRule>, Failure> {
+    Ok(settings::read(session, name, BucketSettingName::Lifecycle)?.lifecycle)
+}
+
+fn set(session: &Session, name: &BucketName, request: &SetLifecycle) -> Result<(), Failure> {
+    session.call(name, request)?;
+    let rules = count(request.rules.len() as u64, "lifecycle rule");
+    session.report(request, &format!("Bucket {name} now has {rules}."))
+}
+
+fn delete_rule(session: &Session, name: &BucketName, id: &str) -> Result<(), Failure> {
+    let mut rules = current(session, name)?;
+    let Some(index) = rules.iter().position(|rule| rule.id == id) else {
+        return Err(Failure::failed(format!("bucket {name} has no lifecycle rule {id:?}")));
+    };
+    rules.remove(index);
+    if rules.is_empty() {
+        session.call(name, &DeleteLifecycle {})?;
+    } else {
+        session.call(name, &SetLifecycle { rules })?;
+    }
+    session.report_deleted("lifecycle rule", id)
+}
+
+fn show(session: &Session, name: &BucketName) -> Result<(), Failure> {
+    let document = SetLifecycle { rules: current(session, name)? };
+    let row = |rule: &LifecycleRule| {
+        [rule.id.clone(), yes_or_no(rule.enabled), joined(filters(rule)), joined(actions(rule))]
+    };
+    session.print(&document, || {
+        table(["ID", "ENABLED", "FILTER", "ACTIONS"], document.rules.iter().map(row))
+    })
+}
+
+fn filters(rule: &LifecycleRule) -> Vec<String> {
+    let prefix = (!rule.prefix.is_empty()).then(|| format!("prefix {}", rule.prefix));
+    let tags = rule.tags.iter().map(|tag| format!("tag {}", tags::text(tag)));
+    let larger = rule.larger_than.map(|size| format!("larger than {}", bytes(size)));
+    let smaller = rule.smaller_than.map(|size| format!("smaller than {}", bytes(size)));
+    prefix.into_iter().chain(tags).chain(larger).chain(smaller).collect()
+}
+
+fn actions(rule: &LifecycleRule) -> impl Iterator<Item = String> {
+    let after = |days: u32| format!("after {}", count(days.into(), "day"));
+    let kept = optional(rule.keep_noncurrent.map(|kept| format!(" except the newest {kept}")));
+    let actions = [
+        rule.expire_days.map(|days| format!("expire {}", after(days))),
+        rule.expire_date.map(|date| format!("expire from {}", date_time(date))),
+        rule.noncurrent_days
+            .map(|days| format!("delete noncurrent versions {}{kept}", after(days))),
+        rule.expire_delete_markers.then(|| "remove expired delete markers".to_owned()),
+        rule.abort_uploads_days.map(|days| format!("abort uploads {}", after(days))),
+    ];
+    actions.into_iter().flatten()
+}
+
+fn preview(
+    session: &Session,
+    name: &BucketName,
+    mut request: PreviewLifecycle,
+) -> Result<(), Failure> {
+    let (mut total, mut progress) = (LifecyclePreview::default(), ProgressLine::new());
+    loop {
+        let page = session.call(name, &request);
+        progress.clear();
+        total.add(page?);
+        request.cursor.clone_from(&total.next);
+        if request.cursor.is_none() {
+            break;
+        }
+        progress.show(&format!("Scanned {}", count(total.scanned, "version")));
+    }
+    session.print(&total, || {
+        let counts = [
+            ("Objects to expire", total.objects.to_string()),
+            ("Noncurrent versions to delete", total.noncurrent_versions.to_string()),
+            ("Delete markers to remove", total.delete_markers.to_string()),
+            ("Uploads to abort", total.uploads.to_string()),
+            ("Size", bytes(total.bytes)),
+            ("Kept by object lock", total.locked.to_string()),
+        ];
+        details(
+            counts.into_iter().chain(total.first_keys.iter().map(|key| ("Example", key.clone()))),
+        )
+    })
+}
+
+fn status(session: &Session, name: &BucketName) -> Result<(), Failure> {
+    let status = session.call(name, &GetLifecycleStatus {})?;
+    if let Some(date) = status.delayed_to.map(date_time) {
+        warn(&format!(
+            "after downtime or a clock change, the rules act as of {date}; if the server's clock \
+             is right, set the rules again to end the delay"
+        ));
+    }
+    session.print(&status, || {
+        details([
+            ("Due", status.due.to_string()),
+            ("Done", format!("{} ({})", status.done, bytes(status.bytes))),
+            ("Kept by object lock", status.locked.to_string()),
+            ("Keys waiting", status.waiting.to_string()),
+            ("Last deletion", optional(status.last_done_at.map(date_time))),
+            ("Next check", optional(status.next_due_at.map(date_time))),
+            ("Scanning existing objects", yes_or_no(status.scanning)),
+        ])
+    })
+}

@@ -1,0 +1,157 @@
+//! `coffer kms`: the keys that encrypt objects.
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    CancelKmsKeyDeletion, CreateKmsKey, DeleteKmsKey, DisableKmsKey, EnableKmsKey, GetKmsKeyUsage,
+    KmsKey, KmsKeyName, KmsKeyState, KmsKeyUse, ListKmsKeys, RotateKmsKey, ScheduleKmsKeyDeletion,
+};
+
+use super::session::{Run, Session};
+use crate::cli::prompt::Confirmation;
+use crate::cli::table::{joined, optional, table};
+use crate::failure::Failure;
+use crate::units::{bytes, count, date_time};
+
+#[derive(Subcommand)]
+pub(crate) enum KmsCommand {
+    /// List the keys; "managed" (SSE-S3) and "default" appear when they are first used
+    #[command(visible_alias = "ls")]
+    List,
+    /// Count what is encrypted with a key, by scanning all objects
+    Usage(KeyArg),
+    /// Create a named key for SSE-KMS
+    Create(KeyArg),
+    /// Encrypt new objects with a new version of a key; existing objects stay readable
+    Rotate(KeyArg),
+    /// Disable a key; its objects cannot be read or written until it is enabled
+    Disable {
+        #[command(flatten)]
+        key: KeyArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Enable a disabled key
+    Enable(KeyArg),
+    /// Disable a key, and allow its deletion after a waiting period
+    ScheduleDeletion {
+        #[command(flatten)]
+        key: KeyArg,
+        /// Waiting period, from 7 to 30 days [default: 30]
+        #[arg(long)]
+        days: Option<u32>,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+    /// Cancel a scheduled deletion; the key stays disabled
+    CancelDeletion(KeyArg),
+    /// Delete a key after its waiting period; its objects can never be read again
+    Delete {
+        #[command(flatten)]
+        key: KeyArg,
+        #[command(flatten)]
+        confirmation: Confirmation,
+    },
+}
+
+#[derive(Args)]
+pub(crate) struct KeyArg {
+    /// Key name
+    #[arg(value_name = "KEY", value_parser = KmsKeyName::parse)]
+    name: KmsKeyName,
+}
+
+impl Run for KmsCommand {
+    fn run(self, session: &Session) -> Result<(), Failure> {
+        match self {
+            Self::List => list(session),
+            Self::Usage(KeyArg { name }) => usage(session, &name),
+            Self::Create(KeyArg { name }) => {
+                let key = session.call(&(), &CreateKmsKey { name: name.to_string() })?;
+                session.report(&key, &format!("Created key {name}."))
+            }
+            Self::Rotate(KeyArg { name }) => {
+                let key = session.call(&name, &RotateKmsKey {})?;
+                session.report(&key, &format!("Rotated key {name} to version {}.", key.versions))
+            }
+            Self::Disable { key: KeyArg { name }, confirmation } => {
+                confirm(session, confirmation, &name, "Disable")?;
+                let key = session.call(&name, &DisableKmsKey {})?;
+                session.report(&key, &format!("Disabled key {name}."))
+            }
+            Self::Enable(KeyArg { name }) => {
+                let key = session.call(&name, &EnableKmsKey {})?;
+                session.report(&key, &format!("Enabled key {name}."))
+            }
+            Self::ScheduleDeletion { key: KeyArg { name }, days, confirmation } => {
+                confirm(session, confirmation, &name, "Schedule the deletion of")?;
+                let key = session.call(&name, &ScheduleKmsKeyDeletion { days })?;
+                let date = optional(key.deletable_at.map(date_time));
+                let next = format!("From {date}, `coffer kms delete {name}` can delete it.");
+                session.report(&key, &format!("Disabled key {name}. {next}"))
+            }
+            Self::CancelDeletion(KeyArg { name }) => {
+                let key = session.call(&name, &CancelKmsKeyDeletion {})?;
+                let next = format!("It stays disabled until `coffer kms enable {name}`.");
+                session.report(&key, &format!("Canceled the deletion of key {name}. {next}"))
+            }
+            Self::Delete { key: KeyArg { name }, confirmation } => {
+                confirm(session, confirmation, &name, "Permanently delete")?;
+                session.call(&name, &DeleteKmsKey {})?;
+                session.report_deleted("key", name.as_str())
+            }
+        }
+    }
+}
+
+fn list(session: &Session) -> Result<(), Failure> {
+    let listed = session.call(&(), &ListKmsKeys {})?;
+    let row = |key: &KmsKey| {
+        let state = match key.state {
+            KmsKeyState::Enabled => "Enabled",
+            KmsKeyState::Disabled => "Disabled",
+            KmsKeyState::PendingDeletion => "Pending deletion",
+        };
+        [
+            key.name.clone(),
+            state.to_owned(),
+            key.versions.to_string(),
+            date_time(key.created_at),
+            optional(key.rotated_at.map(date_time)),
+            optional(key.deletable_at.map(date_time)),
+            joined(&key.default_of),
+        ]
+    };
+    let header = ["NAME", "STATE", "VERSIONS", "CREATED", "ROTATED", "DELETABLE", "DEFAULT OF"];
+    session.print(&listed, || table(header, listed.keys.iter().map(row)))
+}
+
+fn usage(session: &Session, name: &KmsKeyName) -> Result<(), Failure> {
+    let usage = session.call(name, &GetKmsKeyUsage {})?;
+    let row =
+        |used: &KmsKeyUse| [used.bucket.to_string(), used.versions.to_string(), bytes(used.bytes)];
+    session.print(&usage, || table(["BUCKET", "VERSIONS", "SIZE"], usage.buckets.iter().map(row)))
+}
+
+/// Asks before a change that makes objects unreadable, and says how many there are.
+fn confirm(
+    session: &Session,
+    confirmation: Confirmation,
+    name: &KmsKeyName,
+    verb: &str,
+) -> Result<(), Failure> {
+    confirmation.check_possible()?;
+    if !confirmation.is_needed() {
+        return Ok(());
+    }
+    let effect = match session.call(name, &GetKmsKeyUsage {}) {
+        Ok(usage) if usage.buckets.is_empty() => "No object is encrypted with it.".to_owned(),
+        Ok(usage) => format!(
+            "{} in {} cannot be read without it.",
+            count(usage.buckets.iter().map(|used| used.versions).sum(), "object version"),
+            joined(usage.buckets.iter().map(|used| &used.bucket))
+        ),
+        Err(error) if error.is_denied() => "Its objects cannot be read without it.".to_owned(),
+        Err(error) => return Err(error.into()),
+    };
+    confirmation.ask(&format!("{verb} key {name}? {effect}"))
+}
