@@ -152,12 +152,6 @@ impl AllowedOrigin {
     }
 }
 
-impl fmt::Display for AllowedOrigin {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
 impl FromStr for AllowedOrigin {
     type Err = InvalidAllowedOrigin;
 
