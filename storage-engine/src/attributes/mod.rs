@@ -87,12 +87,10 @@ pub(crate) async fn change(
     request: ChangeAttributes,
 ) -> Result<FoundAttributes, ObjectError> {
     let ChangeAttributes { bucket, key, version, expected, change } = request;
-    // On a full drive a lock must still be lifted to free space, and extended before it lapses.
-    let store = if change.is_of_lock() { store.urgent() } else { store.clone() };
     for _ in 0..ATTEMPTS {
-        let target = find::target(&store, &bucket)?;
+        let target = find::target(store, &bucket)?;
         if change.is_of_lock() {
-            target.check_lock(&store, change.retention())?;
+            target.check_lock(store, change.retention())?;
         }
         let found = find::version(&target, &key, version)?;
         let (id, position, group) = (found.id(), found.seq, target.group);

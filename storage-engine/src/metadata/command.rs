@@ -502,7 +502,7 @@ impl Command {
         }
     }
 
-    /// Whether the command only removes, and so may use the reserve of a full drive.
+    /// Whether the command may use the reserve of a full drive: it removes, or decides what can be.
     pub fn frees_space(&self) -> bool {
         match self {
             Self::SealBucket { .. }
@@ -521,6 +521,8 @@ impl Command {
             | Self::AdvanceFeed { .. }
             | Self::TrimAudit { .. }
             | Self::CloseFeed { .. } => true,
+            // A lock must be lifted before space can be freed, and extended before it lapses.
+            Self::SetAttribute(set) => set.change.is_of_lock(),
             Self::Lifecycle(command) => command.frees_space(),
             Self::Audited(_, command) => command.frees_space(),
             Self::PutDocument { bytes, .. } => bytes.is_none(),
@@ -537,7 +539,6 @@ impl Command {
             | Self::RestoreVersion(_)
             | Self::Extended(_)
             | Self::SetBucket { .. }
-            | Self::SetAttribute(_)
             | Self::OpenFeed { .. } => false,
         }
     }

@@ -5,6 +5,7 @@
 
 mod attributes;
 mod extents;
+mod lifecycle;
 mod names;
 mod parts;
 mod versions;
@@ -78,6 +79,7 @@ pub(crate) fn check_group(view: &IndexView) -> Result<Findings, MetadataError> {
     }
     versions::check(&mut walk)?;
     attributes::check(&mut walk)?;
+    lifecycle::check(&mut walk)?;
     parts::check(&mut walk)?;
     check_counters(&mut walk)?;
     extents::check(&mut walk)?;
