@@ -33,8 +33,8 @@ struct Arguments {
     /// Drives fail, return, join and leave. A store begins with so many, such as `2` or `1..8`.
     #[arg(long, value_parser = drives, conflicts_with = "rot")]
     drives: Option<RangeInclusive<u64>>,
-    /// Runs scenarios with full or changing drives instead of random operations: `all`, or some
-    /// of full, copy-on-write, grow, rot-drain, catch-up, spanning and outage, separated by commas.
+    /// Runs scenarios instead of random operations: `all`, or some of full, copy-on-write, grow,
+    /// rot-drain, catch-up, spanning, outage and retention, separated by commas.
     /// The seed picks one of them.
     #[arg(long, value_parser = scenarios, conflicts_with_all = ["rot", "drives", "places", "until_cuts"])]
     scenario: Option<Scenarios>,

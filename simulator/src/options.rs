@@ -63,11 +63,13 @@ pub enum Scenario {
     Spanning,
     /// A failure within the parity stops writes, and drives are added.
     Outage,
+    /// Lifecycle rules and object locks, while the clock jumps ahead and back.
+    Retention,
 }
 
 impl Scenario {
     /// Every scenario.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Full,
         Self::CopyOnWrite,
         Self::Grow,
@@ -75,6 +77,7 @@ impl Scenario {
         Self::CatchUp,
         Self::Spanning,
         Self::Outage,
+        Self::Retention,
     ];
 
     /// Its name on the command line.
@@ -87,6 +90,7 @@ impl Scenario {
             Self::CatchUp => "catch-up",
             Self::Spanning => "spanning",
             Self::Outage => "outage",
+            Self::Retention => "retention",
         }
     }
 

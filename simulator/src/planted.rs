@@ -48,10 +48,12 @@ pub const DRIVE_BUGS: [PlantedBug; 11] = [
 ];
 
 /// Those that take a scenario.
-pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 3] = [
+pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 5] = [
     (PlantedBug::StaleLayoutCommitted, Scenario::Spanning),
     (PlantedBug::DrainWithoutVerifying, Scenario::RotDrain),
     (PlantedBug::FreeSegmentsKept, Scenario::Full),
+    (PlantedBug::ExpiryByClockAlone, Scenario::Retention),
+    (PlantedBug::RetentionByClockAlone, Scenario::Retention),
 ];
 
 /// Every bug.

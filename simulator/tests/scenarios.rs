@@ -1,4 +1,4 @@
-//! Scenarios with full and changing drives. `make test` and `make soak` run many more seeds.
+//! Scenarios with full and changing drives, and with wrong clocks. `make test` and `make soak` run many more seeds.
 
 use coffer_simulator::{RunOptions, RunReport, Scenario, run};
 
@@ -55,5 +55,14 @@ fn a_full_store_accepts_deletes() {
 fn a_copy_on_write_store_returns_space_and_accepts_writes_again() {
     for seed in [197, 526, 603, 624, 757, 883] {
         assert_passes(Scenario::CopyOnWrite, seed, "store filled");
+    }
+}
+
+#[test]
+fn versions_expire_on_time_and_locks_hold_while_the_clock_jumps() {
+    let report = play(Scenario::Retention, 1);
+    assert_eq!(report.failure, None);
+    for event in ["clock jumped", "version expired", "version deleted", "locked version kept"] {
+        assert!(report.drive_events.contains_key(event), "no {event:?}");
     }
 }

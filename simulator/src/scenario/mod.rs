@@ -4,13 +4,14 @@
 //! the parity, the sizes, the order and timing of the steps, and the power cuts in between.
 //!
 //! ```text
-//! space, drives (outlines) ─► rig: starts, power cuts, loss of drives ─► site: volumes, faults
-//!                              └─► process: requests ─► ledger: what each key may hold
+//! outlines ─► rig: starts, power cuts, loss of drives ─► site: volumes, faults
+//!              └─► process: requests ─► ledger: what each key may hold
 //! ```
 
 mod drives;
 mod ledger;
 mod process;
+mod retention;
 mod rig;
 mod site;
 mod space;
@@ -39,6 +40,7 @@ fn play(scenario: Scenario, rig: &mut Rig) -> Checked {
         Scenario::CatchUp => drives::failure_during_catch_up(rig),
         Scenario::Spanning => uploads::span_changes(rig),
         Scenario::Outage => drives::outage(rig),
+        Scenario::Retention => retention::clock_jumps(rig),
     }
 }
 

@@ -59,7 +59,7 @@ pub(super) struct Process {
     pub(super) site: Rc<Site>,
 }
 
-fn bucket_name(name: &str) -> BucketName {
+pub(super) fn bucket_name(name: &str) -> BucketName {
     BucketName::parse(name).expect("a valid name")
 }
 
@@ -73,7 +73,7 @@ pub(super) fn object_key(key: &str) -> ObjectKey {
 }
 
 /// An error with its causes.
-fn describe(error: &(dyn std::error::Error + 'static)) -> String {
+pub(super) fn describe(error: &(dyn std::error::Error + 'static)) -> String {
     let chain = std::iter::successors(Some(error), |error| error.source());
     chain.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }

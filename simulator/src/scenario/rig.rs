@@ -127,6 +127,14 @@ impl Rig {
         self.run(async move { step(&process).await }).expect("no fault is aimed")
     }
 
+    /// Runs steps, and the starts that they need, without any power cut.
+    pub(super) fn without_cuts<T>(&mut self, steps: impl FnOnce(&mut Self) -> T) -> T {
+        let cuts = std::mem::take(&mut self.cuts_left);
+        let done = steps(self);
+        self.cuts_left = cuts;
+        done
+    }
+
     fn aim(&mut self, place: Place) {
         if self.cuts_left > 0 && self.site.chance(1, 3) {
             let bits = self.site.between(0, if place == Place::Anywhere { 11 } else { 6 });

@@ -236,7 +236,7 @@ impl Process {
     }
 
     /// Fills the store again and again, until compaction finds no more space either.
-    async fn fill_completely(&self) -> Checked {
+    pub(super) async fn fill_completely(&self) -> Checked {
         loop {
             let before = self.site.ledger.borrow().acknowledged;
             self.fill("large/", u64::MAX, Site::large_blob).await?;
@@ -299,7 +299,7 @@ impl Process {
     }
 
     /// Deletes the objects with a prefix, except for about `kept` percent of them.
-    async fn delete_most(&self, prefix: &str, kept: u64) -> Checked {
+    pub(super) async fn delete_most(&self, prefix: &str, kept: u64) -> Checked {
         self.site.note(format!("delete {} % of {prefix:?}", 100 - kept));
         if kept == 0 && self.site.chance(1, 2) {
             if self.wait(DELETE_TIME, async || self.drop_prefix(prefix).await).await? {

@@ -359,8 +359,8 @@ pub(super) fn bucket_failure(error: BucketError) -> Answer<BucketReply> {
         BucketError::Exists { .. } => Answer::Wrong("another owner".into()),
         BucketError::NotEmpty(_) => Answer::Reply(BucketReply::NotEmpty),
         BucketError::NoSuchMoment(_) => Answer::Reply(BucketReply::NoSuchMoment),
-        error @ BucketError::TooManyDrops(_) => Answer::Wrong(error.to_string()),
         BucketError::Metadata(error) => metadata_failure(&error),
+        error => Answer::Wrong(error.to_string()),
     }
 }
 

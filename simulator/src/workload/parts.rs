@@ -11,7 +11,9 @@ use coffer_storage_engine::multipart::{
 };
 use coffer_storage_engine::object::copy::{CopyDone, CopySource, CopyTarget, NewMetadata};
 use coffer_storage_engine::object::list::ListEntry;
-use coffer_storage_engine::object::{ObjectError, ReadCondition, TagCondition, WriteOptions};
+use coffer_storage_engine::object::{
+    ObjectError, ReadCondition, ReadOptions, TagCondition, WriteOptions,
+};
 use coffer_types::{BucketName, PartNumber, UploadId};
 
 use super::body::{Ending, SimBody};
@@ -242,6 +244,7 @@ impl Client {
             key: object_key(&copy.key),
             version: copy.version,
             condition: ReadCondition { if_match: Some(tag), ..ReadCondition::default() },
+            options: ReadOptions::default(),
         };
         let done = match (&copy.target, action) {
             (CopyTo::Object { key, number, condition }, BucketAction::Put { content, .. }) => {
