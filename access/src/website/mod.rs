@@ -3,6 +3,7 @@
 //! A website grants no access: visitors are anonymous, and see only what is public. The limits are
 //! those of Amazon S3. The order of fields and variants is on disk.
 
+mod absence;
 mod validate;
 
 use std::str::FromStr;

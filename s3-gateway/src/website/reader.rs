@@ -5,6 +5,7 @@ use std::sync::Arc;
 use coffer_access::action;
 use coffer_storage_engine::bucket::BucketInfo;
 use coffer_storage_engine::object::{ObjectError, VersionInfo};
+use coffer_types::ObjectKey;
 use hyper::header::{
     HeaderMap, HeaderName, IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH, IF_RANGE,
     IF_UNMODIFIED_SINCE, LOCATION, RANGE,
@@ -79,7 +80,7 @@ impl<'a> Reader<'a> {
         Ok(response)
     }
 
-    /// Websites differ from the API in two ways. A missing key that would be public is a 404 even
+    /// Websites differ from the API in two ways. A missing key that could be public is a 404 even
     /// without permission to list, and an object's redirect precedes ranges and conditions.
     async fn reconsider(&self, key: &str, failure: Failure) -> Result<Response<Body>, Failure> {
         use Code::{AccessDenied, InvalidRange, NotModified, PreconditionFailed};
@@ -94,9 +95,17 @@ impl<'a> Reader<'a> {
                 convert::add_stored(&mut stored, &info.headers);
                 object_redirect(&stored).ok_or(failure)
             }
+            None if failure.code == AccessDenied && self.is_missing_despite_acls(key) => {
+                Err(Failure::of(Code::NoSuchKey))
+            }
             _ => Err(failure),
         }
         .map_err(|failure| failure.about_key(key))
+    }
+
+    fn is_missing_despite_acls(&self, key: &str) -> bool {
+        let is_missing = |key| self.api.access.is_missing_from_website(&self.bucket.into(), &key);
+        ObjectKey::parse(key.to_owned()).is_ok_and(is_missing)
     }
 
     /// Looks a key up; `None` if it is not public.

@@ -118,6 +118,18 @@ class Sites(WebCase):
         self.assertEqual(denied.status, 403)
         self.assertIn(b"<li>Code: AccessDenied</li>", denied.body)
 
+    def test_objects_that_are_public_by_their_acls(self):
+        ownership = {"Rules": [{"ObjectOwnership": "ObjectWriter"}]}
+        self.s3.put_bucket_ownership_controls(Bucket=self.bucket, OwnershipControls=ownership)
+        self.configure(INDEX)
+        self.assertEqual(self.visit("/missing").status, 403)
+        self.s3.delete_public_access_block(Bucket=self.bucket)
+        self.put("a/index.html", b"public", ACL="public-read")
+        self.put("private")
+        self.assert_page("/a/", 200, "public")
+        self.assert_redirect("/a", 302, "/a/")
+        self.assertEqual([self.visit(path).status for path in ["/private", "/missing"]], [403, 404])
+
     def test_ranges_conditions_and_cors(self):
         self.publish(INDEX | ERROR, "index.html", "error.html")
         partial = self.visit("/", {"Range": "bytes=0-4"})
