@@ -13,7 +13,7 @@ use coffer_access::share::Shares;
 use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
 use coffer_connectors::endpoint::Endpoint;
 use coffer_http_common::budget::Budget;
-use coffer_mgmt_api::{Place, Setting};
+use coffer_mgmt_api::{Place, ServerDefaults, Setting};
 use coffer_mgmt_server::{Api, BrowserState, ManagementApi};
 use coffer_package_registries::{Outcome, Registries, RegistriesConfig};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
@@ -31,7 +31,7 @@ use crate::host::address_file::Endpoints;
 use crate::host::{credentials, memory, open_files};
 use crate::http::body::{RequestBody, ResponseBody};
 use crate::observability::access_log::{ErrorCode, Operation};
-use crate::observability::health::{Lifecycle, Vitals};
+use crate::observability::health::{BucketActivity, Lifecycle, Vitals};
 use crate::observability::overview::Overviews;
 use crate::observability::process::{Maintenance, ServerProcess};
 use crate::observability::traffic::Counters;
@@ -56,6 +56,8 @@ pub(crate) struct OpenStore {
     audit: Arc<Audit>,
     /// The settings as the console shows them.
     settings: Vec<Setting>,
+    /// What applies to buckets without settings of their own.
+    defaults: ServerDefaults,
     /// Users, sessions and access keys.
     pub(crate) people: People,
     /// The root account.
@@ -74,13 +76,16 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let (engine, report) = Engine::open(engine_config(settings), system_world())
         .await
         .map_err(|error| Failure::of_start(&error))?;
+    configure_buckets(&engine, settings).await?;
     engine.start_scrubbing(settings.scrub_every);
     warn_of_shared_devices(&engine);
     // Without a start, nothing could be deleted from a full drive.
     let (access, root_key) = accounts(settings, &engine.urgent(), &report).await?;
     let store = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
+    store.start_lifecycle();
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
-    people.block_new_buckets(settings.block_public_access);
+    people.block_new_buckets(settings.buckets.block_public_access);
+    people.set_default_ownership(settings.buckets.object_ownership);
     let root = access.root().expect("`accounts` ensures that there is one").id;
     let config = gateway_config(settings)?;
     let of_registries = registries_config(settings, &config);
@@ -96,6 +101,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
     let jobs = Jobs::load(engine.clone(), Arc::clone(&access), system_world());
     let jobs = jobs.map_err(|error| Failure::from_error(&error))?;
+    let defaults = server_defaults(settings);
     let settings = settings.shown.clone();
     let set = settings.iter().filter(|setting| setting.source.is_some());
     let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
@@ -112,12 +118,40 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
         shares,
         audit,
         settings,
+        defaults,
         people,
         root,
         root_key,
         report,
         took: begun.elapsed(),
     })
+}
+
+/// Passes on the settings that the engine applies to all buckets.
+async fn configure_buckets(engine: &Engine, settings: &Settings) -> Result<(), Failure> {
+    if let Some(day) = settings.buckets.lifecycle_day
+        && let Err(error) = engine.set_lifecycle_day(day).await
+    {
+        // The setting is the cause to report, whether or not the store closes cleanly.
+        let _ = engine.close().await;
+        return Err(Failure::from_error(&error));
+    }
+    engine.encrypt_by_default(settings.buckets.encrypt_by_default);
+    if settings.buckets.encrypt_by_default && settings.store_key.is_none() {
+        tracing::warn!(
+            "encryption.by_default is on, but the store key is on the drives, so a stolen drive \
+             can be decrypted: move store.key off the drives and set store_key_file"
+        );
+    }
+    Ok(())
+}
+
+fn server_defaults(settings: &Settings) -> ServerDefaults {
+    ServerDefaults {
+        cors_origins: settings.buckets.cors_origins.clone(),
+        website_domains: settings.website_domains.clone(),
+        encrypts: settings.buckets.encrypt_by_default,
+    }
 }
 
 fn warn_of_shared_devices(engine: &Engine) {
@@ -216,6 +250,13 @@ fn gateway_config(settings: &Settings) -> Result<GatewayConfig, Failure> {
     for domain in &settings.domains {
         config.base_domains.push(domain.parse().map_err(|error| Failure::from_error(&error))?);
     }
+    for domain in &settings.website_domains {
+        config.website_domains.push(domain.parse().map_err(|error| Failure::from_error(&error))?);
+    }
+    for origin in &settings.buckets.cors_origins {
+        config.cors_origins.push(origin.parse().map_err(|error| Failure::from_error(&error))?);
+    }
+    config.allow_insecure_customer_keys = settings.buckets.allow_insecure_customer_keys;
     Ok(config)
 }
 
@@ -226,7 +267,7 @@ fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> Registries
         names.extend(settings.s3_url.iter().map(|url| url.host.to_ascii_lowercase()));
     }
     let (budget, url) = (Arc::clone(&gateway.budget), gateway.url.clone());
-    let (world, domains) = (system_world(), settings.domains.clone());
+    let (world, domains) = (system_world(), settings.bucket_domains());
     RegistriesConfig { budget, world, names, url, domains, keep_deleted, keep_unused }
 }
 
@@ -280,8 +321,13 @@ impl OpenStore {
     ) -> (ManagementApi, Maintenance) {
         let (clock, engine) = (Arc::new(SystemClock::new()), self.engine.clone());
         let overviews = Overviews::new(engine, self.root, Arc::clone(lifecycle), &*clock);
-        let process =
-            ServerProcess::new(overviews, self.settings.clone(), Arc::clone(lifecycle), requests);
+        let process = ServerProcess::new(
+            overviews,
+            self.settings.clone(),
+            self.defaults.clone(),
+            Arc::clone(lifecycle),
+            requests,
+        );
         let process = Arc::new(process);
         let maintenance =
             Maintenance::begin(Arc::clone(&process), Arc::clone(&self.audit), self.engine.clone());
@@ -311,7 +357,12 @@ impl OpenStore {
     pub(crate) fn vitals(&self) -> Vitals {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
         let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
+        let counting = self.engine.clone();
         Vitals {
+            bucket_activity: Box::new(move || BucketActivity {
+                lifecycle: counting.lifecycle_counters(),
+                encryption: counting.encryption_counters(),
+            }),
             backup: Box::new(move || backups.health()),
             jobs: Box::new(move || jobs.stats()),
             failure: Box::new(move || failing.failure()),

@@ -359,7 +359,7 @@ fn s3_handler_config(
     client_resolver: &Arc<ClientResolver>,
 ) -> S3HandlerConfig {
     S3HandlerConfig {
-        domains: settings.domains.clone(),
+        domains: settings.bucket_domains(),
         header_bytes: settings.limits.header_bytes,
         body_limits: settings.limits.body_limits(),
         first_request: SystemRand.next_u64(),

@@ -8,6 +8,7 @@
 
 mod access_key;
 mod backup;
+mod buckets;
 mod env;
 mod error;
 mod file;

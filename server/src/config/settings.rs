@@ -11,6 +11,7 @@ use coffer_types::Network;
 use zeroize::Zeroizing;
 
 use super::BackupSettings;
+use super::buckets::BucketSettings;
 
 /// Certificate and key of the listeners.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,8 +106,10 @@ pub(crate) struct Settings {
     pub(crate) domains: Vec<String>,
     /// The public URL of the S3 port, if it differs from the address where S3 is served.
     pub(crate) s3_url: Option<Endpoint>,
-    /// Whether new buckets block public access.
-    pub(crate) block_public_access: bool,
+    /// Domains whose subdomains name the websites of buckets.
+    pub(crate) website_domains: Vec<String>,
+    /// What applies to all buckets.
+    pub(crate) buckets: BucketSettings,
     /// Where health, metrics and the status page are served.
     pub(crate) management_listen: SocketAddr,
     /// The public URL of the management port, if it differs from the address where that port is
@@ -138,4 +141,11 @@ pub(crate) struct Settings {
     pub(crate) shown: Vec<coffer_mgmt_api::Setting>,
     /// Accounts to create at startup.
     pub(crate) bootstrap_accounts: Vec<BootstrapAccount>,
+}
+
+impl Settings {
+    /// All domains whose subdomains name a bucket. On those hosts, every path is a key.
+    pub(crate) fn bucket_domains(&self) -> Vec<String> {
+        [&self.domains[..], &self.website_domains].concat()
+    }
 }

@@ -104,8 +104,40 @@ pub(crate) const SETTINGS: &[Setting] = &[
              listen address, and `Location` the host of the request.",
     ),
     one("s3.block_public_access", None, "true")
-        .about("Block public policies on new buckets")
+        .about("Block public policies and ACLs on new buckets")
         .details("As on Amazon S3, the owner can change this for each bucket."),
+    one("s3.object_ownership", None, "BucketOwnerEnforced")
+        .about("Object ownership of new buckets, which enables or disables ACLs")
+        .details(
+            "`BucketOwnerEnforced` disables ACLs; `BucketOwnerPreferred` and `ObjectWriter` enable \
+             them. Applications that send `public-read` also need `s3.block_public_access = \
+             false`. Existing buckets keep their ownership.",
+        ),
+    many("s3.cors_origins", None).about("Origins that browsers may call the S3 API from").details(
+        "For buckets without a CORS configuration of their own. Each is `*`, or a scheme and \
+             host such as `https://app.example.com`, with at most one `*`. Requests still need \
+             permission.",
+    ),
+    many("s3.website_domains", None).about("Base domains of static websites").details(
+        "With `sites.example.com`, the host `blog.sites.example.com` serves the website of the \
+         bucket `blog` on the S3 port. They must not overlap `s3.domains`.",
+    ),
+    one("s3.allow_insecure_customer_keys", None, "false")
+        .about("Accept customer-provided encryption keys (SSE-C) over plain HTTP")
+        .details(
+            "The key is in a header of each request, so anyone on the network can read it. Behind \
+             a proxy that terminates TLS, set `trusted_proxies` instead.",
+        ),
+    one("encryption.by_default", None, "false")
+        .about("Encrypt new objects in all buckets (SSE-S3)")
+        .details(
+            "It applies where neither the request nor the bucket selects an encryption. Existing \
+             objects stay as they are. Encrypted objects cannot be read without the store key.",
+        ),
+    one("lifecycle.day", None, "").about("Length of a day in lifecycle rules, for tests").details(
+        "For example `2 s`. Only a store that was created with this value accepts it. It never \
+         shortens an object lock.",
+    ),
     one("management.listen", Some("--management-listen"), "127.0.0.1:9001")
         .about("Listen address of the console, management API and probes")
         .details(

@@ -150,6 +150,29 @@ fn everything_can_be_set_in_every_layer() {
 }
 
 #[test]
+fn settings_for_all_buckets_are_checked() {
+    let case = Case::new("[s3]\ndomains = [\"s3.test\"]\n");
+    let env = [
+        ("COFFER_S3_WEBSITE_DOMAINS", "sites.test"),
+        ("COFFER_S3_CORS_ORIGINS", "https://a.test, https://*.b.test"),
+        ("COFFER_LIFECYCLE_DAY", "2 s"),
+    ];
+    let settings = case.load(&env, &[]).expect("valid").settings;
+    assert_eq!(settings.bucket_domains(), ["s3.test", "sites.test"]);
+    assert_eq!(settings.buckets.cors_origins.len(), 2);
+    assert_eq!(settings.buckets.lifecycle_day, Some(Duration::from_secs(2)));
+    for wrong in [
+        ("COFFER_S3_WEBSITE_DOMAINS", "sites.s3.test"),
+        ("COFFER_S3_CORS_ORIGINS", "a.test"),
+        ("COFFER_S3_OBJECT_OWNERSHIP", "Everybody"),
+        ("COFFER_LIFECYCLE_DAY", "2 d"),
+    ] {
+        assert!(case.load(&[wrong], &[]).is_err(), "{wrong:?}");
+    }
+    assert!(case.load(&[env[0], ("COFFER_S3_URL", "https://api.sites.test")], &[]).is_err());
+}
+
+#[test]
 fn names_and_proxies_are_understood() {
     let case = Case::new(
         "trusted_proxies = [\"10.0.0.0/8\", \"fd00::1\"]\n[s3]\nurl = \"https://s3.example.com/\"\n\

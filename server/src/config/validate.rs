@@ -15,6 +15,7 @@ use coffer_types::{AccountId, AccountName, Network, nearest};
 use tracing_subscriber::EnvFilter;
 use zeroize::Zeroizing;
 
+use super::buckets::BucketSettings;
 use super::env::SecretVariables;
 use super::error::{LOG_LEVELS, ValueError};
 use super::file::WrittenAccount;
@@ -42,6 +43,10 @@ pub(super) fn settings(
         None => root(&mut layers, secrets),
     };
     let management_url = layers.optional("management.url", value::url);
+    let s3_domains = domains(&mut layers, "s3.domains", &[]);
+    let website_domains = domains(&mut layers, "s3.website_domains", &s3_domains);
+    let s3_url = layers.optional("s3.url", value::url);
+    check_url_is_no_website(&mut layers, s3_url.as_ref(), &website_domains);
     let settings = Settings {
         drives: layers.paths("drives"),
         overridden_drives: layers.overridden_paths("drives"),
@@ -55,9 +60,10 @@ pub(super) fn settings(
         root_key_file,
         s3_listen: layers.value("s3.listen", value::address),
         region: layers.optional("s3.region", region),
-        domains: domains(&mut layers),
-        s3_url: layers.optional("s3.url", value::url),
-        block_public_access: layers.value("s3.block_public_access", value::switch),
+        website_domains,
+        domains: s3_domains,
+        s3_url,
+        buckets: BucketSettings::parse(&mut layers),
         management_listen: layers.value("management.listen", value::address),
         management_names: names(&mut layers, "management.names", management_url.as_ref()),
         packages: PackageSettings {
@@ -272,27 +278,44 @@ fn region(text: &str) -> Result<String, ValueError> {
     }
 }
 
-fn domains(layers: &mut Layers) -> Vec<String> {
-    let origin = layers.origin("s3.domains");
-    let written = layers.written("s3.domains").map(|entry| entry.texts.clone()).unwrap_or_default();
+/// A list of base domains. A host must belong to one domain only, also among those in `taken`.
+fn domains(layers: &mut Layers, key: &'static str, taken: &[String]) -> Vec<String> {
+    let origin = layers.origin(key);
+    let written = layers.written(key).map(|entry| entry.texts.clone()).unwrap_or_default();
     let label = |label: &str| {
         !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
     };
     let mut domains: Vec<String> = Vec::new();
     for text in written {
         let domain = text.to_ascii_lowercase();
-        let under = |a: &str, b: &str| a.strip_suffix(b).is_some_and(|rest| rest.ends_with('.'));
+        let overlaps = |d: &String| *d == domain || is_below(d, &domain) || is_below(&domain, d);
         if !domain.split('.').all(label) {
-            let text = format!("s3.domains: {text:?} is not a domain such as s3.example.com");
+            let text = format!("{key}: {text:?} is not a domain such as s3.example.com");
             layers.problem(origin.clone(), text);
-        } else if domains.iter().any(|d| *d == domain || under(d, &domain) || under(&domain, d)) {
-            let text = format!("s3.domains: {text:?} overlaps another one: keep one of them");
+        } else if taken.iter().any(overlaps) {
+            let text = format!("{key}: {text:?} overlaps s3.domains: use a separate domain");
+            layers.problem(origin.clone(), text);
+        } else if domains.iter().any(overlaps) {
+            let text = format!("{key}: {text:?} overlaps another one: keep one of them");
             layers.problem(origin.clone(), text);
         } else {
             domains.push(domain);
         }
     }
     domains
+}
+
+fn is_below(host: &str, domain: &str) -> bool {
+    host.strip_suffix(domain).is_some_and(|rest| rest.ends_with('.'))
+}
+
+/// Every request to such a URL would be answered as one to a website.
+fn check_url_is_no_website(layers: &mut Layers, url: Option<&Endpoint>, domains: &[String]) {
+    let Some(host) = url.map(|url| url.host.to_ascii_lowercase()) else { return };
+    if let Some(domain) = domains.iter().find(|domain| is_below(&host, domain)) {
+        let text = format!("s3.url: {host} is below the website domain {domain}: use another host");
+        layers.problem(layers.origin("s3.url"), text);
+    }
 }
 
 fn names(layers: &mut Layers, key: &'static str, url: Option<&Endpoint>) -> Vec<String> {

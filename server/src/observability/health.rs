@@ -27,6 +27,8 @@ use coffer_access::job::JobStats;
 use coffer_mgmt_api::Drives;
 use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
+use coffer_storage_engine::keys::EncryptionCounters;
+use coffer_storage_engine::lifecycle::LifecycleCounters;
 use coffer_types::Timestamp;
 use hyper::{Response, StatusCode};
 use serde::{Serialize, Serializer};
@@ -54,10 +56,19 @@ pub(crate) struct Vitals {
     pub(crate) backup: Box<dyn Fn() -> BackupHealth + Send + Sync>,
     /// Totals of the jobs on objects.
     pub(crate) jobs: Box<dyn Fn() -> JobStats + Send + Sync>,
+    /// What bucket settings have done.
+    pub(crate) bucket_activity: Box<dyn Fn() -> BucketActivity + Send + Sync>,
     /// What the start found.
     pub(crate) report: StartReport,
     /// How long the start took.
     pub(crate) start_took: Duration,
+}
+
+/// What lifecycle rules and encryption have done since the start.
+#[derive(Default)]
+pub(crate) struct BucketActivity {
+    pub(crate) lifecycle: LifecycleCounters,
+    pub(crate) encryption: EncryptionCounters,
 }
 
 /// The state of this process, from its start to its end.
@@ -270,6 +281,11 @@ impl Lifecycle {
         self.vitals.get().map(|vitals| (vitals.jobs)())
     }
 
+    /// What bucket settings have done, once the engine is open.
+    pub(crate) fn bucket_activity(&self) -> Option<BucketActivity> {
+        self.vitals.get().map(|vitals| (vitals.bucket_activity)())
+    }
+
     /// Collects everything.
     pub(crate) fn health(&self) -> Health {
         let vitals = self.vitals.get();
@@ -398,6 +414,7 @@ pub(crate) mod tests {
             failure: Box::new(|| None),
             backup: Box::new(BackupHealth::default),
             jobs: Box::new(JobStats::default),
+            bucket_activity: Box::new(BucketActivity::default),
             report: StartReport { replayed_commands: 42, damage, ..StartReport::default() },
             start_took: Duration::from_millis(7),
         }

@@ -25,8 +25,8 @@ pub(crate) fn begin(
     log: &StreamWriter,
 ) -> Result<(), TryInitError> {
     // The protocol library logs every rejected request as an error, and the access log has them
-    // already.
-    let filter = EnvFilter::new(format!("s3s=off,{level}"));
+    // already. Its signature module logs strings to sign, which can contain a customer key.
+    let filter = EnvFilter::new(format!("s3s=off,{level},s3s::ops::signature=off"));
     let lines = log.clone();
     let lines = fmt::layer().with_writer(move || lines.clone());
     match format {

@@ -1,5 +1,7 @@
 //! Metrics for Prometheus: requests by operation, connections, and the engine's own.
 
+mod buckets;
+
 use std::fmt::{self, Debug};
 use std::sync::Arc;
 use std::time::Duration;
@@ -187,6 +189,10 @@ impl Collector for EngineCollector {
             writer.gauge("jobs_running", "Object jobs that are running", jobs.running)?;
             writer.counter("job_objects", "Objects that jobs processed successfully", jobs.done)?;
             writer.counter("job_failures", "Objects that jobs failed to process", jobs.failed)?;
+        }
+        if let Some(activity) = self.0.bucket_activity() {
+            writer.lifecycle(&activity.lifecycle)?;
+            writer.encryption(&activity.encryption)?;
         }
         if let Some(backup) = self.0.backup() {
             writer.gauge(

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use coffer_access::{Audit, Authorized, Server, action};
-use coffer_mgmt_api::{ListMetrics, Metrics, Overview, Setting, Settings};
+use coffer_mgmt_api::{ListMetrics, Metrics, Overview, ServerDefaults, Setting, Settings};
 use coffer_mgmt_server::Process;
 use coffer_runtime::SystemClock;
 use coffer_storage_engine::Engine;
@@ -26,6 +26,7 @@ const LAST_WRITES: Duration = Duration::from_secs(3);
 pub(crate) struct ServerProcess {
     overviews: Overviews,
     settings: Vec<Setting>,
+    defaults: ServerDefaults,
     lifecycle: Arc<Lifecycle>,
     requests: Arc<Counters>,
     clock: SystemClock,
@@ -36,6 +37,7 @@ impl ServerProcess {
     pub(crate) fn new(
         overviews: Overviews,
         settings: Vec<Setting>,
+        defaults: ServerDefaults,
         lifecycle: Arc<Lifecycle>,
         requests: Arc<Counters>,
     ) -> Self {
@@ -45,6 +47,7 @@ impl ServerProcess {
         Self {
             overviews,
             settings,
+            defaults,
             lifecycle,
             requests,
             clock,
@@ -90,6 +93,10 @@ impl ServerProcess {
 impl Process for ServerProcess {
     fn is_ephemeral(&self) -> bool {
         self.lifecycle.is_ephemeral
+    }
+
+    fn server_defaults(&self) -> ServerDefaults {
+        self.defaults.clone()
     }
 
     fn overview(&self, _: &Authorized<action::GetOverview, Server>) -> Overview {

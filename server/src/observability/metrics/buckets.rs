@@ -1,0 +1,65 @@
+//! Metrics of what bucket settings do: lifecycle rules and encryption.
+
+use std::fmt;
+
+use coffer_storage_engine::keys::EncryptionCounters;
+use coffer_storage_engine::lifecycle::LifecycleCounters;
+use prometheus_client::encoding::EncodeMetric;
+use prometheus_client::metrics::MetricType;
+use prometheus_client::metrics::counter::ConstCounter;
+
+use super::MetricWriter;
+
+impl MetricWriter<'_, '_> {
+    pub(super) fn lifecycle(&mut self, counters: &LifecycleCounters) -> Result<(), fmt::Error> {
+        let removed = &counters.removed;
+        self.counters(
+            "lifecycle_removed",
+            "Objects, noncurrent versions, delete markers and uploads that lifecycle rules removed",
+            "kind",
+            &[
+                ("current", removed.current),
+                ("noncurrent", removed.noncurrent),
+                ("delete_marker", removed.markers),
+                ("upload", removed.uploads),
+            ],
+        )?;
+        self.counter(
+            "lifecycle_removed_bytes",
+            "Bytes that lifecycle rules removed",
+            removed.bytes,
+        )?;
+        let help = "Times that a version was due but kept because of its object lock";
+        self.counter("lifecycle_locked", help, counters.locked)?;
+        let help = "Steps of the lifecycle job that failed and are retried";
+        self.counter("lifecycle_failures", help, counters.failures)
+    }
+
+    pub(super) fn encryption(&mut self, counters: &EncryptionCounters) -> Result<(), fmt::Error> {
+        self.counter("encrypted_bytes", "Object bytes encrypted", counters.encrypted_bytes)?;
+        self.counter("decrypted_bytes", "Object bytes decrypted", counters.decrypted_bytes)?;
+        self.counters(
+            "encryption_failures",
+            "Reads and writes that failed for an unavailable key, a wrong customer key, or altered data",
+            "reason",
+            &[
+                ("key_unavailable", counters.unavailable_keys),
+                ("wrong_customer_key", counters.wrong_customer_keys),
+                ("authentication", counters.failed_frames),
+            ],
+        )
+    }
+
+    fn counters(
+        &mut self,
+        name: &str,
+        help: &str,
+        label: &str,
+        values: &[(&str, u64)],
+    ) -> Result<(), fmt::Error> {
+        let mut family = self.encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
+        values.iter().try_for_each(|&(which, value)| {
+            ConstCounter::new(value).encode(family.encode_family(&[(label, which)])?)
+        })
+    }
+}
