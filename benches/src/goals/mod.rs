@@ -12,9 +12,11 @@ mod browser_section;
 mod checksums_section;
 mod console_section;
 mod drives_section;
+mod encryption_section;
 mod engine_section;
 mod large_gets_section;
 mod large_puts_section;
+mod lifecycle_section;
 mod million_section;
 mod object_section;
 mod packages_section;
@@ -175,6 +177,10 @@ pub const GOALS: &[Goal] = &[
         AtMost(3.0),
         "us",
     ),
+    goal("encrypted-put-4k", "PUT 4 KiB with SSE-S3: times the server CPU", AtMost(1.15), "x"),
+    goal("encrypted-get-4k", "GET 4 KiB with SSE-S3: times the server CPU", AtMost(1.15), "x"),
+    goal("encrypted-put-8m", "PUT 8 MiB with SSE-S3: times the server CPU", AtMost(1.6), "x"),
+    goal("encrypted-get-8m", "GET 8 MiB with SSE-S3: times the server CPU", AtMost(1.6), "x"),
     goal("console-overview", "overview, 1 M objects, 5,000 buckets: server CPU", AtMost(1.0), "ms"),
     goal("console-objects", "a page of 200 objects: server CPU", AtMost(1.0), "ms"),
     goal("console-narrow", "the one bucket of a user among 5,000: server CPU", AtMost(10.0), "ms"),
@@ -191,6 +197,14 @@ pub const GOALS: &[Goal] = &[
         AtMost(1_000.0),
         "ms",
     ),
+    goal(
+        "lifecycle-1m",
+        "1 M objects expire under 10 rules: times the server CPU of DeleteObjects",
+        AtMost(1.0),
+        "x",
+    ),
+    goal("lifecycle-1m-scan", "the same, with rules that are set afterwards", AtMost(1.0), "x"),
+    goal("lifecycle-1m-memory", "the same: growth of resident memory", AtMost(64.0), "MB"),
     goal(
         "backup-large",
         "backup of 10 GiB in 100,000 objects: times the server CPU of reading them over S3",
@@ -356,19 +370,21 @@ impl Bench {
     /// Measures all that is wanted. A section that fails leaves its goals unmeasured.
     pub fn measure(&self) -> Report {
         let mut report = Report::new(|name| self.wants(name));
-        let sections: [(&str, &[&str], Section); 16] = [
+        let sections: [(&str, &[&str], Section); _] = [
             ("engine", engine_section::NAMES, engine_section::measure),
             ("objects", object_section::NAMES, object_section::measure),
             ("uploads", uploads_section::NAMES, uploads_section::measure),
             ("parts and copies", parts_section::NAMES, parts_section::measure),
             ("checksums", checksums_section::NAMES, checksums_section::measure),
             ("policies", policies_section::NAMES, policies_section::measure),
+            ("encryption", encryption_section::NAMES, encryption_section::measure),
             ("the console", console_section::NAMES, console_section::measure),
             ("the object browser", browser_section::NAMES, browser_section::measure),
             ("an earlier binary", before_section::NAMES, before_section::measure),
             ("GET of large objects", large_gets_section::NAMES, large_gets_section::measure),
             ("PUT of large objects", large_puts_section::NAMES, large_puts_section::measure),
             ("a million keys", million_section::NAMES, million_section::measure),
+            ("lifecycle", lifecycle_section::NAMES, lifecycle_section::measure),
             ("backups", backup_section::NAMES, backup_section::measure),
             ("packages", packages_section::NAMES, packages_section::measure),
             ("several drives", drives_section::NAMES, drives_section::measure),
@@ -409,12 +425,14 @@ mod tests {
             parts_section::NAMES,
             policies_section::NAMES,
             checksums_section::NAMES,
+            encryption_section::NAMES,
             console_section::NAMES,
             browser_section::NAMES,
             before_section::NAMES,
             large_gets_section::NAMES,
             large_puts_section::NAMES,
             million_section::NAMES,
+            lifecycle_section::NAMES,
             backup_section::NAMES,
             packages_section::NAMES,
             drives_section::NAMES,
