@@ -37,8 +37,8 @@ TEST_THREADS ?= $(shell echo $$(($(JOBS) + 1)))
 # runs: those for persisted bytes and cookies, and those for S3 requests.
 TEST_SEEDS           ?= 200
 TEST_DRIVE_SEEDS     ?= 80
-TEST_SCENARIO_SEEDS  ?= 42
-SOAK_SCENARIO_SEEDS  ?= 1400
+TEST_SCENARIO_SEEDS  ?= 48
+SOAK_SCENARIO_SEEDS  ?= 1600
 SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_ROT_SEEDS       ?= 100
 SOAK_CUTS            ?= 100000

@@ -55,6 +55,33 @@ class Restic(Command):
         self.restic("check", "--read-data")
         self.same_tree(self.path("tree"), self.restored("latest"))
 
+    def test_a_locked_bucket_keeps_what_an_intruder_prunes(self):
+        s3, bucket = client(), "restic-locked"
+        s3.create_bucket(Bucket=bucket, ObjectLockEnabledForBucket=True)
+        rule = {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 1}}
+        s3.put_object_lock_configuration(
+            Bucket=bucket, ObjectLockConfiguration={"ObjectLockEnabled": "Enabled", "Rule": rule}
+        )
+        self.environment["RESTIC_REPOSITORY"] = f"s3:{ENDPOINT}/{bucket}"
+        self.restic("init")
+        self.file("tree/file", 100_000)
+        self.restic("backup", self.path("tree"))
+        self.restic("forget", "--prune", json.loads(self.restic("snapshots", "--json"))[0]["id"])
+        self.assertEqual(listed_keys(s3, bucket, Prefix="data/"), [])
+
+        def named(rows):
+            return {"Objects": [{"Key": row["Key"], "VersionId": row["VersionId"]} for row in rows]}
+
+        listing = s3.list_object_versions(Bucket=bucket)
+        attempt = s3.delete_objects(
+            Bucket=bucket, Delete=named(listing["Versions"]), BypassGovernanceRetention=True
+        )
+        codes = [error["Code"] for error in attempt["Errors"]]
+        self.assertEqual(codes, ["AccessDenied"] * len(listing["Versions"]))
+        markers = [row for row in listing["DeleteMarkers"] if not row["Key"].startswith("locks/")]
+        s3.delete_objects(Bucket=bucket, Delete=named(markers))
+        self.same_tree(self.path("tree"), self.restored("latest"))
+
     def test_rot_is_found(self):
         self.environment["RESTIC_REPOSITORY"] = f"s3:{ENDPOINT}/restic-rot"
         self.restic("init")

@@ -18,7 +18,8 @@ pub struct Script {
 /// A script of `tests/clients/` with what it needs to reach `server` in its environment.
 pub fn client_script(name: &str, server: &Server) -> Script {
     let venv = installed("venv");
-    let script = client_program(&venv.join("bin/python"), server).arg(name);
+    // Scripts in subdirectories import `common` too.
+    let script = client_program(&venv.join("bin/python"), server).text("PYTHONPATH", ".").arg(name);
     script.env("AWS", &venv.join("bin/aws"))
 }
 

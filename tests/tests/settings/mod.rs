@@ -10,6 +10,5 @@ mod encryption;
 mod forms;
 mod lifecycle;
 mod lock;
-mod recipes;
 mod tags;
 mod website;

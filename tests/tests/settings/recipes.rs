@@ -1,1 +1,0 @@
-//! The recipes in `docs/buckets.md`.
