@@ -1,6 +1,6 @@
-//! Runs the upload commands of the README and of the getting-started guide as they are printed,
-//! replacing only the server's address and the directory for copies. Also checks that the links of
-//! all pages lead to files and headings.
+//! Runs the commands of the README, the getting-started guide and the bucket recipes as they are
+//! printed, replacing only the server's address and the directory for copies. Also checks that the
+//! links of all pages lead to files and headings.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -26,15 +26,34 @@ const PAGE_DIRECTORIES: [&str; 9] = [
 
 #[test]
 fn the_lines_of_the_first_upload_work_as_pasted() {
-    let output = run_section("README.md", "## First upload", 4);
+    let output = run_section("README.md", "## First upload", 4, "");
     let is_listed = |line: &str| line.starts_with("20") && line.ends_with(" README.md");
     assert!(output.lines().any(is_listed), "{output}");
 }
 
 #[test]
 fn the_uploads_of_the_guide_work_as_pasted() {
-    let output = run_section("docs/getting-started.md", "## Upload from the command line", 9);
+    let output = run_section("docs/getting-started.md", "## Upload from the command line", 9, "");
     assert_eq!(output.matches("HTTP/1.1 200").count(), 2, "{output}");
+}
+
+#[test]
+fn the_bucket_recipes_work_as_pasted() {
+    let config = "[s3]\nwebsite_domains = [\"sites.example.com\"]\n";
+    let output = run_section("docs/buckets.md", "## Recipes", 25, config);
+    // The trace of the commands is in the output too, so look for whole lines.
+    let has_line = |start: &str| {
+        output.lines().any(|line| line.trim().to_ascii_lowercase().starts_with(start))
+    };
+    for start in [
+        "<h1>hello</h1>",
+        "access-control-allow-origin: https://site.sites.example.com",
+        "\"mode\": \"compliance\"",
+        "\"expiry-date=",
+        "\"aws:kms\"",
+    ] {
+        assert!(has_line(start), "{start} in {output}");
+    }
 }
 
 #[test]
@@ -75,8 +94,9 @@ fn repository() -> PathBuf {
 }
 
 /// Runs the shell commands of a section against a new server, and returns their output. Fewer
-/// than `min_lines` commands means that some were not found.
-fn run_section(page: &str, section: &str, min_lines: usize) -> String {
+/// than `min_lines` commands means that some were not found. `config` is the server's
+/// `coffer.toml`.
+fn run_section(page: &str, section: &str, min_lines: usize, config: &str) -> String {
     let text = fs::read_to_string(repository().join(page)).expect("the page exists");
     let folder = tempfile::tempdir().expect("a folder");
     let at = |name: &str| folder.path().join(name);
@@ -89,7 +109,7 @@ fn run_section(page: &str, section: &str, min_lines: usize) -> String {
     fs::create_dir(at("tmp")).expect("ours");
 
     let launch = Launch { keys: None, json_log: false, ..Launch::on(&at("data")) };
-    let mut server = launch.start();
+    let mut server = launch.configured(config).start();
     let lines = lines_of(&text, section)
         .replace("http://127.0.0.1:9000", &server.endpoint())
         .replace("/tmp/", &format!("{}/", at("tmp").display()));
