@@ -20,7 +20,7 @@ const KEPT: [&str; 9] = [
 ];
 
 /// Headers that change what a request does.
-const ASKING: [&str; 24] = [
+const ASKING: [&str; 28] = [
     "range",
     "if-match",
     "if-none-match",
@@ -41,9 +41,13 @@ const ASKING: [&str; 24] = [
     "x-amz-copy-source-range",
     "x-amz-decoded-content-length",
     "x-amz-expected-bucket-owner",
+    "x-amz-grant-read",
     "x-amz-object-attributes",
+    "x-amz-object-lock-legal-hold",
     "x-amz-sdk-checksum-algorithm",
+    "x-amz-server-side-encryption-customer-key",
     "x-amz-storage-class",
+    "x-amz-tagging",
     "x-amz-trailer",
 ];
 

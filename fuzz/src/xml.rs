@@ -1,4 +1,4 @@
-//! Documents in requests: deletions, versioning, and the parts of an upload.
+//! Documents in requests: deletions, settings, and the parts of an upload.
 
 use base64_simd::STANDARD;
 use hyper::Method;
@@ -10,16 +10,23 @@ use crate::gateway::{Answer, Ask, Stand, escape, with_stand};
 /// The most keys of one request.
 const KEYS_MAX: usize = 1_000;
 /// Where documents go: an operation's method, path and query.
-const PLACES: [(Method, &str, &str); 8] = [
+const PLACES: [(Method, &str, &str); 14] = [
     (Method::POST, "/bkt", "delete="),
     // In a bucket of its own: with versioning, each deletion would return another id.
     (Method::PUT, "/versioned", "versioning="),
     (Method::POST, "/bkt/k", "uploadId=u"),
     (Method::PUT, "/bkt", ""),
     (Method::PUT, "/bkt", "tagging="),
-    (Method::PUT, "/bkt", "lifecycle="),
+    // Not in `bkt`, whose objects would expire.
+    (Method::PUT, "/versioned", "lifecycle="),
     (Method::PUT, "/bkt", "cors="),
     (Method::PUT, "/bkt/k", "retention="),
+    (Method::PUT, "/bkt/k", "legal-hold="),
+    (Method::PUT, "/bkt/k", "tagging="),
+    (Method::PUT, "/bkt", "acl="),
+    (Method::PUT, "/bkt", "object-lock="),
+    (Method::PUT, "/bkt", "website="),
+    (Method::PUT, "/versioned", "encryption="),
 ];
 
 /// The input as a document, or a document that is made from the input.

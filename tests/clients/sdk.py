@@ -61,17 +61,12 @@ class Buckets(Case):
         self.s3.delete_bucket_cors(Bucket=self.bucket)
 
     def test_what_nothing_would_obey_is_501(self):
-        website = {"IndexDocument": {"Suffix": "index.html"}}
         self.refused(
             "NotImplemented",
             501,
-            self.s3.put_bucket_website,
+            self.s3.put_bucket_request_payment,
             Bucket=self.bucket,
-            WebsiteConfiguration=website,
-        )
-        tags = {"TagSet": [{"Key": "k", "Value": "v"}]}
-        self.refused(
-            "NotImplemented", 501, self.s3.put_bucket_tagging, Bucket=self.bucket, Tagging=tags
+            RequestPaymentConfiguration={"Payer": "Requester"},
         )
 
     def test_a_policy_denies_until_it_is_deleted(self):

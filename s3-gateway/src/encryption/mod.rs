@@ -170,7 +170,7 @@ impl Requested {
                 }
             }
             Some(EncryptionInfo::Customer) => {
-                customer::add_headers(headers, self.customer.as_ref())
+                customer::add_headers(headers, self.customer.as_ref());
             }
         }
     }

@@ -169,8 +169,6 @@ codes! {
         "The replication configuration was not found";
     RequestHeaderSectionTooLarge = "RequestHeaderSectionTooLarge" BAD_REQUEST
         "Your request header section exceeds the maximum allowed size.";
-    RequestIsNotMultiPartContent = "RequestIsNotMultiPartContent" PRECONDITION_FAILED
-        "Bucket POST must be of the enclosure-type multipart/form-data";
     RequestTimeTooSkewed = "RequestTimeTooSkewed" FORBIDDEN
         "The difference between the request time and the current time is too large.";
     RequestTimeout = "RequestTimeout" BAD_REQUEST

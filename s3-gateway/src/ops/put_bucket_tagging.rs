@@ -2,7 +2,6 @@
 
 use coffer_access::action::BucketSetting;
 use coffer_storage_engine::bucket::BucketRef;
-use hyper::StatusCode;
 use s3s::dto::{PutBucketTaggingInput, PutBucketTaggingOutput};
 use s3s::{S3Request, S3Response};
 
@@ -22,5 +21,5 @@ pub(crate) async fn put_bucket_tagging(
     let tags = tagging::of_bucket(request.input.tagging.tag_set)?;
     // An empty set removes the setting, so that a read finds none.
     api.people.put_bucket_tags(put, (!tags.is_empty()).then_some(tags)).await?;
-    Ok(S3Response::with_status(PutBucketTaggingOutput::default(), StatusCode::NO_CONTENT))
+    Ok(S3Response::new(PutBucketTaggingOutput::default()))
 }

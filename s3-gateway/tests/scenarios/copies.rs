@@ -249,7 +249,8 @@ async fn directives_are_understood_or_refused() {
         assert_eq!(asked(&[("x-amz-tagging-directive", directive)]).await.status, 200);
     }
     let tags = asked(&[("x-amz-tagging-directive", "REPLACE"), ("x-amz-tagging", "a=b")]).await;
-    assert_eq!(tags.error(), (501, "NotImplemented"));
+    assert_eq!(tags.status, 200);
+    assert_eq!(stand.main.head("/photos/b").send().await.header("x-amz-tagging-count"), "1");
     for name in ["x-amz-metadata-directive", "x-amz-tagging-directive"] {
         let told = asked(&[(name, "MERGE")]).await;
         assert_eq!(told.error(), (400, "InvalidArgument"));

@@ -35,8 +35,6 @@ async fn uploads_are_begun_with_a_checksum() {
     assert_eq!(alone.error(), (400, "InvalidRequest"));
     let unknown = [("x-amz-checksum-algorithm", "CRC99")];
     assert_eq!(send_begin(&stand.main, "/photos/a", &unknown).await.status, 400);
-    let unbuilt = [("x-amz-checksum-algorithm", "SHA512")];
-    assert_eq!(send_begin(&stand.main, "/photos/a", &unbuilt).await.status, 501);
 }
 
 #[tokio::test]

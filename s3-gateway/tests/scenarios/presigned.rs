@@ -31,15 +31,13 @@ async fn metadata_in_the_query_of_a_presigned_upload_is_stored() {
 #[tokio::test]
 async fn wishes_in_the_query_of_a_presigned_upload_are_obeyed_or_refused() {
     let stand = with_bucket().await;
-    for (name, value) in [
-        ("x-amz-tagging", "a=b"),
-        ("x-amz-server-side-encryption", "AES256"),
-        ("x-amz-object-lock-mode", "GOVERNANCE"),
-        ("x-amz-acl", "public-read"),
-        ("shiny", ""),
+    for (name, value, error) in [
+        ("x-amz-object-lock-legal-hold", "ON", (400, "InvalidRequest")),
+        ("x-amz-acl", "public-read", (400, "AccessControlListNotSupported")),
+        ("x-amz-write-offset-bytes", "1", (501, "NotImplemented")),
+        ("shiny", "", (501, "NotImplemented")),
     ] {
-        let told = put(&stand, &[(name, value)]).send().await;
-        assert_eq!(told.error(), (501, "NotImplemented"), "{name}");
+        assert_eq!(put(&stand, &[(name, value)]).send().await.error(), error, "{name}");
     }
     assert_eq!(stand.main.head("/photos/a").send().await.status, 404, "nothing was stored");
     let once = || put(&stand, &[("If-None-Match", "*"), ("utm_source", "mail")]);
@@ -52,6 +50,11 @@ async fn wishes_in_the_query_of_a_presigned_upload_are_obeyed_or_refused() {
     assert_eq!(stand.main.get("/photos/b").presigned(60).send().await.text(), "x");
     let listed = stand.main.get("/photos").query("list-type", "2").presigned(60).send().await;
     assert_eq!(listed.elements("Key"), ["a", "b"]);
+    let obeyed = [("x-amz-tagging", "a=b"), ("x-amz-server-side-encryption", "AES256")];
+    assert_eq!(put(&stand, &obeyed).send().await.status, 200);
+    let head = stand.main.head("/photos/a").send().await;
+    assert_eq!(head.header("x-amz-tagging-count"), "1");
+    assert_eq!(head.header("x-amz-server-side-encryption"), "AES256");
 }
 
 #[tokio::test]

@@ -177,11 +177,8 @@ async fn the_expected_owner_must_own_the_bucket() {
 async fn what_is_not_built_is_refused_and_never_ignored() {
     let stand = with_bucket().await;
     let headers = [
-        ("x-amz-server-side-encryption", "AES256"),
-        ("x-amz-object-lock-mode", "COMPLIANCE"),
-        ("x-amz-tagging", "a=b"),
-        ("x-amz-acl", "public-read"),
-        ("x-amz-grant-read", "id=1"),
+        ("x-amz-server-side-encryption", "aws:kms:dsse"),
+        ("x-amz-object-lock-shiny", "1"),
         ("x-amz-storage-class", "GLACIER"),
         ("x-amz-write-offset-bytes", "1"),
         ("if-unmodified-since", "Fri, 01 Jan 2100 00:00:00 GMT"),
@@ -194,7 +191,6 @@ async fn what_is_not_built_is_refused_and_never_ignored() {
     assert_eq!(stand.main.get("/photos/n").send().await.error(), (404, "NoSuchKey"));
     let operations = [
         (Method::PUT, "/photos", "replication"),
-        (Method::PUT, "/photos", "lifecycle"),
         (Method::POST, "/photos/n", "restore"),
         (Method::GET, "/photos/n", "torrent"),
         (Method::DELETE, "/photos", "shiny-new-thing"),
@@ -204,14 +200,6 @@ async fn what_is_not_built_is_refused_and_never_ignored() {
         assert_eq!(told.error(), (501, "NotImplemented"), "{method} {path}?{query}");
         assert_eq!(told.element("Resource"), Some(path));
     }
-    let sealed = "x-amz-copy-source-server-side-encryption-customer-algorithm";
-    let copy = stand.main.put("/photos/n").header("x-amz-copy-source", "/photos/o");
-    let copy = copy.header(sealed, "AES256").send().await;
-    assert_eq!(copy.error(), (501, "NotImplemented"));
-    assert_eq!(copy.element("Header"), Some(sealed));
-    let form = stand.main.post("/photos").anonymous();
-    let form = form.header("content-type", "multipart/form-data; boundary=x").body("x");
-    assert_eq!(form.send().await.error(), (501, "NotImplemented"));
     assert_eq!(stand.main.head("/photos").send().await.status, 200, "still there");
 }
 

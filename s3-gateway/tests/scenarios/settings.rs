@@ -1,4 +1,5 @@
-//! Settings that cannot be changed: the responses to reading, deleting and writing them.
+//! Settings that were never made, and those that cannot be changed: the responses to reading,
+//! deleting and writing them.
 
 use hyper::Method;
 
@@ -232,7 +233,6 @@ async fn writes_that_ask_for_what_is_so_are_taken() {
             "requestPayment",
             "<RequestPaymentConfiguration><Payer>BucketOwner</Payer></RequestPaymentConfiguration>",
         ),
-        ("tagging", "<Tagging><TagSet></TagSet></Tagging>"),
     ] {
         let told = put(&stand, "/photos", query, body).await;
         assert_eq!(told.status, 200, "{query}: {}", told.text());
@@ -277,7 +277,7 @@ fn other_lists(owner: &str) -> [String; 4] {
 }
 
 /// Settings of a bucket that would need to have an effect.
-const OBEYED: [(&str, &str); 8] = [
+const OBEYED: [(&str, &str); 7] = [
     (
         "notification",
         "<NotificationConfiguration><TopicConfiguration><Topic>t</Topic><Event>s3:ObjectCreated:*\
@@ -288,7 +288,6 @@ const OBEYED: [(&str, &str); 8] = [
         "<NotificationConfiguration><EventBridgeConfiguration/></NotificationConfiguration>",
     ),
     ("notification", "<NotificationConfiguration><Shiny/></NotificationConfiguration>"),
-    ("tagging", TAGS),
     ("accelerate", "<AccelerateConfiguration><Status>Enabled</Status></AccelerateConfiguration>"),
     ("abac", "<AbacStatus><Status>Enabled</Status></AbacStatus>"),
     (
@@ -301,32 +300,28 @@ const OBEYED: [(&str, &str); 8] = [
         "<RequestPaymentConfiguration><Payer>Requester</Payer></RequestPaymentConfiguration>",
     ),
 ];
-const TAGS: &str = "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>";
 
 #[tokio::test]
 async fn writes_that_something_would_have_to_obey_are_refused() {
     let stand = with_bucket().await;
     stand.main.put("/photos/a").body("x").send().await;
     let refused = (501, "NotImplemented");
+    let no_acls = (400, "AccessControlListNotSupported");
     for list in other_lists(&stand.main_id) {
         for path in ["/photos", "/photos/a"] {
-            assert_eq!(put(&stand, path, "acl", &list).await.error(), refused, "{path} {list}");
+            assert_eq!(put(&stand, path, "acl", &list).await.error(), no_acls, "{path} {list}");
         }
     }
     for (query, body) in OBEYED {
         assert_eq!(put(&stand, "/photos", query, body).await.error(), refused, "{query} {body}");
     }
-    assert_eq!(put(&stand, "/photos/a", "tagging", TAGS).await.error(), refused);
     let read = get(&stand, "/photos", "acl").await;
-    for (query, body) in [
-        ("acl", read.text().replacen("<Owner>", "<Shiny/><Owner>", 1)),
-        ("ownershipControls", OWNED.replace("BucketOwnerEnforced", "BucketOwnerPreferred")),
-    ] {
-        assert_eq!(put(&stand, "/photos", query, &body).await.error(), refused, "{query} {body}");
-    }
-    for (name, value) in [("x-amz-acl", "public-read"), ("x-amz-grant-read", "id=\"x\"")] {
+    let unknown = read.text().replacen("<Owner>", "<Shiny/><Owner>", 1);
+    assert_eq!(put(&stand, "/photos", "acl", &unknown).await.error(), (400, "MalformedXML"));
+    let grant = format!("id={}", super::OTHER);
+    for (name, value) in [("x-amz-acl", "public-read"), ("x-amz-grant-read", &grant)] {
         let told = ask(&stand, &Method::PUT, "/photos", "acl").header(name, value).send().await;
-        assert_eq!(told.error(), refused, "{name}");
+        assert_eq!(told.error(), no_acls, "{name}");
     }
     let neither = put(&stand, "/photos", "acl", "").await;
     assert_eq!(neither.error(), (400, "MissingSecurityHeader"));

@@ -199,9 +199,9 @@ withBucket("presigned metadata", async (Bucket) => {
   assert.equal(other.status, 403, await other.text());
   const tagged = await getSignedUrl(
     s3, new PutObjectCommand({ Bucket, Key: "key", Tagging: "colour=blue" }));
-  const refused = await fetch(tagged, { method: "PUT", body: "other" });
-  assert.equal(refused.status, 501, await refused.text());
-  same(await read(Bucket, "key"), Buffer.from("text"));
+  const stored = await fetch(tagged, { method: "PUT", body: "other" });
+  assert.equal(stored.status, 200, await stored.text());
+  assert.equal((await s3.send(new HeadObjectCommand({ Bucket, Key: "key" }))).TagCount, 1);
 });
 
 for (const ChecksumAlgorithm of ["CRC32", "CRC32C", "CRC64NVME", "SHA1", "SHA256"]) {

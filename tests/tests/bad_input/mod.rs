@@ -9,6 +9,7 @@ mod bodies;
 mod chunks;
 mod heads;
 mod protocol;
+mod settings;
 
 use std::fs;
 use std::path::Path;

@@ -114,7 +114,12 @@ fn refusals() -> Vec<(&'static str, Request, Vec<u8>, u16)> {
         ("a digest", put(4).header("content-md5", "1B2M2Y8AsgTpgAmY7PhCfg=="), body(), 400),
         ("no digest", put(4).header("content-md5", "none"), body(), 400),
         ("not supported", put(4).header("x-amz-storage-class", "GLACIER"), body(), 501),
-        ("not supported", Request::new("PUT", "/bucket").query("website=").length(4), body(), 501),
+        (
+            "not supported",
+            Request::new("PUT", "/bucket").query("replication=").length(4),
+            body(),
+            501,
+        ),
         ("no length", Request::new("PUT", "/bucket/key"), Vec::new(), 411),
         (
             "a document",

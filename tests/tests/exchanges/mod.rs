@@ -22,7 +22,7 @@ use crate::exchanges::names::Names;
 use crate::exchanges::story::{Story, stories};
 
 /// If fewer exchanges than this are played, some were lost.
-const PLAYED_MIN: usize = 660;
+const PLAYED_MIN: usize = 880;
 /// The canonical id of the second account.
 const OTHER_ID: &str = "0ce7cafe0ce7cafe0ce7cafe0ce7cafe0ce7cafe0ce7cafe0ce7cafe0ce7cafe";
 

@@ -1,8 +1,12 @@
 //! The same callers against every operation of S3. The operations are those of the table in
 //! `docs/s3-compatibility.md`, which a test of the gateway compares with its own.
 
-use coffer_tests::{Keys, Request, Response, Server, Signer, Visitor, crc32_header, manage};
+use coffer_tests::{
+    Keys, Request, Response, Server, Signer, Visitor, base64, crc32_header, manage,
+};
+use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};
+use sha1::Sha1;
 
 use crate::matrix::callers::{ANNA, CALLERS, Caller, Others, PASSWORD};
 
@@ -20,7 +24,8 @@ enum Door {
 pub(crate) fn cases(server: &Server, others: &Others) -> (usize, Vec<String>) {
     let lines = OPERATIONS.lines().filter(|line| !line.starts_with('#'));
     let lines: Vec<Vec<&str>> = lines.map(|line| line.split(' ').collect()).collect();
-    let names: Vec<&str> = lines.iter().map(|line| line[0]).collect();
+    let names: Vec<&str> =
+        lines.iter().map(|line| line[0]).filter(|it| !it.contains('+')).collect();
     assert_eq!(names, documented(), "each operation needs a line in operations.txt");
     let doors = CALLERS.map(|caller| door(server, others, caller));
     let (mut count, mut wrong) = (0, Vec::new());
@@ -85,7 +90,8 @@ fn expected(line: &[&str], caller: Caller, allowed: u16) -> u16 {
         // A plain download, of which the page learns nothing.
         Caller::ForeignPage if matches!(line[1], "GET" | "HEAD") => allowed,
         // In its own account.
-        Caller::OtherAccount if matches!(line[0], "CreateBucket" | "ListBuckets") => allowed,
+        Caller::OtherAccount if line[0].starts_with("CreateBucket") && line[3] != "-" => allowed,
+        Caller::OtherAccount if line[0] == "ListBuckets" => allowed,
         Caller::SignedOut => 401,
         _ => 403,
     }
@@ -108,12 +114,24 @@ fn with_key(server: &Server, statements: &Value, ask: impl FnOnce(&Door) -> u16)
 
 /// Makes a new bucket with what the line needs, and returns the line about that.
 fn prepared(server: &Server, line: &[&str], bucket: &str) -> String {
-    server.create_bucket(bucket);
-    let (line, key) = (line.join(" ").replace("{bucket}", bucket), format!("/{bucket}/key"));
+    let mut create = Request::new("PUT", &format!("/{bucket}")).length(0);
+    if line.contains(&"@lock") {
+        create = create.header("x-amz-bucket-object-lock-enabled", "true");
+    }
+    if line.contains(&"@acls") {
+        create = create.header("x-amz-object-ownership", "ObjectWriter");
+    }
+    assert_eq!(server.call(&create, b"").status, 200);
+    let (mut line, key) = (line.join(" ").replace("{bucket}", bucket), format!("/{bucket}/key"));
     let call =
         |method, query: &str| server.call(&Request::new(method, &key).query(query).length(0), b"");
-    if line.contains(&key) {
-        assert_eq!(call("PUT", "").status, 200);
+    if line.contains(&key) || line.contains("{version}") {
+        let put = call("PUT", "");
+        assert_eq!(put.status, 200);
+        line = line.replace("{version}", put.header("x-amz-version-id").unwrap_or_default());
+    }
+    if line.contains("{owner}") {
+        line = line.replace("{owner}", &call("GET", "acl=").element("ID").expect("an owner"));
     }
     if !line.contains("{upload}") {
         return line;
@@ -129,20 +147,24 @@ fn send(server: &Server, door: &Door, line: &[&str], bucket: &str) -> Response {
     let (method, target) = (words[1], words[2]);
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
     let (mut request, mut body) = (Request::new(method, path).query(query), "");
-    for word in &words[4..] {
+    for word in words[4..].iter().filter(|word| !word.starts_with('@')) {
         match word.split_once(':').filter(|_| word.starts_with(char::is_alphabetic)) {
             Some((name, value)) => request = request.header(name, value),
             None => body = word,
         }
     }
-    // That of a completion would be the checksum of the object.
-    if !body.is_empty() && words[0] != "CompleteMultipartUpload" {
+    let form = (body == "{form}").then(|| form(door, bucket));
+    let body = form.as_deref().unwrap_or(body);
+    // That of a completion or a form would be the checksum of the object.
+    if !body.is_empty() && !matches!(words[0], "CompleteMultipartUpload" | "PostObject") {
         request = request.header("x-amz-checksum-crc32", &crc32_header(body.as_bytes()));
     }
     let request = request.length(body.len());
     let head = match door {
-        Door::Unsigned => server.signer().unsigned_head(&request),
-        Door::Key(keys) => Signer::new(keys, &server.s3.to_string()).head(&request),
+        Door::Key(keys) if form.is_none() => {
+            Signer::new(keys, &server.s3.to_string()).head(&request)
+        }
+        Door::Unsigned | Door::Key(_) => server.signer().unsigned_head(&request),
         Door::Console(visitor) => {
             let with =
                 |visitor: Visitor, (name, value): &(String, String)| visitor.with(name, value);
@@ -153,4 +175,23 @@ fn send(server: &Server, door: &Door, line: &[&str], bucket: &str) -> Response {
     let mut connection = server.connect();
     connection.send(&[&head, body.as_bytes()].concat()).expect("sent");
     connection.receive_for(method).expect("an answer")
+}
+
+/// A form that uploads one file. A key signs it in its fields, with version 2.
+fn form(door: &Door, bucket: &str) -> String {
+    let mut fields = vec![("key", "key".to_owned())];
+    if let Door::Key(keys) = door {
+        let conditions = json!([{"bucket": bucket}, {"key": "key"}]);
+        let policy = json!({"expiration": "2100-01-01T00:00:00Z", "conditions": conditions});
+        let policy = base64(policy.to_string().as_bytes());
+        let mut mac = Hmac::<Sha1>::new_from_slice(keys.secret.as_bytes()).expect("any length");
+        mac.update(policy.as_bytes());
+        fields.push(("signature", base64(&mac.finalize().into_bytes())));
+        fields.extend([("AWSAccessKeyId", keys.access.clone()), ("policy", policy)]);
+    }
+    fields.push(("file", "text".to_owned()));
+    let parts = fields.iter().map(|(name, value)| {
+        format!("--x\r\ncontent-disposition: form-data; name=\"{name}\"\r\n\r\n{value}\r\n")
+    });
+    parts.chain(["--x--\r\n".to_owned()]).collect()
 }
