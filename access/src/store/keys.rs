@@ -25,7 +25,7 @@ impl Store {
         &self,
         begin: Authorized<action::PutObject, BeginUpload>,
     ) -> Result<BeginDone, ObjectError> {
-        self.changed_by(&begin).begin_described_upload(begin.into_input()).await
+        self.changed_by(&begin).begin_described_upload(self.attributed(begin)).await
     }
 
     /// Fails if the upload of a part or a completion is not encrypted as `expected`.
