@@ -71,8 +71,10 @@ impl CannedAcl {
         };
         let mut acl = Acl::private(owner);
         if grantee != Grantee::Account(owner) {
-            acl.grants
-                .extend(permissions.iter().map(|&permission| AclGrant { grantee, permission }));
+            let added = permissions.iter().map(|&permission| AclGrant { grantee, permission });
+            // The order has no meaning, but clients written against Ceph expect groups first.
+            let at = usize::from(matches!(grantee, Grantee::Account(_)));
+            acl.grants.splice(at..at, added);
         }
         acl
     }

@@ -85,9 +85,13 @@ impl Grants<'_> {
         if matches!(by_policies, Verdict::Denied(_)) {
             return by_policies;
         }
-        // The list that comes with a new object is part of writing it.
+        // The list and the tags that come with a new object are part of writing it.
         let is_write = facts.details.creates_object.is_some();
-        let action = if is_write && action == "s3:PutObjectAcl" { "s3:PutObject" } else { action };
+        let action = if is_write && matches!(action, "s3:PutObjectAcl" | "s3:PutObjectTagging") {
+            "s3:PutObject"
+        } else {
+            action
+        };
         let (granted, otherwise) = if let Some(permission) = permission_for(&ON_OBJECTS, action) {
             let Some(found) = facts.stored.and_then(|stored| stored.version().get()) else {
                 return by_policies;

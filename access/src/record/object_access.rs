@@ -33,7 +33,7 @@ mod tests {
         let (owner, other) = (AccountId::from_bytes([7; 32]), AccountId::from_bytes([9; 32]));
         let access =
             ObjectAccess { acl: CannedAcl::PublicRead.expand(owner, other), writer: Some(other) };
-        let golden = [&[1][..], &[7; 32], &[2, 0], &[7; 32], &[4, 1, 0, 1], &[9; 32]].concat();
+        let golden = [&[1][..], &[7; 32], &[2, 1, 0, 0], &[7; 32], &[4, 1], &[9; 32]].concat();
         assert_eq!(encode_access(&access), golden);
         let stored = |bytes| Attributes { access: Some(bytes), ..Attributes::default() };
         assert_eq!(access_of(&stored(golden), other), access);

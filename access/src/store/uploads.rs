@@ -10,7 +10,6 @@ use coffer_storage_engine::multipart::{
 use coffer_storage_engine::object::ObjectError;
 use coffer_storage_engine::object::body::Body;
 use coffer_storage_engine::object::copy::CopySource;
-use coffer_types::UploadId;
 
 use super::Store;
 use crate::action;
@@ -47,15 +46,11 @@ impl Store {
         Ok(OwnUpload { engine, upload: UploadRef { bucket, key, upload, customer_key: None } })
     }
 
-    /// Begins an upload in parts.
-    pub async fn begin_upload(
+    /// The input of the proof, with the caller as the owner and the author of a legal hold.
+    pub(super) fn attributed(
         &self,
         begin: Authorized<action::PutObject, BeginUpload>,
-    ) -> Result<UploadId, ObjectError> {
-        self.changed_by(&begin).begin_upload(self.attributed(begin)).await
-    }
-
-    fn attributed(&self, begin: Authorized<action::PutObject, BeginUpload>) -> BeginUpload {
+    ) -> BeginUpload {
         let principal = begin.principal().clone();
         let mut begin = begin.into_input();
         self.access.attribute_write(&principal, &begin.bucket, &mut begin.options);

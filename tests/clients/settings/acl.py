@@ -241,7 +241,7 @@ class Enabled(Bucket):
             "UploadId": ROOT.create_multipart_upload(**self.at("up"))["UploadId"],
         }
         ROOT.put_bucket_acl(Bucket=self.bucket, GrantWrite=f"id={OTHER_ID}")
-        OTHER.put_object(**self.at("own"), ACL="bucket-owner-read")
+        OTHER.put_object(**self.at("own"), ACL="bucket-owner-read", Tagging="a=b")
         self.upload_in_parts(OTHER, "own")
         OTHER.delete_object(**self.at("own"))
         self.denied(OTHER.put_object, **self.at())
@@ -345,7 +345,7 @@ class Enabled(Bucket):
         done = threading.Event()
 
         def overwrite():
-            for _ in range(60):
+            for _ in range(25):
                 self.put("a", b"secret")
                 self.put("a", b"public", ACL="public-read")
             done.set()

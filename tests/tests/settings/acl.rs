@@ -156,7 +156,7 @@ fn the_simulator_and_the_audit_log_know_about_lists() {
     fixture.ok("PUT", "/site/a", &[], "x");
     let is_public = || {
         let readers = fixture.manage("GET", "/buckets/site/readers?key=a", &Value::Null);
-        readers["readers"][0]["name"].is_null()
+        readers["readers"][0]["byAcl"] == true && readers["readers"][0]["name"].is_null()
     };
     assert!(!is_public());
     fixture.ok("PUT", "/site/a?acl=", &[("x-amz-acl", "public-read")], "");
