@@ -10,6 +10,8 @@ use s3s::dto;
 use crate::error::{Code, Failure};
 use crate::tagging;
 
+const MILLIS_PER_DAY: u64 = 86_400_000;
+
 /// Validates the rules of a document.
 pub(crate) fn parse(
     document: Option<dto::BucketLifecycleConfiguration>,
@@ -25,7 +27,7 @@ fn malformed(why: &str) -> Failure {
 
 fn rule(rule: dto::LifecycleRule) -> Result<Rule, Failure> {
     if rule.transitions.is_some() || rule.noncurrent_version_transitions.is_some() {
-        return Err(Failure::not_implemented("A transition to another storage class"));
+        return Err(reject_transitions(rule.transitions.as_deref().unwrap_or_default()));
     }
     let is_enabled = match rule.status.as_str() {
         dto::ExpirationStatus::ENABLED => true,
@@ -51,6 +53,16 @@ fn rule(rule: dto::LifecycleRule) -> Result<Rule, Failure> {
         noncurrent: rule.noncurrent_version_expiration.as_ref().map(noncurrent).transpose()?,
         abort_upload_days: abort_days.transpose()?,
     })
+}
+
+/// Transitions are not supported. One that S3 would reject too gets its error.
+fn reject_transitions(transitions: &[dto::Transition]) -> Failure {
+    let mut dates = transitions.iter().filter_map(|transition| transition.date.as_ref());
+    if dates.all(|written| date(written).as_millis().is_multiple_of(MILLIS_PER_DAY)) {
+        return Failure::not_implemented("A transition to another storage class");
+    }
+    let message = format!("Invalid Date of a Transition: {}.", RuleProblem::Date);
+    Failure::new(Code::InvalidArgument, message).element("ArgumentName", "Date")
 }
 
 fn filter(written: dto::LifecycleRuleFilter) -> Result<Filter, Failure> {
@@ -126,9 +138,10 @@ impl From<InvalidRules> for Failure {
         let message = format!("Invalid {element} in lifecycle rule {}: {problem}.", index + 1);
         let is_size = matches!(field, RuleField::LargerThan | RuleField::SmallerThan);
         match problem {
-            RuleProblem::Form | RuleProblem::MarkersWithExpiry => {
-                Self::new(Code::MalformedXml, message)
+            RuleProblem::Form => {
+                malformed(&format!("the conditions of rule {} must be inside And", index + 1))
             }
+            RuleProblem::MarkersWithExpiry => Self::new(Code::MalformedXml, message),
             RuleProblem::OutOfRange { .. } if is_size => Self::new(Code::InvalidRequest, message),
             RuleProblem::TooLong(_)
             | RuleProblem::ControlCharacter

@@ -12,7 +12,6 @@ use coffer_types::{BucketId, GroupId};
 
 use super::ProtectedPrefixes;
 use super::step::{Memory, RuledBucket, step};
-use crate::background::until_closing;
 use crate::metadata::MetadataError;
 use crate::metadata::command::Command;
 use crate::metadata::command::LifecycleCommand;
@@ -31,7 +30,9 @@ const ROUNDS: usize = 32;
 pub(crate) fn start(store: &Store, protected: ProtectedPrefixes) {
     if store.lifecycle().protected.set(protected).is_ok() && !store.drives().set().is_read_only() {
         let job = Job { store: store.clone(), memories: BTreeMap::new() };
-        store.world().runtime.spawn("lifecycle", until_closing(store, job.run()));
+        let tasks = store.tasks().clone();
+        let task = async move { tasks.until_closing(Box::pin(job.run())).await };
+        store.world().runtime.spawn("lifecycle", Box::pin(task));
     }
 }
 

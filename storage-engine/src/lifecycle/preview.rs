@@ -85,7 +85,7 @@ pub(crate) fn preview(
     let OpenBucket { id, settings, view, .. } = OpenBucket::find(store, bucket)?;
     let packed = ActiveRules::encode(&request.rules, &context(store, bucket)?);
     let active = ActiveRules::decode(&packed)?;
-    let limit = STEPS * store.limits().sweep_rows as usize;
+    let limit = active.step_len(STEPS * store.limits().sweep_rows as usize);
     let after = request.after.as_ref().map(|cursor| &cursor.key);
     let fresh = keys::page(&view, id, &active.prefixes(), after, limit)?;
     let fresh = fresh.into_iter().map(|key| PreviewCursor { key, walk: Walk::default() });

@@ -97,7 +97,7 @@ fn plan(store: &Store, ruled: &RuledBucket, memory: &mut Memory) -> Result<Plan,
         rules: &rules,
         revision: state.revision,
         now: LogTimes { clock: date, log },
-        budget: (store.limits().sweep_rows as usize).div_ceil(ROWS_PER_VERSION),
+        budget: rules.step_len((store.limits().sweep_rows as usize).div_ceil(ROWS_PER_VERSION)),
         verdicts: Vec::new(),
     };
     fill(batch, state.scan, memory, store.refuse_if_full().is_err())

@@ -98,6 +98,7 @@ class Documents(WithRules):
                 [expiring(ID="x" * 256)],
                 [expiring(ID="a"), expiring(ID="a")],
                 [rule(Expiration={"Days": 0})],
+                [rule(Transitions=[{"Date": midnight.replace(hour=1), "StorageClass": "GLACIER"}])],
                 [rule(Expiration={"Days": -1})],
                 [rule(Expiration={"Date": midnight.replace(hour=1)})],
                 [rule(Expiration={"Date": midnight.replace(microsecond=1000)})],

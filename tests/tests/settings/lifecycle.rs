@@ -72,7 +72,7 @@ fn rules_spare_a_repository_and_survive_kill_nine() {
 
     let entries = audit(&server, &["--topic", "buckets"]);
     let entry = entries.iter().find(|entry| entry["action"] == "s3:PutLifecycleConfiguration");
-    assert!(entry.expect("audited")["after"].to_string().contains("expire after 1 days"));
+    assert!(entry.expect("audited")["properties"].to_string().contains("expire after 1 days"));
     server.stop();
 }
 

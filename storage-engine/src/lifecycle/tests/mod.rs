@@ -51,7 +51,7 @@ fn objects_expire_at_the_midnight_after_their_earliest_rule() {
     it.set_rules(&[expire("a/", 3), expire("a/soon/", 1), disabled]);
     let told = it.put("a/soon/new", 2).expiration.expect("a rule applies");
     assert_eq!((told.date, told.rule.as_str()), (Day::CALENDAR.next(it.now().plus(DAY)), "rule-2"));
-    it.pass(36 * HOUR - Duration::from_secs(5));
+    it.pass(Duration::from_secs(36 * 3_600 - 5));
     assert_eq!(it.contents(), "a/old:1 a/soon/new:2 a/soon/old:1 b:1");
     it.pass(Duration::from_secs(5));
     assert_eq!(it.contents(), "a/old:1 b:1");

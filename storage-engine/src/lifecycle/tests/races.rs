@@ -68,7 +68,7 @@ fn a_version_that_is_current_or_kept_again_stays() {
     for keep in [None, Some(1)] {
         let it = Fixture::without_job(Versioning::Enabled, false);
         it.set_rules(&[noncurrent(1, keep)]);
-        let newest = (1..=3).map(|len| it.put("k", len).version).last().expect("three");
+        let [.., newest] = [1, 2, 3].map(|len| it.put("k", len).version);
         assert_eq!(race(&it, || it.delete("k", newest)), "k:2 k:1");
     }
 }

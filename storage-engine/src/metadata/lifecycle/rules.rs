@@ -15,6 +15,8 @@ use crate::metadata::tables::LIFECYCLE_DUE;
 use crate::model::{Day, Expiry, LifecycleRules, Rule, Tag};
 
 const VERSION: u8 = 1;
+/// Bytes of rules from which on steps get shorter.
+const LONG_RULES: usize = 16 << 10;
 
 /// The bytes of [`ActiveRules`] in an index.
 pub(crate) struct PackedRules<'s>(Value<'s>);
@@ -89,6 +91,13 @@ impl<'b> ActiveRules<'b> {
 
     pub(crate) fn has_context(&self, context: &RuleContext) -> bool {
         self.day == context.day && self.protected == context.protected
+    }
+
+    /// How many versions to evaluate at once, instead of `usual`. Each may have to decode all rules,
+    /// so very long rules get shorter steps, which take no more time.
+    pub(crate) fn step_len(&self, usual: usize) -> usize {
+        let bytes: usize = self.rules.iter().map(|entry| entry.rule.len()).sum();
+        usual.div_ceil(1 + bytes / LONG_RULES)
     }
 
     /// The fewest prefixes that cover all keys with a rule, in order.
