@@ -52,8 +52,10 @@ pub(crate) fn reset_store_key(
         ));
     }
     settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
-    let survey =
-        Engine::versions_lost_with_store_key(wiring::engine_config(settings), system_world());
+    // The world belongs to the runtime, so it is created inside.
+    let survey = async {
+        Engine::versions_lost_with_store_key(wiring::engine_config(settings), system_world()).await
+    };
     let lost = block_on(survey)?.map_err(|error| Failure::from_error(&error))?;
     if !lost.is_empty() && !discard_encrypted {
         return Err(Failure::failed(format!(
