@@ -107,7 +107,8 @@ impl BackupBook {
 
     /// The bucket that objects of `saved` come back into. One that is created under its own name,
     /// which its policy names, gets all its rules before any object; under another name, only those
-    /// that give nobody access. A bucket that exists keeps its own. If `saved` had a policy, this also returns whether that is in effect.
+    /// that give nobody access. A bucket that exists keeps its own. If `saved` had a policy, this
+    /// also returns whether that is in effect.
     pub async fn bucket_for(
         &self,
         restore: &Authorized<action::RestoreBucket, Server>,
