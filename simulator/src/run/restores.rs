@@ -12,7 +12,7 @@ use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ReadCondition, ReadOptions, VersionId, VersionInfo};
 use coffer_storage_engine::ports::World;
 use coffer_storage_engine::{Engine, EngineConfig, StoreKeySource, check, rebuild_index};
-use coffer_types::BucketName;
+use coffer_types::{BucketName, VersionSeq};
 use futures::TryStreamExt;
 
 use super::{Ended, Failure, Run};
@@ -147,7 +147,7 @@ async fn restore_buckets(
     engine.close().await.map_err(failed)
 }
 
-/// All versions of a bucket without their ids, and their bytes.
+/// All versions of a bucket without their ids and positions, and their bytes.
 async fn contents(
     engine: &Engine,
     bucket: &BucketInfo,
@@ -171,7 +171,10 @@ async fn contents(
             let read = engine.get_object(get).await.map_err(failed)?;
             (info, pieces) = (read.info, read.body.try_collect().await.map_err(failed)?);
         }
-        all.push((VersionInfo { version: VersionId::Null, ..info }, pieces.concat()));
+        all.push((
+            VersionInfo { version: VersionId::Null, position: VersionSeq(0), ..info },
+            pieces.concat(),
+        ));
     }
     Ok(all)
 }

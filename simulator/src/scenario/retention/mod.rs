@@ -61,7 +61,8 @@ pub(super) fn clock_jumps(rig: &mut Rig) -> Checked {
     // After a jump back, log time stands still for up to an hour, or until the next start.
     rig.stop();
     rig.step(async |store| Client::start(store, &model).await?.until_all_due_is_gone().await)?;
-    if site.chance(1, 4) {
+    // Filling the drive takes longer than all the rest.
+    if site.chance(1, 8) {
         rig.step(async |store| store.fill_completely().await)?;
         rig.step(async |store| Client::start(store, &model).await?.change_locks().await)?;
         site.count("lock changed on full drive");
