@@ -3,9 +3,7 @@
 import assert from "node:assert/strict";
 
 import { ANNA, CONSOLE, becomes, call, expect, go, heading, look, openAs, walk } from "./browser.mjs";
-
-const button = (within, name) => within.getByRole("button", { name, exact: true });
-const card = (page, name) => page.getByRole("region", { name, exact: true });
+import { button, card } from "./listing.mjs";
 
 walk("a directly loaded bucket is emptied and deleted", async (open) => {
   const page = await openAs(open, ANNA, "/buckets/backups?tab=settings");
@@ -106,7 +104,7 @@ walk("a bucket is created with versioning, and deleted from the list", async (op
   await button(page, "Create bucket").click();
   const name = dialog.getByRole("textbox", { name: "Bucket name" });
   await name.fill("A_b");
-  await dialog.locator(".wrong").waitFor();
+  await dialog.getByText(/Uppercase letters.*"_" is not allowed.*must begin and end/).waitFor();
   await name.fill("notes");
   await dialog.getByRole("checkbox", { name: "Enable versioning" }).check();
   await button(dialog, "Create").click();

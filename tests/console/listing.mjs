@@ -8,9 +8,10 @@ const HEADERS = { "x-coffer-console": "1" };
 
 const objectUrl = (bucket, key) => `${CONSOLE}/s3/${bucket}/${encodeURIComponent(key)}`;
 
-/** Stores an object through the page's session. */
-export async function put(page, bucket, key, data) {
-  const response = await page.request.put(objectUrl(bucket, key), { data, headers: HEADERS });
+/** Stores an object through the page's session, with any more headers. */
+export async function put(page, bucket, key, data, more = {}) {
+  const headers = { ...HEADERS, ...more };
+  const response = await page.request.put(objectUrl(bucket, key), { data, headers });
   assert.equal(response.status(), 200, key);
 }
 
@@ -43,6 +44,21 @@ export const names = (page) => page.locator(".objects tbody bdi").allTextContent
 export const button = (scope, name) => scope.getByRole("button", { name, exact: true });
 
 export const link = (scope, name) => scope.getByRole("link", { name, exact: true });
+
+/** A card of a page, or a section of the object panel. */
+export const card = (scope, name) => scope.getByRole("region", { name, exact: true });
+
+export const textbox = (scope, name) => scope.getByRole("textbox", { name, exact: true });
+
+/** Chooses the option with this label. */
+export function choose(scope, name, label) {
+  return scope.getByRole("combobox", { name, exact: true }).selectOption({ label });
+}
+
+/** Makes the console poll now, as when its tab is shown again. */
+export function refresh(page) {
+  return page.evaluate(() => dispatchEvent(new Event("visibilitychange")));
+}
 
 /** Selects rows, and presses a button of the selection bar. Returns the dialog that it may open. */
 export async function act(page, action, ...rows) {

@@ -13,6 +13,7 @@ export const ROUTES = [
   ["keys", "/keys", "Access keys"],
   ["policies", "/policies", "Policies"],
   ["policy", "/policies/readonly", "readonly"],
+  ["encryption", "/encryption", "Encryption keys"],
   ["sessions", "/sessions", "Sessions"],
   ["metrics", "/traffic", "Metrics"],
   ["audit", "/audit", "Audit log"],

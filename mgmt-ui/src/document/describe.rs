@@ -93,7 +93,7 @@ pub(super) fn grant(_index: usize, grant: &AclGrant) -> RuleSummary {
 }
 
 /// Who a grantee is.
-pub(crate) fn grantee(grantee: &str) -> String {
+fn grantee(grantee: &str) -> String {
     match grantee {
         AclGrant::ALL_USERS => text::panel_anyone(),
         AclGrant::AUTHENTICATED_USERS => text::acl_any_account(),

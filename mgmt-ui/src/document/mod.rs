@@ -13,12 +13,9 @@ mod tests;
 
 use serde_json::{Map, Value};
 
-pub(crate) use self::field::{FieldSpec, Kind};
 #[cfg(target_arch = "wasm32")]
-pub(crate) use self::{
-    describe::grantee,
-    field::{Choice, whole_number},
-};
+pub(crate) use self::field::{Choice, whole_number};
+pub(crate) use self::field::{FieldSpec, Kind};
 
 /// One kind of document.
 pub(crate) struct Schema {

@@ -10,7 +10,8 @@ texts! {
         protects individual versions.";
     create_copy_from = "Copy settings from";
     create_copy_from_help = "Optional. Copies another bucket's versioning, encryption, lifecycle \
-        rules, CORS, website, ownership and tags, but not its objects, policy or ACL.";
+        rules, CORS, website, ownership, tags and, with object lock, default retention. Its \
+        objects, policy and ACL are not copied.";
     create_encryption_as_copied = "None, or as copied";
 
     // The cards.
@@ -60,7 +61,7 @@ texts! {
     acl_add = "Add grant";
     acl_add_public = "Add public read";
     acl_grantee = "Grantee";
-    acl_grantee_help = "An account ID, allUsers or authenticatedUsers.";
+    acl_grantee_help = "An account's canonical ID, allUsers or authenticatedUsers.";
     acl_permission = "Permission";
     acl_read = "Read";
     acl_write = "Write";

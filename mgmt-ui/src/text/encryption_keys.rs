@@ -31,6 +31,8 @@ texts! {
     kms_schedule_title(name) = "Schedule the deletion of the key {name}?";
     kms_schedule_about = "The key stops working now. After the waiting period you can delete it; \
         nothing is deleted automatically, and you can cancel until then.";
+    kms_still_default(buckets) = "First change the default encryption of the buckets that use this \
+        key: {buckets}.";
     kms_wait = "Waiting period in days";
     kms_cancel = "Cancel deletion";
     kms_delete = "Delete key";

@@ -76,7 +76,7 @@ texts! {
     lifecycle_expiry_is_reversible = "Expired current versions become noncurrent, and use storage \
         until they are deleted as such.";
     lifecycle_save_title = "Save these lifecycle rules?";
-    lifecycle_save_about = "The rules act as soon as they are saved. This is already due:";
+    lifecycle_save_about = "The rules also apply to existing objects. Within the next 24 hours:";
     lifecycle_save = "Save rules";
     lifecycle_progress = "Progress";
     lifecycle_due_and_done(due, done) = "Due {due}, done {done}";

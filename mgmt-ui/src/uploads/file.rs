@@ -144,8 +144,12 @@ impl Sender<'_> {
     }
 
     async fn is_taken(&self) -> Result<bool, Stop> {
-        let look = async || match s3::call(Method::HEAD, &self.url(&[]), &[], "").await {
+        let key = self.key()?;
+        let url = s3::url(&self.batch.bucket, key.as_str(), &[]);
+        let look = async || match s3::call(Method::HEAD, &url, &[], "").await {
             Ok(_) => Ok(true),
+            // For a valid key: the object exists, but needs a customer's key or a disabled one.
+            Err(failed) if failed.status() == 400 => Ok(true),
             // Whoever may not list is not told; then the server looks when the upload is complete.
             Err(failed) if matches!(failed.status(), 403 | 404) => Ok(false),
             Err(failed) => Err(failed),

@@ -1,6 +1,6 @@
 //! The bucket list, the object panel and a bucket's settings, in a real browser.
 
-use super::plays;
+use super::{plays, plays_with};
 
 #[test]
 fn object_panel() {
@@ -10,6 +10,16 @@ fn object_panel() {
 #[test]
 fn bucket_settings() {
     plays("bucket_settings", 3);
+}
+
+#[test]
+fn bucket_rules() {
+    plays_with("[lifecycle]\nday = \"2 s\"", "bucket_rules", 3);
+}
+
+#[test]
+fn lock_and_encryption() {
+    plays_with("[s3]\nallow_insecure_customer_keys = true", "protection", 2);
 }
 
 #[test]

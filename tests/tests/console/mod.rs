@@ -89,8 +89,13 @@ fn link_in(log: &str) -> String {
 
 /// Runs `tests/console/{name}.mjs`, which must have at least `tests` tests, on a seeded store.
 fn plays(name: &str, tests: usize) {
+    plays_with("", name, tests);
+}
+
+/// The same with more tables in the server's configuration.
+fn plays_with(tables: &str, name: &str, tests: usize) {
     let Some(browser) = browser() else { return };
-    let mut stage = Stage::seeded();
+    let mut stage = Stage::seeded_with(tables);
     let script = browser.script(name, name, stage.server());
     stage.play(script, tests);
 }

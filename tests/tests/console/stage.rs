@@ -76,9 +76,14 @@ impl Stage {
 
     /// A store with a user, another account, and a few buckets.
     pub(crate) fn seeded() -> Self {
+        Self::seeded_with("")
+    }
+
+    /// The same with more tables in its configuration.
+    pub(crate) fn seeded_with(tables: &str) -> Self {
         let folder = tempfile::tempdir().expect("a folder");
         let account = tenant().account("team-a", &"a".repeat(64));
-        let settings = format!("[management]\nnames = [\"{NAME}\"]\n{account}");
+        let settings = format!("[management]\nnames = [\"{NAME}\"]\n{tables}\n{account}");
         let launch = Launch::on(&folder.path().join("drive")).configured(&settings);
         let stage = Self::start(folder, launch);
         stage.fill();

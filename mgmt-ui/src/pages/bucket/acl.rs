@@ -4,13 +4,13 @@ use coffer_mgmt_api::Acl;
 use leptos::prelude::*;
 
 use crate::document::schemas::{ACL, Grants};
-use crate::document::{grantee, to_json};
+use crate::document::to_json;
 use crate::{parts, text};
 
 /// The owner and the grants.
 pub(super) fn summary(acl: &Acl) -> AnyView {
-    let grants = acl.enabled.then(|| parts::rule_list(&ACL, &json(acl)));
-    view! { <p>{text::acl_owner(grantee(&acl.owner))}</p>{grants} }.into_any()
+    let grants = parts::rule_list(&ACL, &json(acl));
+    view! { {grants}<p class="sub">{text::acl_owner(&acl.owner)}</p> }.into_any()
 }
 
 /// The document that the editor starts with.

@@ -20,9 +20,7 @@ pub(super) fn dialog(open: RwSignal<bool>) -> AnyView {
     let inside = (
         parts::alert(sending.failed),
         name_field(name),
-        parts::anew(move || {
-            if lock.get() { Some(forced_versioning()) } else { versioning_option(versioning) }
-        }),
+        versioning_option(versioning, lock.into()),
         lock_option(lock),
         Session::get()
             .may::<SetBucketEncryption>()
@@ -71,31 +69,41 @@ fn source_field(source: Field) -> AnyView {
     parts::field(source, input)
 }
 
-fn option(checkbox: AnyView, about: String) -> AnyView {
+fn option(checkbox: AnyView, about: AnyView) -> AnyView {
     view! { <div>{checkbox}<p class="sub">{about}</p></div> }.into_any()
 }
 
-/// The checkbox that enables versioning on a new bucket, for users who may do that.
-pub(crate) fn versioning_option(enabled: RwSignal<bool>) -> Option<AnyView> {
-    untrack(|| Session::get().may::<SetVersioning>()).then(|| {
-        let checkbox = parts::checkbox(text::bucket_enable_versioning(), enabled);
-        option(checkbox, text::bucket_versioning_about())
-    })
-}
-
-fn forced_versioning() -> AnyView {
-    let checkbox = view! {
-        <label class="check">
-            <input type="checkbox" checked=true disabled=true />{text::bucket_enable_versioning()}
-        </label>
+/// The checkbox that enables versioning on a new bucket, for users who may do that. While
+/// `has_lock` is true, it is ticked and says why.
+pub(crate) fn versioning_option(
+    enabled: RwSignal<bool>,
+    has_lock: Signal<bool>,
+) -> Option<AnyView> {
+    let about = move || {
+        if has_lock.get() {
+            text::create_lock_needs_versioning()
+        } else {
+            text::bucket_versioning_about()
+        }
     };
-    option(checkbox.into_any(), text::create_lock_needs_versioning())
+    untrack(|| Session::get().may::<SetVersioning>()).then(|| {
+        let checkbox = view! {
+            <label class="check">
+                <input type="checkbox" prop:checked=move || enabled.get() || has_lock.get()
+                    disabled=move || has_lock.get()
+                    on:change=move |event| enabled.set(event_target_checked(&event)) />
+                {text::bucket_enable_versioning()}
+            </label>
+        };
+        option(checkbox.into_any(), parts::anew(about))
+    })
 }
 
 fn lock_option(enabled: RwSignal<bool>) -> Option<AnyView> {
     let session = Session::get();
     (session.may::<SetObjectLock>() && session.may::<SetVersioning>()).then(|| {
-        let option = option(parts::checkbox(text::lock_enable(), enabled), text::lock_about());
+        let option =
+            option(parts::checkbox(text::lock_enable(), enabled), text::lock_about().into_any());
         (option, parts::anew(move || enabled.get().then(irreversible_lock))).into_any()
     })
 }

@@ -6,7 +6,7 @@ use coffer_mgmt_api::{
 };
 use leptos::prelude::*;
 
-use super::Page;
+use super::{Page, default_of};
 use crate::api::{self, Question};
 use crate::document::whole_number;
 use crate::pages::buckets::controls::{Phrase, load_once};
@@ -42,6 +42,11 @@ pub(super) fn view(form: Form, page: Page) -> AnyView {
         Step::Usage => {
             let inside = usage(name.clone(), &key, RwSignal::new(false));
             let dialog = Dialog { title: text::kms_usage_title(name), inside, does: None };
+            return parts::dialog(dialog, move |_| page.form.set(None));
+        }
+        Step::Schedule if !key.default_of.is_empty() => {
+            let inside = view! { <p>{text::kms_still_default(default_of(&key))}</p> }.into_any();
+            let dialog = Dialog { title: text::kms_schedule_title(name), inside, does: None };
             return parts::dialog(dialog, move |_| page.form.set(None));
         }
         Step::Rotate => {
@@ -105,14 +110,13 @@ fn change(page: Page, step: Step, name: KmsKeyName, key: &KmsKey, sheet: Sheet) 
     // Disabling can be undone, and may be urgent. A deletion waits until its cost is known.
     let blocked = blocked_while(move || page.sending.works.get() || (deletes && !is_counted.get()));
     parts::sheet(Sheet { inside: inside.into_any(), ..sheet }, blocked, submit, move || {
-        page.form.set(None)
+        page.form.set(None);
     })
 }
 
 /// What depends on the key. The server scans objects for this, so it is requested once.
 fn usage(name: KmsKeyName, key: &KmsKey, is_counted: RwSignal<bool>) -> AnyView {
-    let defaults: Vec<_> = key.default_of.iter().map(ToString::to_string).collect();
-    let defaults = (!defaults.is_empty()).then(|| text::kms_is_default_of(defaults.join(", ")));
+    let defaults = (!key.default_of.is_empty()).then(|| text::kms_is_default_of(default_of(key)));
     let counted = async move {
         let usage = api::call(&name, &GetKmsKeyUsage {}).await?;
         is_counted.try_set(true);

@@ -4,7 +4,7 @@ mod dialogs;
 mod picker;
 mod table;
 
-use coffer_mgmt_api::{CreateKmsKey, Encryption, EncryptionMode, KmsKeyState, ListKmsKeys};
+use coffer_mgmt_api::{CreateKmsKey, Encryption, EncryptionMode, KmsKey, KmsKeyState, ListKmsKeys};
 use leptos::prelude::*;
 
 use self::dialogs::Form;
@@ -54,6 +54,11 @@ pub(crate) fn label(encryption: &Encryption) -> String {
         (EncryptionMode::SseKms, None) => text::encryption_default_key(),
         (EncryptionMode::SseC, _) => text::encryption_customer(),
     }
+}
+
+/// The buckets that use a key by default.
+fn default_of(key: &KmsKey) -> String {
+    key.default_of.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
 fn state_label(state: KmsKeyState) -> String {

@@ -7,7 +7,7 @@ use coffer_mgmt_api::{
 use leptos::prelude::*;
 
 use super::dialogs::{Form, Step};
-use super::{Page, state_label};
+use super::{Page, default_of, state_label};
 use crate::api::Question;
 use crate::parts::{self, Mood};
 use crate::{browser, format, text};
@@ -35,14 +35,13 @@ fn row(key: KmsKey, page: Page) -> AnyView {
     let below = |text: String| view! { <p class="sub">{text}</p> }.into_any();
     let purpose =
         key.managed.then(text::kms_managed).or_else(|| key.default.then(text::kms_default));
-    let name = (parts::data("name", key.name.clone().into_any()), purpose.map(below));
     let deletable = key.deletable_at.map(browser::local).map(text::kms_deletable_at).map(below);
-    let buckets: Vec<_> = key.default_of.iter().map(ToString::to_string).collect();
+    let name = (parts::data("name", key.name.clone().into_any()), purpose.map(below), deletable);
     let rotated = key.rotated_at.map_or_else(text::never, |it| format::ago(browser::now(), it));
     parts::row(vec![
         parts::cell("wrap", name.into_any()),
-        parts::cell("wrap", (parts::badge(mood, state_label(key.state)), deletable).into_any()),
-        parts::datum("wrap dim wide", buckets.join(", ")),
+        parts::cell("", parts::badge(mood, state_label(key.state))),
+        parts::datum("wrap dim wide", default_of(&key)),
         parts::cell("dim wider", rotated.into_any()),
         parts::cell("acts iam-actions", buttons(key, page).into_any()),
     ])

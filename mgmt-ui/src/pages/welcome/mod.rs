@@ -92,7 +92,7 @@ impl Form {
                 <form class="form" on:submit=submit>
                     {parts::anew(move || asks_person.get().then(|| self.person()))}
                     {parts::field(self.bucket, bucket)}
-                    {buckets::versioning_option(self.versioning)}
+                    {buckets::versioning_option(self.versioning, Signal::stored(false))}
                     {parts::submit(text::create(), self.works)}
                 </form>
             </section>

@@ -97,7 +97,7 @@ fn one(document: Document, json: &Value, location: Location) -> AnyView {
 fn options(choices: &[Choice], chosen: &str) -> Vec<AnyView> {
     let option = |choice: &Choice| {
         let is_chosen = choice.value == chosen;
-        view! { <option value=choice.value selected=is_chosen>{(choice.label)()}</option> }
+        view! { <option value=choice.value prop:selected=is_chosen>{(choice.label)()}</option> }
             .into_any()
     };
     choices.iter().map(option).collect()

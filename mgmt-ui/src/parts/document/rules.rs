@@ -24,7 +24,9 @@ pub(super) fn editable_list(document: Document) -> Option<AnyView> {
         let remove =
             act(text::panel_remove(), text::document_remove(&rule.name), true, move || {
                 change(document, &mut |rules| {
-                    _ = (index < rules.len()).then(|| rules.remove(index))
+                    if index < rules.len() {
+                        rules.remove(index);
+                    }
                 });
                 open(document, None);
             });

@@ -104,7 +104,7 @@ impl Change {
         let blocked = blocked_while(move || self.sending.works.get() || !is_valid.get());
         let inside = (parts::alert(self.sending.failed), sheet.inside).into_any();
         parts::sheet(Sheet { inside, ..sheet }, blocked, submit, move || {
-            _ = self.editing.try_set(None)
+            self.editing.try_set(None);
         })
     }
 }

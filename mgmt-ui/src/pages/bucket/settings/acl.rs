@@ -38,7 +38,7 @@ pub(super) const ACL_CARD: Card = Card {
     title: text::acl_bucket,
     about: text::acl_bucket_about,
     edit_label: text::acl_edit,
-    summary: |_, stored| stored.acl.as_ref().map(acl::summary).into_any(),
+    summary: |_, stored| stored.acl.as_ref().filter(|it| it.enabled).map(acl::summary).into_any(),
     obstacle: acl_obstacle,
     form: acl_form,
 };

@@ -10,7 +10,8 @@ use leptos::prelude::*;
 use super::{Settings, note, section};
 use crate::api::{self, Failed, Question};
 use crate::document::Schema;
-use crate::pages::buckets::controls::{disabled_button, load_failure};
+use crate::pages::bucket::controls::guarded;
+use crate::pages::buckets::controls::load_failure;
 use crate::parts::{self, Document, Field, Sending};
 use crate::{browser, text};
 
@@ -81,12 +82,13 @@ impl Card {
                 note(text::bucket_requires(self.read_action))
             }
             (None, Some(stored)) => {
-                let label = (self.edit_label)();
-                let button = match obstacle.get() {
-                    None => parts::button("btn", label, open),
-                    Some(why) => (note(why.clone()), disabled_button("btn", label, why)).into_any(),
-                };
-                (untrack(|| (self.summary)(settings, &stored)), button).into_any()
+                let summary =
+                    (untrack(|| (self.summary)(settings, &stored)), obstacle.get().map(note));
+                let button = guarded("btn", (self.edit_label)(), obstacle.into(), Box::new(open));
+                parts::within(
+                    "setting",
+                    (parts::within("form", summary.into_any()), button).into_any(),
+                )
             }
         };
         (parts::anew(shown), parts::alert(opening.failed)).into_any()
@@ -155,7 +157,7 @@ impl Edit {
     fn close(self) {
         self.settings.stored.pulse.now();
         self.editing.try_set(None);
-        browser::focus_soon(format!("#{} > button", self.card.id));
+        browser::focus_soon(format!("#{} .setting > button", self.card.id));
     }
 
     /// The fields with Save and Cancel. Save is disabled unless `is_valid` returns true.

@@ -49,10 +49,11 @@ fn form(edit: Edit, stored: BucketSettings) -> AnyView {
         .into_any()
 }
 
-/// Saved rules delete without asking again, so this shows what they would delete at once.
+/// Saved rules delete without asking again, so this shows what they would delete first. Periods end
+/// at midnight, so it looks one day ahead.
 fn confirm(edit: Edit, request: SetLifecycle, pending: RwSignal<Option<SetLifecycle>>) -> AnyView {
     let close = move || _ = pending.try_set(None);
-    let preview = preview::run(edit, request.rules.clone(), None, Box::new(close));
+    let preview = preview::run(edit, request.rules.clone(), 1, Box::new(close));
     let dialog = Dialog {
         title: text::lifecycle_save_title(),
         inside: (statement(text::lifecycle_save_about()), preview).into_any(),

@@ -37,22 +37,20 @@ pub(super) fn controls(edit: Edit, document: Document) -> AnyView {
         asked.set(document.parse());
     };
     let result = move || {
-        let (rules, ahead) = (asked.get()?.rules, u64::from(HORIZONS[horizon.get()]) * format::DAY);
-        // Without a time the server uses its own clock, which is the one that counts.
-        let at = (ahead > 0).then(|| Timestamp::from_millis(browser::now().as_millis() + ahead));
-        Some(untrack(|| run(edit, rules, at, Box::new(move || _ = asked.try_set(None)))))
+        let (rules, days) = (asked.get()?.rules, HORIZONS[horizon.get()]);
+        Some(untrack(|| run(edit, rules, days, Box::new(move || _ = asked.try_set(None)))))
     };
     let when = parts::choose("lifecycle-at", text::lifecycle_preview_at(), labels.into(), horizon);
     let button = guarded("btn", text::lifecycle_preview(), obstacle, Box::new(start));
     (parts::within("row trial", (when, button).into_any()), parts::anew(result)).into_any()
 }
 
-/// Scans the bucket for as long as the view is mounted. If the server rejects the rules, the editor
-/// gets the error and `dismiss` is called.
+/// Counts what is due within `days`, for as long as the view is mounted. If the server rejects the
+/// rules, the editor gets the error and `dismiss` is called.
 pub(super) fn run(
     edit: Edit,
     rules: Vec<LifecycleRule>,
-    at: Option<Timestamp>,
+    days: u32,
     dismiss: Box<dyn Fn()>,
 ) -> AnyView {
     let page = edit.settings.page;
@@ -61,6 +59,9 @@ pub(super) fn run(
     }
     let (found, failed) = (RwSignal::new(None), RwSignal::new(None));
     let (name, versioning) = (edit.settings.name.get_value(), page.versioning());
+    let ahead = u64::from(days) * format::DAY;
+    // Without a time the server uses its own clock, which is the one that counts.
+    let at = (days > 0).then(|| Timestamp::from_millis(browser::now().as_millis() + ahead));
     spawn_local(async move {
         let mut request = PreviewLifecycle { rules, at, cursor: None };
         let mut total = LifecyclePreview::default();
