@@ -33,7 +33,8 @@ pub struct LifecycleRule {
     /// this adds a delete marker; without, it deletes the object permanently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expire_days: Option<u32>,
-    /// Action: expires current versions from this date on, which must be a midnight UTC.
+    /// Action: expires current versions from this date on, which must be a midnight UTC. Later
+    /// objects expire at the midnight after they were written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expire_date: Option<Timestamp>,
     /// Action: removes delete markers that have no versions left behind them.

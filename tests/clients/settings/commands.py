@@ -123,6 +123,8 @@ class Buckets(Coffer):
         self.assertEqual(self.json("bucket lifecycle set B --file rules.json"), shown)
         self.save("typo.json", {"rules": [{"prefx": "tmp/", "expireDays": 1}]})
         self.fails("bucket lifecycle set B --file typo.json", "prefx", code=2)
+        self.save("null.json", {"Rules": [{**stored["Rules"][0], "Filter": {"Prefix": None}}]})
+        self.fails("bucket lifecycle set B --file null.json", "Prefix is null", code=2)
 
     def test_a_thousand_rules(self):
         self.coffer("bucket create B")
@@ -195,8 +197,8 @@ class Buckets(Coffer):
         self.coffer("bucket create B-plain --copy-settings-from B")
         self.coffer("bucket create B-locked --copy-settings-from B --object-lock")
         for name, expected in [("plain", {**original, "objectLock": None}), ("locked", original)]:
-            copy = self.json(f"api GET /api/v1/buckets/{self.bucket}-{name}/settings")
-            self.assertEqual(copy, expected)
+            copy = self.coffer(f"api GET /api/v1/buckets/{self.bucket}-{name}/settings")
+            self.assertEqual(json.loads(copy), expected)
             self.assertEqual(self.json(f"bucket show B-{name}")["versioning"], "enabled")
 
     def test_unreadable_rules_are_not_replaced(self):

@@ -27,6 +27,8 @@ enum InvalidDocument {
     Xml,
     #[error("it must be a JSON object")]
     NotAnObject,
+    #[error("{0} is null: give it a value, or leave it out")]
+    Null(String),
     #[error(transparent)]
     Json(#[from] serde_json::Error),
     #[error("rule {}: {problem}", .index + 1)]
@@ -78,9 +80,23 @@ where
     };
     // The text is parsed again, so that errors have a line and duplicate fields are noticed.
     if fields.keys().any(|name| name.starts_with(char::is_uppercase)) {
+        // As in the AWS CLI. A `Prefix` from an unset variable must not select the whole bucket.
+        if let Some(name) = fields.iter().find_map(|(name, value)| null_field(name, value)) {
+            return Err(InvalidDocument::Null(name.to_owned()));
+        }
         serde_json::from_str::<Aws>(text)?.try_into()
     } else {
         Ok(serde_json::from_str(text)?)
+    }
+}
+
+/// The name of the first field, at any depth, that is null.
+fn null_field<'a>(name: &'a str, value: &'a Value) -> Option<&'a str> {
+    match value {
+        Value::Null => Some(name),
+        Value::Array(items) => items.iter().find_map(|item| null_field(name, item)),
+        Value::Object(fields) => fields.iter().find_map(|(name, value)| null_field(name, value)),
+        _ => None,
     }
 }
 

@@ -30,6 +30,7 @@ fn a_lifecycle_rule_that_would_lose_a_condition_is_rejected() {
         (r#""Filter": {"Prefix": "a/", "Prefix": "b/"}"#, "duplicate field `Prefix`"),
         (r#""Prefix": "a/", "Filter": {}"#, "rule 1: it has both"),
         (r#""Filter": {"Prefix": "a/", "And": {}}"#, "beside And"),
+        (r#""Filter": {"Prefix": null}"#, "Prefix is null"),
         (r#""Transitions": [{"Days": 1}]"#, "transitions"),
         (r#""Expiration": {"Date": "01/02/2027"}"#, "is not a date"),
     ] {
