@@ -220,7 +220,12 @@ pub(crate) async fn contents(engine: &Engine, runtime: &Arc<dyn Runtime>) -> Vec
         parts.push(ListedPart { number, etag, checksums: Vec::new() });
     }
     let again = complete(engine, completed, parts).await;
-    lines.push(format!("  completed before: {again:?}"));
+    // Only the fields that the recorded texts have.
+    let CompleteDone { version, etag, size, checksums, checksum_kind, parts, .. } = again;
+    lines.push(format!(
+        "  completed before: CompleteDone {{ version: {version:?}, etag: {etag:?}, size: {size}, \
+         checksums: {checksums:?}, checksum_kind: {checksum_kind:?}, parts: {parts} }}"
+    ));
     for group in groups() {
         for event in engine.read_feed(READER, group, 1_000).await.expect("it reads") {
             let (position, change) = (event.position, event.change);
