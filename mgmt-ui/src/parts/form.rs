@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use coffer_mgmt_api::Problem;
 use leptos::html;
 use leptos::prelude::*;
 
@@ -48,11 +49,17 @@ pub(crate) fn tell(failed: Failed, fields: &[(&str, Field)], above: RwSignal<Opt
     if let Failed::Problem(problem) = &failed {
         let name = problem.field.as_deref();
         if let Some((_, field)) = fields.iter().find(|(field, _)| name == Some(*field)) {
-            field.wrong.set(Some(format::sentence(&problem.detail)));
+            field.wrong.set(Some(at_field(problem)));
             return;
         }
     }
     above.set(Some(failed));
+}
+
+/// The server's sentence for display at its field, where the field's path would only be noise.
+pub(super) fn at_field(problem: &Problem) -> String {
+    let path = format!("invalid field {}: ", problem.field.as_deref().unwrap_or_default());
+    format::sentence(problem.detail.strip_prefix(&path).unwrap_or(&problem.detail))
 }
 
 /// How a field looks and behaves.

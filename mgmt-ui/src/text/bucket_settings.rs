@@ -89,8 +89,8 @@ texts! {
     lock_keeps_versioning = "Versioning cannot be suspended while object lock is enabled.";
     lock_prevents_emptying = "A bucket with object lock cannot be emptied in one step. Select its \
         objects and delete all their versions instead.";
-    lock_keeps_versions = "This bucket has object lock. Locked versions are kept, and the job \
-        reports each of them.";
+    lock_keeps_versions = "This bucket has object lock. Locked versions are kept, unless their \
+        retention is bypassed, and the job reports each of them.";
     lock_default = "Default retention";
     lock_default_about = "It applies to new versions. Existing versions keep their retention.";
     lock_period = "Retention period";
@@ -125,7 +125,7 @@ texts! {
     hold_place_about = "Nobody can permanently delete this version until the hold is lifted.";
     hold_lift_about = "The version can be deleted again, by users and by lifecycle rules, unless it \
         has a retention.";
-    lock_version_is_locked = "The current version cannot be permanently deleted.";
+    lock_version_is_locked = "The current version is locked.";
 
     // Encryption.
     encryption = "Encryption";

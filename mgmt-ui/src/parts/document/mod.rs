@@ -7,10 +7,11 @@ use leptos::prelude::*;
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::rules::rule_list;
+use super::form::at_field;
 use super::{anew, warnings, words};
 use crate::api::Failed;
 use crate::document::{Location, Reading, Schema};
-use crate::{format, text, unsaved};
+use crate::{text, unsaved};
 
 /// A document that is being edited.
 #[derive(Clone, Copy)]
@@ -63,11 +64,11 @@ impl Document {
         };
         Effect::new(move |_| {
             if let Some(Failed::Problem(problem)) = failed.get()
-                && let Some(location) = problem.field.and_then(|path| schema.locate(&path))
+                && let Some(location) = problem.field.as_ref().and_then(|path| schema.locate(path))
             {
                 failed.set(None);
                 document.select(location.rule);
-                let why = format::sentence(&problem.detail);
+                let why = at_field(&problem);
                 document.rejected.set(Some(Rejection { location, why }));
             }
         });
