@@ -124,9 +124,7 @@ impl AclRequest {
             return Err(AclError::TooManyGrants);
         }
         for grant in &acl.grants {
-            // The owner of a restored object may be an account that this store lacks.
             if let Grantee::Account(id) = grant.grantee
-                && id != target.owner
                 && !account_exists(id)
             {
                 return Err(AclError::UnknownAccount(id));

@@ -62,7 +62,7 @@ impl<'a> Decision<'a> {
             },
             grants: rules.filter(|rules| rules.has_acls()).and_then(|rules| {
                 let caller = principal.account().map(|account| account.id);
-                Some(Grants { rules, bucket_owner: resource.owner()?, caller })
+                Some(Grants { directory, rules, bucket_owner: resource.owner()?, caller })
             }),
         }
     }

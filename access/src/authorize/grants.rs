@@ -13,6 +13,7 @@ use coffer_types::AccountId;
 use super::facts::Facts;
 use super::stored::Found;
 use crate::acl::{Acl, Grantee, Permission};
+use crate::directory::Directory;
 use crate::policy::{ActionName, Verdict};
 use crate::record::access_of;
 use crate::rules::BucketRules;
@@ -56,6 +57,7 @@ const NOT_GRANTED: Verdict<'_> = Verdict::Missing { identity: false, key: false,
 /// The lists of one bucket, as they apply to one caller.
 #[derive(Clone, Copy)]
 pub(super) struct Grants<'a> {
+    pub(super) directory: &'a Directory,
     pub(super) rules: &'a BucketRules,
     pub(super) bucket_owner: AccountId,
     /// `None` for an anonymous request.
@@ -96,7 +98,7 @@ impl Grants<'_> {
             let Some(found) = facts.stored.and_then(|stored| stored.version().get()) else {
                 return by_policies;
             };
-            let acl = access_of(&found.attributes, self.bucket_owner).acl;
+            let acl = self.directory.access_of(&found.attributes, self.bucket_owner).acl;
             let otherwise = if acl.owner == self.bucket_owner { by_policies } else { NOT_GRANTED };
             (self.granted(&acl, permission), otherwise)
         } else if by_policies.is_allowed() {

@@ -6,10 +6,12 @@ use coffer_storage_engine::object::WriteOptions;
 use coffer_types::{AccountId, ObjectKey};
 
 use super::facts::Facts;
-use crate::acl::{Acl, AclError, AclRequest, AclTarget, CannedAcl, ObjectAccess, Ownership};
+use crate::acl::{
+    Acl, AclError, AclRequest, AclTarget, CannedAcl, Grantee, ObjectAccess, Ownership,
+};
 use crate::action::{self, Action};
 use crate::client::Sent;
-use crate::directory::Access;
+use crate::directory::{Access, Directory};
 use crate::principal::Principal;
 use crate::record::{access_of, encode_access};
 use crate::resource::{Details, Resource};
@@ -154,9 +156,32 @@ impl Access {
     ) -> ObjectAccess {
         let owner = bucket.owner().expect("whoever is authorized has looked the bucket up");
         if self.has_acls(bucket) {
-            access_of(attributes, owner)
+            self.glance().access_of(attributes, owner)
         } else {
             ObjectAccess::private(owner)
         }
+    }
+}
+
+impl Directory {
+    /// The owner and the list of a version in a bucket of `bucket_owner`. A version that was
+    /// restored from another store can name an owner who has no account here. The bucket's owner
+    /// takes that place, because otherwise nobody could read the version or change its list.
+    pub(crate) fn access_of(
+        &self,
+        attributes: &Attributes,
+        bucket_owner: AccountId,
+    ) -> ObjectAccess {
+        let mut access = access_of(attributes, bucket_owner);
+        let stored = access.acl.owner;
+        if stored != bucket_owner && !self.accounts.contains_key(&stored) {
+            access.acl.owner = bucket_owner;
+            for grant in &mut access.acl.grants {
+                if grant.grantee == Grantee::Account(stored) {
+                    grant.grantee = Grantee::Account(bucket_owner);
+                }
+            }
+        }
+        access
     }
 }

@@ -1,5 +1,7 @@
 //! The owners of the objects and uploads in a listing.
 
+use std::sync::Arc;
+
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::attributes::Attributes;
 use coffer_storage_engine::bucket::BucketRef;
@@ -9,12 +11,14 @@ use coffer_types::{AccountId, ObjectKey, UploadId};
 use super::Store;
 use crate::action::Action;
 use crate::authorize::Authorized;
+use crate::directory::Access;
 use crate::record::access_of;
 use crate::resource::Subject;
 
 /// Finds owners in a bucket where they can differ from the bucket's.
 pub struct Owners {
     engine: Engine,
+    access: Arc<Access>,
     bucket: BucketRef,
     bucket_owner: AccountId,
 }
@@ -33,7 +37,12 @@ impl Store {
     pub fn owners<A: Action, T: Subject>(&self, list: &Authorized<A, T>) -> Option<Owners> {
         let bucket = list.input().resource().bucket().filter(|it| self.access.has_acls(it))?;
         let (engine, bucket_owner) = (self.engine.clone(), bucket.owner()?);
-        Some(Owners { engine, bucket: bucket.clone(), bucket_owner })
+        Some(Owners {
+            engine,
+            access: Arc::clone(&self.access),
+            bucket: bucket.clone(),
+            bucket_owner,
+        })
     }
 }
 
@@ -61,6 +70,7 @@ impl Owners {
     }
 
     fn of(&self, attributes: Option<&Attributes>) -> AccountId {
-        attributes.map_or(self.bucket_owner, |it| access_of(it, self.bucket_owner).acl.owner)
+        let owner = |it| self.access.glance().access_of(it, self.bucket_owner).acl.owner;
+        attributes.map_or(self.bucket_owner, owner)
     }
 }

@@ -132,6 +132,25 @@ fn rules_and_lists_survive_a_crash_and_a_restore() {
 }
 
 #[test]
+fn an_object_from_another_store_belongs_to_the_owner_of_its_bucket() {
+    let mut first = Fixture::start(OPEN_DEFAULTS);
+    first.server.create_bucket("site");
+    first.ok("PUT", "/site/open", &[("x-amz-acl", "public-read")], "x");
+    first.command("backup saved");
+    first.server.stop();
+
+    let mut second = Fixture::start(OPEN_DEFAULTS);
+    second.server.create_bucket("site");
+    let saved = first.directory.path().join("saved");
+    second.command(&format!("restore {} --bucket site", saved.display()));
+    assert_eq!(second.anonymous_status("/site/open"), 200);
+    second.ok("PUT", "/site/open?acl=", &[("x-amz-acl", "private")], "");
+    assert_eq!(second.anonymous_status("/site/open"), 403);
+    assert_eq!(second.ok("GET", "/site/open", &[], ""), "x");
+    second.server.stop();
+}
+
+#[test]
 fn a_slow_grantee_does_not_replace_what_the_owner_wrote_meanwhile() {
     let mut fixture = Fixture::start(OPEN_DEFAULTS);
     fixture.ok("PUT", "/inbox", &[("x-amz-acl", "public-read-write")], "");
