@@ -147,7 +147,8 @@ impl Statement {
         }
         statement.resources = resources(resource, except_resources, kind, variables, warnings)?;
         if let Some(field) = find("Condition") {
-            statement.conditions = Condition::parse_all(field.value, variables, warnings)?;
+            statement.conditions =
+                Condition::parse_all(field.value, statement.actions, variables, warnings)?;
         }
         Ok(statement)
     }

@@ -12,7 +12,7 @@ use operator::Operator;
 
 use super::error::{PolicyError, Problem};
 use super::json::Node;
-use super::names::{Key, find_key};
+use super::names::{ActionSet, Key, find_key};
 use super::request::{Context, Value};
 use super::warning::Warnings;
 
@@ -41,9 +41,10 @@ pub(super) struct Condition {
 }
 
 impl Condition {
-    /// The conditions of a `Condition` element.
+    /// The conditions of a `Condition` element, in a statement about these actions.
     pub(super) fn parse_all(
         node: Node<'_>,
+        actions: ActionSet,
         variables: bool,
         warnings: &mut Warnings,
     ) -> Result<Vec<Self>, PolicyError> {
@@ -59,7 +60,7 @@ impl Condition {
                     return Err(field.key.error(Problem::Twice(field.name)));
                 }
                 let test = Test::parse(operator.compare, field.value, variables)?;
-                if let Some(caveat) = key.caveat() {
+                if let Some(caveat) = key.caveat().or_else(|| key.caveat_for(actions)) {
                     let name = &field.name;
                     warnings.add(field.key, format!("the condition key {name:?} {caveat}"));
                 }

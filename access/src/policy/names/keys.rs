@@ -4,6 +4,7 @@
 //! for keys that AWS also omits from a comparable request: one by an IAM user outside any
 //! organization or VPC, to a bucket without access points or attribute-based access control.
 
+use super::{ActionName, ActionSet};
 use crate::acl::Permission;
 use crate::policy::error::Problem;
 
@@ -138,6 +139,33 @@ impl Key {
         )
     }
 
+    /// Like [`Self::caveat`], for a key that has no value for some of a statement's actions.
+    pub(in crate::policy) fn caveat_for(self, actions: ActionSet) -> Option<&'static str> {
+        let is_about = |names: &[&str]| {
+            names.iter().filter_map(|name| ActionName::find(name)).any(|it| actions.has(it))
+        };
+        match self {
+            Self::Attribute(AttributeKey::ExistingObjectTag)
+                if is_about(&["s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion"]) =>
+            {
+                Some(
+                    "has no value for uploads and deletes, as on AWS, so they do not depend on the \
+                     object's tags. To protect objects, use object lock",
+                )
+            }
+            Self::Attribute(
+                AttributeKey::LockMode
+                | AttributeKey::RetainUntilDate
+                | AttributeKey::RemainingRetentionDays
+                | AttributeKey::LegalHold,
+            ) if !is_about(&SETTING_LOCKS) => Some(
+                "describes the lock that a request sets, not the one that an object has, so it \
+                 has no value for these actions",
+            ),
+            _ => None,
+        }
+    }
+
     /// What the author of a policy should know about this key, as the end of a sentence.
     pub(in crate::policy) fn caveat(self) -> Option<&'static str> {
         match self {
@@ -153,6 +181,16 @@ impl Key {
         }
     }
 }
+
+/// The actions of requests that can set a retention or a legal hold.
+const SETTING_LOCKS: [&str; 6] = [
+    "s3:BypassGovernanceRetention",
+    "s3:PutObject",
+    "s3:PutObjectAcl",
+    "s3:PutObjectLegalHold",
+    "s3:PutObjectRetention",
+    "s3:PutObjectTagging",
+];
 
 /// All keys. Those that end with `/` are followed by the name of a tag.
 const KEYS: &[(&str, Key)] = &[

@@ -73,8 +73,7 @@ fn keys_and_variables_that_never_have_a_value_get_a_warning() {
             "Condition": {"StringEquals": {key: value}}});
         warnings(&statement, Kind::Identity)
     };
-    for key in ["s3:ExistingObjectTag/x", "s3:x-amz-server-side-encryption", "s3:x-amz-grant-read"]
-    {
+    for key in ["s3:RequestObjectTag/x", "s3:x-amz-server-side-encryption", "s3:x-amz-grant-read"] {
         assert_eq!(deny(key, "x"), [""; 0]);
     }
     for key in ["aws:SourceVpc", "aws:ResourceTag/x", "s3:BucketTag/x"] {
@@ -89,6 +88,21 @@ fn keys_and_variables_that_never_have_a_value_get_a_warning() {
     assert_eq!(warnings(&statement, Kind::Identity).len(), 1);
     for ready in ready::ALL {
         assert_eq!(WrittenPolicy::parse(ready.text).expect("valid").warnings(), []);
+    }
+}
+
+#[test]
+fn keys_that_have_no_value_for_the_actions_get_a_warning() {
+    for (action, key, expected) in [
+        ("s3:DeleteObject", "s3:ExistingObjectTag/keep", 1),
+        ("s3:*", "s3:ExistingObjectTag/keep", 1),
+        ("s3:GetObject", "s3:ExistingObjectTag/keep", 0),
+        ("s3:DeleteObject", "s3:object-lock-legal-hold", 1),
+        ("s3:PutObjectLegalHold", "s3:object-lock-legal-hold", 0),
+    ] {
+        let statement = json!({"Effect": "Deny", "Action": action, "Resource": "*",
+            "Condition": {"StringEquals": {key: "ON"}}});
+        assert_eq!(warnings(&statement, Kind::Identity).len(), expected, "{action} {key}");
     }
 }
 
