@@ -48,7 +48,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
         .details(
             "64 hexadecimal digits (`openssl rand -hex 32`), or a `store.key` moved off a drive. \
              Without it the first start writes a new key to `store.key` on the drive, mode 0600. \
-             Back it up: losing it loses all users and access keys.",
+             Back it up: losing it loses all users, access keys and encrypted objects.",
         ),
     one("create_store", None, "true")
         .about("Create a new store if all directories are empty")
@@ -128,16 +128,6 @@ pub(crate) const SETTINGS: &[Setting] = &[
             "The key is in a header of each request, so anyone on the network can read it. Behind \
              a proxy that terminates TLS, set `trusted_proxies` instead.",
         ),
-    one("encryption.by_default", None, "false")
-        .about("Encrypt new objects in all buckets (SSE-S3)")
-        .details(
-            "It applies where neither the request nor the bucket selects an encryption. Existing \
-             objects stay as they are. Encrypted objects cannot be read without the store key.",
-        ),
-    one("lifecycle.day", None, "").about("Length of a day in lifecycle rules, for tests").details(
-        "For example `2 s`. Only a store that was created with this value accepts it. It never \
-         shortens an object lock.",
-    ),
     one("management.listen", Some("--management-listen"), "127.0.0.1:9001")
         .about("Listen address of the console, management API and probes")
         .details(
@@ -165,6 +155,16 @@ pub(crate) const SETTINGS: &[Setting] = &[
         "Unencrypted PEM. Both files are reloaded on SIGHUP and when they change (checked \
              every 5 s). If the new pair is unusable, the old one stays in use and the log says \
              why.",
+    ),
+    one("encryption.by_default", None, "false")
+        .about("Encrypt new objects in all buckets (SSE-S3)")
+        .details(
+            "It applies where neither the request nor the bucket selects an encryption. Existing \
+             objects stay as they are. Encrypted objects cannot be read without the store key.",
+        ),
+    one("lifecycle.day", None, "").about("Length of a day in lifecycle rules, for tests").details(
+        "For example `2 s`. Only a store that was created with this value accepts it. It never \
+         shortens an object lock.",
     ),
     one("log.format", Some("--log-format"), "text").about("Log format: text or json").details(
         "Logs go to standard error. If more than 4 MiB are waiting to be read, the oldest \

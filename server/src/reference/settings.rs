@@ -51,6 +51,7 @@ fn the_settings_reference_is_current() {
 fn section_of(key: &str) -> &'static str {
     match key.split('.').next().unwrap_or(key) {
         "s3" | "management" | "trusted_proxies" | "tls" => "Network",
+        "encryption" | "lifecycle" => "Buckets",
         "log" => "Logging",
         "audit" => "Audit log",
         "backup" => "Backup",
