@@ -1,4 +1,4 @@
-//! CORS rules.
+//! Converts CORS rules between the JSON types of the API and the validated model.
 
 use coffer_access::cors::{Cors, CorsRule};
 use coffer_mgmt_api as api;

@@ -1,4 +1,4 @@
-//! Tags.
+//! Converts tags between the JSON types of the API and the validated model.
 
 use coffer_mgmt_api as api;
 use coffer_storage_engine::attributes::{InvalidTags, Tag, Tags};

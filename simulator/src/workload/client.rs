@@ -135,34 +135,15 @@ impl Client {
             }
             BucketAction::Remove { key, version, condition } => {
                 let (key, version, condition) = (object_key(key), *version, write(condition));
-                let delete = DeleteObject {
-                    bucket: bucket.into(),
-                    key,
-                    version,
-                    condition,
-                    bypass_governance: false,
-                };
-                match self.engine.delete_object(delete).await {
-                    Ok(done) => {
-                        let (version, marker) = (done.version, done.delete_marker);
-                        Answer::Reply(BucketReply::Removed { version, marker })
-                    }
-                    Err(error) => object_failure(error),
-                }
+                let (bucket, bypass_governance) = (bucket.into(), false);
+                self.remove(DeleteObject { bucket, key, version, condition, bypass_governance })
+                    .await
             }
             BucketAction::Get { key, version, range, head } => {
                 let (key, version, range) = (object_key(key), *version, *range);
-                let condition = ReadCondition::default();
+                let (condition, options) = (ReadCondition::default(), ReadOptions::default());
                 let bucket = bucket.into();
-                let get = GetObject {
-                    bucket,
-                    key,
-                    version,
-                    range,
-                    part: None,
-                    condition,
-                    options: ReadOptions::default(),
-                };
+                let get = GetObject { bucket, key, version, range, part: None, condition, options };
                 let got = if *head { self.head(get).await } else { self.get(get).await };
                 got.map_or_else(object_failure, Answer::Reply)
             }
@@ -185,6 +166,16 @@ impl Client {
                 let asked = self.ask_upload(bucket, action, body, rng).await;
                 asked.map_or_else(object_failure, Answer::Reply)
             }
+        }
+    }
+
+    async fn remove(&self, delete: DeleteObject) -> Answer<BucketReply> {
+        match self.engine.delete_object(delete).await {
+            Ok(done) => {
+                let (version, marker) = (done.version, done.delete_marker);
+                Answer::Reply(BucketReply::Removed { version, marker })
+            }
+            Err(error) => object_failure(error),
         }
     }
 
