@@ -345,3 +345,27 @@ async fn bodies_arrive_in_pieces_of_any_size() {
         }
     }
 }
+
+#[tokio::test]
+async fn md5_sha512_and_xxhash_are_verified_in_trailers() {
+    let stand = with_bucket().await;
+    // The checksums of "abc".
+    for (name, value) in [
+        ("x-amz-checksum-md5", "kAFQmDzST7DWlj99KOF/cg=="),
+        (
+            "x-amz-checksum-sha512",
+            "3a81oZNherrMQXNJriBBMRLm+k6JqX6iCp7u5ktV05oh\
+             kpkqJ0/BqDa6PCOj/uu9RU1EI2Q86A4qmslPpUyknw==",
+        ),
+        ("x-amz-checksum-xxhash64", "RLws9a13CZk="),
+        ("x-amz-checksum-xxhash3", "eK9flIkvOVA="),
+        ("x-amz-checksum-xxhash128", "BrBatnM6YYV4r1+UiS85UA=="),
+    ] {
+        let unsigned = Payload::Trailer(2, name, value.to_owned());
+        for payload in [unsigned, Payload::Signed(8 << 10, Some((name, value.to_owned())))] {
+            let put = stand.main.put("/photos/a").payload(payload);
+            assert_eq!(put.clone().body("abc").send().await.header(name), value);
+            assert_eq!(put.body("abd").send().await.error(), (400, "BadDigest"), "{name}");
+        }
+    }
+}

@@ -60,6 +60,13 @@ impl Names {
         for value in headers.iter().filter_map(|name| response.header(name)) {
             self.add("version", value, request);
         }
+        // With a customer key, the ETag is not the MD5 of the content and differs with each write.
+        if response.header("x-amz-server-side-encryption-customer-algorithm").is_some() {
+            let etag =
+                response.header("etag").map(str::to_owned).or_else(|| response.element("ETag"));
+            let etag = etag.unwrap_or_default().replace("&quot;", "");
+            self.add("etag", etag.trim_matches('"'), request);
+        }
         let text = response.text();
         let mut rest = text.as_str();
         while let Some((_, from)) = rest.split_once('<') {
