@@ -288,6 +288,8 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
             // indexes that made the old log obsolete, so they still need their own copy of it.
             identity.roster.log_floor = 0;
         }
+        // For backups and new drives. The drives that are here are marked with their next roster.
+        identity.incompatible |= KNOWN_INCOMPATIBLE;
         return Ok(Found {
             identity,
             drives,

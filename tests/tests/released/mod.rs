@@ -5,6 +5,7 @@
 
 mod expected;
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -13,6 +14,9 @@ use coffer_tests::{Launch, Request, Server, coffer, pattern, run_for_output};
 use tempfile::TempDir;
 
 use crate::released::expected::Expected;
+
+/// Their place in `drive.id`.
+const INCOMPATIBLE_BITS: Range<usize> = 16..24;
 
 /// One archive, unpacked.
 struct Sample {
@@ -50,12 +54,25 @@ impl Sample {
         assert_eq!(output.code, Some(0), "{arguments:?}: {}", output.text);
     }
 
+    /// Every drive has the incompatible feature bits of a new store, so older versions reject it.
+    fn assert_marked(&self) {
+        let bits = |drive: &Path| {
+            std::fs::read(drive.join("drive.id")).expect("readable")[INCOMPATIBLE_BITS].to_vec()
+        };
+        let new = self.directory.path().join("new");
+        Launch::on(&new).start().stop();
+        for drive in &self.drives {
+            assert_eq!(bits(drive), bits(&new), "{}", drive.display());
+        }
+    }
+
     /// Everything is there, also after new writes, a restart, and a rebuild from the old dumps.
     fn is_whole(&self) {
         let written = [("/plain-too/small", 100), ("/plain-too/large", 300_000)];
         let mut server = self.serve();
         self.expected.verify(&server);
         server.stop();
+        self.assert_marked();
         self.offline(&["check"]);
         self.offline(&["rebuild-index"]);
         let mut server = self.serve();

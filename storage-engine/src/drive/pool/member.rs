@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 
 use super::SegmentPool;
 use crate::drive::layout;
-use crate::format::identity::Identity;
+use crate::format::identity::{Identity, KNOWN_INCOMPATIBLE};
 use crate::format::roster::{Roster, Slot};
 use crate::ports::{Device, File, FileLock, Space, World, is_full};
 use crate::sync::lock;
@@ -97,8 +97,12 @@ impl SegmentPool {
     }
 
     /// Writes a roster into `drive.id`, unless that has a newer one. Blocks.
+    ///
+    /// A drive gets a roster before it serves, also when it returns after an upgrade. So this is
+    /// where it is marked with the features of this version.
     pub(crate) fn write_roster(&self, roster: &Roster) -> io::Result<()> {
         let mut identity = lock(&self.membership.identity);
+        identity.incompatible |= KNOWN_INCOMPATIBLE;
         if identity.roster.epoch <= roster.epoch {
             identity.roster = roster.clone();
         }
