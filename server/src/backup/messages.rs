@@ -153,7 +153,8 @@ pub(super) fn restored(
     done: &RestoredObjects,
     has_policy: Option<bool>,
 ) -> JobOutcome {
-    let RestoredObjects { restored, same, left_out, newer, damaged, damaged_keys } = done;
+    let RestoredObjects { restored, same, left_out, newer, without_key, damaged, damaged_keys } =
+        done;
     let from = format!("backup {number} of {}", utc(summary.time));
     let mut text = vec![format!("From {from}. Objects restored: {restored}.")];
     text.extend((*same > 0).then(|| format!("Already present: {same}.")));
@@ -162,6 +163,13 @@ pub(super) fn restored(
     if newer + left_out > 0 {
         text.push("To get everything, restore into a new bucket.".to_owned());
     }
+    text.extend((*without_key > 0).then(|| {
+        format!(
+            "Versions that cannot be read because their encryption key is missing: {without_key}. \
+             To get the key back, restore a backup from before it was deleted, with its \
+             passphrase if the store key has changed."
+        )
+    }));
     text.extend(has_policy.map(|has| {
         let how = if has { "in effect" } else { "not in effect: check who can access the bucket" };
         format!("The bucket policy of the backup is {how}.")

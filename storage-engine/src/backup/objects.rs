@@ -59,6 +59,8 @@ pub struct RestoredObjects {
     pub left_out: u64,
     /// Keys that were changed since the backup, and stay as they are.
     pub newer: u64,
+    /// Versions in the bucket whose encryption key neither the store nor the backup has.
+    pub without_key: u64,
     /// Keys whose bytes are damaged in the backup.
     pub damaged: u64,
     /// The first of those.
@@ -72,6 +74,15 @@ enum Fate {
     Damaged(ObjectKey),
 }
 
+/// What has become of one key.
+struct KeyResult {
+    fate: Fate,
+    /// Its saved versions that the bucket still lacks.
+    left_out: usize,
+    /// Its versions in the bucket that cannot be decrypted.
+    without_key: u64,
+}
+
 pub(crate) async fn restore_objects(
     store: &Store,
     restore: RestoreObjects<'_>,
@@ -81,7 +92,8 @@ pub(crate) async fn restore_objects(
     if from.info.lock.is_some() && into.lock.is_none() {
         return Err(BackupError::NoLock(into.name.clone()));
     }
-    let foreign = &backup.encryption_keys(store).await?;
+    let foreign = backup.encryption_keys(store).await?;
+    let foreign = foreign.as_ref();
     let stem = version_key_stem(from.info.id, prefix.as_bytes());
     let chunks = backup.chunks(from.info.group, VERSIONS, &stem);
     let (mut keys, mut bytes) = (Vec::new(), 0);
@@ -144,7 +156,8 @@ struct Restorer<'a> {
     /// Versions up to this position were in that bucket at the backup.
     original: u64,
     contents: Contents<'a>,
-    foreign: &'a ForeignKeys,
+    /// `None` if the keys of the backup cannot be opened.
+    foreign: Option<&'a ForeignKeys>,
     /// Bytes of extents that may be in memory.
     memory: Semaphore,
     progress: &'a Progress,
@@ -157,7 +170,9 @@ impl Restorer<'_> {
             for (key, versions) in keys.by_ref().take(AT_ONCE - running.len()) {
                 running.push_back(self.key(key, versions));
             }
-            let Some((fate, left_out)) = running.next().await.transpose()? else { return Ok(()) };
+            let Some(result) = running.next().await.transpose()? else { return Ok(()) };
+            let KeyResult { fate, left_out, without_key } = result;
+            done.without_key += without_key;
             if matches!(fate, Fate::Restored | Fate::Same) {
                 done.left_out += left_out as u64;
             }
@@ -174,12 +189,7 @@ impl Restorer<'_> {
         }
     }
 
-    /// Also returns how many of its versions the bucket still lacks.
-    async fn key(
-        &self,
-        key: &ObjectKey,
-        all: &[SavedVersion],
-    ) -> Result<(Fate, usize), BackupError> {
+    async fn key(&self, key: &ObjectKey, all: &[SavedVersion]) -> Result<KeyResult, BackupError> {
         let (mut after, present) = self.present(key).map_err(BackupError::store)?;
         let saved = match self.into.versioning {
             Versioning::Enabled => all,
@@ -191,17 +201,38 @@ impl Restorer<'_> {
         self.progress.advance(size(all) - size(missing));
         for version in missing.iter().rev() {
             match self.version(key, version, after).await {
-                Ok(None) => return Ok((Fate::Newer, 0)),
+                Ok(None) => {
+                    return Ok(KeyResult { fate: Fate::Newer, left_out: 0, without_key: 0 });
+                }
                 Ok(added) => after = added,
                 Err(BackupError::Damaged(_)) => fate = Fate::Damaged(key.clone()),
                 Err(error) => return Err(error),
             }
         }
-        let has: BTreeSet<_> =
-            present.iter().chain(missing.iter().map(|it| &it.row)).map(mark).collect();
+        let rows: Vec<_> = present.iter().chain(missing.iter().map(|it| &it.row)).collect();
+        let has: BTreeSet<_> = rows.iter().copied().map(mark).collect();
         let is_lacking =
             |it: &&SavedVersion| !it.row.delete_marker && !has.contains(&mark(&it.row));
-        Ok((fate, all.iter().filter(is_lacking).count()))
+        let left_out = all.iter().filter(is_lacking).count();
+        Ok(KeyResult { fate, left_out, without_key: self.import_keys(&rows).await? })
+    }
+
+    /// Imports the encryption keys that these versions lack, because a key can be lost while its
+    /// objects remain. Returns how many versions are still without theirs.
+    async fn import_keys(&self, versions: &[&VersionRow]) -> Result<u64, BackupError> {
+        let mut without_key = 0;
+        for version in versions {
+            let Some(envelope) = &version.key_envelope else { continue };
+            match self.import_key(envelope).await {
+                Err(BackupError::KeyMissing(_)) => without_key += 1,
+                imported => imported?,
+            }
+        }
+        Ok(without_key)
+    }
+
+    async fn import_key(&self, envelope: &[u8]) -> Result<(), BackupError> {
+        Ok(keys::import(self.store, self.into.owner, envelope, self.foreign).await?)
     }
 
     /// The versions that the key has, and the position of the newest.
@@ -342,7 +373,12 @@ impl Restorer<'_> {
         envelope: Option<&[u8]>,
     ) -> Result<WriteExtras, BackupError> {
         let Some(envelope) = envelope else { return Ok(WriteExtras::default()) };
-        keys::import(self.store, self.into.owner, envelope, self.foreign).await?;
+        match self.import_key(envelope).await {
+            // The key was deleted before the backup. The version returns as unreadable as it was,
+            // and an older backup may still supply the key.
+            Err(BackupError::KeyMissing(_)) if self.foreign.is_some() => {}
+            imported => imported?,
+        }
         let sealed = Sealed { stored_size, envelope: envelope.to_vec() };
         Ok(WriteExtras { attributes: None, sealed: Some(sealed) })
     }

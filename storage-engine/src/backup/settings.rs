@@ -39,10 +39,13 @@ pub(crate) async fn restore_settings(
 }
 
 impl Backup {
-    /// Its encryption keys. There are none if it has another store key and was not unlocked.
-    pub(super) async fn encryption_keys(&self, store: &Store) -> Result<ForeignKeys, BackupError> {
+    /// Its encryption keys. `None` if it has another store key and was not unlocked.
+    pub(super) async fn encryption_keys(
+        &self,
+        store: &Store,
+    ) -> Result<Option<ForeignKeys>, BackupError> {
         let own = self.opens_with(store.key()).then(|| store.sealer());
-        let Some(sealer) = own.or(self.sealer.as_ref()) else { return Ok(ForeignKeys::default()) };
+        let Some(sealer) = own.or(self.sealer.as_ref()) else { return Ok(None) };
         let (prefix, mut rows) = (document_key(KEY_DOCUMENTS, ""), Vec::new());
         for chunk in self.chunks(GroupId::SYSTEM, DOCUMENTS, &prefix) {
             let table = self.repository.table(chunk).await?;
@@ -50,6 +53,6 @@ impl Backup {
                 rows.push((key.to_vec(), DocumentRow::decode(value)?));
             }
         }
-        Ok(ForeignKeys::open(sealer, rows))
+        Ok(Some(ForeignKeys::open(sealer, rows)))
     }
 }

@@ -7,8 +7,7 @@ use crate::encryption::{KeyRecord, KeySet, KeyVersion, Sealer};
 use crate::metadata::rows::DocumentRow;
 use crate::store::Store;
 
-/// The keys of the store that a backup was made of. The default has none.
-#[derive(Default)]
+/// The keys of the store that a backup was made of.
 pub(crate) struct ForeignKeys(KeySet);
 
 impl ForeignKeys {
@@ -30,7 +29,7 @@ pub(crate) async fn import(
     store: &Store,
     owner: AccountId,
     envelope: &[u8],
-    foreign: &ForeignKeys,
+    foreign: Option<&ForeignKeys>,
 ) -> Result<(), KeyAccessError> {
     let envelope = resolve::decode(envelope)?;
     let Some(stored) = envelope.master.stored() else { return Ok(()) };
@@ -42,7 +41,8 @@ pub(crate) async fn import(
         if keys.version(stored.id).is_some() {
             return Ok(());
         }
-        let found = foreign.0.version(stored.id).filter(|_| tried != Some(keys.revision));
+        let found = foreign.and_then(|foreign| foreign.0.version(stored.id));
+        let found = found.filter(|_| tried != Some(keys.revision));
         let KeyVersion { record: saved, key } =
             found.ok_or_else(|| EncryptionError::KeyMissing(stored.name.to_owned()))?;
         let mut record = keys.named(owner, saved.name.as_str()).cloned().unwrap_or_else(|| {

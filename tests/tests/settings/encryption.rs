@@ -349,3 +349,31 @@ fn a_lost_store_key_is_replaced_only_if_encrypted_objects_are_given_up() {
     site.fails("GET", "/vault/managed", &[], "KMS.NotFoundException", "managed");
     site.ok("DELETE", "/vault/named", &[], b"");
 }
+
+#[test]
+fn a_bucket_restore_passes_over_lost_keys_and_brings_them_back() {
+    let mut site = Site::on("data");
+    site.ok("PUT", "/vault/named", NAMED, b"named");
+    site.ok("PUT", "/vault/plain", &[], b"plain");
+    fs::write(site.at("passphrase"), "a passphrase that is long enough").expect("ours");
+    site.run("backup before --passphrase-file passphrase", 0, "");
+    site.server.stop();
+    fs::remove_file(site.at("data/store.key")).expect("ours");
+    site.run("reset-store-key data --yes --discard-encrypted", 0, "");
+    site.serve("data");
+
+    site.run("backup after", 0, "");
+    site.run("restore after --bucket vault --as copy", 0, "encryption key is missing: 1.");
+    assert_eq!(site.ok("GET", "/copy/plain", &[], b"").text(), "plain");
+    site.fails("GET", "/copy/named", &[], "KMS.NotFoundException", "payroll");
+
+    site.run("restore before --bucket vault", 0, "encryption key is missing: 1.");
+    site.run(
+        "restore before --bucket vault --passphrase-file passphrase",
+        0,
+        "Already present: 2.",
+    );
+    for path in ["/vault/named", "/copy/named"] {
+        assert_eq!(site.ok("GET", path, &[], b"").text(), "named");
+    }
+}
