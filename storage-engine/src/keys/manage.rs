@@ -37,6 +37,10 @@ pub(crate) async fn change(
     key: &KeyRef,
     change: KeyChange,
 ) -> Result<KeyInfo, KeyError> {
+    // A key has to be disabled on a full drive too, and enabled to read its objects. Only new key
+    // material takes more space.
+    let adds_version = matches!(change, KeyChange::Create | KeyChange::Rotate);
+    let store = &if adds_version { store.clone() } else { store.urgent() };
     for _ in 0..ring::TRIES {
         let (keys, mut buckets) = (ring::load(store)?, usage::buckets(store)?);
         let record = changed(&keys, key, change, store.world().clock.wall(), store.rand())?;

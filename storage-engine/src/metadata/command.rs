@@ -23,8 +23,8 @@ mod settings;
 mod write_batch;
 
 use crate::model::{
-    AuditEntry, ChecksumKind, PartLayout, StoredHeader, TagRow, Trail, UploadChecksum, VersionName,
-    Versioning, WriteCondition,
+    AttributeChange, AuditEntry, ChecksumKind, PartLayout, StoredHeader, TagRow, Trail,
+    UploadChecksum, VersionName, Versioning, WriteCondition,
 };
 
 pub(crate) use drop_up_to::{DropOnce, DropUpTo};
@@ -522,7 +522,11 @@ impl Command {
             | Self::TrimAudit { .. }
             | Self::CloseFeed { .. } => true,
             // A lock must be lifted before space can be freed, and extended before it lapses.
-            Self::SetAttribute(set) => set.change.is_of_lock(),
+            // Tags can grant access, or make a rule delete the version.
+            Self::SetAttribute(set) => match &set.change {
+                AttributeChange::Tags(tags) => tags.is_empty(),
+                change => change.is_of_lock(),
+            },
             Self::Lifecycle(command) => command.frees_space(),
             Self::Audited(_, command) => command.frees_space(),
             Self::PutDocument { bytes, .. } => bytes.is_none(),

@@ -168,6 +168,10 @@ fn access_can_be_taken_away_on_a_full_drive() {
         json!({"active": active, "about": "", "ends": null, "policy": null}).to_string()
     };
 
+    site.run("kms create payroll", 0, "");
+    assert_eq!(site.ask("PUT", "tagged", b"data").status, 200);
+    site.run("object tags set bucket/tagged public=yes", 0, "");
+
     assert!((0..100).any(|number| !accepts(&site, &format!("object{number}"))));
     // A rejected upload releases its space. This file keeps the drive full.
     fs::write(site.at("a").join("filler"), vec![1; 4 << 20]).expect("the reserve has room");
@@ -189,5 +193,10 @@ fn access_can_be_taken_away_on_a_full_drive() {
     ] {
         let response = api(method, path, &body);
         assert!(response.status < 300, "{method} {path}: {}", response.text());
+    }
+    for line in
+        ["kms disable payroll --yes", "kms enable payroll", "object tags delete bucket/tagged"]
+    {
+        site.run(line, 0, "");
     }
 }
