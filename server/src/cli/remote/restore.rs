@@ -2,17 +2,18 @@
 //! --bucket NAME` asks a running one.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::Args;
 use coffer_access::LastBackup;
 use coffer_mgmt_api::{Hidden, JobState, RestoreBucket};
-use coffer_runtime::system_world;
+use coffer_runtime::{SystemClock, system_world};
 use coffer_storage_engine::backup::{Backup, Progress, Which};
 use coffer_storage_engine::documents::DocumentError;
 use coffer_storage_engine::format::store_key::StoreKey;
 use coffer_storage_engine::metadata::MetadataError;
 use coffer_storage_engine::{Engine, EngineConfig};
-use coffer_types::{BucketName, Timestamp};
+use coffer_types::{BucketName, Clock, Timestamp};
 use zeroize::Zeroizing;
 
 use super::backup_job::JobArgs;
@@ -153,6 +154,24 @@ fn ask_for_key(was_given: bool, is_in_backup: bool) -> Failure {
     ))
 }
 
+/// A restored store has no measured time to check the clock against, so a wrong clock moves the end
+/// of every retention and every expiration.
+fn clock_warning(made: Timestamp, now: Timestamp) -> Option<&'static str> {
+    const BEHIND_MAX: Duration = Duration::from_mins(15);
+    const AHEAD_MAX: Duration = Duration::from_hours(7 * 24);
+    if made > now.plus(BEHIND_MAX) {
+        return Some(
+            "Warning: this machine's clock is earlier than the backup. If it is wrong, correct it \
+             and restore again, or locked versions stay locked for that much longer.",
+        );
+    }
+    (now > made.plus(AHEAD_MAX)).then_some(
+        "Warning: by this machine's clock the backup is more than a week old. At the start, \
+         lifecycle rules and the ends of retentions catch up with that clock. If it is wrong, \
+         correct it and restore again.",
+    )
+}
+
 fn describe_restore(
     backup: &Backup,
     drives: &[PathBuf],
@@ -178,6 +197,7 @@ fn describe_restore(
             false,
         );
     }
+    lines.extend(clock_warning(summary.time, SystemClock::new().wall()).map(str::to_owned));
     lines.push(format!("Start the server with: coffer serve {drive}"));
     lines.push(
         "If it replaces the original store, run `coffer backup --take-over` to continue its \
@@ -189,4 +209,18 @@ fn describe_restore(
     }
     lines.push(format!("The data of some objects is missing: `coffer check {drive}` lists them."));
     JobOutcome::new(JobState::Damaged, lines.join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_clock_far_from_the_backup_is_reported() {
+        let day = |days: u64| Timestamp::from_millis(days * 86_400_000);
+        assert_eq!(clock_warning(day(100), day(100)), None);
+        assert_eq!(clock_warning(day(100), day(107)), None);
+        assert!(clock_warning(day(100), day(99)).is_some_and(|it| it.contains("earlier")));
+        assert!(clock_warning(day(100), day(108)).is_some_and(|it| it.contains("a week old")));
+    }
 }
