@@ -101,6 +101,18 @@ tests:
           - {labels: '{alertname="CofferOutOfConnections"}', value: 1}
           - {labels: '{alertname="CofferLogDropped"}', value: 1}
 
+  - name: lifecycle rules fail once in one store, and every minute in another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x30}
+      - {series: 'coffer_lifecycle_failures_total{instance="once"}', values: 0x17 1x12}
+      - {series: 'coffer_lifecycle_failures_total{instance="always"}', values: 0+1x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CofferLifecycleFailing"}', value: 1}
+
   - name: the first backup keeps failing
     interval: 1m
     input_series:

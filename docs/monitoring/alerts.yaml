@@ -96,6 +96,13 @@ groups:
         annotations:
           summary: "Connections are closed to admit new ones. Raise limits.connections."
 
+      - alert: CofferLifecycleFailing
+        expr: increase(coffer_lifecycle_failures_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Lifecycle rules keep failing, so expired objects stay. The server's log has the reason."
+
       - alert: CofferLogDropped
         expr: increase(coffer_log_dropped_lines_total[15m]) > 0
         labels: {severity: warning}
