@@ -4,7 +4,7 @@ use std::fmt;
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::attributes::{FoundAttributes, UploadAttributes};
-use coffer_storage_engine::bucket::BucketRef;
+use coffer_storage_engine::bucket::{BucketRef, Versioning};
 use coffer_storage_engine::object::{ObjectError, VersionId};
 use coffer_types::{BucketName, ObjectKey, UploadId};
 
@@ -29,6 +29,9 @@ pub trait Lookup: Send + Sync {
 
     /// Whether a bucket of this name exists and has object lock.
     fn has_object_lock(&self, bucket: &BucketName) -> bool;
+
+    /// Whether a bucket of this name exists and its versioning is suspended.
+    fn is_suspended(&self, bucket: &BucketName) -> bool;
 }
 
 impl fmt::Debug for dyn Lookup {
@@ -58,5 +61,9 @@ impl Lookup for Engine {
 
     fn has_object_lock(&self, bucket: &BucketName) -> bool {
         self.bucket(bucket).is_ok_and(|bucket| bucket.lock.is_some())
+    }
+
+    fn is_suspended(&self, bucket: &BucketName) -> bool {
+        self.bucket(bucket).is_ok_and(|bucket| bucket.versioning == Versioning::Suspended)
     }
 }

@@ -4,7 +4,7 @@
 use std::cell::OnceCell;
 
 use coffer_storage_engine::attributes::{FoundAttributes, UploadAttributes};
-use coffer_storage_engine::object::ObjectError;
+use coffer_storage_engine::object::{ObjectError, VersionId};
 use coffer_types::{UploadId, VersionSeq};
 
 use crate::lookup::Lookup;
@@ -61,6 +61,14 @@ impl<'a> Stored<'a> {
             };
             Found::of(self.lookup.map(|lookup| lookup.version(bucket, key, version)))
         })
+    }
+
+    /// The null version, if versioning is suspended. A write or a delete then destroys it, even if
+    /// it is not the current version.
+    pub(super) fn replaced_null_version(&self) -> Found<FoundAttributes> {
+        let Resource::Object(bucket, key, _) = self.resource else { return Found::Missing };
+        let lookup = self.lookup.filter(|lookup| lookup.is_suspended(bucket.name()));
+        Found::of(lookup.map(|lookup| lookup.version(bucket, key, Some(VersionId::Null))))
     }
 
     pub(super) fn upload(&self, upload: UploadId) -> &Found<UploadAttributes> {

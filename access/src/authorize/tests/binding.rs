@@ -76,6 +76,10 @@ impl Lookup for Slot {
         Err(ObjectError::NoSuchUpload)
     }
 
+    fn is_suspended(&self, _: &BucketName) -> bool {
+        false
+    }
+
     fn has_object_lock(&self, _: &BucketName) -> bool {
         false
     }
