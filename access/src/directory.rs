@@ -124,6 +124,11 @@ impl Access {
         self.directory.load().accounts.get(&id).cloned()
     }
 
+    /// The id of the account with this number, if there is one.
+    pub fn account_numbered(&self, number: crate::policy::AccountNumber) -> Option<AccountId> {
+        self.glance().accounts.values().find(|it| it.number() == number).map(|it| it.id)
+    }
+
     /// The root account, if there is one.
     pub fn root(&self) -> Option<Arc<Account>> {
         self.directory.load().root().cloned()

@@ -1,11 +1,14 @@
 //! The ways in which clients name a key of SSE-KMS.
 //!
-//! A key has one name, which is also its id and its alias. Region and account of an ARN are not
-//! compared, so that a configuration written for another service keeps working once a key of that
-//! name exists. The key is always one of the bucket's owner.
+//! A key has one name, which is also its id and its alias. The key is always one of the
+//! bucket's owner. The region of an ARN is ignored, and so is an account that this store does not
+//! have, so that a configuration written for another service works once a key of that name exists.
 
+use coffer_access::Access;
 use coffer_access::policy::AccountNumber;
 use coffer_types::AccountId;
+
+use crate::error::{Code, Failure};
 
 /// The alias of the key that S3 uses if a request names none.
 const DEFAULT_ALIAS: &str = "aws/s3";
@@ -21,6 +24,19 @@ pub(crate) fn name_of(id: &str) -> Option<String> {
     let name = resource.strip_prefix("key/").or_else(|| resource.strip_prefix("alias/"));
     let name = name.unwrap_or(resource);
     (!id.is_empty() && name != DEFAULT_ALIAS).then(|| name.to_owned())
+}
+
+/// Rejects an ARN of another account of this store. It would select the key of the same name that
+/// belongs to `owner`, and the named account would wrongly believe that it controls the object.
+pub(crate) fn check_account(access: &Access, id: &str, owner: AccountId) -> Result<(), Failure> {
+    let number =
+        id.strip_prefix("arn:").and_then(|arn| AccountNumber::parse(arn.split(':').nth(3)?));
+    let account = number.and_then(|number| access.account_numbered(number));
+    if account.is_none_or(|account| account == owner) {
+        return Ok(());
+    }
+    let message = "The encryption key belongs to another account. Use a key of the bucket's owner.";
+    Err(Failure::new(Code::KmsNotFound, message))
 }
 
 /// The ARN of a key, by which responses name it.

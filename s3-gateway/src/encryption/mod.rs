@@ -68,6 +68,9 @@ impl Requested {
         headers: &HeaderMap,
     ) -> Result<Self, Failure> {
         let requested = Self::parse(api, asked, headers)?;
+        if let Some(id) = headers.get(KEY_ID) {
+            key_id::check_account(&api.access, &text(id), bucket.owner)?;
+        }
         let is_blocked = || bucket.encryption.as_ref().and_then(|it| it.blocks_customer_keys);
         if requested.customer.is_some() && is_blocked() == Some(true) {
             return Err(Failure::new(

@@ -25,7 +25,11 @@ pub(crate) async fn put_bucket_encryption(
     let put = asked.may(BucketSetting::PutEncryptionConfiguration, BucketRef::from(&bucket))?;
     let rules = request.input.server_side_encryption_configuration.rules;
     let [rule] = rules.try_into().map_err(|_| malformed())?;
-    api.store.set_default_encryption(put, Some(parse(rule)?)).await?;
+    let encryption = parse(rule)?;
+    if let Some(id) = &encryption.key_label {
+        key_id::check_account(&api.access, id, bucket.owner)?;
+    }
+    api.store.set_default_encryption(put, Some(encryption)).await?;
     Ok(S3Response::new(PutBucketEncryptionOutput::default()))
 }
 
