@@ -10,6 +10,10 @@ use serde::de::DeserializeOwned;
 
 use crate::failure::Failure;
 
+/// The most values in a JSON body. Three bytes, `{},`, can become a struct of hundreds, so the size
+/// alone does not bound memory. This leaves room for 1,000 lifecycle rules with ten tags each.
+const VALUES_MAX: usize = 50_000;
+
 /// Reads a whole body. If its declared length is too long, nothing is read.
 pub(crate) async fn read<B>(body: B, max: usize) -> Result<Bytes, Failure>
 where
@@ -51,11 +55,28 @@ pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
     if !body.trim_ascii_start().starts_with('{') {
         return Err(Failure::no_object());
     }
+    if count_values(&body) > VALUES_MAX {
+        return Err(Failure::too_many_values(VALUES_MAX));
+    }
     let mut text = serde_json::Deserializer::from_str(&body);
     let parsed = serde_path_to_error::deserialize(&mut text)
         .map_err(|error| Failure::json(error.inner(), name_of(error.path())))?;
     text.end().map_err(|error| Failure::json(&error, None))?;
     Ok(parsed)
+}
+
+/// An upper bound on the values nested in a JSON text: each follows a bracket or a comma.
+fn count_values(json: &str) -> usize {
+    let (mut count, mut in_string, mut bytes) = (0, false, json.bytes());
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'"' => in_string = !in_string,
+            b'\\' if in_string => _ = bytes.next(),
+            b'{' | b'[' | b',' if !in_string => count += 1,
+            _ => {}
+        }
+    }
+    count
 }
 
 fn parse_query<T: DeserializeOwned>(query: &str) -> Result<T, Failure> {

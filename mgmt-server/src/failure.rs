@@ -286,6 +286,12 @@ impl Failure {
             .with(header::CONNECTION, HeaderValue::from_static("close"))
     }
 
+    /// The body has more than `max` JSON values.
+    pub(crate) fn too_many_values(max: usize) -> Self {
+        let detail = format!("the request body is limited to {max} JSON values");
+        Self { detail: detail.into(), ..Self::too_large(max) }
+    }
+
     /// The body could not be read to its end.
     pub(crate) fn broken_body(error: &dyn Error) -> Self {
         let detail = format!("the body could not be read ({error}): send the request again");
@@ -296,7 +302,7 @@ impl Failure {
 
     /// The body is not what the endpoint takes.
     pub(crate) fn json(error: &serde_json::Error, field: Option<String>) -> Self {
-        let text = error.to_string();
+        let (text, field) = (abridged(error.to_string()), field.map(abridged));
         if !error.is_data() {
             return Self::malformed_body(format!("invalid JSON body: {text}")).at(field);
         }
@@ -363,6 +369,16 @@ impl Failure {
     pub(crate) fn field(&self) -> Option<String> {
         self.extras.field.clone()
     }
+}
+
+/// Cuts the middle out of a long text. The errors of serde quote their input in full.
+fn abridged(text: String) -> String {
+    const KEPT: usize = 500;
+    if text.len() <= 2 * KEPT {
+        return text;
+    }
+    let (head, tail) = (text.floor_char_boundary(KEPT), text.ceil_char_boundary(text.len() - KEPT));
+    format!("{}…{}", &text[..head], &text[tail..])
 }
 
 /// `no-such-bucket` becomes `NoSuchBucket`.

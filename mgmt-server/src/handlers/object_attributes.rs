@@ -78,7 +78,7 @@ impl Handled for SetRetention {
         let Self { key, version_id, retention, bypass_governance } = &asked.what;
         let target = Target::new(api, &asked, key, version_id.as_deref())?;
         let change = AttributeChange::Retention {
-            retention: retention.map(lock::parse_retention),
+            retention: retention.map(lock::parse_retention).transpose()?,
             bypass_governance: *bypass_governance,
         };
         target.change(ObjectSetting::PutObjectRetention, change).await

@@ -5,8 +5,12 @@ use coffer_storage_engine::attributes::{
     DefaultRetention, LegalHold, LockConfiguration, Retention, RetentionMode, RetentionPeriod,
 };
 use coffer_storage_engine::bucket::BucketError;
+use coffer_types::Timestamp;
 
 use crate::failure::Failure;
+
+/// The last date that the S3 API accepts and shows.
+const LAST_DATE: Timestamp = Timestamp::from_millis(253_402_207_200_999);
 
 /// Parses the field `defaultRetention`.
 pub(crate) fn parse(default: Option<api::DefaultRetention>) -> Result<LockConfiguration, Failure> {
@@ -35,8 +39,14 @@ pub(crate) fn shown(lock: LockConfiguration) -> api::ObjectLock {
     api::ObjectLock { default_retention }
 }
 
-pub(crate) fn parse_retention(api::Retention { mode, until }: api::Retention) -> Retention {
-    Retention { mode: parse_mode(mode), until }
+/// Parses the field `retention`. A date in the wrong unit must not lock a version for good.
+pub(crate) fn parse_retention(retention: api::Retention) -> Result<Retention, Failure> {
+    let api::Retention { mode, until } = retention;
+    if until > LAST_DATE {
+        let problem = "it must be in milliseconds since 1970, and not after 9999-12-30T22:00Z";
+        return Err(Failure::invalid_setting("retention.until", problem));
+    }
+    Ok(Retention { mode: parse_mode(mode), until })
 }
 
 pub(crate) fn shown_retention(Retention { mode, until }: Retention) -> api::Retention {
