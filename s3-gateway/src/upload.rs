@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
+use coffer_access::AuthType;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
 use coffer_types::ChecksumAlgorithm;
 use futures::Stream;
@@ -18,6 +19,7 @@ use crate::request::RequestState;
 use crate::workarounds::chunks::{Chain, ChunkReader, SignedChunks};
 use crate::workarounds::lent::Lent;
 use crate::workarounds::mend::ToldLength;
+use crate::workarounds::signature::{Payload, Signed};
 use coffer_http_common::budget::{Claim, FREE, Holding, Recall};
 
 /// What the headers of a request say about the body that follows.
@@ -25,6 +27,8 @@ pub(crate) struct Announced {
     /// Its length in bytes.
     pub(crate) length: u64,
     claimed: ClaimedDigests,
+    /// Whether a signature covers the SHA-256 of the body, or of each chunk.
+    is_signed: bool,
     state: Arc<RequestState>,
     /// The body and what its signatures are checked with, if it is sent in signed chunks.
     chunks: Option<(Lent, Chain)>,
@@ -39,7 +43,11 @@ impl Announced {
         let length = length.ok_or_else(|| Failure::of(Code::MissingContentLength))?;
         let state = RequestState::of(&request.extensions);
         let chunks = request.extensions.get().cloned().zip(Chain::of(request));
-        Ok(Self { length, claimed: ClaimedDigests::parse(&request.headers)?, state, chunks })
+        let is_signed =
+            state.signature().is_some_and(|it| it.is_v4 && it.auth_type == AuthType::Header)
+                && Signed::of(&request.headers).payload() != Payload::Plain;
+        let claimed = ClaimedDigests::parse(&request.headers)?;
+        Ok(Self { length, claimed, is_signed, state, chunks })
     }
 
     /// The body.
@@ -48,7 +56,7 @@ impl Announced {
         stream: Option<StreamingBlob>,
         trailers: Option<TrailingHeaders>,
     ) -> Upload {
-        let Self { length, claimed, state, chunks } = self;
+        let Self { length, claimed, is_signed, state, chunks } = self;
         let source = match chunks {
             Some((lent, chain)) => {
                 let reader = ChunkReader::new(chain, length);
@@ -61,7 +69,7 @@ impl Announced {
         };
         let recall = state.budget.recall();
         let is_small = length <= FREE as u64;
-        Upload { source, claimed, state, is_small, recall, next: None }
+        Upload { source, claimed, is_signed, state, is_small, recall, next: None }
     }
 }
 
@@ -78,6 +86,7 @@ enum Source {
 pub(crate) struct Upload {
     source: Source,
     claimed: ClaimedDigests,
+    is_signed: bool,
     state: Arc<RequestState>,
     /// Whether all of it may be held without a claim.
     is_small: bool,
@@ -87,9 +96,9 @@ pub(crate) struct Upload {
 }
 
 impl Upload {
-    /// Whether the request names a digest of the body, in a header or for a trailer.
+    /// Whether the request names a digest of the body, in a header, a trailer or its signature.
     pub(crate) fn has_digest(&self) -> bool {
-        !self.claimed.is_empty()
+        self.is_signed || !self.claimed.is_empty()
     }
 
     /// A body of unknown length. The digests that `headers` claim are compared with it.
@@ -100,7 +109,7 @@ impl Upload {
     ) -> Result<Self, Failure> {
         let (claimed, recall) = (ClaimedDigests::parse(headers)?, state.budget.recall());
         let source = Source::Library(stream, None);
-        Ok(Self { source, claimed, state, is_small: false, recall, next: None })
+        Ok(Self { source, claimed, is_signed: false, state, is_small: false, recall, next: None })
     }
 }
 

@@ -6,7 +6,7 @@ import unittest
 from datetime import UTC, datetime, timedelta
 
 from botocore.exceptions import ClientError
-from common import Case, bucket_name, read
+from common import Case, bucket_name, client, read
 
 DENIED = ("AccessDenied", 403)
 FAR = datetime(2140, 1, 1, tzinfo=UTC)
@@ -69,6 +69,17 @@ class Rules(Locks):
         self.denied(self.s3.put_object_retention, **version, Retention={}, **bypass)
         self.retain(version, "COMPLIANCE", FAR + YEAR)
         self.assertEqual(self.retention(version), ("COMPLIANCE", FAR + YEAR))
+
+    def test_a_signed_body_needs_no_other_digest(self):
+        """As s3cmd and the MinIO SDKs upload."""
+        self.configure(Mode="GOVERNANCE", Days=1)
+        at = {"Bucket": self.bucket, "Key": "k"}
+        plain = {"request_checksum_calculation": "when_required"}
+        unsigned = {"addressing_style": "path", "payload_signing_enabled": False}
+        for config in [{"s3": unsigned}, {"signature_version": "s3"}]:
+            self.refused("InvalidRequest", 400, client(**plain, **config).put_object, **at)
+        client(**plain).put_object(**at, Body=b"x")
+        self.assertEqual(self.retention(at)[0], "GOVERNANCE")
 
     def test_governance_yields_to_a_bypass_and_a_hold_does_not(self):
         version = self.write(**retained("GOVERNANCE"), ObjectLockLegalHoldStatus="ON")

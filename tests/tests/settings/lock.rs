@@ -12,7 +12,7 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 #[test]
 fn boto3_sets_locks_and_cannot_get_around_them() {
     with_server(|server| {
-        client_script(SCRIPT, server).arg("Rules").arg("Enabling").passes(7, TIMEOUT);
+        client_script(SCRIPT, server).arg("Rules").arg("Enabling").passes(8, TIMEOUT);
     });
 }
 
