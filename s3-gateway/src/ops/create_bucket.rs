@@ -37,13 +37,17 @@ pub(crate) async fn create_bucket(
         tags: tagging::of_bucket(tags.unwrap_or_default())?,
     };
     let create = asked.may(action::CreateBucket, new.clone())?;
+    let is_own = || api.store.bucket(&name).is_ok_and(|existing| existing.owner == owner);
     match api.people.create_bucket(create, &asked.headers).await {
         Ok(_) => {}
-        // The region us-east-1 answers a repeated creation by the owner with success. That must
-        // not suggest that the bucket has settings which it lacks.
-        Err(RulesError::Bucket(BucketError::Exists { owner: present, name }))
-            if present == owner =>
-        {
+        // The defaults for new buckets say nothing about one that exists. Before it uploads, rclone
+        // creates the bucket with the ACL of its objects, and expects to be told that it has it.
+        Err(
+            RulesError::Bucket(BucketError::Exists { .. })
+            | RulesError::Acl(AclError::ConflictsWithOwnership | AclError::Blocked),
+        ) if is_own() => {
+            // The region us-east-1 answers a repeated creation by the owner with success. That must
+            // not suggest that the bucket has settings which it lacks.
             let existing = api.store.bucket(&name)?;
             let is_repeat = in_default_region
                 && location::is_default(existing.location.as_deref())

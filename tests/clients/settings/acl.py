@@ -160,6 +160,10 @@ class Disabled(Bucket):
         OTHER.list_objects_v2(**new)
         self.assertEqual(ROOT.get_bucket_tagging(**new)["TagSet"], tags["Tags"])
         ROOT.create_bucket(**writer)
+        for existing in [new, writer]:
+            # As rclone asks before it uploads public objects.
+            public = {**existing, "ACL": "public-read"}
+            self.refused("BucketAlreadyOwnedByYou", 409, ROOT.create_bucket, **public)
         again = {**new, "ObjectLockEnabledForBucket": True}
         self.refused("BucketAlreadyOwnedByYou", 409, ROOT.create_bucket, **again)
         ROOT.delete_bucket(**new)
