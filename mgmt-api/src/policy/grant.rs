@@ -15,7 +15,9 @@ pub const GRANTS_MAX: usize = 50;
 const ARN: &str = "arn:aws:s3:::";
 
 /// What clients ask about a bucket before they use it. None of this reveals an object.
-const DESCRIBE: &[&str] = &["s3:GetBucketLocation", "s3:GetBucketVersioning"];
+/// From the lock configuration, `mc` learns that its uploads need a digest.
+const DESCRIBE: &[&str] =
+    &["s3:GetBucketLocation", "s3:GetBucketVersioning", "s3:GetBucketObjectLockConfiguration"];
 const LIST: &[&str] = &["s3:ListBucket", "s3:ListBucketVersions", "s3:ListBucketMultipartUploads"];
 const READ: &[&str] = &["s3:GetObject*"];
 /// Without `s3:DeleteObjectVersion`, so that a writer cannot destroy earlier versions.
@@ -27,8 +29,17 @@ const WRITE: &[&str] = &[
     "s3:PutObjectTagging",
     "s3:DeleteObjectTagging",
 ];
-/// What releases without tags wrote. Their stored policies are still shown as grants.
-const WRITE_WITHOUT_TAGS: &[&str] = WRITE.split_at(4).0;
+
+/// The actions of a grant that differ between releases.
+#[derive(Clone, Copy)]
+struct Actions {
+    describe: &'static [&'static str],
+    write: &'static [&'static str],
+}
+
+const CURRENT: Actions = Actions { describe: DESCRIBE, write: WRITE };
+/// What releases without tags and locks wrote. Their stored policies are still shown as grants.
+const EARLIER: Actions = Actions { describe: DESCRIBE.split_at(2).0, write: WRITE.split_at(4).0 };
 
 /// Access to the objects of one bucket, or to those with one prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,17 +120,18 @@ impl Statement {
 /// The text of the policy that allows exactly these grants. If they allow nothing, the policy has no
 /// statement, and the server rejects it.
 pub fn policy_from_grants(grants: &[BucketGrant]) -> String {
-    serde_json::to_string_pretty(&document(grants, WRITE)).expect("plain fields always become JSON")
+    serde_json::to_string_pretty(&document(grants, CURRENT))
+        .expect("plain fields always become JSON")
 }
 
-fn document(grants: &[BucketGrant], write: &'static [&'static str]) -> Document {
+fn document(grants: &[BucketGrant], actions: Actions) -> Document {
     let grants = merged(grants.iter().cloned());
     let arns = |wanted: fn(&BucketGrant) -> bool, arn: fn(&BucketGrant) -> String| {
         grants.iter().filter(|grant| wanted(grant)).map(arn).collect()
     };
     let (bucket, objects) = (BucketGrant::bucket_arn, BucketGrant::objects_arn);
     let mut statement = vec![
-        Statement::allow("Describe", DESCRIBE, arns(|_| true, bucket)),
+        Statement::allow("Describe", actions.describe, arns(|_| true, bucket)),
         Statement::allow("List", LIST, arns(|grant| grant.list && grant.prefix.is_empty(), bucket)),
     ];
     // A condition applies to all resources of its statement, so each bucket needs its own.
@@ -135,7 +147,7 @@ fn document(grants: &[BucketGrant], write: &'static [&'static str]) -> Document 
     }
     statement.extend([
         Statement::allow("Read", READ, arns(|grant| grant.read, objects)),
-        Statement::allow("Write", write, arns(|grant| grant.write, objects)),
+        Statement::allow("Write", actions.write, arns(|grant| grant.write, objects)),
     ]);
     statement.retain(|statement| !statement.resource.is_empty());
     Document { version: "2012-10-17", statement }
@@ -180,8 +192,8 @@ pub fn grants_from_policy(text: &str) -> Option<Vec<BucketGrant>> {
     // The loop only guesses. Generating the policy again proves that nothing was missed.
     let grants = merged(found);
     let matches =
-        |write| serde_json::to_value(document(&grants, write)).is_ok_and(|it| it == policy);
-    (matches(WRITE) || matches(WRITE_WITHOUT_TAGS)).then_some(grants)
+        |actions| serde_json::to_value(document(&grants, actions)).is_ok_and(|it| it == policy);
+    (matches(CURRENT) || matches(EARLIER)).then_some(grants)
 }
 
 /// `text` as a policy pattern that matches only itself.
@@ -223,8 +235,9 @@ mod tests {
     #[test]
     fn a_write_grant_from_before_tags_is_recognized() {
         let grants = vec![BucketGrant::read_write(bucket("photos"), String::new())];
-        let old = serde_json::to_string(&document(&grants, WRITE_WITHOUT_TAGS)).expect("JSON");
+        let old = serde_json::to_string(&document(&grants, EARLIER)).expect("JSON");
         assert!(!old.contains("Tagging") && policy_from_grants(&grants).contains("Tagging"));
+        assert!(!old.contains("ObjectLock"));
         assert_eq!(grants_from_policy(&old), Some(grants));
     }
 

@@ -166,6 +166,13 @@ class Buckets(Coffer):
         self.coffer(f"{delete} --bypass-governance")
         self.coffer("bucket delete B --yes")
 
+    def test_the_key_of_a_bucket_sees_that_it_is_locked(self):
+        shell = self.coffer("bucket create B --object-lock --with-key")
+        for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"]:
+            os.environ["LIMITED_" + name] = shell.split(f"export {name}=")[1].split()[0].strip("'")
+        found = client("LIMITED_").get_object_lock_configuration(**self.at)
+        self.assertEqual(found["ObjectLockConfiguration"], {"ObjectLockEnabled": "Enabled"})
+
     def test_encryption_and_keys(self):
         self.fails("bucket create B --encryption sse-kms --kms-key payroll", "was not created")
         self.coffer("kms create payroll")
@@ -195,7 +202,7 @@ class Buckets(Coffer):
         self.coffer("bucket lifecycle add B --noncurrent-days 3")
         original = self.api("GET", "settings")
         self.coffer("bucket create B-plain --copy-settings-from B")
-        self.coffer("bucket create B-locked --copy-settings-from B --object-lock")
+        self.coffer("bucket create B-locked --copy-settings-from B --object-lock --yes")
         for name, expected in [("plain", {**original, "objectLock": None}), ("locked", original)]:
             copy = self.coffer(f"api GET /api/v1/buckets/{self.bucket}-{name}/settings")
             self.assertEqual(json.loads(copy), expected)
