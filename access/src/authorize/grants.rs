@@ -8,6 +8,7 @@
 //! See "Mapping of ACL permissions and access policy permissions" and "How Amazon S3 authorizes a
 //! request for an object operation" in AWS's user guide.
 
+use coffer_storage_engine::attributes::FoundAttributes;
 use coffer_types::AccountId;
 
 use super::facts::Facts;
@@ -158,13 +159,14 @@ impl Grants<'_> {
             Found::Missing => true,
             Found::Unknown => false,
         };
-        let is_own_object = || match stored.version() {
+        let is_own = |version: &Found<FoundAttributes>| match version {
             Found::Yes(found) => {
                 Some(access_of(&found.attributes, self.bucket_owner).acl.owner) == self.caller
             }
             Found::Missing => true,
             Found::Unknown => false,
         };
+        let is_own_object = || is_own(stored.version()) && is_own(&stored.replaced_null_version());
         let replaces = matches!(action, "s3:PutObject" | "s3:DeleteObject");
         facts.details.requested.upload().is_none_or(is_own_upload) && (!replaces || is_own_object())
     }
