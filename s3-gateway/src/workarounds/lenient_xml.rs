@@ -7,7 +7,8 @@
 //! - Character references are resolved where the library rejects them. Listings write control
 //!   characters in keys that way, and clients send these keys back to `DeleteObjects`.
 //!
-//! The same pass rejects what a strict [`Schema`] does not allow, before the library parses it.
+//! The same pass rejects what the library would misread: malformed integers, and the elements, text
+//! and attributes that a strict [`Schema`] does not allow.
 //! Digests are compared with the document as it was sent ([`super::document`]).
 
 use bytes::Bytes;
@@ -15,7 +16,7 @@ use hyper::Method;
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
-use super::schema::{ELEMENTS_MAX, Schema};
+use super::schema::{Content, ELEMENTS_MAX, Schema};
 use crate::error::{Code, Failure};
 
 /// Whether the body of a request may be an XML document. The operation is not known yet, so this
@@ -60,6 +61,8 @@ impl Schema {
             root: Root::NotSeen,
             elements: 0,
             member: None,
+            content: Content::Text,
+            text_start: 0,
         };
         loop {
             match reader.read_event().ok()? {
@@ -112,15 +115,20 @@ struct Rewriter {
     elements: usize,
     /// The name of the members, if the open child of the root is a list.
     member: Option<&'static str>,
+    /// What the innermost open element may contain.
+    content: Content,
+    /// Where the text after the latest tag begins in `out`.
+    text_start: usize,
 }
 
 impl Rewriter {
     fn open(&mut self, start: &BytesStart<'_>) -> Option<()> {
         let qualified = start.name();
         let mut name = local_name(qualified.as_ref());
-        if self.schema.is_strict && !self.allows(name) {
+        if self.schema.is_strict && (!self.allows(name) || has_unread_attribute(name, start)) {
             return None;
         }
+        self.check_text()?;
         match (self.depth, self.root) {
             (0, Root::NotSeen) => {
                 self.root = if name == self.schema.root { Root::Accepted } else { Root::Foreign };
@@ -134,7 +142,20 @@ impl Rewriter {
         }
         self.depth += 1;
         self.out.extend(["<", name, start.attributes_raw(), ">"]);
+        self.content = if self.depth == 1 { Content::Elements } else { Content::of(name) };
+        self.text_start = self.out.len();
         Some(())
+    }
+
+    /// Checks the text after the latest tag.
+    fn check_text(&self) -> Option<()> {
+        let text = self.out[self.text_start..].trim();
+        let is_valid = match self.content {
+            Content::Elements => text.is_empty() || !self.schema.is_strict,
+            Content::Integer => text.parse::<i64>().is_ok(),
+            Content::Text => true,
+        };
+        is_valid.then_some(())
     }
 
     /// Whether a strict schema allows an element of this name at the current place.
@@ -153,13 +174,25 @@ impl Rewriter {
 
     /// The reader has checked that the name matches the open element.
     fn close(&mut self, name: &str) -> Option<()> {
+        self.check_text()?;
         self.depth = self.depth.checked_sub(1)?;
         if self.depth == 0 && self.root == Root::Renamed {
             self.root = Root::Accepted;
         }
         self.out.extend(["</", if self.depth == 0 { self.schema.root } else { name }, ">"]);
+        self.content = Content::Elements;
+        self.text_start = self.out.len();
         Some(())
     }
+}
+
+/// Whether an element has an attribute that could be meant as a value, as in
+/// `<Filter Prefix="logs/"/>`. Only a grantee has such attributes in the API.
+fn has_unread_attribute(name: &str, start: &BytesStart<'_>) -> bool {
+    let is_markup = |key: &str| key == "xmlns" || key.contains(':');
+    let mut attributes = start.attributes();
+    name != "Grantee"
+        && !attributes.with_checks(false).all(|it| it.is_ok_and(|it| is_markup(it.key.as_ref())))
 }
 
 fn local_name(name: &str) -> &str {

@@ -24,6 +24,72 @@ const LISTS: [(&str, &str); 4] = [
     ("Tags", "Tag"),
 ];
 
+/// The elements that hold other elements. The library skips text in them, and would read
+/// `<Filter>logs/</Filter>` as a filter that matches everything.
+const STRUCTURES: [&str; 25] = [
+    "AbortIncompleteMultipartUpload",
+    "AccessControlList",
+    "And",
+    "ApplyServerSideEncryptionByDefault",
+    "BlockedEncryptionTypes",
+    "CORSRule",
+    "Condition",
+    "DefaultRetention",
+    "ErrorDocument",
+    "Expiration",
+    "Filter",
+    "Grant",
+    "Grantee",
+    "IndexDocument",
+    "NoncurrentVersionExpiration",
+    "NoncurrentVersionTransition",
+    "Owner",
+    "Redirect",
+    "RedirectAllRequestsTo",
+    "RoutingRule",
+    "RoutingRules",
+    "Rule",
+    "Tag",
+    "TagSet",
+    "Transition",
+];
+
+/// The elements that hold an integer. The library stops at the first character that is not a digit,
+/// and would read `1,000` days as one day.
+const INTEGERS: [&str; 10] = [
+    "Days",
+    "DaysAfterInitiation",
+    "MaxAgeSeconds",
+    "NewerNoncurrentVersions",
+    "NoncurrentDays",
+    "ObjectSizeGreaterThan",
+    "ObjectSizeLessThan",
+    "PartNumber",
+    "Size",
+    "Years",
+];
+
+/// What an element may contain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Content {
+    Elements,
+    Integer,
+    Text,
+}
+
+impl Content {
+    /// That of an element below the root.
+    pub(super) fn of(name: &str) -> Self {
+        if STRUCTURES.contains(&name) {
+            Self::Elements
+        } else if INTEGERS.contains(&name) {
+            Self::Integer
+        } else {
+            Self::Text
+        }
+    }
+}
+
 /// The top of the document that an operation takes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Schema {
