@@ -216,11 +216,19 @@ pub(crate) fn size(size: i64) -> Result<u64, Failure> {
         .map_err(|_| Failure::argument("Size", &size.to_string(), "A size must not be negative."))
 }
 
-/// A time of the protocol library, to the second.
+/// A time of the protocol library, to the millisecond; `None` before 1970.
 pub(crate) fn timestamp(time: &dto::Timestamp) -> Option<Timestamp> {
+    // The other formats drop the UTC offset: they write the local time as if it were UTC.
     let mut text = Vec::with_capacity(32);
-    time.format(dto::TimestampFormat::HttpDate, &mut text).ok()?;
-    parse_http_date(std::str::from_utf8(&text).ok()?)
+    time.format(dto::TimestampFormat::EpochSeconds, &mut text).ok()?;
+    let text = std::str::from_utf8(&text).ok()?;
+    let (seconds, fraction) = text.split_once('.').unwrap_or((text, ""));
+    format!("{seconds}{fraction:0<3.3}").parse().ok().map(Timestamp::from_millis)
+}
+
+/// Whether a document can show this time. The range ends a day before the year 10000.
+pub(crate) fn is_printable(time: Timestamp) -> bool {
+    i64::try_from(time.as_millis()).is_ok_and(|it| jiff::Timestamp::from_millisecond(it).is_ok())
 }
 
 #[cfg(test)]

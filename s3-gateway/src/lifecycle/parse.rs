@@ -8,7 +8,7 @@ use coffer_types::Timestamp;
 use s3s::dto;
 
 use crate::error::{Code, Failure};
-use crate::tagging;
+use crate::{convert, tagging};
 
 const MILLIS_PER_DAY: u64 = 86_400_000;
 
@@ -118,11 +118,8 @@ fn size(written: i64) -> u64 {
 }
 
 fn date(written: &dto::Timestamp) -> Timestamp {
-    let mut text = Vec::new();
-    let formatted = written.format(dto::TimestampFormat::DateTime, &mut text).ok();
-    let date = formatted.and_then(|()| str::from_utf8(&text).ok()?.parse::<jiff::Timestamp>().ok());
-    let millis = date.and_then(|date| u64::try_from(date.as_millisecond()).ok());
-    Timestamp::from_millis(millis.unwrap_or(u64::MAX))
+    let date = convert::timestamp(written).filter(|date| convert::is_printable(*date));
+    date.unwrap_or(Timestamp::from_millis(u64::MAX))
 }
 
 impl From<InvalidRules> for Failure {

@@ -3,16 +3,14 @@
 
 use coffer_access::action::ObjectSetting;
 use coffer_storage_engine::attributes::{AttributeChange, Retention};
-use s3s::dto::{
-    ObjectLockRetention, PutObjectRetentionInput, PutObjectRetentionOutput, TimestampFormat,
-};
+use s3s::dto::{ObjectLockRetention, PutObjectRetentionInput, PutObjectRetentionOutput};
 use s3s::{S3Request, S3Response};
 
 use crate::asked::Api;
 use crate::attributes::NamedVersion;
 use crate::error::{Code, Failure};
-use crate::object_lock;
 use crate::workarounds::document;
+use crate::{convert, object_lock};
 
 pub(crate) async fn put_object_retention(
     api: &Api,
@@ -37,10 +35,10 @@ fn parse(retention: ObjectLockRetention) -> Result<Option<Retention>, Failure> {
         (None, None) => Ok(None),
         (Some(mode), Some(date)) => {
             let mode = object_lock::parse_mode(mode.as_str()).ok_or_else(malformed)?;
-            let mut text = Vec::new();
-            date.format(TimestampFormat::DateTime, &mut text).map_err(|_| malformed())?;
-            let until = str::from_utf8(&text).ok().and_then(object_lock::parse_date);
-            Ok(Some(Retention { mode, until: until.ok_or_else(malformed)? }))
+            // A date before 1970 is rejected later, like any date in the past.
+            let until = convert::timestamp(&date).unwrap_or_default();
+            let retention = Some(Retention { mode, until });
+            convert::is_printable(until).then_some(retention).ok_or_else(malformed)
         }
         _ => Err(malformed()),
     }
