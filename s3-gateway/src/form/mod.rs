@@ -41,7 +41,7 @@ use crate::ops::put_object::{self, NewObject};
 use crate::request::{self, RequestState, Verified};
 use crate::upload::Upload;
 use crate::workarounds::normalize;
-use crate::{auth, operation};
+use crate::{auth, operation, unbuilt};
 
 const OPERATION: &str = "PostObject";
 /// How long the fields may take to arrive. Their sender is not known yet.
@@ -72,11 +72,7 @@ impl FormRequest<'_> {
         let Self { api, state, head, .. } = *self;
         // First, so that the body is streamed and not kept as a document.
         state.set_operation(operation::position(OPERATION).expect("it is in the table"));
-        if let Some(name) =
-            [IF_MATCH, IF_NONE_MATCH].iter().find(|it| head.headers.contains_key(*it))
-        {
-            return Err(Failure::header_not_implemented(name.as_str(), "A condition on a form"));
-        }
+        reject_conditions(|name| head.headers.contains_key(name))?;
         api.bucket(self.bucket)?;
         let content_type = head.headers.get(CONTENT_TYPE).expect("a form has one");
         let mut form = Form::new(content_type, body)?;
@@ -90,6 +86,8 @@ impl FormRequest<'_> {
 
         let request = request::internal(head, state, fields.headers()?);
         auth::pass(OPERATION, state, &request.headers, None)?;
+        unbuilt::check_beside_form(head, &request.headers)?;
+        reject_conditions(|name| fields.get(name).is_some())?;
         let asked = api.asked(&request)?;
         let file = StreamingBlob::wrap(form.file(sizes.clone()));
         let upload = Upload::streamed(Arc::clone(state), &request.headers, file)?;
@@ -149,6 +147,14 @@ impl FormRequest<'_> {
             (None, Some(host)) => format!("{}://{host}{path}", sent.client.scheme()),
             (None, None) => path.to_owned(),
         }
+    }
+}
+
+/// A form cannot be conditional, and ignoring a condition could overwrite an object.
+fn reject_conditions(is_sent: impl Fn(&str) -> bool) -> Result<(), Failure> {
+    match [IF_MATCH, IF_NONE_MATCH].iter().find(|name| is_sent(name.as_str())) {
+        Some(name) => Err(Failure::header_not_implemented(name.as_str(), "A condition on a form")),
+        None => Ok(()),
     }
 }
 

@@ -10,6 +10,7 @@ use hyper::header::{
     IF_NONE_MATCH, IF_UNMODIFIED_SINCE,
 };
 
+pub(crate) use self::scope::check_beside_form;
 use crate::error::{Code, Failure};
 use crate::operation::{OPERATIONS, Operation, Support};
 use crate::storage_class;

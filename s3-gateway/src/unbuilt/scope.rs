@@ -3,7 +3,8 @@
 //! On any other operation such a header is rejected. A client that sends a retention with the
 //! completion of an upload, for example, must not believe that the object is locked.
 
-use hyper::header::HeaderValue;
+use hyper::header::{HeaderMap, HeaderValue};
+use hyper::http::request::Parts;
 
 use super::is_one_of;
 use crate::error::{Code, Failure};
@@ -145,6 +146,26 @@ pub(super) fn check_parameter(name: &str, value: &str) -> Result<(), Failure> {
     }
     let message = format!("{name} must be sent as a header, unless the URL is presigned.");
     Err(Failure::new(Code::InvalidArgument, message).element("ArgumentName", name))
+}
+
+/// Rejects such a header or query parameter beside a form, unless the form has it as a field too.
+/// `fields` are the headers that its fields stand for; nothing else is read.
+pub(crate) fn check_beside_form(request: &Parts, fields: &HeaderMap) -> Result<(), Failure> {
+    let check = |name: &str, value: &HeaderValue| {
+        let is_covered =
+            scope_of(name).is_some() || FAMILIES.iter().any(|(prefix, _)| name.starts_with(prefix));
+        if !is_covered || is_default(name, value) || fields.get(name) == Some(value) {
+            return Ok(());
+        }
+        let message = format!("{name} must be sent as a field of the form.");
+        Err(Failure::new(Code::InvalidArgument, message).element("ArgumentName", name))
+    };
+    request.headers.iter().try_for_each(|(name, value)| check(name.as_str(), value))?;
+    let query = request.uri.query().unwrap_or_default();
+    form_urlencoded::parse(query.as_bytes()).try_for_each(|(name, value)| {
+        let value = HeaderValue::from_str(&value).unwrap_or(HeaderValue::from_static("invalid"));
+        check(&name.to_ascii_lowercase(), &value)
+    })
 }
 
 fn scope_of(name: &str) -> Option<&'static Scope> {
