@@ -42,10 +42,11 @@ pub(crate) async fn copy_object(
     asked.headers.copy_source = Some(source.in_policies());
     let redirect = convert::redirect_location(headers)?;
     // Naming a storage class counts as a change, even if the object already has that class.
-    // A bucket with default encryption takes such a copy as a request to apply it.
+    // With default encryption, such a copy is a request to apply it.
     let encrypts = encryption.request().is_some()
         || input.copy_source_sse_customer_key.is_some()
-        || bucket.encryption.is_some();
+        || bucket.encryption.is_some()
+        || api.store.encrypts_by_default();
     let changes =
         metadata.is_some() || input.storage_class.is_some() || redirect.is_some() || encrypts;
     if !changes && source.is_current_of(&bucket, &key) {
