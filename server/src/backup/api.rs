@@ -181,7 +181,8 @@ impl BackupService for Backups {
                 &service.book.bucket_for(&allowed, (backup, &from.info), (name, &prefix)).await?;
             let restore = RestoreObjects { backup, from, prefix: &prefix, into };
             let done = service.engine.restore_objects(restore, progress).await?;
-            Ok(messages::restored(backup.number, backup.summary(), &done, *has_policy))
+            let settings = messages::restored_settings(&from.info, into, *has_policy);
+            Ok(messages::restored(backup.number, backup.summary(), &done, settings))
         })
     }
 

@@ -6,6 +6,7 @@ use coffer_mgmt_api::{Backup, Backups, JobState};
 use coffer_storage_engine::backup::{
     BackupError, Made, Progress, Repository, RestoredObjects, Stage, Summary, Verified,
 };
+use coffer_storage_engine::bucket::BucketInfo;
 
 use crate::units::{bytes, span, utc};
 
@@ -147,11 +148,35 @@ pub(crate) fn verified(verified: &Verified) -> JobOutcome {
     JobOutcome::new(JobState::Damaged, text)
 }
 
+/// Sentences about the protections that the saved bucket had. A bucket that already existed keeps
+/// its own, even if an interrupted restore created it.
+pub(super) fn restored_settings(
+    saved: &BucketInfo,
+    into: &BucketInfo,
+    has_policy: Option<bool>,
+) -> Vec<String> {
+    let mut text = Vec::new();
+    text.extend(has_policy.map(|has| {
+        let how = if has { "in effect" } else { "not in effect: check who can access the bucket" };
+        format!("The bucket policy of the backup is {how}.")
+    }));
+    let retains = |bucket: &BucketInfo| bucket.lock.is_some_and(|lock| lock.default.is_some());
+    for (setting, is_missing) in [
+        ("default encryption", saved.encryption.is_some() && into.encryption.is_none()),
+        ("default retention", retains(saved) && !retains(into)),
+    ] {
+        text.extend(is_missing.then(|| {
+            format!("The bucket lacks the {setting} that it had in the backup: check its settings.")
+        }));
+    }
+    text
+}
+
 pub(super) fn restored(
     number: u64,
     summary: &Summary,
     done: &RestoredObjects,
-    has_policy: Option<bool>,
+    settings: Vec<String>,
 ) -> JobOutcome {
     let RestoredObjects { restored, same, left_out, newer, without_key, damaged, damaged_keys } =
         done;
@@ -170,10 +195,7 @@ pub(super) fn restored(
              passphrase if the store key has changed."
         )
     }));
-    text.extend(has_policy.map(|has| {
-        let how = if has { "in effect" } else { "not in effect: check who can access the bucket" };
-        format!("The bucket policy of the backup is {how}.")
-    }));
+    text.extend(settings);
     if restored + same + newer + damaged == 0 {
         text.push("No objects match: check the prefix, or choose an older backup.".to_owned());
     }

@@ -258,6 +258,10 @@ fn a_bucket_restored_into_another_store_brings_its_keys() {
     other.run(&format!("{restore} {with_key}"), 0, "");
     other.has("copy", &objects);
     assert_eq!(other.ok("GET", "/vault/own", &[], b"").text(), "own");
+
+    // An existing bucket keeps its own settings, and the result says what is missing.
+    let into_existing = format!("restore {} --bucket vault", saved.display());
+    other.run(&into_existing, 0, "lacks the default encryption");
 }
 
 #[test]
