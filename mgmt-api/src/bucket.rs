@@ -111,6 +111,10 @@ pub struct BucketAccess {
     /// Whether ACLs are enabled, so that single objects may be public in a private bucket.
     #[serde(default)]
     pub acls_enabled: bool,
+    /// Whether an object with a public ACL is public: ACLs are enabled, and public ones are not
+    /// ignored. `reach` does not look at objects.
+    #[serde(default)]
+    pub objects_can_be_public: bool,
     /// Whether the bucket holds a public package repository.
     #[serde(default)]
     pub public_repository: bool,

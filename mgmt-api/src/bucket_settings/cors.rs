@@ -25,6 +25,19 @@ pub struct CorsRule {
     pub max_age_seconds: Option<u32>,
 }
 
+impl CorsRule {
+    /// The allowed origins that no browser sends, because they lack a scheme or have a path. S3
+    /// accepts them, so clients can only warn.
+    pub fn unmatchable_origins(&self) -> impl Iterator<Item = &str> {
+        self.allowed_origins.iter().map(String::as_str).filter(|origin| {
+            match origin.split_once("://") {
+                Some((_, host)) => host.contains('/'),
+                None => origin.ends_with('/') || !(origin.contains('*') || *origin == "null"),
+            }
+        })
+    }
+}
+
 /// Replaces the CORS rules of the bucket in the path.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

@@ -51,6 +51,46 @@ pub struct LifecycleRule {
     pub abort_uploads_days: Option<u32>,
 }
 
+impl LifecycleRule {
+    /// Whether the prefix looks like a pattern or an absolute path, although it is matched literally.
+    pub fn has_doubtful_prefix(&self) -> bool {
+        self.prefix.contains('*') || self.prefix.starts_with('/')
+    }
+
+    /// The positions of the first pairs of rules that compete for the same objects. The earliest
+    /// deletion wins, so a longer period on a narrower rule protects nothing.
+    pub fn overlaps(rules: &[Self]) -> impl Iterator<Item = (usize, usize)> {
+        // With many rules, nearly every pair can overlap.
+        const PAIRS_MAX: usize = 5;
+        let count = rules.len();
+        let pairs = (0..count).flat_map(move |one| (one + 1..count).map(move |two| (one, two)));
+        pairs.filter(|(one, two)| rules[*one].competes_with(&rules[*two])).take(PAIRS_MAX)
+    }
+
+    fn competes_with(&self, other: &Self) -> bool {
+        let actions = |rule: &Self| {
+            let expires = rule.expire_days.is_some() || rule.expire_date.is_some();
+            [expires, rule.noncurrent_days.is_some(), rule.abort_uploads_days.is_some()]
+        };
+        let share_an_action = actions(self).into_iter().zip(actions(other)).any(|(a, b)| a && b);
+        self.enabled && other.enabled && share_an_action && self.can_match_the_same_object(other)
+    }
+
+    fn can_match_the_same_object(&self, other: &Self) -> bool {
+        let prefixes_nest =
+            self.prefix.starts_with(&other.prefix) || other.prefix.starts_with(&self.prefix);
+        let tags_conflict = || {
+            let mut tags = self.tags.iter();
+            tags.any(|tag| other.tags.iter().any(|it| it.key == tag.key && it.value != tag.value))
+        };
+        let smallest =
+            self.larger_than.max(other.larger_than).map_or(0, |size| size.saturating_add(1));
+        let sizes_meet =
+            [self, other].iter().filter_map(|it| it.smaller_than).all(|it| smallest < it);
+        prefixes_nest && sizes_meet && !tags_conflict()
+    }
+}
+
 const fn enabled() -> bool {
     true
 }

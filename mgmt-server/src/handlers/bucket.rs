@@ -116,6 +116,7 @@ pub(super) fn access_of<E: Endpoint>(
         public_policy,
         public_acl,
         acls_enabled: rules.has_acls(),
+        objects_can_be_public: rules.has_acls() && !rules.block.is_some_and(|it| it.ignore_acls),
         public_repository,
         editable: readable && may(BucketSetting::PutBucketPolicy),
         warnings,

@@ -175,3 +175,48 @@ fn a_folder_without_its_slash_starts_no_job() {
     assert_eq!(shell.json("object rm docs/d/ --recursive --yes")["done"], 1);
     site.server.stop();
 }
+
+#[test]
+fn a_compliance_retention_is_not_copied_unasked() {
+    let mut site = Site::start();
+    let shell = site.root();
+    shell.run("bucket create vault --object-lock --mode compliance --years 7");
+    let copy = "bucket create twin --object-lock --copy-settings-from vault";
+    shell.fails(copy, 2, "--yes");
+    shell.run(&format!("{copy} --yes"));
+    assert!(shell.run("bucket lock show twin").contains("7 years in compliance mode"));
+    site.server.stop();
+}
+
+#[test]
+fn rules_that_will_not_work_as_written_cause_warnings() {
+    let mut site = versioned();
+    let shell = site.root();
+    for (line, warning) in [
+        ("lifecycle add docs --prefix tmp/ --expire-days 7", ""),
+        ("lifecycle add docs --prefix tmp/keep/ --expire-days 70", "the earlier deletion wins"),
+        ("lifecycle add docs --prefix logs/* --expire-days 7 --dry-run", "not a wildcard"),
+        ("cors add docs --origin https://a.example.com,*.example.org,*,null", ""),
+        ("cors add docs --origin example.com", "no browser sends the origin \"example.com\""),
+        ("cors add docs --origin https://b.example.com/", "\"https://b.example.com/\""),
+    ] {
+        let stderr = shell.pipe(&format!("bucket {line}"), b"", 0).stderr;
+        assert_eq!(stderr.contains("warning"), !warning.is_empty(), "{line}: {stderr}");
+        assert!(stderr.contains(warning), "{line}: {stderr}");
+    }
+    site.server.stop();
+}
+
+#[test]
+fn a_bucket_is_not_called_private_while_acls_can_make_objects_public() {
+    let mut site = versioned();
+    let shell = site.root();
+    shell.run("bucket ownership set docs object-writer");
+    shell.assert_table("bucket list", "NAME", "Private");
+    shell.run("bucket public-access allow docs");
+    shell.assert_table("bucket list", "NAME", "Objects can be public");
+    let block = r#"{"block":{"blockPublicAcls":false,"ignorePublicAcls":false,"blockPublicPolicy":true,"restrictPublicBuckets":true}}"#;
+    shell.run(&format!("api PUT /api/v1/buckets/docs/public-access-block {block}"));
+    assert!(shell.run("bucket show docs").contains("Policies, but not ACLs"));
+    site.server.stop();
+}

@@ -7,7 +7,7 @@ use coffer_mgmt_api::{BucketSettingName, CorsRule, DeleteCors, SetCors};
 use coffer_types::BucketName;
 
 use super::{BucketArg, document, settings};
-use crate::cli::output::note;
+use crate::cli::output::{note, warn};
 use crate::cli::prompt::Confirmation;
 use crate::cli::remote::session::{Run, Session};
 use crate::cli::table::{joined, optional, table};
@@ -103,6 +103,12 @@ impl AddArgs {
 
 fn set(session: &Session, name: &BucketName, request: &SetCors) -> Result<(), Failure> {
     session.call(name, request)?;
+    for origin in request.rules.iter().flat_map(CorsRule::unmatchable_origins) {
+        warn(&format!(
+            "no browser sends the origin {origin:?}: write it with a scheme and without a final \
+             slash or path, as in https://app.example.com"
+        ));
+    }
     let rules = count(request.rules.len() as u64, "CORS rule");
     session.report(request, &format!("Bucket {name} now has {rules}."))
 }

@@ -10,7 +10,8 @@ use serde::Serialize;
 
 use super::BucketArg;
 use super::encryption::DefaultMode;
-use super::lock::DefaultRetentionArgs;
+use super::lock::{self, DefaultRetentionArgs};
+use crate::cli::prompt::Confirmation;
 use crate::cli::remote::call_error::CallError;
 use crate::cli::remote::iam::new_key::KeyPrinter;
 use crate::cli::remote::session::Session;
@@ -36,7 +37,8 @@ pub(crate) struct CreateArgs {
     /// With sse-kms: a key from `coffer kms list` [default: the key named default]
     #[arg(long, value_name = "KEY", requires = "encryption")]
     kms_key: Option<String>,
-    /// Copy versioning, tags, CORS, website, ownership, lifecycle and encryption from this bucket
+    /// Copy versioning, tags, CORS, website, ownership, lifecycle, encryption and, with
+    /// --object-lock, the default retention from this bucket
     #[arg(long, value_name = "BUCKET", value_parser = BucketName::parse)]
     copy_settings_from: Option<BucketName>,
     /// Also create an access key that can read and write only this bucket, and print it as shell
@@ -46,6 +48,8 @@ pub(crate) struct CreateArgs {
     /// When that key expires: a duration such as 90d, or a time [default: never]
     #[arg(long, value_name = "WHEN", value_parser = expiry, requires = "with_key")]
     key_expires: Option<Timestamp>,
+    #[command(flatten)]
+    confirmation: Confirmation,
 }
 
 /// The `--json` output.
@@ -60,6 +64,12 @@ struct CreatedBucket<'a> {
 impl CreateArgs {
     pub(super) fn run(&self, session: &Session) -> Result<(), Failure> {
         let name = &self.bucket.name;
+        if let Some(source) = &self.copy_settings_from
+            && self.object_lock
+            && self.retention.get().is_none()
+        {
+            lock::confirm_copy(session, source, self.confirmation)?;
+        }
         let printer = self.with_key.then(|| KeyPrinter::new(session)).transpose()?;
         let request = CreateBucket {
             name: name.clone(),

@@ -193,8 +193,28 @@ fn current(session: &Session, name: &BucketName) -> Result<Vec<LifecycleRule>, F
 
 fn set(session: &Session, name: &BucketName, request: &SetLifecycle) -> Result<(), Failure> {
     session.call(name, request)?;
+    warn_about(&request.rules);
     let rules = count(request.rules.len() as u64, "lifecycle rule");
     session.report(request, &format!("Bucket {name} now has {rules}."))
+}
+
+/// Warns about valid rules that may not do what their author expects.
+fn warn_about(rules: &[LifecycleRule]) {
+    for rule in rules.iter().filter(|rule| rule.has_doubtful_prefix()) {
+        let prefix = &rule.prefix;
+        warn(&format!(
+            "the prefix {prefix:?} is matched literally: * is not a wildcard, and keys rarely \
+             start with /"
+        ));
+    }
+    let name = |index: usize| match rules[index].id.as_str() {
+        "" => format!("rule {}", index + 1),
+        id => format!("rule {id:?}"),
+    };
+    for (one, two) in LifecycleRule::overlaps(rules) {
+        let (one, two) = (name(one), name(two));
+        warn(&format!("{one} and {two} can match the same objects: the earlier deletion wins"));
+    }
 }
 
 fn delete_rule(session: &Session, name: &BucketName, id: &str) -> Result<(), Failure> {
@@ -248,6 +268,7 @@ fn preview(
     name: &BucketName,
     mut request: PreviewLifecycle,
 ) -> Result<(), Failure> {
+    warn_about(&request.rules);
     let (mut total, mut progress) = (LifecyclePreview::default(), ProgressLine::new());
     loop {
         let page = session.call(name, &request);

@@ -120,6 +120,21 @@ impl Run for LockCommand {
     }
 }
 
+/// Asks before a new bucket takes a default retention in compliance mode from `source`, because the
+/// command line does not show it.
+pub(super) fn confirm_copy(
+    session: &Session,
+    source: &BucketName,
+    confirmation: Confirmation,
+) -> Result<(), Failure> {
+    let lock = current(session, source)?;
+    let mode = lock.and_then(|lock| lock.default_retention).map(|retention| retention.mode);
+    if mode == Some(RetentionMode::Compliance) {
+        confirmation.ask(&format!("Bucket {source} has {}. Copy that?", describe(lock)))?;
+    }
+    Ok(())
+}
+
 fn current(session: &Session, name: &BucketName) -> Result<Option<ObjectLock>, Failure> {
     Ok(settings::read(session, name, BucketSettingName::ObjectLock)?.object_lock)
 }

@@ -190,11 +190,16 @@ fn show(session: &Session, name: &BucketName) -> Result<(), Failure> {
     }
     if let Some(status) = &bucket.access {
         warn_all(&status.warnings);
+        let blocks = if status.blocks_public && status.objects_can_be_public {
+            "Policies, but not ACLs".to_owned()
+        } else {
+            yes_or_no(status.blocks_public)
+        };
         fields.extend([
             ("Access", access(&bucket)),
             ("Shared with", joined(&status.shared_with)),
             ("Bucket policy", yes_or_no(status.has_policy)),
-            ("Block public access", yes_or_no(status.blocks_public)),
+            ("Block public access", blocks),
             ("ACLs enabled", yes_or_no(status.acls_enabled)),
         ]);
     }
@@ -211,7 +216,9 @@ fn versioning(state: Versioning) -> &'static str {
 
 fn access(bucket: &Bucket) -> String {
     optional(bucket.access.as_ref().map(|access| match access.reach {
+        Reach::Private if access.objects_can_be_public => "Objects can be public",
         Reach::Private => "Private",
+        Reach::Shared if access.objects_can_be_public => "Shared; objects can be public",
         Reach::Shared => "Shared",
         Reach::Public => "Public",
     }))

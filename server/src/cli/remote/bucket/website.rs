@@ -101,7 +101,8 @@ fn warn_if_unreachable(session: &Session, name: &BucketName, website: &Website) 
         warn("the server serves no websites until its setting s3.website_domains names a domain");
     }
     let access = session.bucket(name).ok().and_then(|bucket| bucket.access);
-    let is_private = access.is_some_and(|it| it.reach != Reach::Public && !it.acls_enabled);
+    let is_private =
+        access.is_some_and(|it| it.reach != Reach::Public && !it.objects_can_be_public);
     if is_private && website.redirect_all.is_none() {
         warn(&format!("visitors get 403 until the policy of bucket {name} lets anyone read it"));
     }
