@@ -27,7 +27,7 @@ impl Engine {
     }
 
     /// Replaces the rules of a bucket, or removes them. When this returns, the earlier rules remove
-    /// nothing more. Setting rules also accepts the clock as right for this bucket.
+    /// nothing more. A bucket that had no rules accepts the clock as right.
     pub async fn set_lifecycle(
         &self,
         bucket: &BucketRef,

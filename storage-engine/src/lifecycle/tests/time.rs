@@ -54,12 +54,16 @@ fn a_store_that_runs_eight_hours_a_day_is_days_late_not_months() {
 }
 
 #[test]
-fn setting_the_rules_again_accepts_the_clock() {
+fn only_removing_the_rules_accepts_the_clock() {
     let mut it = Fixture::new(Versioning::Off);
     it.set_rules(&[expire("", 30)]);
     it.put("k", 1);
     it.restart(40 * DAY);
     assert_eq!(it.contents(), "k:1");
+    it.set_rules(&[expire("", 30), expire("other/", 1)]);
+    it.pass(Duration::ZERO);
+    assert_eq!(it.contents(), "k:1");
+    it.set_rules(&[]);
     it.set_rules(&[expire("", 30)]);
     it.pass(Duration::ZERO);
     assert_eq!(it.contents(), "");

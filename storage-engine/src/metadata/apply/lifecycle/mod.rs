@@ -88,12 +88,13 @@ fn set(
     context: &RuleContext,
 ) -> Result<Outcome, MetadataError> {
     let Some(settings) = tables.open_bucket(bucket)? else { return Ok(Outcome::NoBucket) };
-    let clock = TrustedClock::new(at.times.clock, at.times.log);
-    let state = match tables.get::<StateRow>(&StateRow::key(bucket))? {
-        Some(state) => StateRow { clock, ..state },
+    // Only the first rules accept the clock as it is. Applications set their rules at each start,
+    // which must not make a wrong clock count.
+    let state = match observed_state(tables, at, bucket)? {
+        Some(state) => state,
         None => StateRow {
             revision: at.index,
-            clock,
+            clock: TrustedClock::new(at.times.clock, at.times.log),
             scan: Scan::NEW,
             latest: LifecycleProgress::default(),
             total: LifecycleProgress::default(),
