@@ -110,7 +110,9 @@ impl Policy {
                 return Ok(());
             }
             _ => {
-                return Err(invalid(&format!("Invalid Condition: unknown operation '{operator}'.")));
+                return Err(invalid(&format!(
+                    "Invalid Condition: unknown operation '{operator}'."
+                )));
             }
         };
         let field = first.as_str().and_then(|field| field.strip_prefix('$'));

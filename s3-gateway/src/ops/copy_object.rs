@@ -1,5 +1,6 @@
 //! `CopyObject`: <https://docs.aws.amazon.com/AmazonS3/latest/API/API_CopyObject.html>.
 
+use bytes::Bytes;
 use coffer_access::action;
 use coffer_storage_engine::attributes::Tags;
 use coffer_storage_engine::object::copy::{CopyDone, CopyTarget, NewMetadata};
@@ -77,9 +78,7 @@ pub(crate) async fn copy_object(
         })
     })?;
 
-    let mut document = Document::new("CopyObjectResult", 512);
-    write(&mut document, &done);
-    asked.state.answer(document.finish("CopyObjectResult"));
+    asked.state.answer(result_document(&done));
     let mut headers = HeaderMap::new();
     convert::add_version(&mut headers, &bucket, done.version);
     source.add_version(&mut headers, done.source_version);
@@ -88,10 +87,12 @@ pub(crate) async fn copy_object(
     Ok(S3Response::with_headers(CopyObjectOutput::default(), headers))
 }
 
-fn write(document: &mut Document, done: &CopyDone) {
-    listing::write_time(document, "LastModified", done.modified);
-    listing::write_etag(document, &done.etag);
-    Shown::of_object(&done.checksums, done.checksum_kind, done.parts).write(document);
+fn result_document(done: &CopyDone) -> Bytes {
+    let mut document = Document::new("CopyObjectResult", 512);
+    listing::write_time(&mut document, "LastModified", done.modified);
+    listing::write_etag(&mut document, &done.etag);
+    Shown::of_object(&done.checksums, done.checksum_kind, done.parts).write(&mut document);
+    document.finish("CopyObjectResult")
 }
 
 /// Whether something is taken from the source or from the request.
