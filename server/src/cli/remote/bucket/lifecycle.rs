@@ -300,7 +300,7 @@ fn status(session: &Session, name: &BucketName) -> Result<(), Failure> {
     if let Some(date) = status.delayed_to.map(date_time) {
         warn(&format!(
             "after downtime or a clock change, the rules act as of {date}; if the server's clock \
-             is right, set the rules again to end the delay"
+             is right, delete all rules and set them again to end the delay"
         ));
     }
     session.print(&status, || {
