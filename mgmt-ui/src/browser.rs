@@ -113,6 +113,13 @@ pub(crate) fn focus_soon(selector: String) {
     });
 }
 
+/// Call before an element is redrawn: if it has the focus, so will its replacement.
+pub(crate) fn keep_focus(selector: String) {
+    if document().active_element().is_some_and(|it| it.matches(&selector).unwrap_or(false)) {
+        focus_soon(selector);
+    }
+}
+
 /// Hands a URL to the browser's download manager.
 pub(crate) fn download(url: &str, name: &str) -> Result<(), JsValue> {
     let link = document().create_element("a")?;

@@ -28,6 +28,17 @@ walk("a lifecycle rule is previewed, saved and carried out", async (open) => {
   await rules.getByText("Enter a whole number of at least 1.").waitFor();
   assert.equal(await days.getAttribute("aria-invalid"), "true");
   assert.equal(await button(rules, "Save").isDisabled(), true);
+  // The JSON has the last valid input, here 1, so no button may leave the error behind.
+  await days.clear();
+  await days.pressSequentially("1,000");
+  for (const name of ["Add rule", "Edit temporary"]) {
+    await button(rules, name).click();
+    await days.and(page.locator(":focus")).waitFor();
+    assert.deepEqual([await days.inputValue(), await button(rules, "Save").isDisabled()], ["1,000", true]);
+  }
+  await textbox(rules, "Prefix").fill("tmp/*");
+  await rules.getByText("* is not a wildcard").waitFor();
+  await textbox(rules, "Prefix").fill("tmp/");
   await days.fill("7");
   await rules.getByText("For objects under tmp/: expire them 7 days after they are written.").waitFor();
   const rule = { id: "temporary", enabled: true, prefix: "tmp/", expireDays: 7 };
@@ -77,6 +88,8 @@ walk("CORS, a website and tags are saved, but never over what was not read", asy
   const [cors, website, tags] = ["CORS", "Static website", "Tags"].map((name) => card(page, name));
   await button(cors, "Edit CORS rules").click();
   await button(cors, "Add rule for browser uploads").click();
+  await textbox(cors, "Allowed origins").fill("https://app.example.com/");
+  await cors.getByText("No browser sends the origin").waitFor();
   await textbox(cors, "Allowed origins").fill("https://app.example.com");
   await save(cors);
   await cors.getByText("Pages from https://app.example.com may send GET, HEAD, PUT, POST.").waitFor();
@@ -133,12 +146,14 @@ walk("ACLs make a bucket and an object public, and survive a text edit", async (
   }
   await save(block);
   await page.getByText("ACLs are enabled and can make individual objects public").waitFor();
+  await becomes(() => page.locator(".head .state").allTextContents(), ["Objects can be public"]);
   assert.equal(await anonymous("backups"), 403);
   await button(acl, "Edit ACL").click();
   await button(acl, "Add public read").click();
   await save(acl);
   await page.getByText("This bucket is public: its ACL").waitFor();
   await page.locator(".head .state.bad", { hasText: "Public" }).waitFor();
+  await card(page, "Who has access").getByText("grants access to the public").waitFor();
   assert.equal(await anonymous("backups"), 200);
 
   const encrypted = { "content-type": "text/plain", "x-amz-server-side-encryption": "aws:kms" };
@@ -164,4 +179,6 @@ walk("ACLs make a bucket and an object public, and survive a text edit", async (
   const details = await call(page, "GET", "/api/v1/buckets/backups/object?key=note.txt");
   assert.deepEqual([details.tags, details.encryption.mode], [[{ key: "a=b +ü", value: "" }], "sseKms"]);
   assert.equal(await anonymous("backups/note.txt"), 200);
+  await button(panel, "Rename").click();
+  await dialog.getByText("ACLs are not carried over").waitFor();
 });

@@ -59,7 +59,7 @@ walk("a locked version says why it cannot be deleted", async (open) => {
   await panel.getByText("Retained in governance mode until 2099-01-15 12:00:00.").waitFor();
   await button(panel, "Place legal hold").click();
   await finish(page, "Place legal hold");
-  await button(panel, "Lift legal hold").waitFor();
+  await button(panel, "Lift legal hold").and(page.locator(":focus")).waitFor();
   await look(page, "locked");
   await button(panel, "Delete").click();
   await dialog.getByText(/legal hold, placed by anna on .*until it is lifted.*until 2099-01-15/).waitFor();
@@ -93,6 +93,25 @@ walk("a locked version says why it cannot be deleted", async (open) => {
   expect(page, /status of 404 .*\/object\?key=deed.txt/);
   await finish(page, "Delete permanently");
   assert.equal((await count(page, "vault", "", true)).versions, 0);
+
+  // Compliance mode is confirmed even when it is only copied.
+  const defaultRetention = { mode: "compliance", years: 7 };
+  await call(page, "POST", "/api/v1/buckets", { name: "records", objectLock: true, defaultRetention });
+  await go(page, "/buckets");
+  await button(page, "Create bucket").click();
+  await textbox(dialog, "Bucket name").fill("twin");
+  await dialog.getByRole("checkbox", { name: "Enable object lock" }).check();
+  await dialog.getByLabel("Copy settings from").fill("records");
+  await button(dialog, "Create").click();
+  await dialog.getByText("retained for 7 years in compliance mode").waitFor();
+  await textbox(dialog, "Type compliance to confirm").fill("yes");
+  await button(dialog, "Create").click();
+  await dialog.getByText("Enter exactly: compliance").waitFor();
+  await textbox(dialog, "Type compliance to confirm").fill("compliance");
+  await button(dialog, "Create").click();
+  await heading(page, "twin");
+  const twin = await call(page, "GET", "/api/v1/buckets/twin/settings");
+  assert.deepEqual(twin.objectLock, { defaultRetention });
 });
 
 walk("a key is created, used, rotated and retired", async (open) => {

@@ -6,10 +6,10 @@
 
 mod describe;
 mod field;
-mod overlap;
 pub(crate) mod schemas;
 #[cfg(test)]
 mod tests;
+mod warnings;
 
 use serde_json::{Map, Value};
 

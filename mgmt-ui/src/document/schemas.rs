@@ -5,7 +5,7 @@ use coffer_mgmt_api::{AclGrant, SetCors, SetLifecycle, Website};
 use serde::{Deserialize, Serialize};
 
 use super::field::Choice;
-use super::{FieldSpec, Kind, Preset, Reading, RuleSummary, Schema, describe, overlap, to_json};
+use super::{FieldSpec, Kind, Preset, Reading, RuleSummary, Schema, describe, to_json, warnings};
 use crate::text;
 
 const POSITIVE: Kind = Kind::Number { min: 1, max: u32::MAX };
@@ -69,7 +69,7 @@ pub(crate) const LIFECYCLE: Schema = Schema {
         Ok(Reading {
             json: to_json(&document),
             rules: summaries(&document.rules, describe::lifecycle),
-            warnings: overlap::warnings(&document.rules),
+            warnings: warnings::lifecycle(&document.rules),
         })
     },
 };
@@ -100,7 +100,7 @@ pub(crate) const CORS: Schema = Schema {
     read: |text| {
         let document: SetCors = serde_json::from_str(text)?;
         let rules = summaries(&document.rules, describe::cors);
-        Ok(Reading { json: to_json(&document), rules, warnings: Vec::new() })
+        Ok(Reading { json: to_json(&document), rules, warnings: warnings::cors(&document.rules) })
     },
 };
 

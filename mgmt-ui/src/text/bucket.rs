@@ -5,6 +5,7 @@ texts! {
     bucket_created = "Created";
     bucket_private = "Private";
     bucket_shared = "Shared";
+    bucket_objects_can_be_public = "Objects can be public";
     bucket_public = "Public";
     bucket_name_label = "Bucket name";
     bucket_created_unversioned(why) = "the bucket was created, but versioning was not enabled: {why}";
@@ -87,7 +88,8 @@ texts! {
     bucket_users_about = "Permissions apply at the top level of the bucket, and can differ by \
         prefix. A user's access keys have at most that user's permissions. Root keys have full \
         access unless the bucket policy denies it.";
-    bucket_policy_grants(names) = "The bucket policy grants access to: {names}.";
+    bucket_acl_is_public = "The bucket's ACL also grants access to the public.";
+    bucket_policy_grants(names) = "The bucket's policy or ACL grants access to: {names}.";
 
     // Emptying and deleting.
     bucket_empty_or_delete = "Empty or delete";

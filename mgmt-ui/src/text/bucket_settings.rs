@@ -12,6 +12,8 @@ texts! {
     create_copy_from_help = "Optional. Copies another bucket's versioning, encryption, lifecycle \
         rules, CORS, website, ownership, tags and, with object lock, default retention. Its \
         objects, policy and ACL are not copied.";
+    create_copies_retention(bucket, period) = "As in {bucket}, new versions will be retained for \
+        {period} in compliance mode.";
     create_encryption_as_copied = "None, or as copied";
 
     // The cards.
@@ -56,6 +58,8 @@ texts! {
         depends on that object's ACL.";
     acl_object = "Object ACL";
     acl_edit = "Edit ACL";
+    acl_not_copied = "ACLs are not carried over: under its new name, an object is private unless a \
+        policy says otherwise.";
     acl_disabled = "ACLs are disabled by the bucket's object ownership setting.";
     acl_owner(owner) = "Owner: {owner}";
     acl_add = "Add grant";

@@ -51,6 +51,8 @@ texts! {
         become noncurrent, except the newest {kept}";
     rule_removes_markers = "remove delete markers that hide nothing";
     rule_aborts_uploads(days) = "abort incomplete uploads after {days}";
+    rule_prefix_is_literal(prefix) = "The prefix \"{prefix}\" is matched literally: * is not a \
+        wildcard, and keys rarely start with a slash.";
     rules_overlap(one, two) = "\"{one}\" and \"{two}\" can match the same objects. The rule that is \
         due first deletes them.";
 
@@ -85,7 +87,8 @@ texts! {
     lifecycle_waiting = "Keys waiting to be checked";
     lifecycle_locked = "Kept because they are locked";
     lifecycle_delayed(date) = "After downtime or a clock change, the rules act only on what was due \
-        by {date}. If the server's clock is right, save the rules again to end the delay.";
+        by {date}. If the server's clock is right, you can end the delay: remove all rules, save, \
+        and add them again.";
     lifecycle_bytes = "Size of those done";
     lifecycle_last = "Last deletion";
     lifecycle_next = "Next check";
@@ -101,6 +104,8 @@ texts! {
     cors_add_uploads = "Add rule for browser uploads";
     cors_origins = "Allowed origins";
     cors_origins_help = "Such as https://app.example.com, or *.";
+    cors_origin_never_matches(origin) = "No browser sends the origin \"{origin}\". Write it with a \
+        scheme and without a final slash or path, such as https://app.example.com.";
     cors_methods = "Allowed methods";
     cors_methods_help = "GET, HEAD, PUT, POST or DELETE.";
     cors_headers = "Allowed request headers";

@@ -115,6 +115,14 @@ impl BucketPage {
         is_allowed.then(|| parts::checkbox(text::retention_bypass(), bypass))
     }
 
+    /// In a bucket with ACLs, the note that a copied or moved object loses its ACL.
+    pub(super) fn acl_note(self) -> Option<AnyView> {
+        let access = self.bucket.value.with_untracked(|bucket| bucket.as_ref()?.access.clone())?;
+        access
+            .acls_enabled
+            .then(|| view! { <p class="sub">{text::acl_not_copied()}</p> }.into_any())
+    }
+
     /// While versioning is suspended, the warning that a change destroys the null version.
     pub(super) fn suspended_warning(self) -> AnyView {
         suspended_warning(move || self.versioning() == Some(Versioning::Suspended))

@@ -1,6 +1,6 @@
 //! The badges for a bucket's access level, versioning state, object lock and encryption.
 
-use coffer_mgmt_api::{Bucket, Reach, Versioning};
+use coffer_mgmt_api::{Bucket, BucketAccess, Reach, Versioning};
 use leptos::prelude::*;
 
 use crate::parts::{self, Mood};
@@ -11,8 +11,19 @@ pub(crate) fn badges(bucket: &Bucket) -> AnyView {
     let versioning = (bucket.versioning != Versioning::Off).then(|| {
         parts::badge(Mood::Plain, text::bucket_versioning_is(versioning_label(bucket.versioning)))
     });
-    (bucket.access.as_ref().map(|access| reach(access.reach)), " ", versioning, protections(bucket))
-        .into_any()
+    let access = bucket.access.as_ref().map(|access| {
+        let badges = exposure(access);
+        if badges.is_empty() { vec![reach(Reach::Private)] } else { badges }
+    });
+    (access, " ", versioning, protections(bucket)).into_any()
+}
+
+/// The ways in which others can have access; none for a bucket whose objects are all private.
+pub(super) fn exposure(access: &BucketAccess) -> Vec<AnyView> {
+    let level = (access.reach != Reach::Private).then(|| reach(access.reach));
+    let objects = (access.objects_can_be_public && access.reach != Reach::Public)
+        .then(|| parts::badge(Mood::Warning, text::bucket_objects_can_be_public()));
+    level.into_iter().chain(objects).collect()
 }
 
 /// Object lock and default encryption, if the bucket has them.

@@ -1,22 +1,27 @@
 //! The dialog that creates a bucket.
 
-use coffer_mgmt_api::{CreateBucket, SetBucketEncryption, SetObjectLock, SetVersioning};
+use coffer_mgmt_api::{
+    CreateBucket, DefaultRetention, GetBucketSettings, RetentionMode, SetBucketEncryption,
+    SetObjectLock, SetVersioning,
+};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
+use super::controls::Phrase;
 use super::path_of;
 use crate::api::{self, Failed};
 use crate::pages::encryption::Picker;
 use crate::pages::jobs::blocked_while;
 use crate::parts::{self, BucketNames, Field, Input, Mood, Sending, Sheet};
 use crate::session::Session;
-use crate::{address, bucket_name, text};
+use crate::{address, bucket_name, format, text};
 
 /// The dialog. It leads to the new bucket's page.
 pub(super) fn dialog(open: RwSignal<bool>) -> AnyView {
     let (name, source) = (Field::new(), Field::new());
     let (versioning, lock) = (RwSignal::new(false), RwSignal::new(false));
     let (sending, go, encryption) = (Sending::new(), address::navigator(), Picker::new(None));
+    let copied = CopiedCompliance::new(source, lock);
     let inside = (
         parts::alert(sending.failed),
         name_field(name),
@@ -26,6 +31,7 @@ pub(super) fn dialog(open: RwSignal<bool>) -> AnyView {
             .may::<SetBucketEncryption>()
             .then(|| encryption.view(text::create_encryption_as_copied())),
         source_field(source),
+        copied.view(),
     );
     let sheet =
         Sheet { title: text::new_bucket(), inside: inside.into_any(), does: text::create() };
@@ -40,12 +46,83 @@ pub(super) fn dialog(open: RwSignal<bool>) -> AnyView {
             copy_settings_from,
             ..CreateBucket::new(bucket)
         };
-        let (go, created) = (go.clone(), create(request, versioning.get_untracked()));
+        let (go, versioning) = (go.clone(), versioning.get_untracked());
+        let created = async move {
+            if !copied.is_accepted(&request).await? {
+                return Ok(None);
+            }
+            create(request, versioning).await.map(Some)
+        };
         let fields = vec![("name", name), ("copySettingsFrom", source)];
-        sending.send(created, fields, move |bucket| go(&path_of(&bucket), false));
+        sending.send(created, fields, move |bucket| {
+            if let Some(bucket) = bucket {
+                go(&path_of(&bucket), false);
+            }
+        });
     };
     let blocked = blocked_while(move || sending.works.get() || !encryption.is_valid());
     parts::sheet(sheet, blocked, submit, move || open.set(false))
+}
+
+/// The typed confirmation of a default retention in compliance mode that would be copied, and so
+/// is not in the form.
+#[derive(Clone, Copy)]
+struct CopiedCompliance {
+    /// The source and its retention, while they are shown.
+    shown: RwSignal<Option<(BucketName, DefaultRetention)>>,
+    phrase: Phrase,
+}
+
+impl CopiedCompliance {
+    fn new(source: Field, lock: RwSignal<bool>) -> Self {
+        let shown = RwSignal::new(None);
+        Effect::new(move |_| {
+            source.value.track();
+            lock.track();
+            shown.set(None);
+        });
+        Self { shown, phrase: Phrase::new("confirmation", "compliance".to_owned()) }
+    }
+
+    fn view(self) -> AnyView {
+        parts::anew(move || {
+            let (source, retention) = self.shown.get()?;
+            let title = text::create_copies_retention(source, retention_period(retention));
+            let why = text::retention_compliance_about().into_any();
+            let warning = parts::note(Mood::Warning, title, why, ().into_any());
+            Some((warning, untrack(|| self.phrase.view(true))))
+        })
+    }
+
+    /// Whether the request may be sent. If not, the dialog asks for the confirmation.
+    async fn is_accepted(self, request: &CreateBucket) -> Result<bool, Failed> {
+        let source = request.copy_settings_from.as_ref().filter(|_| request.object_lock);
+        let Some(source) = source else { return Ok(true) };
+        let lock = match api::call(source, &GetBucketSettings {}).await {
+            Ok(settings) => settings.object_lock,
+            // Creating the bucket fails too, and its error is shown at the field.
+            Err(why) if matches!(why.status(), 403 | 404) => None,
+            Err(why) => return Err(why),
+        };
+        let retention = lock.and_then(|lock| lock.default_retention);
+        let retention = retention.filter(|it| it.mode == RetentionMode::Compliance);
+        let Some(retention) = retention else { return Ok(true) };
+        let copied = Some((source.clone(), retention));
+        if self.shown.try_get_untracked().flatten() == copied {
+            return Ok(self.phrase.check());
+        }
+        self.shown.try_set(copied);
+        Ok(false)
+    }
+}
+
+/// The length of a default retention, in words.
+pub(crate) fn retention_period(retention: DefaultRetention) -> String {
+    match retention.years {
+        Some(1) => text::one_year(),
+        Some(years) => text::years(years),
+        None => format::days(retention.days.unwrap_or_default()),
+    }
 }
 
 fn name_field(name: Field) -> AnyView {

@@ -12,7 +12,7 @@ use leptos::prelude::*;
 
 pub(crate) use self::badge::{badges, reach, versioning_label};
 use self::controls::button_for;
-pub(crate) use self::create::{irreversible_lock, versioning_option};
+pub(crate) use self::create::{irreversible_lock, retention_period, versioning_option};
 use self::table::Selected;
 use crate::address::{self, Address};
 use crate::session::Session;

@@ -1,6 +1,6 @@
 //! The rows of the bucket list, and their selection.
 
-use coffer_mgmt_api::{Bucket, Reach};
+use coffer_mgmt_api::Bucket;
 use leptos::prelude::*;
 
 use super::{badge, path_of};
@@ -40,8 +40,7 @@ pub(super) fn view(buckets: Vec<Bucket>, selected: Selected) -> AnyView {
 
 fn row(bucket: &Bucket, selected: Selected) -> AnyView {
     let Bucket { name, created, versioning, content, access, folder, .. } = bucket.clone();
-    let reach = access.map(|access| access.reach).filter(|reach| *reach != Reach::Private);
-    let badges = (reach.map(badge::reach), badge::protections(bucket));
+    let badges = (access.as_ref().map(badge::exposure), badge::protections(bucket));
     let objects = content.map_or_else(text::hidden, |content| format::count(content.objects));
     let size = content.map_or_else(text::hidden, |content| format::bytes(content.bytes));
     // A user who is limited to one prefix cannot list the root.

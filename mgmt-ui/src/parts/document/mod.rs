@@ -11,7 +11,7 @@ use super::form::at_field;
 use super::{anew, warnings, words};
 use crate::api::Failed;
 use crate::document::{Location, Reading, Schema};
-use crate::{text, unsaved};
+use crate::{browser, text, unsaved};
 
 /// A document that is being edited.
 #[derive(Clone, Copy)]
@@ -84,6 +84,16 @@ impl Document {
     pub(crate) fn parse<T: DeserializeOwned>(self) -> Option<T> {
         let is_valid = untrack(|| self.is_valid());
         self.text.with_untracked(|text| serde_json::from_str(text).ok()).filter(|_| is_valid)
+    }
+
+    /// Whether another rule may be selected; if not, an invalid field takes the focus. The text has
+    /// what that field held before it became invalid, such as 1 for "1,000", and must not be saved.
+    fn may_leave_rule(self) -> bool {
+        let invalid = self.invalid.with_untracked(|paths| paths.first().copied());
+        if let Some(path) = invalid {
+            browser::focus_soon(format!("[id='{}-{path}']", self.id));
+        }
+        invalid.is_none()
     }
 
     /// Shows the fields of a rule, and fills all fields from the text.

@@ -19,10 +19,15 @@ pub(super) fn editable_list(document: Document) -> Option<AnyView> {
     let rules = document.reading.get().ok()?.rules;
     let row = |(index, rule): (usize, RuleSummary)| {
         let edit = act(text::change(), text::change_this(&rule.name), false, move || {
-            open(document, Some(index));
+            if document.may_leave_rule() {
+                open(document, Some(index));
+            }
         });
         let remove =
             act(text::panel_remove(), text::document_remove(&rule.name), true, move || {
+                if document.selected.get_untracked() != Some(index) && !document.may_leave_rule() {
+                    return;
+                }
                 change(document, &mut |rules| {
                     if index < rules.len() {
                         rules.remove(index);
@@ -39,6 +44,9 @@ pub(super) fn editable_list(document: Document) -> Option<AnyView> {
 pub(super) fn presets(document: Document) -> AnyView {
     let add = |preset: &'static Preset| {
         button("btn", (preset.label)(), move || {
+            if !document.may_leave_rule() {
+                return;
+            }
             let mut index = None;
             change(document, &mut |rules| {
                 index = Some(rules.len());

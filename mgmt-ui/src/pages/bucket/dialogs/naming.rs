@@ -51,7 +51,12 @@ pub(super) fn rename(form: Form, item: Item) -> AnyView {
     let input = Input { first: true, help, ..Input::new("new-name", text::rename_new_name()) };
     let sheet = Sheet {
         title: if item.is_folder { text::rename_folder() } else { text::rename_object() },
-        inside: (parts::field(name, input), conflict.view(), form.page.suspended_warning())
+        inside: (
+            parts::field(name, input),
+            conflict.view(),
+            form.page.acl_note(),
+            form.page.suspended_warning(),
+        )
             .into_any(),
         does: text::rename_action(),
     };

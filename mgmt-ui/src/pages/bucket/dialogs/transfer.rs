@@ -65,6 +65,7 @@ pub(super) fn view(form: Form, target: Target, kind: JobKind) -> AnyView {
         {parts::field(folder, folder_input)}
         {folder_picker(bucket, folder, listing)}
         {conflict.view()}
+        {page.acl_note()}
         {suspended_warning(changes_suspended_bucket)}
     };
     let (title, does) = if kind == JobKind::Move {

@@ -11,7 +11,7 @@ use crate::pages::bucket::acl;
 use crate::pages::bucket::permissions::{SET_ACL, SET_TAGS};
 use crate::pages::jobs::blocked_while;
 use crate::parts::{self, Document, Field, Pairs, Sending, Sheet};
-use crate::text;
+use crate::{browser, text};
 
 /// What a section shows for a version.
 pub(super) struct Shown {
@@ -40,10 +40,15 @@ pub(super) struct Attribute {
 }
 
 impl Attribute {
+    fn button_selector(&self) -> String {
+        format!(".attribute[aria-label='{}'] button", (self.title)())
+    }
+
     pub(super) fn view(&'static self, panel: Panel) -> AnyView {
         let editing = RwSignal::new(None::<ObjectDetails>);
         let section = move || {
             let details = panel.details.get()?;
+            browser::keep_focus(self.button_selector());
             let Shown { inside, button } = (self.show)(&details)?;
             let button = button.filter(|_| !panel.rewound).map(|label| {
                 let open = move || editing.set(Some(details.clone()));
@@ -91,6 +96,8 @@ impl Change {
         self.sending.send(saved, fields, move |_| {
             self.panel.live.pulse.now();
             self.editing.try_set(None);
+            // A dialog that is removed, rather than closed, does not give the focus back.
+            browser::focus_soon(self.attribute.button_selector());
         });
     }
 

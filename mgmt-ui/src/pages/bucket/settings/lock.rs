@@ -10,9 +10,9 @@ use super::{Settings, note, statement};
 use crate::document::whole_number;
 use crate::pages::bucket::lock::{self, ModePicker};
 use crate::pages::buckets::controls::Phrase;
-use crate::pages::buckets::irreversible_lock;
+use crate::pages::buckets::{irreversible_lock, retention_period};
 use crate::parts::{self, Field, Input};
-use crate::{format, text};
+use crate::text;
 
 /// The position of years among the units.
 const YEARS: usize = 1;
@@ -34,13 +34,8 @@ fn summary(_: Settings, stored: &BucketSettings) -> AnyView {
     statement(match stored.object_lock.map(|lock| lock.default_retention) {
         None => text::lock_is_off(),
         Some(None) => text::lock_is_on(),
-        Some(Some(DefaultRetention { mode, days, years })) => {
-            let period = match years {
-                Some(1) => text::one_year(),
-                Some(years) => text::years(years),
-                None => format::days(days.unwrap_or_default()),
-            };
-            text::lock_is_on_with(period, lock::mode_word(mode))
+        Some(Some(default)) => {
+            text::lock_is_on_with(retention_period(default), lock::mode_word(default.mode))
         }
     })
 }

@@ -23,10 +23,6 @@ pub(super) fn card(settings: Settings) -> AnyView {
         settings.access.with(|access| access.as_ref().is_some_and(fact))
     };
     let is_public = move || holds(|access| access.public_policy);
-    let ignores_acls = move || {
-        let block = settings.stored.value.with(|stored| stored.as_ref()?.public_access_block);
-        block.is_some_and(|block| block.ignore_public_acls)
-    };
     let is_read_only = move || !holds(|access| access.editable);
     let (pending, loading) = (RwSignal::new(None::<Change>), Sending::new());
     let toggle = move |_| {
@@ -40,7 +36,7 @@ pub(super) fn card(settings: Settings) -> AnyView {
     let inside = view! {
         {parts::alert(loading.failed)}
         <div class="setting">
-            <p role="status">{move || status(settings.access.get(), ignores_acls())}</p>
+            <p role="status">{move || status(settings.access.get())}</p>
             <button class="switch" type="button" role="switch" disabled=is_read_only
                 aria-checked=move || is_public().to_string() on:click=toggle>
                 {text::bucket_public_read()}
@@ -52,7 +48,7 @@ pub(super) fn card(settings: Settings) -> AnyView {
     section(text::bucket_public_access(), inside)
 }
 
-fn status(access: Option<BucketAccess>, ignores_acls: bool) -> String {
+fn status(access: Option<BucketAccess>) -> String {
     match access {
         None => text::bucket_requires("s3:GetBucketPolicyStatus"),
         Some(access) if access.public_policy && access.public_acl => {
@@ -61,9 +57,7 @@ fn status(access: Option<BucketAccess>, ignores_acls: bool) -> String {
         Some(access) if access.public_policy => text::bucket_is_public(),
         Some(access) if access.public_acl => text::bucket_is_public_by_acl(),
         Some(access) if access.public_repository => text::bucket_has_public_repository(),
-        Some(access) if access.acls_enabled && !ignores_acls => {
-            text::bucket_may_have_public_objects()
-        }
+        Some(access) if access.objects_can_be_public => text::bucket_may_have_public_objects(),
         Some(access) if access.blocks_public => text::bucket_is_blocked(),
         Some(_) => text::bucket_is_not_public(),
     }

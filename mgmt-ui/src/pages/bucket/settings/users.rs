@@ -10,7 +10,9 @@ use crate::{api, format, icon, parts, policy, text};
 pub(super) fn card(settings: Settings) -> AnyView {
     let inside = move || {
         settings.policy_saved.track();
-        let access = settings.access.get().filter(|access| !access.shared_with.is_empty());
+        let access = settings.access.get();
+        let has_public_acl = access.as_ref().is_some_and(|access| access.public_acl);
+        let access = access.filter(|access| !access.shared_with.is_empty());
         let principals = access.map(|access| {
             let names = policy::principals(access.shared_with, access.public_policy);
             note(text::bucket_policy_grants(names))
@@ -21,7 +23,7 @@ pub(super) fn card(settings: Settings) -> AnyView {
             Some(why) => note(why),
             None => load_once(async move { api::call(&name, &ListBucketUsers {}).await }, table),
         };
-        (users, principals)
+        (users, principals, has_public_acl.then(|| note(text::bucket_acl_is_public())))
     };
     section(text::bucket_who_has_access(), parts::anew(inside))
 }
