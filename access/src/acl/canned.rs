@@ -72,7 +72,7 @@ impl CannedAcl {
         let mut acl = Acl::private(owner);
         if grantee != Grantee::Account(owner) {
             let added = permissions.iter().map(|&permission| AclGrant { grantee, permission });
-            // The order has no meaning, but clients written against Ceph expect groups first.
+            // The order has no meaning. Groups come first, as compatibility suites expect.
             let at = usize::from(matches!(grantee, Grantee::Account(_)));
             acl.grants.splice(at..at, added);
         }
