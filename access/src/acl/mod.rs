@@ -94,7 +94,7 @@ impl Acl {
         self.grants.iter().any(|grant| grant.grantee.is_public())
     }
 
-    /// Whether it grants anything to somebody other than the owner.
+    /// Whether it grants anything to a grantee other than the owner.
     pub fn is_shared(&self) -> bool {
         self.grants.iter().any(|grant| grant.grantee != Grantee::Account(self.owner))
     }

@@ -154,7 +154,7 @@ impl Access {
         bucket: &BucketRef,
         attributes: &Attributes,
     ) -> ObjectAccess {
-        let owner = bucket.owner().expect("whoever is authorized has looked the bucket up");
+        let owner = bucket.owner().expect("an authorized bucket was looked up");
         if self.has_acls(bucket) {
             self.glance().access_of(attributes, owner)
         } else {

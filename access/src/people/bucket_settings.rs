@@ -52,7 +52,7 @@ impl<S: DocumentStore> People<S> {
     ) -> Result<(), RulesError> {
         put.expect_action(BucketSetting::PutBucketAcl);
         let SetBucketAcl { bucket, acl: request } = put.input().clone();
-        let owner = bucket.owner().expect("whoever is authorized has looked the bucket up");
+        let owner = bucket.owner().expect("an authorized bucket was looked up");
         let access = Arc::clone(&self.0.access);
         self.change_rules(put, move |mut rules| {
             if rules.has_acls() {

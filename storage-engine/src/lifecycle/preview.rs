@@ -25,8 +25,8 @@ const STEPS: usize = 10;
 pub struct PreviewRequest {
     /// The draft.
     pub rules: LifecycleRules,
-    /// On which date; `None` for now. The bucket is taken as it is, so versions that other removals
-    /// would make noncurrent until then are not counted as such.
+    /// On which date; `None` means the current time. The bucket is taken as it is, so versions that
+    /// other removals would make noncurrent until then are not counted as such.
     pub at: Option<Timestamp>,
     /// Where an earlier call with the same rules has stopped.
     pub after: Option<PreviewCursor>,
