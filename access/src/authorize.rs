@@ -13,6 +13,7 @@ mod extras;
 mod facts;
 mod grants;
 mod headers;
+mod key_values;
 mod missing;
 mod object_acls;
 mod own_keys;
@@ -318,7 +319,7 @@ impl Access {
     /// The owner and the grants of a bucket.
     pub fn bucket_acl(&self, read: &Authorized<BucketSetting, BucketRef>) -> Acl {
         read.expect_action(BucketSetting::GetBucketAcl);
-        let owner = read.input().owner().expect("whoever is authorized has looked the bucket up");
+        let owner = read.input().owner().expect("an authorized bucket was looked up");
         self.bucket_rules(read).acl.clone().unwrap_or_else(|| Acl::private(owner))
     }
 

@@ -7,12 +7,11 @@ use s3s::dto;
 use s3s::xml::{Deserialize, Deserializer};
 
 use crate::error::{Code, Failure};
+use crate::wire::TAGGING;
 use crate::workarounds::schema::Schema;
 use crate::workarounds::{document, mend};
 use crate::xml::Document;
 
-/// `x-amz-tagging`: the tags of a new object, encoded like a query.
-pub(crate) const TAGGING: HeaderName = HeaderName::from_static("x-amz-tagging");
 /// `x-amz-tagging-count`: the number of tags of an object.
 pub(crate) const TAGGING_COUNT: HeaderName = HeaderName::from_static("x-amz-tagging-count");
 

@@ -7,6 +7,8 @@ use coffer_types::{BucketName, Timestamp};
 use hyper::header::{ETAG, HeaderMap, HeaderName, HeaderValue, LAST_MODIFIED};
 use jiff::fmt::temporal::DateTimePrinter;
 
+/// `x-amz-tagging`: the tags of a new object, encoded like a query.
+pub(crate) const TAGGING: HeaderName = HeaderName::from_static("x-amz-tagging");
 /// `x-amz-version-id`.
 pub(crate) const VERSION_ID: HeaderName = HeaderName::from_static("x-amz-version-id");
 /// `x-amz-delete-marker`.

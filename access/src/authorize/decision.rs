@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use coffer_types::UserId;
 
-use super::facts::{Facts, KeyValues};
+use super::facts::Facts;
 use super::grants::Grants;
+use super::key_values::KeyValues;
 use super::{ANYTHING, Principal};
 use crate::account::Account;
 use crate::action::{self, Action};

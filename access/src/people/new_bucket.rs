@@ -6,11 +6,24 @@ use coffer_storage_engine::bucket::BucketInfo;
 use coffer_types::AuditTopic;
 
 use super::{People, RulesError};
-use crate::acl::{AclError, Ownership};
+use crate::acl::{Acl, AclError, Ownership};
 use crate::action::{self, BucketSetting};
+use crate::directory::Access;
 use crate::entry::{Entry, properties};
 use crate::rules::BucketRules;
 use crate::{Authorized, Headers, NewBucket, record};
+
+impl Access {
+    /// Whether an existing bucket has everything that a request to create it asks for.
+    pub fn has_settings_of(&self, existing: &BucketInfo, new: &NewBucket) -> bool {
+        let (rules, owner) = (self.rules_of(existing.id), existing.owner);
+        let acl = rules.acl.clone().unwrap_or_else(|| Acl::private(owner));
+        (!new.bucket.object_lock || existing.lock.is_some())
+            && new.ownership.is_none_or(|ownership| ownership == rules.effective_ownership())
+            && new.acl.as_ref().is_none_or(|request| request.expand(owner, owner) == acl)
+            && (new.tags.is_empty() || rules.tags.as_ref() == Some(&new.tags))
+    }
+}
 
 impl People {
     /// Sets whether new buckets block public access. They do until this is called.
@@ -31,7 +44,7 @@ impl People {
         headers: &dyn Headers,
     ) -> Result<BucketInfo, RulesError> {
         let rules = self.initial_rules(&create, headers)?;
-        let (access, asker) = (&self.0.access, create.asker());
+        let (access, actor) = (&self.0.access, create.asker());
         let entry = access.entry(AuditTopic::Buckets, &create);
         let new = create.into_input().bucket;
         let after = properties([
@@ -45,13 +58,13 @@ impl People {
             // A repository outlives its bucket, and would use a new one of the same name.
             access.check_no_repository(&new.name, new.owner)?;
         }
-        let engine = self.0.store.asked_by(asker).audited(record::encode_entry(&created));
+        let engine = self.0.store.asked_by(actor).audited(record::encode_entry(&created));
         let bucket = engine.create_bucket(new).await?;
         drop(exclusive);
         created.log();
         if rules != BucketRules::NEW {
             let entry = Entry { action: action_for(&rules).to_owned(), ..entry };
-            self.initialize_rules((&bucket).into(), rules, (asker, entry)).await?;
+            self.initialize_rules((&bucket).into(), rules, (actor, entry)).await?;
         }
         Ok(bucket)
     }

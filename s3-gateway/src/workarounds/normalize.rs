@@ -14,7 +14,6 @@ use percent_encoding::{AsciiSet, percent_encode};
 
 use super::{masked, presigned};
 use crate::encryption::customer::is_key_header;
-use crate::tagging::TAGGING;
 use crate::{convert, wire};
 
 const COPY_SOURCE: &str = "x-amz-copy-source";
@@ -149,7 +148,7 @@ fn as_utf8(value: &HeaderValue) -> HeaderValue {
 /// because its error would repeat them.
 pub(crate) fn mask_stored(method: &Method, headers: &mut HeaderMap, extensions: &mut Extensions) {
     masked::mask(headers, extensions, |name, value| {
-        let is_ours = || convert::is_stored(name) || name == TAGGING || is_key_header(name);
+        let is_ours = || convert::is_stored(name) || name == wire::TAGGING || is_key_header(name);
         (!value.as_bytes().is_ascii() && is_ours())
             || (*method == Method::POST && name == CONTENT_TYPE && is_form(value))
     });

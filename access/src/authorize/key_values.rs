@@ -1,0 +1,150 @@
+//! The values of the condition keys that depend on the request. `docs/policies.md` lists them.
+
+use coffer_storage_engine::object::{TagCondition, VersionId};
+
+use super::attribute_keys::AttributeKeys;
+use super::facts::{Facts, time};
+use super::headers::AuthType;
+use crate::client::{Client, TlsVersion};
+use crate::directory::Directory;
+use crate::policy::{self, Key, Value};
+use crate::resource::Resource;
+
+/// The facts of a request, together with those of the server.
+pub(super) struct KeyValues<'a> {
+    facts: &'a Facts<'a>,
+    directory: &'a Directory,
+    version: Option<VersionId>,
+    attributes: AttributeKeys<'a>,
+}
+
+impl<'a> KeyValues<'a> {
+    /// For an action on a resource.
+    pub(super) fn new(
+        facts: &'a Facts<'a>,
+        directory: &'a Directory,
+        action: &'a str,
+        resource: Resource<'_>,
+    ) -> Self {
+        let version = if let Resource::Object(_, _, version) = resource { version } else { None };
+        let region = directory.deployment.region.get().map_or("", |region| region);
+        let attributes = AttributeKeys::new(facts, action, resource.owner(), region);
+        Self { facts, directory, version, attributes }
+    }
+
+    /// For questions about no particular action or resource.
+    pub(super) fn general(facts: &'a Facts<'a>, directory: &'a Directory) -> Self {
+        Self::new(facts, directory, "", Resource::Service)
+    }
+}
+
+impl policy::Facts for KeyValues<'_> {
+    fn value(&self, key: Key, tag: &str) -> Value<'_> {
+        let Facts { sent, headers, details, .. } = self.facts;
+        let text = |text| Value::optional(Some(text));
+        match key {
+            Key::CurrentTime => time(sent.time),
+            Key::SourceIp if sent.client.address == Client::UNKNOWN.address => Value::Absent,
+            Key::SourceIp => Value::Address(sent.client.address),
+            Key::SecureTransport => Value::Flag(sent.client.tls),
+            Key::TlsVersion => self.tls_version(),
+            Key::RequestedRegion => {
+                Value::optional(self.directory.deployment.region.get().map(|region| &**region))
+            }
+            Key::UserAgent => text(headers.header("user-agent").unwrap_or_default()),
+            Key::Referer => self.header("referer"),
+            Key::Header(name) => self.header(name),
+            Key::AuthType => headers.signature().map_or(Value::Absent, |signature| {
+                text(match signature.auth_type {
+                    AuthType::Header => "REST-HEADER",
+                    AuthType::Query => "REST-QUERY-STRING",
+                    AuthType::Post => "POST",
+                })
+            }),
+            Key::SignatureVersion => headers.signature().map_or(Value::Absent, |signature| {
+                text(if signature.is_v4 { "AWS4-HMAC-SHA256" } else { "AWS" })
+            }),
+            Key::SignatureAge => headers
+                .signature()
+                .map_or(Value::Absent, |signature| Value::Number(signature.age(sent.time))),
+            // On AWS, the console has temporary credentials, and only those have these two keys.
+            Key::MultiFactorAuthPresent => {
+                sent.session.as_ref().map_or(Value::Absent, |_| Value::Flag(false))
+            }
+            Key::TokenIssueTime => {
+                let session = sent.session.as_ref().and_then(|id| self.directory.sessions.get(id));
+                session.map_or(Value::Absent, |session| time(session.began))
+            }
+            Key::Prefix => Value::optional(details.prefix),
+            Key::Delimiter => Value::optional(details.delimiter),
+            Key::MaxKeys => details.max_keys.map_or(Value::Absent, Value::Number),
+            Key::LocationConstraint => Value::optional(details.location),
+            Key::ObjectCreationOperation => {
+                details.creates_object.map_or(Value::Absent, Value::Flag)
+            }
+            Key::VersionId => self
+                .version
+                .map_or(Value::Absent, |version| Value::Text(version.to_string().into())),
+            Key::Attribute(key) => self.attributes.value(key, tag),
+            // No wildcard, so that a new key cannot be left without a value by accident. These
+            // follow from the caller, so they do not get here.
+            Key::Absent(_)
+            | Key::EpochTime
+            | Key::PrincipalAccount
+            | Key::PrincipalArn
+            | Key::PrincipalType
+            | Key::PrincipalIsAwsService
+            | Key::ViaAwsService
+            | Key::UserId
+            | Key::Username
+            | Key::ResourceAccount => Value::Absent,
+        }
+    }
+}
+
+impl KeyValues<'_> {
+    /// A header in the form in which it takes effect, so that no other spelling evades a policy.
+    fn header(&self, name: &str) -> Value<'_> {
+        let condition = self.facts.details.condition;
+        let value = self.facts.headers.header(name).filter(|value| !value.is_empty());
+        match (name, value) {
+            // A header that the operation ignores must not satisfy a policy that requires a
+            // precondition, so these two come from the precondition that is enforced.
+            ("if-match", _) => match condition.and_then(|condition| condition.if_match.as_ref()) {
+                None => Value::Absent,
+                Some(TagCondition::Any) => Value::optional(Some("*")),
+                Some(TagCondition::OneOf(tags)) => {
+                    let quoted: Vec<_> = tags.iter().map(|tag| format!("\"{tag}\"")).collect();
+                    Value::Text(quoted.join(", ").into())
+                }
+            },
+            // AWS accepts only `*`, and policies rely on its presence to prevent overwrites.
+            ("if-none-match", _) => {
+                let unwanted = condition.and_then(|condition| condition.if_none_match.as_ref());
+                Value::optional(matches!(unwanted, Some(TagCondition::Any)).then_some("*"))
+            }
+            // The gateway accepts this value in any case.
+            ("x-amz-storage-class", Some(class)) => Value::Text(class.to_ascii_uppercase().into()),
+            _ => Value::optional(value),
+        }
+    }
+
+    fn tls_version(&self) -> Value<'_> {
+        let client = self.facts.sent.client;
+        match client.tls_version {
+            Some(TlsVersion::V1_2) => Value::Number(1.2),
+            Some(TlsVersion::V1_3) => Value::Number(1.3),
+            None => {
+                if client.tls {
+                    self.directory.deployment.unknown_tls_version.call_once(|| {
+                        tracing::warn!(
+                            "a policy uses s3:TlsVersion, which has no value behind a proxy that \
+                             terminates TLS: set the minimum version in the proxy"
+                        );
+                    });
+                }
+                Value::Absent
+            }
+        }
+    }
+}
