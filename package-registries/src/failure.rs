@@ -1,5 +1,5 @@
 //! Why a request was not carried out: a kind, and one sentence that says what to do. Each format
-//! writes it in the form that its clients print ([`crate::service`]).
+//! writes it in the form that its clients print ([`crate::format`]).
 
 use std::borrow::Cow;
 use std::error::Error;
@@ -40,6 +40,10 @@ pub enum Kind {
     Encoding,
     /// The range is not there.
     Range,
+    /// A pipeline cannot process it.
+    Unprocessable,
+    /// An upstream server has failed.
+    BadGateway,
     /// Too many wrong passwords.
     TooMany,
     /// An operator has to act.
@@ -67,6 +71,8 @@ impl Kind {
             Self::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "too-large"),
             Self::Encoding => (StatusCode::UNSUPPORTED_MEDIA_TYPE, "encoding"),
             Self::Range => (StatusCode::RANGE_NOT_SATISFIABLE, "range"),
+            Self::Unprocessable => (StatusCode::UNPROCESSABLE_ENTITY, "unprocessable"),
+            Self::BadGateway => (StatusCode::BAD_GATEWAY, "bad-gateway"),
             Self::TooMany => (StatusCode::TOO_MANY_REQUESTS, "too-many"),
             Self::Internal => (StatusCode::INTERNAL_SERVER_ERROR, "internal"),
             Self::Unsupported => (StatusCode::NOT_IMPLEMENTED, "unsupported"),
@@ -86,7 +92,7 @@ pub struct Failure {
     pub message: Cow<'static, str>,
     /// Why it was denied, if that is the kind.
     pub denied: Option<Denied>,
-    /// The code of the image protocol, if the kind does not imply it.
+    /// The code for formats whose errors have one, if the kind does not imply it.
     pub(crate) code: Option<&'static str>,
     pub(crate) headers: Vec<(HeaderName, String)>,
     /// Whether a bearer token was sent and is not valid. The challenge then says so.

@@ -15,7 +15,10 @@
 
 mod archive;
 mod cargo;
+mod conventions;
+mod declarative;
 mod digest;
+mod errors;
 mod failure;
 mod files;
 mod format;
@@ -36,8 +39,9 @@ mod shared;
 mod store;
 mod text;
 
+pub use errors::refusal;
 pub use failure::{Failure, Kind};
 pub use manage::{Caller, Check, NewRepository, NewTerms, PackageQuery, VersionRef};
 pub use registries::{Outcome, Registries};
-pub use service::{Answer, Mount, is_registry_path, redacted_path, refusal};
+pub use service::{Answer, Mount, is_registry_path, redacted_path};
 pub use shared::RegistriesConfig;

@@ -36,7 +36,7 @@ pub(crate) struct Record {
     pub(crate) versions: Vec<Version>,
     /// In the order in which they were deleted.
     pub(crate) deleted: Vec<Deleted>,
-    /// The [revision](crate::format::Format::revision) that wrote its renderings. An earlier Coffer
+    /// The [revision](crate::conventions::Conventions::revision) that wrote its renderings. An earlier Coffer
     /// drops this field when it changes the package, which is then right.
     #[serde(default, skip_serializing_if = "crate::json::is_default")]
     pub(crate) rendered_by: u32,
@@ -94,7 +94,7 @@ pub(crate) struct Summary {
     pub(crate) name: String,
     pub(crate) latest: String,
     pub(crate) description: String,
-    /// The [revision](crate::format::Format::revision) that wrote it.
+    /// The [revision](crate::conventions::Conventions::revision) that wrote it.
     #[serde(default, skip_serializing_if = "crate::json::is_default")]
     pub(crate) revision: u32,
     /// What the search of its format returns beside these.

@@ -9,14 +9,16 @@ use coffer_types::{PackageFormat, RequestId};
 use http_body_util::BodyExt;
 use hyper::Request;
 use hyper::header::{self, HeaderValue};
+use hyper::http::Extensions;
 use hyper::http::request::Parts;
 
+use crate::errors::FailedRequest;
 use crate::failure::{Failure, quoted};
 use crate::format::Format;
 use crate::service::{self, Answer, BoxError, Call, Exchange, Inbound, Mount};
-use crate::shared::{RegistriesConfig, Shared};
+use crate::shared::{Formats, RegistriesConfig, Shared};
 use crate::store::Asker;
-use crate::{cargo, files, npm, oci, pypi};
+use crate::{cargo, declarative, files, npm, oci, pypi};
 
 /// What an answer belongs to. It is in its extensions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +33,6 @@ pub struct Outcome {
 #[derive(Clone)]
 pub struct Registries {
     pub(crate) shared: Arc<Shared>,
-    npm: Arc<npm::State>,
 }
 
 impl Registries {
@@ -42,10 +43,12 @@ impl Registries {
         access: Arc<Access>,
         people: People,
     ) -> Self {
-        Self {
-            shared: Arc::new(Shared::new(config, store, access, people, format_of)),
-            npm: Arc::default(),
+        let mut states = Extensions::new();
+        for format in PackageFormat::ALL {
+            format_of(format).add_state(&mut states);
         }
+        let formats = Formats { conventions: |format| format_of(format), states };
+        Self { shared: Arc::new(Shared::new(config, store, access, people, formats)) }
     }
 
     /// Where a request goes; `None` if it is not for a registry.
@@ -75,7 +78,10 @@ impl Registries {
         let (mut answer, code) = match answered {
             Ok(answer) => (answer, None),
             Err(failure) => {
-                let (answer, code) = service::failed(failure, (&mount, &origin), (id, operation));
+                let format = mount.format().map(format_of);
+                let request =
+                    FailedRequest { format, mount: &mount, origin: &origin, id, operation };
+                let (answer, code) = request.respond(failure);
                 (answer, Some(code))
             }
         };
@@ -125,14 +131,7 @@ impl Registries {
             origin,
             operation,
         };
-        // In boxes: a future is as large as the largest thing that it may do.
-        match format {
-            PackageFormat::Files => Box::pin(files::serve(&call, body)).await,
-            PackageFormat::Cargo => Box::pin(cargo::serve(&call, body)).await,
-            PackageFormat::Npm => Box::pin(npm::serve(&call, body, &self.npm)).await,
-            PackageFormat::Pypi => Box::pin(pypi::serve(&call, body)).await,
-            PackageFormat::Oci => Box::pin(oci::serve(&call, body)).await,
-        }
+        format_of(format).serve(&call, body).await
     }
 
     /// The image repositories that are served on the host of a request.
@@ -183,5 +182,6 @@ pub(crate) fn format_of(format: PackageFormat) -> &'static dyn Format {
         PackageFormat::Npm => &npm::Npm,
         PackageFormat::Pypi => &pypi::Pypi,
         PackageFormat::Oci => &oci::Oci,
+        PackageFormat::Declarative => &declarative::Declarative,
     }
 }

@@ -8,10 +8,11 @@ use coffer_access::{Access, People, Repository, Store};
 use coffer_http_common::budget::Budget;
 use coffer_storage_engine::ports::World;
 use coffer_types::{PackageFormat, Timestamp};
+use hyper::http::Extensions;
 use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
 
+use crate::conventions::Conventions;
 use crate::failure::{Failure, Kind};
-use crate::format::Format;
 use crate::gzip_cache::{self, GzipCache};
 use crate::names::Names;
 use crate::text::hex;
@@ -43,6 +44,17 @@ pub struct RegistriesConfig {
     pub keep_deleted: Duration,
     /// How long a layer that no image uses, and an upload that nobody continues, are kept.
     pub keep_unused: Duration,
+    /// The most memory that the caches of all declarative repositories take together.
+    pub cache_bytes: u64,
+    /// Reads an environment variable of the server, for the secrets of upstreams.
+    pub environment: fn(&str) -> Option<String>,
+}
+
+/// What the formats supply to the code below them.
+pub(crate) struct Formats {
+    pub(crate) conventions: fn(PackageFormat) -> &'static dyn Conventions,
+    /// What they keep in memory: one `Arc<T>` for each type.
+    pub(crate) states: Extensions,
 }
 
 pub(crate) struct Shared {
@@ -52,7 +64,7 @@ pub(crate) struct Shared {
     pub(crate) people: People,
     pub(crate) names: Names,
     pub(crate) gzip_cache: GzipCache,
-    pub(crate) format_of: fn(PackageFormat) -> &'static dyn Format,
+    formats: Formats,
     queues: Box<[Arc<Mutex<()>>]>,
     records: Arc<Semaphore>,
     inspections: Arc<Semaphore>,
@@ -65,7 +77,7 @@ impl Shared {
         store: Store,
         access: Arc<Access>,
         people: People,
-        format_of: fn(PackageFormat) -> &'static dyn Format,
+        formats: Formats,
     ) -> Self {
         Self {
             config,
@@ -74,12 +86,21 @@ impl Shared {
             people,
             names: Names::default(),
             gzip_cache: GzipCache::new(gzip_cache::CAPACITY),
-            format_of,
+            formats,
             queues: (0..QUEUES).map(|_| Arc::default()).collect(),
             records: Arc::new(Semaphore::new(RECORD_BYTES as usize)),
             inspections: Arc::new(Semaphore::new(INSPECTIONS)),
             compressions: Arc::new(Semaphore::new(COMPRESSIONS)),
         }
+    }
+
+    pub(crate) fn conventions(&self, format: PackageFormat) -> &'static dyn Conventions {
+        (self.formats.conventions)(format)
+    }
+
+    /// The in-memory state of this type, which a format has added at startup.
+    pub(crate) fn state<T: Send + Sync + 'static>(&self) -> &T {
+        self.formats.states.get::<Arc<T>>().expect("each format adds its state at startup")
     }
 
     pub(crate) fn now(&self) -> Timestamp {

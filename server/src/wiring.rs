@@ -261,14 +261,25 @@ fn gateway_config(settings: &Settings) -> Result<GatewayConfig, Failure> {
 }
 
 fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> RegistriesConfig {
-    let PackageSettings { mut names, keep_deleted, keep_unused } = settings.packages.clone();
+    let PackageSettings { mut names, keep_deleted, keep_unused, cache_size } =
+        settings.packages.clone();
     // Without names of their own, registries fall back on the whole URL.
     if !names.is_empty() {
         names.extend(settings.s3_url.iter().map(|url| url.host.to_ascii_lowercase()));
     }
     let (budget, url) = (Arc::clone(&gateway.budget), gateway.url.clone());
     let (world, domains) = (system_world(), settings.bucket_domains());
-    RegistriesConfig { budget, world, names, url, domains, keep_deleted, keep_unused }
+    RegistriesConfig {
+        budget,
+        world,
+        names,
+        url,
+        domains,
+        keep_deleted,
+        keep_unused,
+        cache_bytes: cache_size as u64,
+        environment: |name| std::env::var(name).ok(),
+    }
 }
 
 /// The protocols behind the S3 port.

@@ -23,15 +23,18 @@ pub enum PackageFormat {
     Pypi,
     /// Container images and other OCI artifacts.
     Oci,
+    /// A format that a schema describes.
+    Declarative,
 }
 
 impl PackageFormat {
     /// All of them.
-    pub const ALL: [Self; 5] = [Self::Files, Self::Cargo, Self::Npm, Self::Pypi, Self::Oci];
+    pub const ALL: [Self; 6] =
+        [Self::Files, Self::Cargo, Self::Npm, Self::Pypi, Self::Oci, Self::Declarative];
 
     /// Its name in requests and on the command line.
     pub const fn as_str(self) -> &'static str {
-        ["files", "cargo", "npm", "pypi", "oci"][self as usize]
+        ["files", "cargo", "npm", "pypi", "oci", "declarative"][self as usize]
     }
 }
 
@@ -46,7 +49,7 @@ impl FromStr for PackageFormat {
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
         let found = Self::ALL.into_iter().find(|format| format.as_str() == name);
-        found.ok_or("the formats are files, cargo, npm, pypi and oci")
+        found.ok_or("the formats are files, cargo, npm, pypi, oci and declarative")
     }
 }
 

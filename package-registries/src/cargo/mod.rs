@@ -8,12 +8,14 @@ mod publish;
 
 use coffer_access::action;
 use coffer_types::package::Setup;
+use futures::future::BoxFuture;
 use hyper::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
 
+use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
 use crate::failure::{Failure, quoted};
-use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
+use crate::format::{ErrorReport, Format};
 use crate::json;
 use crate::record::{Record, no_package};
 use crate::service::{self, Answer, Call, Inbound};
@@ -21,6 +23,24 @@ use crate::service::{self, Answer, Call, Inbound};
 pub(crate) struct Cargo;
 
 impl Format for Cargo {
+    fn serve<'a>(
+        &self,
+        call: &'a Call<'a>,
+        body: &'a mut Inbound,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(serve(call, body))
+    }
+
+    fn error_response(&self, error: &ErrorReport<'_>) -> Answer {
+        service::json(error.status, &json!({"errors": [{"detail": error.message}]}))
+    }
+
+    fn challenge(&self, _origin: &str, repository_url: &str) -> String {
+        format!(r#"Cargo login_url="{repository_url}/me""#)
+    }
+}
+
+impl Conventions for Cargo {
     fn package(&self, name: &str) -> Result<String, Failure> {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
         let begins = name.starts_with(|c: char| c.is_ascii_alphabetic());
@@ -52,11 +72,11 @@ impl Format for Cargo {
             format!("# cargo publish --registry {name}"),
             format!("# cargo add CRATE --registry {name}"),
         ];
-        vec![format::setup("cargo", &lines)]
+        vec![conventions::setup("cargo", &lines)]
     }
 }
 
-pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
+async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
     let segments = call.segments();
     match (call.method(), &segments[..]) {
         ("GET", ["index", "config.json"]) => config(call.is("CargoConfig")),

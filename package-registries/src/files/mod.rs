@@ -13,11 +13,13 @@ mod put;
 use coffer_access::action;
 use coffer_types::ChecksumAlgorithm;
 use coffer_types::package::Setup;
+use futures::future::BoxFuture;
 use hyper::StatusCode;
 use serde_json::{Value, json};
 
+use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::failure::{Failure, quoted};
-use crate::format::{self, Format, KEY, Place, SECRET};
+use crate::format::Format;
 use crate::record::{Record, Version, no_version};
 use crate::service::{self, Answer, Call, Inbound, Lifetime};
 use crate::text::{hex, iso};
@@ -27,6 +29,16 @@ const LATEST: &str = "latest";
 pub(crate) struct Files;
 
 impl Format for Files {
+    fn serve<'a>(
+        &self,
+        call: &'a Call<'a>,
+        body: &'a mut Inbound,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(serve(call, body))
+    }
+}
+
+impl Conventions for Files {
     fn package(&self, name: &str) -> Result<String, Failure> {
         check("package", name).map(str::to_owned)
     }
@@ -51,7 +63,7 @@ impl Format for Files {
             format!("# {curl} -T FILE \"${variable}/PACKAGE/VERSION/\""),
             format!("# {curl} -O \"${variable}/PACKAGE/{LATEST}/FILE\""),
         ];
-        vec![format::setup("curl", &lines)]
+        vec![conventions::setup("curl", &lines)]
     }
 }
 
@@ -69,7 +81,7 @@ fn check<'n>(what: &str, name: &'n str) -> Result<&'n str, Failure> {
     )))
 }
 
-pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
+async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
     let segments = call.segments();
     let is_folder = segments.last() == Some(&"");
     let segments = &segments[..segments.len() - usize::from(is_folder)];

@@ -8,8 +8,8 @@ use coffer_types::{PackageFormat, RepositoryName, Timestamp};
 use serde_json::json;
 
 use super::{Caller, readme};
+use crate::conventions::Place;
 use crate::failure::Failure;
-use crate::format::Place;
 use crate::oci::Image;
 use crate::record::{Summary, Version, no_package};
 use crate::registries::Registries;

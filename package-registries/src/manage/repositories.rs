@@ -13,8 +13,8 @@ use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
 use serde::{Deserialize, Serialize};
 
 use super::Caller;
+use crate::conventions::Place;
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::Place;
 use crate::json;
 use crate::registries::{Registries, format_of};
 use crate::store::{Asker, MARKER, Stored, Writer};

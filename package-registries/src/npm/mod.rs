@@ -11,16 +11,21 @@ mod publish;
 mod search;
 mod upgrade;
 
+use std::sync::Arc;
+
 use coffer_types::package::Setup;
+use futures::future::BoxFuture;
 use hyper::StatusCode;
+use hyper::http::Extensions;
 use serde_json::json;
 
 use self::account::Logins;
 pub(crate) use self::attachment::Splitter;
 use self::upgrade::Upgrades;
 pub(crate) use self::upgrade::upgrade;
+use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
+use crate::format::{ErrorReport, Format};
 use crate::json;
 use crate::package::{DESCRIPTION_MAX, is_current};
 use crate::record::{Record, Summary, Version, no_package, no_version};
@@ -39,6 +44,29 @@ pub(crate) struct State {
 }
 
 impl Format for Npm {
+    fn serve<'a>(
+        &self,
+        call: &'a Call<'a>,
+        body: &'a mut Inbound,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(serve(call, body, call.shared.state()))
+    }
+
+    fn error_response(&self, error: &ErrorReport<'_>) -> Answer {
+        service::json(error.status, &json!({"error": error.message}))
+    }
+
+    /// npm prints the message of the body only for a scheme that it has no advice for.
+    fn challenge(&self, _origin: &str, _repository_url: &str) -> String {
+        r#"Token realm="coffer""#.to_owned()
+    }
+
+    fn add_state(&self, states: &mut Extensions) {
+        states.insert(Arc::<State>::default());
+    }
+}
+
+impl Conventions for Npm {
     fn package(&self, name: &str) -> Result<String, Failure> {
         // All that is safe in a URL, as npm's `validate-npm-package-name` has it for existing
         // packages; but no `*`, which would be a wildcard in a policy.
@@ -109,7 +137,7 @@ impl Format for Npm {
                 "# Packages named @{name}/… now go here; repeat the first line for other scopes."
             ),
         ];
-        vec![format::setup("npm", &lines)]
+        vec![conventions::setup("npm", &lines)]
     }
 }
 
@@ -134,11 +162,7 @@ fn tarball(package: &str, file: &str) -> String {
     format!("{package}/-/{file}")
 }
 
-pub(crate) async fn serve(
-    call: &Call<'_>,
-    body: &mut Inbound,
-    state: &State,
-) -> Result<Answer, Failure> {
+async fn serve(call: &Call<'_>, body: &mut Inbound, state: &State) -> Result<Answer, Failure> {
     let (method, segments) = (call.method(), call.segments());
     let segments = segments.strip_suffix(&[""]).unwrap_or(&segments);
     let named = |segments| match split(segments) {

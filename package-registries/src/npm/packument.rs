@@ -7,7 +7,7 @@ use serde_json::json;
 use serde_json::value::RawValue;
 
 use super::{LATEST, Npm};
-use crate::format::{Format, Rendering};
+use crate::conventions::{Conventions, Rendering};
 use crate::json::{self, Marked};
 use crate::record::{Record, Version};
 use crate::text::iso;

@@ -19,6 +19,7 @@ mod upload;
 
 use coffer_access::{Denied, Principal, Sent, action};
 use coffer_types::package::Setup;
+use futures::future::BoxFuture;
 use hyper::{StatusCode, header};
 use serde_json::json;
 
@@ -26,9 +27,10 @@ pub(crate) use self::layout::Image;
 use self::layout::Reference;
 use self::manifest::MANIFEST_MAX;
 pub(crate) use self::manifest::Manifest;
+use crate::conventions::{self, Conventions, KEY, Place, SECRET};
 use crate::digest::Digest;
-use crate::failure::{Failure, quoted};
-use crate::format::{self, Format, KEY, Place, SECRET};
+use crate::failure::{Failure, Kind, quoted};
+use crate::format::{ErrorReport, Format};
 use crate::service::{self, Answer, Call, Credentials, Inbound, Lifetime};
 use crate::store::noted;
 use crate::text::iso;
@@ -39,6 +41,29 @@ const TAGS_MAX: usize = 20;
 pub(crate) struct Oci;
 
 impl Format for Oci {
+    fn serve<'a>(
+        &self,
+        call: &'a Call<'a>,
+        body: &'a mut Inbound,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(serve(call, body))
+    }
+
+    fn error_code(&self, failure: &Failure) -> &'static str {
+        failure.code.unwrap_or_else(|| code_of(failure.kind))
+    }
+
+    fn error_response(&self, error: &ErrorReport<'_>) -> Answer {
+        let errors = [json!({"code": error.code, "message": error.message})];
+        service::json(error.status, &json!({"errors": errors}))
+    }
+
+    fn challenge(&self, origin: &str, _repository_url: &str) -> String {
+        format!(r#"Bearer realm="{origin}/v2/token",service="coffer""#)
+    }
+}
+
+impl Conventions for Oci {
     fn package(&self, name: &str) -> Result<String, Failure> {
         Image::parse(name).map(|_| name.to_owned())
     }
@@ -54,7 +79,7 @@ impl Format for Oci {
         let image = format!("{host}/{name}/IMAGE:TAG");
         let one = |client: &str, flag: &str, push: String| {
             let login = format!("{client} login{flag} -u \"{KEY}\" --password-stdin {host}");
-            format::setup(client, &[format!("printf %s \"{SECRET}\" | {login}"), push])
+            conventions::setup(client, &[format!("printf %s \"{SECRET}\" | {login}"), push])
         };
         let copy =
             format!("# skopeo copy{} SOURCE docker://{image}", plain.replace("--", "--dest-"));
@@ -93,7 +118,26 @@ pub(crate) fn serve_root(
     })
 }
 
-pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
+/// The code of the image protocol for a failure that names none.
+fn code_of(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Unauthenticated => "UNAUTHORIZED",
+        Kind::Denied | Kind::Exists | Kind::Conflict | Kind::Full => "DENIED",
+        Kind::NotFound => "NAME_UNKNOWN",
+        Kind::TooLarge | Kind::Range => "SIZE_INVALID",
+        Kind::TooMany => "TOOMANYREQUESTS",
+        Kind::Internal => "UNKNOWN",
+        Kind::Unavailable | Kind::BadGateway => "UNAVAILABLE",
+        Kind::Invalid
+        | Kind::Unprocessable
+        | Kind::WrongMethod
+        | Kind::Precondition
+        | Kind::Encoding
+        | Kind::Unsupported => "UNSUPPORTED",
+    }
+}
+
+async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
     // The name of an image may have any of these words in it, so a path is read from its end.
     let (name, kind, last) = match &call.segments()[..] {
         [name @ .., "blobs", "uploads"] => (name.join("/"), "uploads", ""),

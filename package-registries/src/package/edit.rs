@@ -5,8 +5,8 @@ use coffer_access::action;
 use coffer_storage_engine::object::{ETag, VersionInfo};
 use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit};
 
+use crate::conventions::{Conventions, Rendering};
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{Format, Rendering};
 use crate::json::{self, MARK};
 use crate::record::{LAYOUT, Owner, RECORDS, Record, Version, no_package, no_version};
 use crate::store::{Asker, Commit, Expect, Stored, WHOLE_MAX, Writer, noted};
@@ -19,7 +19,7 @@ const REASON_MAX: usize = 1_024;
 const REVISION: &str = "revision";
 
 /// Whether a stored rendering has all that this revision of its format gives.
-pub(crate) fn is_current(rendering: &VersionInfo, format: &dyn Format) -> bool {
+pub(crate) fn is_current(rendering: &VersionInfo, format: &dyn Conventions) -> bool {
     noted(rendering, REVISION).and_then(|it| it.parse().ok()).unwrap_or(0) >= format.revision()
 }
 
@@ -81,8 +81,8 @@ impl<'w> Edit<'w> {
         self.commit.writer
     }
 
-    pub(crate) fn format(&self) -> &'static dyn Format {
-        (self.writer().shared.format_of)(self.writer().repository().format)
+    pub(crate) fn format(&self) -> &'static dyn Conventions {
+        self.writer().shared.conventions(self.writer().repository().format)
     }
 
     pub(crate) fn version(&mut self, version: &str) -> Result<&mut Version, Failure> {

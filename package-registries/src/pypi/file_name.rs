@@ -11,8 +11,8 @@ use pep440_rs::Version;
 
 use super::Pypi;
 use crate::archive::Packing;
+use crate::conventions::Conventions;
 use crate::failure::{Failure, quoted};
-use crate::format::Format;
 
 const NAME_MAX: usize = 240;
 const WHEEL: &str = ".whl";

@@ -9,10 +9,12 @@ use std::str::FromStr;
 
 use coffer_access::action;
 use coffer_types::package::Setup;
+use futures::future::BoxFuture;
 use hyper::{StatusCode, header};
 
+use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
 use crate::failure::{Failure, Kind, quoted};
-use crate::format::{self, Format, KEY, Place, Rendering, SECRET};
+use crate::format::{ErrorReport, Format, plain_text};
 use crate::record::{Record, Version, no_package};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::store::Reader;
@@ -20,6 +22,22 @@ use crate::store::Reader;
 pub(crate) struct Pypi;
 
 impl Format for Pypi {
+    fn serve<'a>(
+        &self,
+        call: &'a Call<'a>,
+        body: &'a mut Inbound,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        Box::pin(serve(call, body))
+    }
+
+    fn error_response(&self, error: &ErrorReport<'_>) -> Answer {
+        let status =
+            if error.kind == Kind::Exists { StatusCode::BAD_REQUEST } else { error.status };
+        service::with_reason(plain_text(status, error.message), error.message)
+    }
+}
+
+impl Conventions for Pypi {
     fn package(&self, name: &str) -> Result<String, Failure> {
         let (is_plain, marks) = (|c: char| c.is_ascii_alphanumeric(), ['-', '_', '.']);
         let is_valid = name.starts_with(is_plain) && name.ends_with(is_plain) && name.len() <= 200;
@@ -77,11 +95,15 @@ impl Format for Pypi {
             format!("export TWINE_USERNAME=\"{KEY}\""),
             format!("export TWINE_PASSWORD=\"{SECRET}\""),
         ];
-        vec![format::setup("pip", &pip), format::setup("uv", &uv), format::setup("twine", &twine)]
+        vec![
+            conventions::setup("pip", &pip),
+            conventions::setup("uv", &uv),
+            conventions::setup("twine", &twine),
+        ]
     }
 }
 
-pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
+async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
     let segments = call.segments();
     let package = |name| Pypi.package(name).map_err(Failure::into_not_found);
     let mut answer = match (call.method(), &segments[..]) {

@@ -5,8 +5,8 @@ use std::fmt::Write;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::conventions::Rendering;
 use crate::failure::Failure;
-use crate::format::Rendering;
 use crate::record::{File, Record, Version};
 use crate::service::{Answer, Call};
 use crate::text::iso;

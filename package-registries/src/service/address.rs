@@ -105,8 +105,13 @@ impl Mount {
         self.is_v2
     }
 
+    /// The URL of its repository as this client reaches it, if there is one.
+    pub(crate) fn url(&self, origin: &str) -> Option<String> {
+        self.repository.as_ref().map(|it| url(origin, it, self.has_own_host))
+    }
+
     /// The format whose clients come here, if that is known.
-    pub(super) fn format(&self) -> Option<PackageFormat> {
+    pub(crate) fn format(&self) -> Option<PackageFormat> {
         let of_repository = || self.repository.as_ref().map(|it| it.format);
         self.is_v2.then_some(PackageFormat::Oci).or_else(of_repository)
     }

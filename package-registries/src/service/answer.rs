@@ -11,6 +11,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt, Full, StreamBody};
 use hyper::body::Frame;
+use hyper::ext::ReasonPhrase;
 use hyper::header::{self, HeaderValue, IntoHeaderName};
 use hyper::{Method, Response, StatusCode};
 use serde::Serialize;
@@ -65,6 +66,13 @@ pub(crate) fn with_type(status: StatusCode, content_type: &str, bytes: impl Into
 
 pub(crate) fn json(status: StatusCode, value: &impl Serialize) -> Answer {
     with_type(status, "application/json", crate::json::bytes(value))
+}
+
+/// Puts the sentence into the status line: twine shows the body only when it is verbose.
+pub(crate) fn with_reason(mut answer: Answer, message: &str) -> Answer {
+    let reason = message.replace(|c: char| !(' '..='~').contains(&c), "?");
+    answer.extensions_mut().insert(ReasonPhrase::try_from(reason).expect("printable"));
+    answer
 }
 
 pub(crate) fn only_reads(method: &Method) -> Result<(), Failure> {

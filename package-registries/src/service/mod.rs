@@ -1,8 +1,7 @@
-//! What the formats share about HTTP: addresses, who asks, bodies, answers and errors.
+//! What the formats share about HTTP: addresses, who asks, bodies and answers.
 
 mod address;
 mod answer;
-mod errors;
 mod inbound;
 mod metadata;
 mod negotiate;
@@ -19,9 +18,9 @@ use hyper::http::request::Parts;
 
 pub use self::address::{Mount, is_registry_path, redacted_path};
 pub use self::answer::Answer;
-pub(crate) use self::answer::{Lifetime, empty, guard, json, only_reads, set, with_type};
-pub(crate) use self::errors::answer as failed;
-pub use self::errors::refusal;
+pub(crate) use self::answer::{
+    Lifetime, empty, guard, json, only_reads, set, with_reason, with_type,
+};
 pub(crate) use self::inbound::Inbound;
 pub(crate) use self::metadata::vary;
 pub(crate) use self::who::{Credentials, identify, pass};

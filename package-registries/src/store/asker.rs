@@ -11,8 +11,8 @@ use coffer_access::{
 use coffer_types::UserId;
 
 use super::Reader;
+use crate::conventions::Conventions;
 use crate::failure::Failure;
-use crate::format::Format;
 use crate::shared::Shared;
 
 /// The sender of a request to a repository.
@@ -48,8 +48,8 @@ impl Asker {
         Self { repository, ..self.clone() }
     }
 
-    pub(crate) fn format(&self) -> &'static dyn Format {
-        (self.shared.format_of)(self.repository.format)
+    pub(crate) fn format(&self) -> &'static dyn Conventions {
+        self.shared.conventions(self.repository.format)
     }
 
     /// The name of the user, or of the account whose own key it is.

@@ -68,6 +68,8 @@ pub(crate) struct PackageSettings {
     pub(crate) keep_deleted: Duration,
     /// How long layers without an image, and uploads that do not go on, are kept.
     pub(crate) keep_unused: Duration,
+    /// The most memory for the caches of declarative repositories.
+    pub(crate) cache_size: usize,
 }
 
 impl ListenerLimits {

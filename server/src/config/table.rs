@@ -236,6 +236,9 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("packages.keep_unused", None, "1 d")
         .about("Retention period of unreferenced layers and abandoned uploads")
         .details("It must be well above the duration of the longest push."),
+    one("packages.cache_size", None, "64 MiB")
+        .about("Memory for the caches of all declarative repositories")
+        .details("Each schema also limits its own caches."),
     one("limits.connections", None, "4096")
         .about("Maximum concurrent connections to the S3 port")
         .details(

@@ -70,6 +70,7 @@ pub(super) fn settings(
             names: names(&mut layers, "packages.names", None),
             keep_deleted: layers.value("packages.keep_deleted", positive_span),
             keep_unused: layers.value("packages.keep_unused", positive_span),
+            cache_size: layers.value("packages.cache_size", value::size),
         },
         management_url,
         trusted_proxies: trusted_proxies(&mut layers, &mut warnings),

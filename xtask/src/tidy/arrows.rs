@@ -20,6 +20,7 @@ const LIBRARIES: &[&str] = &[
     "cluster",
     "http-common",
     "s3-gateway",
+    "repo-schema",
     "package-registries",
     "mgmt-api",
     "mgmt-server",
@@ -35,7 +36,11 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("http-common", &["storage-engine", "types"]),
     // The runtime is only for the gateway's tests.
     ("s3-gateway", &["access", "http-common", "runtime", "storage-engine", "types"]),
-    ("package-registries", &["access", "http-common", "storage-engine", "types"]),
+    ("repo-schema", &["types"]),
+    (
+        "package-registries",
+        &["access", "connectors", "http-common", "repo-schema", "storage-engine", "types"],
+    ),
     ("cluster", &["storage-engine", "types"]),
     ("connectors", &["types", "storage-engine"]),
     ("console-build", &[]),
@@ -46,6 +51,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         &[
             "mgmt-api",
             "package-registries",
+            "repo-schema",
             "cluster",
             "access",
             "http-common",
@@ -65,6 +71,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "cluster",
             "http-common",
             "s3-gateway",
+            "repo-schema",
             "package-registries",
             "mgmt-api",
             "mgmt-server",

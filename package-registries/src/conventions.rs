@@ -1,0 +1,102 @@
+//! How a format names, lists and renders its packages. Storage needs these; routes and errors are
+//! in [`crate::format`], above it.
+
+use coffer_access::Repository;
+use coffer_types::PackageFormat;
+use coffer_types::package::Setup;
+
+use crate::failure::Failure;
+use crate::record::{Record, Summary, Version};
+
+/// How set-up lines name both halves of the access key, as `coffer env` sets them.
+pub(crate) const KEY: &str = "$AWS_ACCESS_KEY_ID";
+pub(crate) const SECRET: &str = "$AWS_SECRET_ACCESS_KEY";
+
+/// What a format decides, apart from its routes and errors.
+pub(crate) trait Conventions: Sync {
+    /// The one spelling of a package's name: policies and the key of its record have it.
+    fn package(&self, name: &str) -> Result<String, Failure>;
+
+    /// What clients read about a package. The paths do not depend on its versions.
+    fn render(&self, _record: &Record) -> Vec<Rendering> {
+        Vec::new()
+    }
+
+    /// The version that an installation would get.
+    fn latest<'r>(&self, record: &'r Record) -> Option<&'r Version> {
+        record.highest(|version| {
+            let version = semver::Version::parse(version.trim_start_matches('v')).ok()?;
+            Some((version.pre.is_empty(), version))
+        })
+    }
+
+    /// Rises whenever [`Self::render`] or [`Self::summary`] changes its output, so that what an
+    /// earlier Coffer stored can be recognized.
+    fn revision(&self) -> u32 {
+        0
+    }
+
+    /// Whether a record has everything that this revision derives from the artifacts.
+    fn is_complete(&self, _record: &Record) -> bool {
+        true
+    }
+
+    /// What lists say about a package; `None` if it has no versions.
+    fn summary(&self, record: &Record) -> Option<Summary> {
+        Some(Summary {
+            name: record.name.clone(),
+            latest: self.latest(record)?.version.clone(),
+            description: record.description.clone(),
+            revision: self.revision(),
+            details: None,
+        })
+    }
+
+    /// The command that installs a package.
+    fn install(&self, place: &Place<'_>, name: &str, latest: &str) -> String;
+
+    /// How its clients are set up.
+    fn setup(&self, place: &Place<'_>) -> Vec<Setup>;
+}
+
+/// An object that follows from a record.
+pub(crate) struct Rendering {
+    pub(crate) path: String,
+    pub(crate) content_type: &'static str,
+    pub(crate) bytes: Vec<u8>,
+    /// Whether it has [marks](crate::json::MARK).
+    pub(crate) is_marked: bool,
+}
+
+/// Where clients reach a repository.
+pub(crate) struct Place<'a> {
+    pub(crate) repository: &'a Repository,
+    /// Scheme, host and port of the S3 port.
+    pub(crate) origin: &'a str,
+}
+
+impl Place<'_> {
+    pub(crate) fn name(&self) -> &str {
+        self.repository.name.as_str()
+    }
+
+    /// Without a slash at the end.
+    pub(crate) fn url(&self) -> String {
+        let mount = if self.repository.format == PackageFormat::Oci { "v2" } else { "r" };
+        format!("{}/{mount}/{}", self.origin, self.name())
+    }
+
+    /// The scheme, and the host with its port.
+    pub(crate) fn split(&self) -> (&str, &str) {
+        self.origin.split_once("://").unwrap_or(("http", self.origin))
+    }
+
+    /// The name of the repository as a part of the name of a variable.
+    pub(crate) fn variable(&self) -> String {
+        self.name().to_ascii_uppercase().replace('-', "_")
+    }
+}
+
+pub(crate) fn setup(client: &str, lines: &[String]) -> Setup {
+    Setup { client: client.to_owned(), lines: lines.join("\n") }
+}

@@ -1,0 +1,105 @@
+//! Declarative repositories: a format whose routes are the pipelines of a schema.
+//!
+//! ```text
+//! manage ─► replication ─► run ──────► upstream
+//!    │                      │
+//!    └────► retention ────► data ────► cache, loaded
+//! ```
+//!
+//! `coffer_repo_schema` compiles schemas. Decision 36 describes the objects and transactions.
+
+pub(crate) mod cache;
+pub(crate) mod data;
+pub(crate) mod loaded;
+pub(crate) mod manage;
+pub(crate) mod replication;
+pub(crate) mod retention;
+pub(crate) mod run;
+pub(crate) mod upstream;
+
+use std::sync::Arc;
+
+use coffer_types::package::Setup;
+use futures::future::BoxFuture;
+use hyper::http::Extensions;
+use serde_json::json;
+
+use crate::conventions::{self, Conventions, KEY, Place, SECRET};
+use crate::failure::{Failure, Kind};
+use crate::format::{ErrorReport, Format};
+use crate::service::{self, Answer, Call, Inbound};
+
+pub(crate) struct Declarative;
+
+impl Format for Declarative {
+    fn serve<'a>(
+        &self,
+        call: &'a Call<'a>,
+        body: &'a mut Inbound,
+    ) -> BoxFuture<'a, Result<Answer, Failure>> {
+        match call.path {
+            [first, second, ..] if first == "-" && second != "openapi.json" => {
+                Box::pin(replication::serve(call))
+            }
+            _ => Box::pin(run::serve(call, body)),
+        }
+    }
+
+    fn error_code(&self, failure: &Failure) -> &'static str {
+        failure.code.unwrap_or_else(|| code_of(failure.kind))
+    }
+
+    fn error_response(&self, error: &ErrorReport<'_>) -> Answer {
+        let body = json!({"error": {"code": error.code, "message": error.message}});
+        service::json(error.status, &body)
+    }
+
+    fn add_state(&self, states: &mut Extensions) {
+        states.insert(Arc::<loaded::Schemas>::default());
+    }
+}
+
+impl Conventions for Declarative {
+    /// Only the schema knows how names are spelled, so callers that have it normalize them.
+    fn package(&self, name: &str) -> Result<String, Failure> {
+        Ok(name.to_owned())
+    }
+
+    fn install(&self, place: &Place<'_>, _name: &str, _latest: &str) -> String {
+        format!("curl -f -u \"{KEY}:{SECRET}\" {}/-/openapi.json", place.url())
+    }
+
+    fn setup(&self, place: &Place<'_>) -> Vec<Setup> {
+        let variable = format!("{}_URL", place.variable());
+        let curl = format!("curl --fail-with-body -u \"{KEY}:{SECRET}\"");
+        let lines = [
+            format!("{variable}={}", place.url()),
+            format!("# {curl} \"${variable}/schema\""),
+            format!("# {curl} \"${variable}/-/openapi.json\""),
+        ];
+        vec![conventions::setup("curl", &lines)]
+    }
+}
+
+/// The code of a failure that names none.
+fn code_of(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Invalid | Kind::Encoding => "INVALID_REQUEST",
+        Kind::Unauthenticated => "UNAUTHORIZED",
+        Kind::Denied => "FORBIDDEN",
+        Kind::NotFound => "NOT_FOUND",
+        Kind::WrongMethod => "METHOD_NOT_ALLOWED",
+        Kind::Exists => "ALREADY_EXISTS",
+        Kind::Conflict => "CONFLICT",
+        Kind::Precondition => "PRECONDITION_FAILED",
+        Kind::TooLarge => "TOO_LARGE",
+        Kind::Range => "INVALID_RANGE",
+        Kind::Unprocessable => "PIPELINE_ERROR",
+        Kind::BadGateway => "UPSTREAM_ERROR",
+        Kind::TooMany => "TOO_MANY_REQUESTS",
+        Kind::Internal => "INTERNAL_ERROR",
+        Kind::Unsupported => "NOT_IMPLEMENTED",
+        Kind::Unavailable => "UNAVAILABLE",
+        Kind::Full => "STORAGE_FULL",
+    }
+}
