@@ -5,6 +5,7 @@ pub(crate) mod backups;
 pub(crate) mod bucket;
 pub(crate) mod buckets;
 pub(crate) mod connect;
+mod controls;
 pub(crate) mod drives;
 pub(crate) mod encryption;
 pub(crate) mod first;

@@ -7,11 +7,10 @@ use coffer_mgmt_api::{
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
-use super::controls::Phrase;
 use super::path_of;
 use crate::api::{self, Failed};
+use crate::pages::controls::{Phrase, blocked_while};
 use crate::pages::encryption::Picker;
-use crate::pages::jobs::blocked_while;
 use crate::parts::{self, BucketNames, Field, Input, Mood, Sending, Sheet};
 use crate::session::Session;
 use crate::{address, bucket_name, format, text};

@@ -3,9 +3,9 @@
 use coffer_mgmt_api::{Bucket, DeleteBucket};
 use leptos::prelude::*;
 
-use super::controls::{self, Confirmation};
 use super::table::Selected;
 use crate::api::{self, Failed};
+use crate::pages::controls::{self, Confirmation};
 use crate::{parts, text};
 
 /// The dialog. Buckets that could not be deleted stay in it, and stay selected.

@@ -1,7 +1,6 @@
 //! The bucket list: search, filters and paging on the server, with their state in the URL.
 
 mod badge;
-pub(crate) mod controls;
 mod create;
 mod delete;
 mod table;
@@ -11,10 +10,10 @@ use coffer_types::BucketName;
 use leptos::prelude::*;
 
 pub(crate) use self::badge::{badges, reach, versioning_label};
-use self::controls::button_for;
 pub(crate) use self::create::{irreversible_lock, retention_period, versioning_option};
 use self::table::Selected;
 use crate::address::{self, Address};
+use crate::pages::controls::button_for;
 use crate::session::Session;
 use crate::{live, parts, text};
 

@@ -9,8 +9,7 @@ use leptos::prelude::*;
 use super::{Page, default_of};
 use crate::api::{self, Question};
 use crate::document::whole_number;
-use crate::pages::buckets::controls::{Phrase, load_once};
-use crate::pages::jobs::blocked_while;
+use crate::pages::controls::{Phrase, blocked_while, load_once};
 use crate::parts::{self, Dialog, Field, Input, Sending, Sheet};
 use crate::{format, text};
 

@@ -10,7 +10,7 @@ use leptos::prelude::*;
 use self::dialogs::Form;
 pub(crate) use self::picker::Picker;
 use crate::api::Failed;
-use crate::pages::buckets::controls::{button_for, load_failure};
+use crate::pages::controls::{button_for, load_failure};
 use crate::{live, parts, text};
 
 /// The path of this page.

@@ -42,10 +42,3 @@ pub(crate) fn delete_consequence(versioning: Option<Versioning>) -> String {
         None => text::delete_may_be_final(),
     }
 }
-
-/// A signal that follows `is_blocked`, to disable the submit button of a dialog.
-pub(crate) fn blocked_while(is_blocked: impl Fn() -> bool + 'static) -> RwSignal<bool> {
-    let blocked = RwSignal::new(untrack(&is_blocked));
-    Effect::new(move |_| blocked.set(is_blocked()));
-    blocked
-}

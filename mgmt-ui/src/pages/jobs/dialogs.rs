@@ -6,7 +6,8 @@ use coffer_mgmt_api::{
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use super::{DeleteConfirmation, JobsPage, Tally, blocked_while, delete_consequence, describe};
+use super::{DeleteConfirmation, JobsPage, Tally, delete_consequence, describe};
+use crate::pages::controls::blocked_while;
 use crate::parts::{self, Dialog, Sending, Sheet};
 use crate::{api, text};
 

@@ -13,7 +13,7 @@ use coffer_mgmt_api::{Job, JobKind, JobStatus, ListJobs};
 use coffer_types::BucketName;
 use leptos::prelude::*;
 
-pub(crate) use self::confirmation::{DeleteConfirmation, blocked_while, delete_consequence};
+pub(crate) use self::confirmation::{DeleteConfirmation, delete_consequence};
 pub(crate) use self::tally::{Tally, objects_and_size};
 pub(crate) use self::tracker::Tracker;
 pub(crate) use self::tray::tray;

@@ -8,8 +8,8 @@ use super::tracker::can_undo;
 use super::{JobsPage, describe, failures};
 use crate::address;
 use crate::address::Address;
-use crate::pages::buckets::controls::disabled_button;
 use crate::pages::buckets::path_of;
+use crate::pages::controls::disabled_button;
 use crate::{browser, format, parts, text};
 
 const CANCEL: &str = "coffer:CancelJob";

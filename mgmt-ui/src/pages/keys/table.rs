@@ -6,7 +6,7 @@ use leptos::prelude::*;
 
 use super::acts::{Acts, Open};
 use super::ends;
-use crate::pages::buckets::controls::disabled_button;
+use crate::pages::controls::disabled_button;
 use crate::parts::{self, Mood};
 use crate::{address, browser, format, policy, text};
 

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use super::PATH;
 use crate::pages::buckets;
-use crate::pages::buckets::controls::disabled_button;
+use crate::pages::controls::disabled_button;
 use crate::parts::{self, Mood};
 use crate::{address, browser, format, text};
 

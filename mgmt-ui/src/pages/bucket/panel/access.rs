@@ -6,7 +6,7 @@ use leptos::prelude::*;
 
 use super::attributes::OBJECT_ACL;
 use super::{Panel, Target, note};
-use crate::pages::buckets::controls::{load_once, missing_permission};
+use crate::pages::controls::{load_once, missing_permission};
 use crate::{api, format, policy, text};
 
 pub(super) fn view(panel: Panel) -> AnyView {

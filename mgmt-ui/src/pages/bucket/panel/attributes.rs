@@ -9,7 +9,7 @@ use crate::api::{self, Failed, Question};
 use crate::document::schemas::{ACL, Grants};
 use crate::pages::bucket::acl;
 use crate::pages::bucket::permissions::{SET_ACL, SET_TAGS};
-use crate::pages::jobs::blocked_while;
+use crate::pages::controls::blocked_while;
 use crate::parts::{self, Document, Field, Pairs, Sending, Sheet};
 use crate::{browser, text};
 

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use super::{Panel, Target, note};
 use crate::pages::audit;
-use crate::pages::buckets::controls::{load_once, missing_permission};
+use crate::pages::controls::{load_once, missing_permission};
 use crate::parts::{self, Mood};
 use crate::{address, api, browser, text};
 

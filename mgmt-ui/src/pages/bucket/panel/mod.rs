@@ -22,7 +22,7 @@ use super::{Action, BucketPage, Place, controls};
 use crate::api::Failed;
 use crate::icon::{self, icon};
 use crate::live::{self, Live};
-use crate::pages::buckets::controls::disabled_button;
+use crate::pages::controls::disabled_button;
 use crate::pages::shares::{self, ShareTarget};
 use crate::{address, format, parts, s3, text};
 

@@ -12,7 +12,7 @@ use crate::api::{self, Failed};
 use crate::encoding::Decoded;
 use crate::kind::{self, Kind, Syntax};
 use crate::pages::bucket::permissions::WRITE;
-use crate::pages::buckets::controls::{disabled_button, load_once};
+use crate::pages::controls::{disabled_button, load_once};
 use crate::{browser, markdown, parts, tabular, text};
 
 type Editing = RwSignal<Option<Edit>>;

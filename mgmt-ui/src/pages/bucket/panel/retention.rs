@@ -11,7 +11,7 @@ use super::attributes::{Attribute, Change, Shown};
 use crate::api::Question;
 use crate::pages::bucket::lock::{self, ModePicker};
 use crate::pages::bucket::permissions::{SET_HOLD, SET_RETENTION};
-use crate::pages::buckets::controls::Phrase;
+use crate::pages::controls::Phrase;
 use crate::parts::{self, Field, Input, Sheet};
 use crate::{browser, text, utc_date};
 

@@ -10,7 +10,7 @@ use super::{Panel, Target, note, preview};
 use crate::api::{self, Failed};
 use crate::kind::Kind;
 use crate::pages::bucket::permissions::{DELETE_VERSION, LIST_VERSIONS, WRITE};
-use crate::pages::buckets::controls::{self, Confirmation, DELETE_PHRASE, load_once};
+use crate::pages::controls::{self, Confirmation, DELETE_PHRASE, load_once};
 use crate::parts::{self, Mood, Sending};
 use crate::{address, browser, format, live, text};
 

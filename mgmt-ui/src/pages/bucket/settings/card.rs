@@ -11,7 +11,7 @@ use super::{Settings, note, section};
 use crate::api::{self, Failed, Question};
 use crate::document::Schema;
 use crate::pages::bucket::controls::guarded;
-use crate::pages::buckets::controls::load_failure;
+use crate::pages::controls::load_failure;
 use crate::parts::{self, Document, Field, Sending};
 use crate::{browser, text};
 

@@ -9,7 +9,7 @@ use crate::api::{self, Failed};
 use crate::pages::bucket::controls::guarded;
 use crate::pages::bucket::permissions::{DELETE_BUCKET, EMPTY_BUCKET};
 use crate::pages::buckets::PATH;
-use crate::pages::buckets::controls::{self, Confirmation};
+use crate::pages::controls::{self, Confirmation};
 use crate::parts::{self, Dialog};
 use crate::session::Session;
 use crate::{address, format, live, text};

@@ -9,8 +9,8 @@ use super::card::{Card, Edit};
 use super::{Settings, note, statement};
 use crate::document::whole_number;
 use crate::pages::bucket::lock::{self, ModePicker};
-use crate::pages::buckets::controls::Phrase;
 use crate::pages::buckets::{irreversible_lock, retention_period};
+use crate::pages::controls::Phrase;
 use crate::parts::{self, Field, Input};
 use crate::text;
 

@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::rules::{self, StoredPolicy};
 use super::{Settings, note, section};
 use crate::api::Failed;
-use crate::pages::buckets::controls::{disabled_button, load_once};
+use crate::pages::controls::{disabled_button, load_once};
 use crate::parts::{self, Draft, Sending};
 use crate::session::Session;
 use crate::{public_read, text};

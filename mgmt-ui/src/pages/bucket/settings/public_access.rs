@@ -6,7 +6,7 @@ use leptos::prelude::*;
 use super::rules::{self, StoredPolicy};
 use super::{Settings, note, section};
 use crate::api::Failed;
-use crate::pages::buckets::controls::{self, Confirmation};
+use crate::pages::controls::{self, Confirmation};
 use crate::parts::{self, Mood, Sending};
 use crate::{public_read, text};
 

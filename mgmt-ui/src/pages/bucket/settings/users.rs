@@ -4,7 +4,7 @@ use coffer_mgmt_api::{BucketUser, BucketUsers, ListBucketUsers};
 use leptos::prelude::*;
 
 use super::{Settings, note, section};
-use crate::pages::buckets::controls::{load_once, missing_permission};
+use crate::pages::controls::{load_once, missing_permission};
 use crate::{api, format, icon, parts, policy, text};
 
 pub(super) fn card(settings: Settings) -> AnyView {

@@ -5,8 +5,8 @@ use leptos::prelude::*;
 
 use super::{Settings, note, section};
 use crate::pages::bucket::permissions::SET_VERSIONING;
-use crate::pages::buckets::controls::{self, Confirmation};
 use crate::pages::buckets::versioning_label;
+use crate::pages::controls::{self, Confirmation};
 use crate::parts::{self, Sending};
 use crate::{api, text};
 

@@ -1,5 +1,5 @@
-//! What the bucket list, a bucket's settings and the object panel share: buttons that need a
-//! permission, confirmations, and data that is loaded once.
+//! What several pages share: buttons that need a permission, confirmations, and data that is
+//! loaded once.
 
 use std::rc::Rc;
 
@@ -157,4 +157,11 @@ fn open(
     };
     let sheet = Sheet { title, inside: inside.into_any(), does };
     parts::sheet(sheet, sending.works, submit, move || cancel())
+}
+
+/// A signal that follows `is_blocked`, to disable the submit button of a dialog.
+pub(crate) fn blocked_while(is_blocked: impl Fn() -> bool + 'static) -> RwSignal<bool> {
+    let blocked = RwSignal::new(untrack(&is_blocked));
+    Effect::new(move |_| blocked.set(is_blocked()));
+    blocked
 }
