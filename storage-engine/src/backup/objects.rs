@@ -1,6 +1,7 @@
 //! Brings objects of a backup back into a running store. They keep their bytes, parts, entity tags,
 //! dates, metadata, attributes and locks; their versions get new ids. Encrypted bytes are copied as
-//! they are, and the keys that the store lacks are taken from the backup.
+//! they are, and the keys that the store lacks are taken from the backup. Other bytes are encrypted
+//! if the bucket or the store does that by default.
 //!
 //! Nothing that is there is replaced or hidden. So clients may write meanwhile, and a restore that
 //! was interrupted is finished by the next one.
@@ -15,6 +16,8 @@ use tokio::sync::Semaphore;
 use super::saved::{Contents, History, SavedBucket, SavedVersion};
 use super::{Backup, BackupError, Progress, Stage};
 use crate::bucket::{BucketInfo, Versioning};
+use crate::encryption::DataKey;
+use crate::encryption::frames::stored_size;
 use crate::keys::{self, ForeignKeys};
 use crate::metadata::command::{
     Command, Completion, NewPart, NewUpload, Outcome, PartBytes, PutVersion, RestoreVersion,
@@ -26,7 +29,8 @@ use crate::metadata::tables::{
 };
 use crate::metadata::{Applied, query};
 use crate::model::{Asker, WriteCondition};
-use crate::object::intake::{self, Taken};
+use crate::multipart::part::toggle_digests;
+use crate::object::intake::{self, Reception, Taken};
 use crate::object::{ObjectError, find};
 use crate::ports::SmallShard;
 use crate::store::Store;
@@ -263,22 +267,28 @@ impl Restorer<'_> {
     ) -> Result<Option<VersionSeq>, BackupError> {
         let row = &saved.row;
         let (bucket, modified) = (self.into.id, row.modified);
-        let encrypted = self.encrypted(row.stored_size, row.key_envelope.as_deref()).await?;
         let attributes = self.contents.attributes(saved).cloned().map(Box::new);
-        let extras = WriteExtras { attributes, ..encrypted.clone() };
-        let commit = |version, small| async move {
+        let commit = |version, sealed, small| async move {
+            let extras = WriteExtras { attributes, sealed };
             let command =
                 Command::RestoreVersion(Box::new(RestoreVersion { after, modified, version }));
             let applied = self.propose(command.with_extras(extras), small).await?;
             Ok(applied.outcome.took_effect().then_some(VersionSeq(applied.index)))
         };
         if row.delete_marker {
-            return commit(Restored::Marker(bucket, key.clone()), Vec::new()).await;
+            return commit(Restored::Marker(bucket, key.clone()), None, Vec::new()).await;
         }
-        let VersionRow { size, etag, headers, user_metadata, checksums, class, .. } = row.clone();
+        let VersionRow { size, etag, headers, user_metadata, mut checksums, class, .. } =
+            row.clone();
+        let saved_seal = self.saved_seal(row.stored_size, row.key_envelope.as_deref()).await?;
+        let new_key = if saved_seal.is_none() { self.default_key().await? } else { None };
+        if let Some(new_key) = &new_key {
+            new_key.toggle_checksums(&mut checksums, row.checksum_kind, &etag.to_etag());
+        }
         let Some(parts) = &row.parts else {
-            let Taken { extents, small, written, .. } =
-                self.take(&row.extents, row.stored_size).await?;
+            let taken = self.take(&row.extents, row.stored_size, new_key).await?;
+            let sealed = saved_seal.or_else(|| taken.recorded().sealed);
+            let Taken { extents, small, written, .. } = taken;
             self.progress.advance(size);
             written.hand_over();
             let (key, condition) = (key.clone(), WriteCondition::default());
@@ -294,14 +304,26 @@ impl Restorer<'_> {
                 condition,
                 class,
             };
-            return commit(Restored::Whole(put), small).await;
+            return commit(Restored::Whole(put), sealed, small).await;
+        };
+        let new_envelope = new_key.map(|key| key.envelope().encode());
+        let sealed = match (saved_seal, &new_envelope) {
+            (None, Some(envelope)) => {
+                let sizes = parts.layout.iter().map(|part| stored_size(part.size));
+                Some(Sealed { stored_size: sizes.sum(), envelope: envelope.clone() })
+            }
+            (saved_seal, _) => saved_seal,
         };
         let begin =
             NewUpload { bucket, key: key.clone(), headers, user_metadata, checksum: None, class };
-        let begin = Command::BeginUpload(begin).with_extras(encrypted);
+        let extras = WriteExtras { attributes: None, sealed: sealed.clone() };
+        let begin = Command::BeginUpload(begin).with_extras(extras);
         let upload = UploadId(self.propose(begin, Vec::new()).await?.index);
-        let added = match self.parts(key, upload, row, parts).await {
-            Ok(completion) => commit(Restored::Parts(completion), Vec::new()).await,
+        let added = match self.parts(key, upload, row, parts, new_envelope.as_deref()).await {
+            Ok(completion) => {
+                let version = Restored::Parts(Completion { checksums, ..completion });
+                commit(version, sealed, Vec::new()).await
+            }
             Err(error) => Err(error),
         };
         if !matches!(added, Ok(Some(_))) {
@@ -311,23 +333,33 @@ impl Restorer<'_> {
         added
     }
 
-    /// Puts the parts of a version, and returns what completes their upload.
+    /// Puts the parts of a version, and returns what completes their upload. With `new_envelope`,
+    /// they are encrypted under its master key.
     async fn parts(
         &self,
         key: &ObjectKey,
         upload: UploadId,
         row: &VersionRow,
         parts: &PartsRef,
+        new_envelope: Option<&[u8]>,
     ) -> Result<Completion, BackupError> {
         let (bucket, mut changed) = (self.into.id, upload.0);
         for number in parts.layout.iter().map(|part| part.number).collect::<Vec<_>>() {
-            let saved = self.contents.part(parts.holder, number)?;
-            let extras = self.encrypted(saved.stored_size, saved.key_envelope.as_deref()).await?;
-            let Taken { extents, small, written, .. } =
-                self.take(&saved.extents, saved.stored_size).await?;
+            let mut saved = self.contents.part(parts.holder, number)?.clone();
+            let saved_seal =
+                self.saved_seal(saved.stored_size, saved.key_envelope.as_deref()).await?;
+            let new_key =
+                keys::for_part(self.store, new_envelope, None).map_err(BackupError::store)?;
+            if let Some(new_key) = &new_key {
+                toggle_digests(&mut saved, new_key);
+            }
+            let taken = self.take(&saved.extents, saved.stored_size, new_key).await?;
+            let sealed = saved_seal.or_else(|| taken.recorded().sealed);
+            let (extras, Taken { extents, small, written, .. }) =
+                (WriteExtras { attributes: None, sealed }, taken);
             self.progress.advance(saved.size);
             written.hand_over();
-            let PartRow { size, etag, crc64, checksums, .. } = saved.clone();
+            let PartRow { size, etag, crc64, checksums, .. } = saved;
             let (key, bytes) = (key.clone(), PartBytes::New(extents));
             let part = NewPart { bucket, key, upload, number, size, etag, crc64, checksums, bytes };
             changed = self.propose(Command::PutPart(part).with_extras(extras), small).await?.index;
@@ -366,28 +398,50 @@ impl Restorer<'_> {
         Ok(rows.next().is_none())
     }
 
-    /// The extras of bytes with this envelope, once the store has the key that decrypts them.
-    async fn encrypted(
+    /// A fresh key for bytes that were saved unencrypted, if the bucket or the store encrypts by
+    /// default.
+    async fn default_key(&self) -> Result<Option<Box<DataKey>>, BackupError> {
+        let bucket = self.into.into();
+        let request = find::target(self.store, &bucket)
+            .map(|target| keys::effective(self.store, &target.row, None))
+            .map_err(BackupError::store)?;
+        keys::for_write(self.store, &bucket, request).await.map_err(BackupError::store)
+    }
+
+    /// What commands say about saved bytes with this envelope, once the store has the key that
+    /// decrypts them.
+    async fn saved_seal(
         &self,
         stored_size: u64,
         envelope: Option<&[u8]>,
-    ) -> Result<WriteExtras, BackupError> {
-        let Some(envelope) = envelope else { return Ok(WriteExtras::default()) };
+    ) -> Result<Option<Sealed>, BackupError> {
+        let Some(envelope) = envelope else { return Ok(None) };
         match self.import_key(envelope).await {
             // The key was deleted before the backup. The version returns as unreadable as it was,
             // and an older backup may still supply the key.
             Err(BackupError::KeyMissing(_)) if self.foreign.is_some() => {}
             imported => imported?,
         }
-        let sealed = Sealed { stored_size, envelope: envelope.to_vec() };
-        Ok(WriteExtras { attributes: None, sealed: Some(sealed) })
+        Ok(Some(Sealed { stored_size, envelope: envelope.to_vec() }))
     }
 
-    async fn take(&self, runs: &[ExtentRun], size: u64) -> Result<Taken, BackupError> {
+    /// Stores saved bytes as they are, or encrypted with `key`.
+    async fn take(
+        &self,
+        runs: &[ExtentRun],
+        size: u64,
+        key: Option<Box<DataKey>>,
+    ) -> Result<Taken, BackupError> {
         let share = self.contents.longest(runs).min(self.store.limits().pack_max as u64);
         let _memory = self.memory.acquire_many(share.try_into().expect("a pack is bounded")).await;
         let body = pin!(self.contents.body(runs));
-        let taken = intake::take(self.store, self.into.group, Some(size), body).await;
+        let (group, announced) = (self.into.group, Some(size));
+        let taken = if key.is_some() {
+            let how = Reception { group, announced, algorithms: Vec::new(), key };
+            intake::take_with(self.store, how, body).await
+        } else {
+            intake::take(self.store, group, announced, body).await
+        };
         taken.map_err(|error| match error {
             ObjectError::Body(error) => *error.downcast().expect("the error of a saved body"),
             other => BackupError::store(other),

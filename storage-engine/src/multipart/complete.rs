@@ -209,7 +209,7 @@ fn add_up(
         }
         let (envelope, customer_key) = (row.key_envelope.as_deref(), &complete.upload.customer_key);
         if has_key && let Some(key) = keys::for_read(store, envelope, customer_key.as_ref())? {
-            part::unmask(&mut row, &key);
+            part::toggle_digests(&mut row, &key);
         }
         whole.push(wanted, &row)?;
         stored_size += row.stored_size;

@@ -71,7 +71,7 @@ pub(super) fn reveal_checksums(
         return Ok(());
     }
     match keys::for_metadata(store, envelope, customer_key) {
-        Ok(Some(key)) => unmask(row, &key),
+        Ok(Some(key)) => toggle_digests(row, &key),
         // A wrong key was already rejected with the envelope of the upload or version.
         Ok(None) | Err(KeyAccessError::Encryption(_)) => row.checksums.clear(),
         Err(KeyAccessError::Metadata(error)) => return Err(error),
@@ -79,8 +79,8 @@ pub(super) fn reveal_checksums(
     Ok(())
 }
 
-/// Turns the stored checksums of a part into the real ones, given its key.
-pub(super) fn unmask(row: &mut PartRow, key: &DataKey) {
+/// Turns the stored checksums of a part into the real ones, or back, given its key.
+pub(crate) fn toggle_digests(row: &mut PartRow, key: &DataKey) {
     let etag = row.etag.to_etag();
     key.toggle_checksums(&mut row.checksums, ChecksumKind::FullObject, &etag);
     row.crc64 = key.toggle_crc64(row.crc64, &etag);

@@ -242,6 +242,42 @@ fn an_encrypted_bucket_survives_drive_loss_and_a_restore_without_storing_plainte
 }
 
 #[test]
+fn unencrypted_objects_are_restored_as_their_new_bucket_encrypts() {
+    let (site, mut other) = (Site::on("data"), Site::on("data"));
+    let objects = [(1, 3_000), (2, 700_000), (3, 200_000)];
+    let objects = objects.map(|(seed, len)| Object { headers: &[], body: pattern(seed, len) });
+    site.ok("PUT", "/vault/0", &[], &objects[0].body);
+    site.ok("PUT", "/vault/1", &[], &objects[1].body);
+    site.put_in_one_part("/vault/2", &objects[2]);
+    site.ok("PUT", "/vault/3", &[], b"");
+    site.run("backup saved", 0, "");
+
+    let default = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>\
+        <SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>payroll</KMSMasterKeyID>\
+        </ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+    other.ok("PUT", "/vault?encryption=", &[], default.as_bytes());
+    let restore = format!("restore {} --bucket vault", site.at("saved").display());
+    other.run(&restore, 0, "");
+    other.has("vault", &objects);
+    for number in 0..4 {
+        let (path, checksums) = (format!("/vault/{number}"), &[("x-amz-checksum-mode", "ENABLED")]);
+        let (saved, restored) =
+            (site.ok("GET", &path, checksums, b""), other.ok("GET", &path, checksums, b""));
+        assert_eq!(restored.header("x-amz-server-side-encryption"), Some("aws:kms"), "{path}");
+        for name in ["etag", "x-amz-checksum-crc64nvme"] {
+            assert!(saved.header(name).is_some() && saved.header(name) == restored.header(name));
+        }
+    }
+
+    let control = pattern(100, 24);
+    other.server.create_bucket("open");
+    other.ok("PUT", "/open/control", &[], &control);
+    other.server.stop();
+    assert_no_plaintext(other.folder.path(), &objects, &control);
+    other.run("check data", 0, "No problems found");
+}
+
+#[test]
 fn a_bucket_restored_into_another_store_brings_its_keys() {
     let (site, mut other) = (Site::on("data"), Site::on("data"));
     let objects = site.fill();
