@@ -52,10 +52,12 @@ const CHANGES: u64 = 1 << 2;
 const RECEIPTS: u64 = 1 << 3;
 /// The log and the indexes may hold attributes, locks, lifecycle rules and encrypted objects.
 const SETTINGS: u64 = 1 << 4;
+/// Documents may describe declarative repositories.
+const DECLARATIVE: u64 = 1 << 5;
 
 /// Incompatible feature bits that this program knows. A start sets all of them before it writes to
 /// the log, so whatever an older program could not read needs a bit here.
-pub const KNOWN_INCOMPATIBLE: u64 = AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS;
+pub const KNOWN_INCOMPATIBLE: u64 = AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS | DECLARATIVE;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
