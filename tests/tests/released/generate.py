@@ -2,7 +2,7 @@
 
     COFFER=/path/to/old/coffer .tools/venv/bin/python -B tests/tests/released/generate.py COMMIT
 
-Add a line to `RELEASES`, and a test to `main.rs`, for each release that changes a stored format.
+Add a line to `RELEASES`, and a test to `mod.rs`, for each release that changes a stored format.
 Never regenerate the stores of an earlier release with a newer binary.
 
 `NAME.tar.xz` has the drives. `NAME.json` has requests, with what their responses must contain. The
@@ -40,6 +40,8 @@ class Sample:
     # Users, policies, the audit and packages.
     has_users: bool = True
     has_backup: bool = False
+    # Tags, locks, lifecycle rules and encryption.
+    has_settings: bool = False
 
 
 RELEASES = {
@@ -49,6 +51,7 @@ RELEASES = {
         Sample("mirror", 2),
         Sample("erasure-coded", 4),
     ],
+    "a307a7d": [Sample("settings", 3, has_users=False, has_backup=True, has_settings=True)],
 }
 
 
@@ -179,6 +182,59 @@ def write_uploads(store):
     store.expected["uploads"].append({"path": upload, "completion": completion, "result": result})
 
 
+SETTINGS = {
+    "tagging": "<Tagging><TagSet><Tag><Key>team</Key><Value>audit</Value></Tag></TagSet></Tagging>",
+    "cors": "<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod>"
+    "<AllowedOrigin>https://example.com</AllowedOrigin></CORSRule></CORSConfiguration>",
+    "website": "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument>"
+    "</WebsiteConfiguration>",
+    "ownershipControls": "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership>"
+    "</Rule></OwnershipControls>",
+    "lifecycle": "<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter>"
+    "<Prefix>early/</Prefix></Filter><Expiration><Days>36500</Days></Expiration></Rule>"
+    "</LifecycleConfiguration>",
+    "encryption": "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+    "<SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule>"
+    "</ServerSideEncryptionConfiguration>",
+}
+
+
+def write_settings(store):
+    store.coffer("kms", "create", "sample")
+    store.call("PUT", "/configured", b"", {"x-amz-bucket-object-lock-enabled": "true"})
+    for name, text in SETTINGS.items():
+        store.call("PUT", f"/configured?{name}=", text.encode())
+        store.expect(f"/configured?{name}=", contains=re.findall(r"<\w+>[^<]+</\w+>", text))
+    store.expect_elements("/configured?object-lock=", "ObjectLockEnabled")
+
+
+def write_configured_objects(store, phase):
+    managed = {"x-amz-server-side-encryption": "AES256"}
+    named = {"x-amz-server-side-encryption": "aws:kms"}
+    key = {"x-amz-server-side-encryption-aws-kms-key-id": "sample"}
+    locked = {
+        "x-amz-object-lock-mode": "COMPLIANCE",
+        "x-amz-object-lock-retain-until-date": "2200-01-01T00:00:00.000Z",
+        "x-amz-object-lock-legal-hold": "ON",
+    }
+    # Ciphertext does not compress, so the bodies are just large enough for two frames.
+    for name, length, sent, returned in [
+        ("managed", 66_000, {}, managed),
+        ("named", 500, named | key, named),
+        ("locked", 10, locked | {"x-amz-tagging": "a=b", "x-amz-acl": "private"}, locked),
+    ]:
+        path = f"/configured/{phase}/{name}"
+        store.call("PUT", path, content(path, length), sent)
+        store.expect_object(path, content(path, length), returned)
+    store.expect_elements(f"{path}?tagging=", "Key", "Value")
+    store.expect_elements(f"{path}?acl=", "ID", "Permission")
+    path = f"/configured/{phase}/parts"
+    upload, completion, data = store.begin_upload(path, [700], named | key)
+    store.call("POST", upload, completion.encode())
+    store.expect_object(path, data, named)
+    store.coffer("kms", "rotate", "sample")
+
+
 def policy(*statements):
     return json.dumps({"Version": "2012-10-17", "Statement": statements})
 
@@ -258,6 +314,9 @@ def write(store, sample):
     store.set_versioning("suspended", "Suspended")
     store.put("/suspended/key", 50)
     write_uploads(store)
+    if sample.has_settings:
+        write_settings(store)
+        write_configured_objects(store, "early")
     if sample.has_users:
         write_packages(store)
     # Enough log for dumps to be written.
@@ -270,6 +329,8 @@ def write(store, sample):
     store.stop()
     store.start()
     write_objects(store, "late")
+    if sample.has_settings:
+        write_configured_objects(store, "late")
     if sample.has_users:
         write_users(store)
     for bucket in ("plain", "versioned", "suspended"):

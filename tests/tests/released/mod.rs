@@ -37,6 +37,16 @@ impl Sample {
         Self { drives: (0..expected.drives()).map(drive).collect(), directory, expected }
     }
 
+    /// Replaces its drives by one that is restored from its backup.
+    fn restored(mut self) -> Self {
+        for drive in &self.drives {
+            std::fs::remove_dir_all(drive).expect("removed");
+        }
+        self.drives = vec![self.directory.path().join("restored")];
+        self.offline(&["restore", "backup", "--passphrase-file", "passphrase"]);
+        self
+    }
+
     fn serve(&self) -> Server {
         let more = self.drives[1..].iter().map(|drive| drive.display().to_string()).collect();
         let keys = Some(self.expected.root());
@@ -116,9 +126,15 @@ fn erasure_coded_drives_of_16bd9b5() {
 
 #[test]
 fn backup_of_16bd9b5() {
-    let mut sample = Sample::unpack("16bd9b5-one-drive");
-    std::fs::remove_dir_all(&sample.drives[0]).expect("removed");
-    sample.drives = vec![sample.directory.path().join("restored")];
-    sample.offline(&["restore", "backup", "--passphrase-file", "passphrase"]);
-    sample.is_whole();
+    Sample::unpack("16bd9b5-one-drive").restored().is_whole();
+}
+
+#[test]
+fn bucket_settings_of_a307a7d() {
+    Sample::unpack("a307a7d-settings").is_whole();
+}
+
+#[test]
+fn backup_of_a307a7d() {
+    Sample::unpack("a307a7d-settings").restored().is_whole();
 }
