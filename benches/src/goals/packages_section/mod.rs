@@ -4,6 +4,7 @@
 #![expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
 
 mod bodies;
+mod declarative;
 mod tools;
 
 use std::time::{Duration, Instant};
@@ -31,6 +32,10 @@ pub(super) const NAMES: &[&str] = &[
     "packages-many-memory",
     "packages-search-first",
     "packages-search-next",
+    "declarative-latest",
+    "declarative-fetch",
+    "declarative-publish",
+    "declarative-many",
 ];
 
 const ROUNDS: usize = 5;
@@ -42,7 +47,14 @@ type Figures = Vec<(f64, String)>;
 
 pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
     type Part = fn(&Bench) -> anyhow::Result<Figures>;
-    let parts: [(_, Part); 4] = [(0..4, reads), (4..6, layers), (6..9, publishes), (9..15, many)];
+    let parts: [(_, Part); 6] = [
+        (0..4, reads),
+        (4..6, layers),
+        (6..9, publishes),
+        (9..15, many),
+        (15..18, declarative::beside_files),
+        (18..19, declarative::many_versions),
+    ];
     for (names, part) in parts.map(|(range, part)| (&NAMES[range], part)) {
         if bench.wants_any(names) {
             for (name, (value, detail)) in names.iter().zip(part(bench)?) {
