@@ -346,6 +346,9 @@ soak: toolchain
 # No sanitizer: Coffer has no `unsafe` of its own, and a sanitizer needs a nightly toolchain. All
 # targets are built first, then one runs on each core; its log is shown when it ends. If a target
 # fails, `make fuzz` fails, and the input is kept in fuzz/artifacts/.
+# Link-time optimisation would cost minutes for each target.
+fuzz: export CARGO_PROFILE_RELEASE_LTO := off
+fuzz-%: export CARGO_PROFILE_RELEASE_LTO := off
 fuzz: $(TOOLS)/bin/cargo-fuzz-$(CARGO_FUZZ_VERSION)
 	$< fuzz build --sanitizer none
 	$(MAKE) --no-print-directory --jobs $(JOBS) --keep-going --output-sync=target \
