@@ -113,6 +113,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="CofferLifecycleFailing"}', value: 1}
 
+  - name: a follower fails briefly in one store, and for good in another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x30}
+      - {series: 'coffer_declarative_followers_failing{instance="briefly"}', values: 0x17 1x12}
+      - {series: 'coffer_declarative_followers_failing{instance="always"}', values: 1x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CofferFollowerFailing"}', value: 1}
+
   - name: the first backup keeps failing
     interval: 1m
     input_series:

@@ -103,6 +103,13 @@ groups:
         annotations:
           summary: "Lifecycle rules keep failing, so expired objects stay. The server's log has the reason."
 
+      - alert: CofferFollowerFailing
+        expr: coffer_declarative_followers_failing > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A repository cannot follow its source. `coffer registry show` has the reason."
+
       - alert: CofferLogDropped
         expr: increase(coffer_log_dropped_lines_total[15m]) > 0
         labels: {severity: warning}

@@ -12,6 +12,7 @@ use hyper::header::{self, HeaderValue};
 use hyper::http::Extensions;
 use hyper::http::request::Parts;
 
+use crate::declarative::stats::DeclarativeStats;
 use crate::errors::FailedRequest;
 use crate::failure::{Failure, quoted};
 use crate::format::Format;
@@ -49,6 +50,11 @@ impl Registries {
         }
         let formats = Formats { conventions: |format| format_of(format), states };
         Self { shared: Arc::new(Shared::new(config, store, access, people, formats)) }
+    }
+
+    /// What declarative repositories have done since startup.
+    pub fn declarative_stats(&self) -> DeclarativeStats {
+        DeclarativeStats::of(&self.shared)
     }
 
     /// Where a request goes; `None` if it is not for a registry.

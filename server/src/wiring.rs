@@ -368,8 +368,9 @@ impl OpenStore {
     pub(crate) fn vitals(&self) -> Vitals {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
         let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
-        let counting = self.engine.clone();
+        let (counting, registries) = (self.engine.clone(), self.gateway.registries.clone());
         Vitals {
+            declarative: Box::new(move || registries.declarative_stats()),
             bucket_activity: Box::new(move || BucketActivity {
                 lifecycle: counting.lifecycle_counters(),
                 encryption: counting.encryption_counters(),

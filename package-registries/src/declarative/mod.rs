@@ -15,6 +15,7 @@ pub(crate) mod manage;
 pub(crate) mod replication;
 pub(crate) mod retention;
 pub(crate) mod run;
+pub(crate) mod stats;
 pub(crate) mod upstream;
 
 use std::sync::Arc;
@@ -56,6 +57,13 @@ impl Format for Declarative {
 
     fn add_state(&self, states: &mut Extensions) {
         states.insert(Arc::<loaded::Schemas>::default());
+        states.insert(Arc::<run::LargeRequests>::default());
+        states.insert(Arc::<manage::SchemaChanges>::default());
+        states.insert(Arc::<data::Counters>::default());
+        states.insert(Arc::<retention::Sweeps>::default());
+        states.insert(Arc::<replication::Followers>::default());
+        states.insert(Arc::<cache::Caches>::default());
+        states.insert(Arc::<upstream::Upstreams>::default());
     }
 }
 

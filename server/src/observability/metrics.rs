@@ -1,6 +1,7 @@
 //! Metrics for Prometheus: requests by operation, connections, and the engine's own.
 
 mod buckets;
+mod declarative;
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
@@ -193,6 +194,9 @@ impl Collector for EngineCollector {
         if let Some(activity) = self.0.bucket_activity() {
             writer.lifecycle(&activity.lifecycle)?;
             writer.encryption(&activity.encryption)?;
+        }
+        if let Some(stats) = self.0.declarative() {
+            writer.declarative(&stats)?;
         }
         if let Some(backup) = self.0.backup() {
             writer.gauge(
@@ -474,6 +478,19 @@ impl MetricWriter<'_, '_> {
         values.into_iter().try_for_each(|(which, value)| {
             let value = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
             value.encode(family.encode_family(&[(label, which)])?)
+        })
+    }
+
+    fn counters(
+        &mut self,
+        name: &str,
+        help: &str,
+        label: &str,
+        values: &[(&str, u64)],
+    ) -> Result<(), fmt::Error> {
+        let mut family = self.encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
+        values.iter().try_for_each(|&(which, value)| {
+            ConstCounter::new(value).encode(family.encode_family(&[(label, which)])?)
         })
     }
 

@@ -4,9 +4,6 @@ use std::fmt;
 
 use coffer_storage_engine::keys::EncryptionCounters;
 use coffer_storage_engine::lifecycle::LifecycleCounters;
-use prometheus_client::encoding::EncodeMetric;
-use prometheus_client::metrics::MetricType;
-use prometheus_client::metrics::counter::ConstCounter;
 
 use super::MetricWriter;
 
@@ -48,18 +45,5 @@ impl MetricWriter<'_, '_> {
                 ("authentication", counters.failed_frames),
             ],
         )
-    }
-
-    fn counters(
-        &mut self,
-        name: &str,
-        help: &str,
-        label: &str,
-        values: &[(&str, u64)],
-    ) -> Result<(), fmt::Error> {
-        let mut family = self.encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
-        values.iter().try_for_each(|&(which, value)| {
-            ConstCounter::new(value).encode(family.encode_family(&[(label, which)])?)
-        })
     }
 }
