@@ -51,6 +51,7 @@ fn routes() -> Vec<Route> {
         ("/shares", shares::page),
         ("/jobs", jobs::page),
         ("/packages", packages::page),
+        ("/packages/:repository", packages::repository::page),
         ("/packages/:repository/*name", packages::one::page),
         ("/signin", sign_in::page),
         ("/welcome", welcome::page),

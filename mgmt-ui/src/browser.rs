@@ -136,6 +136,11 @@ pub(crate) fn save(name: &str, texts: &js_sys::Array) -> Result<(), JsValue> {
     Url::revoke_object_url(&url)
 }
 
+/// The content of a file as text. A byte order mark is dropped.
+pub(crate) async fn read_text(file: &Blob) -> Option<String> {
+    JsFuture::from(file.text()).await.ok()?.as_string()
+}
+
 /// Copies the text of an element. Without TLS there is no clipboard for pages; then the text is
 /// selected and copied as by hand. Returns whether it worked.
 pub(crate) async fn copy(element: &Element) -> bool {

@@ -26,6 +26,7 @@ mod kind;
 mod live;
 mod manual;
 mod markdown;
+mod package_name;
 #[cfg(target_arch = "wasm32")]
 mod pages;
 #[cfg(target_arch = "wasm32")]
@@ -50,6 +51,8 @@ mod unsaved;
 mod uploads;
 mod utc_date;
 mod way;
+#[cfg(target_arch = "wasm32")]
+mod xhr;
 
 fn main() {
     #[cfg(target_arch = "wasm32")]

@@ -1,18 +1,13 @@
 //! The S3 API of the management port, for the bytes of objects and what stands in their headers.
 
-use coffer_mgmt_api::{CONSOLE_ACTS, CONSOLE_HEADER, Problem, S3_PATH};
+use coffer_mgmt_api::{CONSOLE_ACTS, CONSOLE_HEADER, S3_PATH};
 use coffer_types::BucketName;
 use gloo_net::http::{Method, RequestBuilder, Response};
-use js_sys::futures::JsFuture;
-use js_sys::{Promise, Uint8Array};
-use wasm_bindgen::JsCast;
-use wasm_bindgen::closure::Closure;
-use web_sys::{ProgressEvent, XmlHttpRequest};
+use js_sys::Uint8Array;
 
 use crate::api::Failed;
 use crate::browser::encode;
-use crate::browser::whole;
-use crate::{s3_error, text};
+use crate::xhr::{Put, failure};
 
 /// The address of an object. Its slashes are encoded, because browsers would resolve `../`.
 pub(crate) fn url(bucket: &BucketName, key: &str, query: &[(&str, &str)]) -> String {
@@ -69,39 +64,7 @@ pub(crate) async fn put(
     body: &Uint8Array,
     progress: impl FnMut(u64) + 'static,
 ) -> Result<String, Failed> {
-    let request = XmlHttpRequest::new().map_err(|_| Failed::Away)?;
-    request.open("PUT", url).map_err(|_| Failed::Away)?;
-    request.set_request_header(CONSOLE_HEADER, CONSOLE_ACTS).map_err(|_| Failed::Away)?;
-    for (name, value) in with_cache_control(headers) {
-        request.set_request_header(name, value).map_err(|_| Failed::Away)?;
-    }
-    let mut progress = progress;
-    let told = Closure::<dyn FnMut(ProgressEvent)>::new(move |event: ProgressEvent| {
-        progress(whole(event.loaded()));
-    });
-    if let Ok(upload) = request.upload() {
-        upload.set_onprogress(Some(told.as_ref().unchecked_ref()));
-    }
-    let ended = Promise::new(&mut |resolve, _| request.set_onloadend(Some(&resolve)));
-    request.send_with_opt_js_u8_array(Some(body)).map_err(|_| Failed::Away)?;
-    let _ = JsFuture::from(ended).await;
-    match request.status().unwrap_or_default() {
-        0 => Err(Failed::Away),
-        200..300 => Ok(request.get_response_header("etag").ok().flatten().unwrap_or_default()),
-        status => Err(failure(status, &request.response_text().ok().flatten().unwrap_or_default())),
-    }
-}
-
-/// An error of the gateway, of the management port, or of a proxy before them.
-fn failure(status: u16, body: &str) -> Failed {
-    if let Ok(problem) = serde_json::from_str(body) {
-        return Failed::Problem(problem);
-    }
-    let element = |name| s3_error::element(body, name);
-    let (title, hint, field) = Default::default();
-    let (kind, request_id) = (element("Code"), element("RequestId"));
-    let (kind, request_id) = (kind.unwrap_or_default(), request_id.unwrap_or_default());
-    let detail = element("Message").unwrap_or_else(|| text::status(status));
-    let code = kind.clone();
-    Failed::Problem(Problem { kind, code, title, status, detail, request_id, hint, field })
+    let request = Put::open(url, with_cache_control(headers))?;
+    request.send(body, Box::new(progress)).await?;
+    Ok(request.etag())
 }

@@ -7,6 +7,7 @@ export const ROUTES = [
   ["shares", "/shares", "Share links"],
   ["jobs", "/jobs", "Jobs"],
   ["packages", "/packages", "Packages"],
+  ["repository", "/packages/tools", "tools"],
   ["package", "/packages/tools/greeter", "greeter"],
   ["connect", "/connect", /^Signed in as /],
   ["users", "/users", "Users"],

@@ -3,7 +3,9 @@
 
 import assert from "node:assert/strict";
 
-import { ANNA, becomes, call, fitsWidth, go, until, walk } from "./browser.mjs";
+import {
+  ANNA, CONSOLE, becomes, call, fitsWidth, go, heading, openAs, until, walk,
+} from "./browser.mjs";
 import { ROUTES } from "./routes.mjs";
 
 walk("no text is missing in the table", async (open) => {
@@ -21,6 +23,26 @@ walk("no text is missing in the table", async (open) => {
     await page.getByRole("main").getByRole("heading").first().waitFor();
     // The gallery shows a placeholder on purpose.
     if (name !== "gallery") await becomes(() => page.locator("[aria-busy=true]").count(), 0);
+    assert.deepEqual(await page.evaluate(bare), [], path);
+    await fitsWidth(page, `${path} with longer texts`);
+  }
+});
+
+walk("no text of a declarative repository is missing in the table", async (open) => {
+  const page = await openAs(open, ANNA);
+  await call(page, "POST", "/api/v1/repositories", { name: "own", format: "declarative" });
+  await call(page, "POST", "/api/v1/repositories/own/samples");
+  await page.goto(`${CONSOLE}/packages/own?lang=test`);
+  // One tab for each source file; the other descriptions share the code of `access`.
+  const views = [
+    ["/devices/thermostat", "Versions"], ["?tab=publish", "Publish a file"], ["?tab=routes", "Routes"],
+    ["?tab=access", "Scopes"], ["?tab=schema", "Schema"], ["?tab=edit", "Templates"],
+    ["?tab=upstreams", "Secrets"], ["?tab=maintenance", "Replication"],
+  ];
+  for (const [path, title] of views) {
+    await go(page, `/packages/own${path}`);
+    await heading(page, new RegExp(`^\\[${title}~`));
+    await becomes(() => page.locator("[aria-busy=true]").count(), 0);
     assert.deepEqual(await page.evaluate(bare), [], path);
     await fitsWidth(page, `${path} with longer texts`);
   }

@@ -4,11 +4,11 @@
 use std::rc::Rc;
 
 use coffer_mgmt_api::{Content, Endpoint, Needs};
-use futures::future::LocalBoxFuture;
+use futures::future::{FutureExt, LocalBoxFuture, TryFutureExt};
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 
-use crate::api::Failed;
+use crate::api::{self, Failed, Question};
 use crate::live::Pulse;
 use crate::parts::{self, Field, Input, Mood, Sending, Sheet};
 use crate::session::Session;
@@ -128,6 +128,19 @@ pub(crate) fn confirm<F: Future<Output = Result<(), Failed>> + 'static>(
     close: impl Fn() + 'static,
 ) -> AnyView {
     open(confirmation, Box::new(move || Box::pin(action())), Rc::new(close))
+}
+
+/// A [`confirm`] dialog for one request whose response is not needed.
+pub(crate) fn confirm_request(
+    title: String,
+    why: String,
+    action: String,
+    request: Question,
+    close: impl Fn() + 'static,
+) -> AnyView {
+    let send = move || api::text_of(request.clone()).map_ok(drop).boxed_local();
+    let confirmation = Confirmation { title, inside: why.into_any(), phrase: None, action };
+    open(confirmation, Box::new(send), Rc::new(close))
 }
 
 /// The part of [`confirm`] that is not generic, so that it is compiled once.

@@ -64,6 +64,11 @@ pub(crate) fn button(class: &'static str, label: String, does: impl Fn() + 'stat
     pressed(class, label, None, Box::new(does))
 }
 
+/// A link that looks like a button with these classes.
+pub(crate) fn link_button(class: &'static str, label: String, to: String) -> AnyView {
+    view! { <a class=class href=to>{label}</a> }.into_any()
+}
+
 fn pressed(
     class: &'static str,
     label: String,

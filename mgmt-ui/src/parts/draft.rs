@@ -8,14 +8,10 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use wasm_bindgen::JsCast;
 
-use super::{Field, Input, Mood, anew, badge, diff, field, words};
-use crate::{api, browser, text, unsaved};
+use super::{Editor, Field, Input, Mood, anew, badge, check_while_typing, diff, field, words};
+use crate::{api, text, unsaved};
 
-/// How long nobody has to type before the text is checked, in milliseconds.
-const PAUSE: i32 = 300;
 const ARN: &str = "arn:aws:s3:::";
-/// Lines that get a number. A text with more is far above the size limit of policies.
-const NUMBERED_MAX: u64 = 5_000;
 
 /// What is being written.
 #[derive(Clone, Copy)]
@@ -75,81 +71,39 @@ impl Draft {
 
     /// The same for the policy of a bucket, if one is given.
     pub(crate) fn checked_for(self, bucket: Option<BucketName>) -> Self {
-        let turn = StoredValue::new(0_u32);
-        Effect::new(move |_| {
-            let (text, bucket) = (self.text.get(), bucket.clone());
-            turn.update_value(|turn| *turn += 1);
-            let this = turn.try_get_value();
-            spawn_local(async move {
-                browser::sleep(PAUSE).await;
-                // Somebody may type again, or leave the page, before there is an answer.
-                if turn.try_get_value() != this {
-                    return;
+        let check = move |text: String| {
+            let bucket = bucket.clone();
+            async move {
+                if text.trim().is_empty() {
+                    return None;
                 }
-                let checked = if text.trim().is_empty() {
-                    None
-                } else {
-                    api::call(&(), &CheckPolicy { text, bucket }).await.ok()
-                };
-                if turn.try_get_value() == this {
-                    let found = checked.map(|checked| (checked.mistake, checked.warnings));
-                    let (mistake, warnings) = found.unwrap_or_default();
-                    self.mistake.set(mistake);
-                    self.warnings.set(warnings);
-                }
-            });
+                api::call(&(), &CheckPolicy { text, bucket }).await.ok()
+            }
+        };
+        check_while_typing(self.text, check, move |checked| {
+            let found = checked.map(|checked| (checked.mistake, checked.warnings));
+            let (mistake, warnings) = found.unwrap_or_default();
+            self.mistake.set(mistake);
+            self.warnings.set(warnings);
         });
         self
     }
 
     /// The fields.
     pub(crate) fn view(self) -> AnyView {
-        let element = NodeRef::<html::Textarea>::new();
-        let is_wrong = move || self.mistake.with(Option::is_some);
+        let editor = Editor::new("policy", self.text);
         let mistake = move || {
             self.mistake.get().map(|Mistake { line, column, problem }| {
                 view! { {text::at_line(line, column)}" "{words(&problem)} }
             })
         };
-        let gutter = NodeRef::<html::Div>::new();
-        let scrolled = move |_| {
-            if let (Some(gutter), Some(element)) = (gutter.get_untracked(), element.get_untracked())
-            {
-                gutter.set_scroll_top(element.scroll_top());
-            }
+        let wrong = move || self.mistake.with(|it| it.iter().map(|it| it.line).collect());
+        let below = view! {
+            <p id="policy-about" class="wrong" aria-live="polite">{anew(mistake)}</p>
+            <div aria-live="polite">{anew(move || warnings(&self.warnings.get()))}</div>
         };
-        view! {
-            <div class="field">
-                <label for="policy">{text::policy()}</label>
-                <div class="editor">
-                    <div class="gutter" aria-hidden="true" node_ref=gutter>
-                        {self.line_numbers()}
-                    </div>
-                    <textarea id="policy" spellcheck="false" autocapitalize="off" wrap="off"
-                    node_ref=element on:scroll=scrolled
-                    aria-describedby="policy-about" aria-invalid=move || is_wrong().to_string()
-                    prop:value=move || self.text.get()
-                    on:input=move |event| self.text.set(event_target_value(&event))></textarea>
-                </div>
-                <p id="policy-about" class="wrong" aria-live="polite">{anew(mistake)}</p>
-                <div aria-live="polite">{anew(move || warnings(&self.warnings.get()))}</div>
-            </div>
-            {self.completion(element)}
-        }
-        .into_any()
-    }
-
-    /// The numbers beside the text, with the line of the error marked.
-    fn line_numbers(self) -> AnyView {
-        let count = Memo::new(move |_| self.text.with(|text| text.split('\n').count() as u64));
-        anew(move || {
-            let wrong = self.mistake.with(|mistake| mistake.as_ref().map(|it| it.line));
-            let number = |line: u64| {
-                let class = if Some(line) == wrong { "wrong" } else { "" };
-                view! { <i class=class data-line=line.to_string()></i> }.into_any()
-            };
-            (1..=count.get().min(NUMBERED_MAX)).map(number).collect::<Vec<_>>()
-        })
+        let field = editor.view(text::policy(), Signal::derive(wrong), below.into_any());
+        vec![field, self.completion(editor.element)].into_any()
     }
 
     /// The field that suggests actions and bucket ARNs. The one that is chosen goes where the cursor is in the text.

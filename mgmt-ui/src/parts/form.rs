@@ -5,6 +5,7 @@ use std::fmt::Display;
 use coffer_mgmt_api::Problem;
 use leptos::html;
 use leptos::prelude::*;
+use web_sys::{File, HtmlInputElement};
 
 use crate::api::Failed;
 use crate::format;
@@ -116,6 +117,24 @@ pub(crate) fn field(field: Field, input: Input) -> AnyView {
                 data-server=move || is_wrong().then_some("")>
                 {move || field.wrong.get().unwrap_or_else(|| help.clone())}
             </p>
+        </div>
+    }
+    .into_any()
+}
+
+/// A field for choosing one file. `chosen` receives `None` if the choice is cleared.
+pub(crate) fn file_field(input: Input, chosen: Box<dyn Fn(Option<File>)>) -> AnyView {
+    let Input { id, label, help, optional, .. } = input;
+    let changed = move |event| {
+        chosen(event_target::<HtmlInputElement>(&event).files().and_then(|files| files.get(0)));
+    };
+    let (about, required) = (format!("{id}-about"), !optional);
+    view! {
+        <div class="field">
+            <label for=id.clone()>{label}</label>
+            <input id=id type="file" required=required aria-describedby=about.clone()
+                on:change=changed />
+            <p id=about>{help}</p>
         </div>
     }
     .into_any()

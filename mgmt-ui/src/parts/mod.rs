@@ -10,6 +10,7 @@ mod dialog;
 pub(crate) mod diff;
 mod document;
 mod draft;
+mod editor;
 mod filter;
 mod form;
 mod grants;
@@ -22,12 +23,13 @@ mod pairs;
 mod search;
 mod sheet;
 mod table;
+mod tabs;
 mod words;
 
 pub(crate) use anew::anew;
 pub(crate) use card::{
-    Mood, act, badge, button, card, data, gets_in, head, meter, next_page, note, nothing, swatch,
-    within,
+    Mood, act, badge, button, card, data, gets_in, head, link_button, meter, next_page, note,
+    nothing, swatch, within,
 };
 pub(crate) use chart::{Chart, Series, Unit};
 pub(crate) use choose::{choose, picks};
@@ -35,8 +37,9 @@ pub(crate) use copy::{aws, connect, copy_field, lines, own_tries, placeholder_tr
 pub(crate) use dialog::{Dialog, ask, dialog};
 pub(crate) use document::{Document, rule_list};
 pub(crate) use draft::{Draft, actions, warnings};
+pub(crate) use editor::{Editor, check_while_typing};
 pub(crate) use filter::{filter, filter_among};
-pub(crate) use form::{Field, Input, checkbox, field, known_name, submit, tell};
+pub(crate) use form::{Field, Input, checkbox, field, file_field, known_name, submit, tell};
 pub(crate) use grants::{BucketNames, GrantsForm};
 pub(crate) use loaded::{age, coming, gone, kept, loaded};
 pub(crate) use markdown::{markdown, markdown_with_links};
@@ -47,4 +50,5 @@ pub(crate) use pairs::{Pairs, tag_list};
 pub(crate) use search::search;
 pub(crate) use sheet::{Sending, Sheet, sheet};
 pub(crate) use table::{cell, datum, facts, name, named, narrow, row, table};
+pub(crate) use tabs::{Tab, tabs};
 pub(crate) use words::{alert, words};

@@ -26,6 +26,7 @@ const SIGN_IN_TESTS: usize = 6;
 const SHELL_TESTS: usize = 6;
 const OVERVIEW_TESTS: usize = 4;
 const PACKAGE_TESTS: usize = 3;
+const DECLARATIVE_TESTS: usize = 6;
 const DRIVE_TESTS: usize = 2;
 const BACKUP_TESTS: usize = 1;
 const HAPPENED_TESTS: usize = 4;
@@ -33,7 +34,7 @@ const KEYBOARD_TESTS: usize = 2;
 const PAGE_TESTS: usize = 4;
 const BUTTON_TESTS: usize = 1;
 const NAVIGATION_TESTS: usize = 4;
-const TEXT_TESTS: usize = 1;
+const TEXT_TESTS: usize = 2;
 const PROXY_TESTS: usize = 3;
 
 #[test]
@@ -123,6 +124,15 @@ fn overview() {
 #[test]
 fn packages() {
     plays("packages", PACKAGE_TESTS);
+}
+
+#[test]
+fn declarative_repositories() {
+    let Some(browser) = browser() else { return };
+    let mut stage = Stage::seeded();
+    let script = browser.script("declarative", "declarative", stage.server());
+    stage.announce(&["upstream", "follow"]);
+    stage.play(script, DECLARATIVE_TESTS);
 }
 
 #[test]

@@ -64,6 +64,7 @@ fn shelf(title: String, inside: AnyView) -> AnyView {
 }
 
 fn buttons() -> AnyView {
+    let tab = |label, is_current| parts::Tab { to: "/gallery".to_owned(), label, is_current };
     let inside = view! {
         <div class="row">
             {parts::button("btn main", text::create(), || ())}
@@ -78,6 +79,7 @@ fn buttons() -> AnyView {
             {parts::badge(Mood::Warning, text::degraded())}
             {parts::badge(Mood::Bad, text::failed())}
         </div>
+        {parts::tabs(text::people(), vec![tab(text::users(), true), tab(text::groups(), false)])}
         {parts::meter(text::percent_used(43), 415, 19)}
         {parts::copy_field(text::access_key(), "CF0123456789ABCDEF01".to_owned())}
         {parts::lines(text::create_bucket(), "aws s3 mb s3://photos\n".to_owned())}
@@ -99,6 +101,7 @@ fn forms() -> AnyView {
             {parts::alert(RwSignal::new(Some(Failed::Problem(sample::problem()))))}
             {parts::field(good, input("good", text::your_name(), "off"))}
             {parts::field(bad, input("bad", text::password(), "new-password"))}
+            {parts::file_field(Input::new("file", text::publish_file()), Box::new(drop))}
             {parts::search(text::find_bucket(), "photos".to_owned(), |_| ())}
             {parts::checkbox(text::stay(), RwSignal::new(true))}
             {parts::choose("choose", text::ends(), vec![text::never()], RwSignal::new(0))}

@@ -1,45 +1,41 @@
 //! One package: how it is installed, its versions, its README, and an access key for it alone.
 
-use coffer_mgmt_api::{CreateAccessKey, GetPackage, ListRepositories, Repositories};
+use coffer_mgmt_api::{CreateAccessKey, GetPackage};
+use coffer_types::PackageFormat;
 use coffer_types::package::Package;
-use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
-use super::PATH;
 use super::versions::{self, Form, Page, Subject};
+use super::{declarative, paths, repositories};
 use crate::address::Address;
-use crate::live::{self, Live};
 use crate::pages::{keys, not_found};
-use crate::{browser, parts, text};
-
-/// How many characters the server keeps of what a key is for. A name can be longer.
-const ABOUT_MAX: usize = 200;
-
-/// The address of a package. It keeps the `/` and `@` of the name, so that people can read it.
-pub(super) fn path_of(repository: &RepositoryName, name: &str) -> String {
-    let name = browser::encode(name).replace("%2F", "/").replace("%40", "@");
-    format!("{PATH}/{repository}/{name}")
-}
-
-/// The repository and the name that an address has.
-fn named_by(path: &str) -> Option<(RepositoryName, String)> {
-    let (repository, name) = path.strip_prefix(PATH)?.strip_prefix('/')?.split_once('/')?;
-    Some((RepositoryName::parse(repository).ok()?, js_sys::decode_uri_component(name).ok()?.into()))
-}
+use crate::{live, parts, text};
 
 /// The page.
 pub(crate) fn page() -> AnyView {
     let path = Address::get().path;
-    parts::anew(move || match named_by(&path.get()) {
-        None => not_found::page(),
-        Some((repository, name)) => untrack(|| follow(repository, name)),
+    parts::anew(move || {
+        let Some((at, name)) = paths::package_in(&path.get()) else { return not_found::page() };
+        repositories::with(at.clone(), move |repository| {
+            let (at, name) = (at.clone(), name.clone());
+            match repository.map(|repository| repository.format) {
+                Some(PackageFormat::Declarative) => declarative::package::page(at, name),
+                // For an unknown repository, the server's error says what is wrong.
+                format => follow(Subject {
+                    repository: at,
+                    name,
+                    is_image: format == Some(PackageFormat::Oci),
+                }),
+            }
+        })
     })
 }
 
-fn follow(repository: RepositoryName, name: String) -> AnyView {
+fn follow(subject: Subject) -> AnyView {
     let (page, secret) = (Page::new(), keys::Secret::new());
-    let question = (repository.clone(), GetPackage { name, new: false });
-    let (live, all) = (live::follow(move || question.clone()), live::watch::<ListRepositories>());
+    let request = GetPackage { name: subject.name.clone(), new: false };
+    let question = (subject.repository.clone(), request);
+    let live = live::follow(move || question.clone());
     let head = move || {
         live.value.with(|package| {
             let Package { name, description, .. } = package.as_ref()?;
@@ -50,24 +46,17 @@ fn follow(repository: RepositoryName, name: String) -> AnyView {
         parts::data("", parts::anew(head)),
         parts::alert(page.sending.failed),
         secret.view(),
-        parts::loaded(live, move |package| cards(&repository, package, all, page)),
+        parts::loaded(live, move |package| cards(&subject, package, page)),
         parts::anew(move || page.form.get().map(|form| versions::open(form, page, secret))),
     ]
     .into_any()
 }
 
-fn cards(at: &RepositoryName, package: Package, all: Live<Repositories>, page: Page) -> AnyView {
+fn cards(of: &Subject, package: Package, page: Page) -> AnyView {
     let Package { name, install, readme, owners, versions, more, policy, .. } = package;
-    // Only the repository says whether these are versions or tags.
-    let is_image = all.value.with(|all| {
-        let mut all = all.as_ref()?.repositories.iter();
-        Some(all.any(|it| it.name == *at && it.format == PackageFormat::Oci))
-    });
-    let Some(is_image) = is_image else {
-        return parts::loaded(all, |_| parts::coming());
-    };
+    let at = &of.repository;
     let key = if page.session.may::<CreateAccessKey>() {
-        let form = Form::Key(format!("{at}/{name}").chars().take(ABOUT_MAX).collect(), policy);
+        let form = Form::Key(versions::key_description(at, &name), policy);
         page.opener(text::package_key(), text::package_key(), form)
     } else {
         ().into_any()
@@ -77,7 +66,7 @@ fn cards(at: &RepositoryName, package: Package, all: Live<Repositories>, page: P
         facts.push((text::owners(), owners.join(", ")));
     }
     let about = vec![parts::lines(text::install(), install), parts::facts(facts)];
-    let subject = Subject { repository: at.clone(), name, is_image };
+    let subject = Subject { name, ..of.clone() };
     let mut cards = vec![
         parts::card("", text::this_package(), key, parts::within("in parts", about.into_any())),
         versions::card(&subject, versions, more, page),

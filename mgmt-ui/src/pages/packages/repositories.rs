@@ -3,15 +3,18 @@
 use std::rc::Rc;
 
 use coffer_mgmt_api::{
-    ChangeRepository, CreateAccessKey, CreateRepository, Reach, Repositories, Repository,
+    ChangeRepository, CreateAccessKey, CreateRepository, ListRepositories, Reach, Repositories,
+    Repository,
 };
 use coffer_types::package::Setup;
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
+use super::paths;
+use crate::api::{self, Failed};
 use crate::pages::{buckets, keys};
 use crate::parts::{self, Dialog, Field, Input, Sending, Sheet};
-use crate::{api, text};
+use crate::{address, browser, live, text};
 
 /// The name of a repository, and the lines for its clients.
 type Lines = (String, Vec<Setup>);
@@ -22,6 +25,27 @@ type Page = parts::Page<Form>;
 pub(super) enum Form {
     SetUp(Lines),
     ReadKey { repository: String, policy: String },
+}
+
+/// Shows a page that depends on a repository's settings. `show` receives `None` if the user has no
+/// such repository.
+pub(super) fn with(
+    name: RepositoryName,
+    show: impl Fn(Option<Repository>) -> AnyView + Clone + Send + 'static,
+) -> AnyView {
+    let all = untrack(live::watch::<ListRepositories>);
+    let found = Memo::new(move |_| {
+        all.value.with(|all| all.as_ref()?.repositories.iter().find(|it| it.name == name).cloned())
+    });
+    // A change of other settings must not discard what the user has entered on the page.
+    let created = Memo::new(move |_| found.with(|found| found.as_ref().map(|it| it.created)));
+    parts::kept(all, move || {
+        let show = show.clone();
+        parts::anew(move || {
+            created.track();
+            untrack(|| show(found.get()))
+        })
+    })
 }
 
 pub(super) fn open(form: Form, page: Page, secret: keys::Secret) -> AnyView {
@@ -40,6 +64,7 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
         return parts::nothing(if may { text::no_repositories() } else { text::none_for_you() });
     }
     let row = |Repository { name, format, public, url, setup, read_policy, .. }| {
+        let to = paths::of_repository(&name, "");
         let name = name.to_string();
         let form = Form::SetUp((name.clone(), setup));
         let mut acts = vec![page.opener(text::set_up(), text::set_up_this(&name), form)];
@@ -48,7 +73,7 @@ pub(super) fn table(all: Repositories, page: Page) -> AnyView {
             acts.push(page.opener(text::read_key(), text::does_to(text::read_key(), &name), form));
         }
         parts::row(vec![
-            parts::datum("wrap", name),
+            parts::cell("wrap", view! { <a href=to data-server="">{name}</a> }.into_any()),
             parts::datum("", format.as_str().to_owned()),
             parts::cell("", buckets::reach(if public { Reach::Public } else { Reach::Private })),
             parts::datum("wrap dim mono wide", url),
@@ -72,7 +97,7 @@ fn set_up((name, setup): Lines, page: Page) -> AnyView {
     parts::dialog(dialog, move |_| page.form.set(None))
 }
 
-/// The form. The lines of the new repository take its place.
+/// The form. It leads to the new repository's setup lines, or to its page if it is declarative.
 pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
     let (name, format, public) = (Field::new(), RwSignal::new(0), RwSignal::new(false));
     let sending = Sending::new();
@@ -81,29 +106,58 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         first: true,
         ..Input::new("repository-name", text::name())
     };
-    let formats: [_; PackageFormat::ALL.len()] =
-        [text::plain_files(), text::cargo(), text::npm(), text::pypi(), text::oci()];
+    let formats: [_; PackageFormat::ALL.len()] = [
+        text::plain_files(),
+        text::cargo(),
+        text::npm(),
+        text::pypi(),
+        text::oci(),
+        text::declarative(),
+    ];
+    let is_declarative = move || PackageFormat::ALL[format.get()] == PackageFormat::Declarative;
+    let schema = StoredValue::new_local(None);
+    let schema_field = move || {
+        schema.set_value(None);
+        is_declarative().then(|| {
+            let input = Input::new("repository-schema", text::schema_file_optional());
+            let input = Input { help: text::schema_file_help(), optional: true, ..input };
+            parts::file_field(input, Box::new(move |file| schema.set_value(file)))
+        })
+    };
+    let go = address::navigator();
     let inside = vec![
         parts::alert(sending.failed),
         parts::field(name, input),
         parts::choose("repository-format", text::format(), formats.into(), format),
+        parts::anew(schema_field),
         parts::checkbox(text::everybody_reads(), public),
     ];
     let send = move || {
         let Some(named) = name.read(RepositoryName::parse) else {
             return;
         };
-        let create = CreateRepository {
+        let mut create = CreateRepository {
             name: named,
             format: PackageFormat::ALL[format.get_untracked()],
             bucket: None,
             prefix: None,
             take_over: false,
+            schema: None,
             terms: ChangeRepository { public: Some(public.get_untracked()), ..Default::default() },
         };
-        let answer = async move { api::call(&(), &create).await };
+        let (file, go) = (schema.get_value(), go.clone());
+        let answer = async move {
+            if let Some(file) = file {
+                let text = browser::read_text(&file).await;
+                create.schema = Some(text.ok_or_else(|| Failed::told(text::unreadable_file()))?);
+            }
+            api::call(&(), &create).await
+        };
         sending.send(answer, vec![("name", name)], move |made| {
             opened.set(false);
+            if made.format == PackageFormat::Declarative {
+                return go(&paths::of_repository(&made.name, ""), false);
+            }
             page.form.set(Some(Form::SetUp((made.name.to_string(), made.setup))));
             page.pulse.now();
         });

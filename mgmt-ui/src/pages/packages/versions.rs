@@ -13,6 +13,9 @@ use crate::pages::keys;
 use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
 use crate::{browser, format, text};
 
+/// How many characters the server keeps of a key's description. A name can be longer.
+const KEY_DESCRIPTION_MAX: usize = 200;
+
 /// The package that the versions belong to.
 #[derive(Clone)]
 pub(super) struct Subject {
@@ -44,6 +47,11 @@ impl Subject {
         let (name, version) = (self.name.clone(), version.to_owned());
         Question::of(&self.repository, &RestorePackage { name, version, digest })
     }
+}
+
+/// The description of an access key for one package.
+pub(super) fn key_description(repository: &RepositoryName, name: &str) -> String {
+    format!("{repository}/{name}").chars().take(KEY_DESCRIPTION_MAX).collect()
 }
 
 /// The card. `more` is how many versions are left out.

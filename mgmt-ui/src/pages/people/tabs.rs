@@ -4,8 +4,9 @@ use coffer_mgmt_api::ListGroups;
 use leptos::prelude::*;
 
 use crate::address::{self, Address};
+use crate::parts::{self, Tab};
 use crate::session::Session;
-use crate::{parts, text};
+use crate::text;
 
 /// The path of the page.
 pub(crate) const PATH: &str = "/users";
@@ -25,20 +26,13 @@ pub(super) fn shows_groups(address: Address) -> bool {
 /// The head. `beside` is what stands at its end.
 pub(super) fn head(groups: bool, beside: AnyView) -> AnyView {
     let may = Session::get().may::<ListGroups>();
-    let tab = |to: String, label: String, shown: bool| {
-        view! { <a href=to aria-current=shown.then_some("page")>{label}</a> }
-    };
     let tabs = may.then(|| {
         let to = address::to(PATH, &[("tab", GROUPS)]);
-        view! {
-            <nav class="tabs" aria-label=text::people()>
-                {tab(PATH.to_owned(), text::users(), !groups)}{tab(to, text::groups(), groups)}
-            </nav>
-        }
+        let tabs = vec![
+            Tab { to: PATH.to_owned(), label: text::users(), is_current: !groups },
+            Tab { to, label: text::groups(), is_current: groups },
+        ];
+        parts::tabs(text::people(), tabs)
     });
-    view! {
-        {parts::head(text::people(), String::new(), beside)}
-        {tabs}
-    }
-    .into_any()
+    vec![parts::head(text::people(), String::new(), beside), tabs.into_any()].into_any()
 }

@@ -1,0 +1,163 @@
+//! Replication, sweeps and the state of the caches.
+
+use coffer_mgmt_api::{
+    FollowRepository, GetReplicationStatus, Hidden, ReplicationStatus, RepositorySweep,
+    SweepRepository, UnfollowRepository,
+};
+use coffer_types::RepositoryName;
+use leptos::prelude::*;
+
+use super::describe;
+use crate::api::{self, Question};
+use crate::pages::controls::{self, Confirmation};
+use crate::parts::{self, Field, Input, Mood, Sending, Sheet};
+use crate::{browser, format, live, text};
+
+/// What is open above the page.
+#[derive(Clone, Copy)]
+enum Form {
+    Follow,
+    Unfollow,
+    Sweep,
+}
+
+type Page = parts::Page<Form>;
+/// The result of the last sweep or dry run that was started on this page.
+type LastSweep = RwSignal<Option<RepositorySweep>>;
+
+pub(super) fn view(at: RepositoryName) -> AnyView {
+    let (page, last_sweep, repository) = (Page::new(), RwSignal::new(None), at.clone());
+    let status = live::follow(move || (repository.clone(), GetReplicationStatus {}));
+    vec![
+        parts::loaded(status, move |status| replication(status, page)),
+        sweep_card(at.clone(), last_sweep, page),
+        parts::loaded(describe::follow(at.clone()), |it| describe::tables(it.status)),
+        parts::anew(move || page.form.get().map(|form| open(at.clone(), form, last_sweep, page))),
+    ]
+    .into_any()
+}
+
+fn replication(status: ReplicationStatus, page: Page) -> AnyView {
+    let ReplicationStatus { last_event, position, follows, source_last_event, caught_up_at, error } =
+        status;
+    let mut facts = vec![(text::last_event(), format::count(last_event))];
+    let mut beside = Vec::new();
+    if let Some(url) = follows {
+        facts.push((text::follow_source(), url));
+        if let Some(all) = source_last_event {
+            let progress = text::share_of(format::count(position), format::count(all));
+            facts.push((text::follow_position(), progress));
+        }
+        facts.extend(caught_up_at.map(|at| (text::follow_caught_up(), browser::local(at))));
+        beside.push(if error.is_some() {
+            parts::badge(Mood::Bad, text::failed())
+        } else if source_last_event.is_some_and(|all| position >= all) {
+            parts::badge(Mood::Good, text::follow_up_to_date())
+        } else {
+            parts::badge(Mood::Plain, text::follow_catching_up())
+        });
+        beside.push(page.opener(text::unfollow(), text::unfollow(), Form::Unfollow));
+    } else {
+        beside.push(page.opener(text::follow(), text::follow(), Form::Follow));
+    }
+    facts.extend(error.map(|error| (text::follow_error(), format::sentence(&error))));
+    let inside = parts::within("in", parts::facts(facts));
+    parts::card("", text::replication(), beside.into_any(), inside)
+}
+
+fn sweep_card(at: RepositoryName, last: LastSweep, page: Page) -> AnyView {
+    let dry_run = move || {
+        if page.sending.works.get_untracked() {
+            return;
+        }
+        last.set(None);
+        let at = at.clone();
+        let response = async move { api::call(&at, &SweepRepository { dry_run: true }).await };
+        page.sending.send(response, Vec::new(), move |report| last.set(Some(report)));
+    };
+    let buttons = vec![
+        parts::button("btn", text::sweep_dry_run(), dry_run),
+        parts::button("btn bad", text::sweep_now(), move || page.form.set(Some(Form::Sweep))),
+    ];
+    let inside = vec![
+        parts::within("sub", text::sweep_about().into_any()),
+        parts::within("row", buttons.into_any()),
+        parts::anew(move || page.sending.works.get().then(parts::coming)),
+        parts::alert(page.sending.failed),
+        parts::anew(move || last.get().map(sweep_report)),
+    ];
+    parts::card("", text::sweep(), ().into_any(), parts::within("in form", inside.into_any()))
+}
+
+fn sweep_report(report: RepositorySweep) -> AnyView {
+    let RepositorySweep { dry_run, versions, blobs, bytes, blobs_in_grace, deleted, problems } =
+        report;
+    let counts =
+        text::sweep_counts(format::count(versions), format::count(blobs), format::bytes(bytes));
+    let facts = vec![
+        (if dry_run { text::sweep_would_delete() } else { text::deleted() }, counts),
+        (text::sweep_in_grace(), format::count(blobs_in_grace)),
+    ];
+    let mut shown = vec![parts::facts(facts), parts::warnings(&problems)];
+    if !deleted.is_empty() {
+        shown.push(parts::lines(
+            text::sweep_first_items(),
+            format::without_bidi(&deleted.join("\n")),
+        ));
+    }
+    view! { <div class="form" role="status">{shown}</div> }.into_any()
+}
+
+fn open(at: RepositoryName, form: Form, last_sweep: LastSweep, page: Page) -> AnyView {
+    let close = move || page.form.set(None);
+    match form {
+        Form::Follow => follow_form(at, page),
+        Form::Unfollow => {
+            let request = Question::of(&at, &UnfollowRepository {});
+            let (title, why) = (text::unfollow_title(), text::unfollow_why());
+            controls::confirm_request(title, why, text::unfollow(), request, close)
+        }
+        Form::Sweep => {
+            let sweep = move || {
+                let at = at.clone();
+                async move {
+                    last_sweep
+                        .set(Some(api::call(&at, &SweepRepository { dry_run: false }).await?));
+                    Ok(())
+                }
+            };
+            let (title, inside) = (text::sweep_title(), text::sweep_why().into_any());
+            let confirmation =
+                Confirmation { title, inside, phrase: None, action: text::sweep_now() };
+            controls::confirm(confirmation, sweep, close)
+        }
+    }
+}
+
+fn follow_form(at: RepositoryName, page: Page) -> AnyView {
+    let (url, token, page) = (Field::new(), Field::new(), Page { sending: Sending::new(), ..page });
+    let url_input = Input {
+        help: text::follow_url_help(),
+        first: true,
+        ..Input::new("url", text::repository_url())
+    };
+    let token_input = Input {
+        help: text::follow_token_help(),
+        fill: "new-password",
+        optional: true,
+        ..Input::new("token", text::follow_token())
+    };
+    let inside = vec![
+        parts::alert(page.sending.failed),
+        parts::field(url, url_input),
+        parts::field(token, token_input),
+    ];
+    let send = move || {
+        let typed = Some(token.trimmed()).filter(|token| !token.is_empty()).map(Hidden::new);
+        let request = FollowRepository { url: url.trimmed(), token: typed };
+        page.send_form(Question::of(&at, &request), vec![("url", url), ("token", token)]);
+    };
+    let sheet =
+        Sheet { title: text::follow(), inside: inside.into_any(), does: text::follow_start() };
+    parts::sheet(sheet, page.sending.works, send, move || page.form.set(None))
+}
