@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use arc_swap::{ArcSwap, Guard};
 use coffer_storage_engine::bucket::BucketRef;
@@ -18,6 +18,7 @@ use coffer_types::{
 use tokio::sync::Mutex;
 
 use crate::account::{AccessKey, Account, KeyOrigin};
+use crate::connections::RepositoryConnections;
 use crate::cors::Cors;
 use crate::deployment::Deployment;
 use crate::documents::DocumentStore;
@@ -25,8 +26,8 @@ use crate::grant::{self, Grant};
 use crate::identity::{Group, NamedPolicy, Session, UnusedLink, User, Who};
 use crate::lookup::Lookup;
 use crate::record::{
-    self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, DELETED_DEFAULT, GROUP, LINK, OWNERSHIP, POLICY,
-    PUBLIC_ACCESS, REPOSITORY, RecordError, SESSION, USER,
+    self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, CONNECTIONS, DELETED_DEFAULT, GROUP, LINK, OWNERSHIP,
+    POLICY, PUBLIC_ACCESS, REPOSITORY, RecordError, SESSION, USER,
 };
 use crate::repository::{Repositories, Repository};
 use crate::resource::Resource;
@@ -39,6 +40,8 @@ use crate::{AccessError, Principal, policy_warnings};
 #[derive(Debug)]
 pub struct Access {
     directory: ArcSwap<Directory>,
+    /// How often the directory was replaced.
+    revision: AtomicU64,
     /// The day, counted from 1970, so that noting the use of a key reads no clock. It is 0 until
     /// [`People`](crate::People) set it.
     today: AtomicU32,
@@ -64,6 +67,8 @@ pub(crate) struct Directory {
     pub(crate) links: Arc<BTreeMap<SessionId, UnusedLink>>,
     pub(crate) rules: Arc<AllRules>,
     pub(crate) repositories: Arc<Repositories>,
+    /// By the name of the repository.
+    pub(crate) connections: Arc<BTreeMap<String, Arc<RepositoryConnections>>>,
     /// Not stored: it comes from the settings.
     pub(crate) deployment: Arc<Deployment>,
     open: Arc<BTreeSet<AccountId>>,
@@ -78,9 +83,10 @@ impl Access {
     }
 
     pub(crate) fn new(directory: Directory, lookup: Option<Box<dyn Lookup>>) -> Self {
-        let (today, tally, lock_or_repository) = Default::default();
+        let (revision, today, tally, lock_or_repository) = Default::default();
         Self {
             directory: ArcSwap::from_pointee(directory),
+            revision,
             today,
             tally,
             lookup,
@@ -102,7 +108,7 @@ impl Access {
     /// Reads everything again. Only a start does so: later, each change replaces what it changed.
     pub(crate) fn reload(&self, store: &impl DocumentStore) -> Result<(), AccessError> {
         let deployment = Arc::clone(&self.glance().deployment);
-        self.directory.store(Arc::new(Directory { deployment, ..Directory::read(store)? }));
+        self.replace(Directory { deployment, ..Directory::read(store)? });
         Ok(())
     }
 
@@ -163,13 +169,20 @@ impl Access {
     /// Replaces everything in memory. No change must run meanwhile.
     pub(crate) fn replace(&self, directory: Directory) {
         self.directory.store(Arc::new(directory));
+        self.revision.fetch_add(1, Ordering::Release);
+    }
+
+    /// A number that grows with every change to users, keys, policies or repositories. A cached
+    /// result that depends on permissions is valid only while it stays the same.
+    pub fn revision(&self) -> u64 {
+        self.revision.load(Ordering::Acquire)
     }
 
     /// Changes what is in memory. Two changes must not run at once.
     pub(crate) fn change(&self, change: impl FnOnce(&mut Directory)) {
         let mut directory = Directory::clone(&self.directory.load());
         change(&mut directory);
-        self.directory.store(Arc::new(directory));
+        self.replace(directory);
     }
 
     /// Sets the day, counted from 1970.
@@ -266,6 +279,7 @@ impl Directory {
             links: Arc::new(links),
             rules: Arc::new(rules),
             repositories: Arc::new(repositories),
+            connections: Arc::new(read_connections(store)?),
             deployment: Arc::default(),
             open: Arc::new(open),
         };
@@ -392,6 +406,14 @@ fn read_rules(store: &impl DocumentStore) -> Result<AllRules, AccessError> {
         all.insert(id, Arc::new(rules));
     }
     Ok(all)
+}
+
+fn read_connections(
+    store: &impl DocumentStore,
+) -> Result<BTreeMap<String, Arc<RepositoryConnections>>, AccessError> {
+    each(store, CONNECTIONS, |document| {
+        Ok((document.name.clone(), Arc::new(record::decode_connections(&document.bytes)?)))
+    })
 }
 
 /// Decodes all documents of a kind.

@@ -22,6 +22,7 @@ pub fn records(bytes: &[u8]) {
     let _ = record::decode_policy(bytes);
     let _ = record::decode_rules(bytes);
     let _ = record::decode_repository(bytes);
+    let _ = record::decode_connections(bytes);
     let _ = record::decode_entry(bytes);
     let _ = record::decode_settings(bytes);
 }

@@ -21,6 +21,7 @@ mod authorize;
 mod backup_state;
 mod backups;
 mod client;
+mod connections;
 pub mod cors;
 mod credentials;
 mod deployment;
@@ -62,6 +63,9 @@ pub use authorize::{
 pub use backup_state::{LastBackup, Remote};
 pub use backups::BackupBook;
 pub use client::{Client, Sent, TlsVersion};
+pub use connections::{
+    Approval, ApprovedVariable, BoundSecret, ConnectionChange, Follow, RepositoryConnections,
+};
 pub use credentials::{Credentials, RefusedCredentials};
 pub use directory::Access;
 pub use documents::DocumentStore;

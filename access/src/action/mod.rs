@@ -113,6 +113,8 @@ actions! {
     RestoreBucket(Service): "coffer:RestoreBucket";
     CancelBackupJob(Service): "coffer:CancelBackupJob";
     SetBackupRemote(Service): "coffer:SetBackupRemote";
+    // Lets a repository connect to private addresses, or send an environment variable of the server.
+    ApproveUpstream(Service): "coffer:ApproveUpstream";
     ListAuditEntries(Service): "coffer:ListAuditEntries";
     ListSessions(Service): "coffer:ListSessions";
     RevokeSession(Service): "coffer:RevokeSession";

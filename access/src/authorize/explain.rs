@@ -204,6 +204,7 @@ impl Access {
             action::RestoreBucket.name(),
             action::CancelBackupJob.name(),
             action::SetBackupRemote.name(),
+            action::ApproveUpstream.name(),
         ]
         .contains(&action);
         if only_root && !principal.account().is_some_and(|account| account.root) {

@@ -11,6 +11,7 @@
 
 mod bucket_access;
 mod bucket_settings;
+mod connections;
 mod cookie;
 mod draft;
 mod error;

@@ -7,7 +7,8 @@ use coffer_types::{AccountId, AuditTopic, BucketName, RepositoryName};
 
 use super::{Inner, People, RulesError};
 use crate::action::AdministerRepository;
-use crate::record::{self, REPOSITORY};
+use crate::connections::RepositoryConnections;
+use crate::record::{self, CONNECTIONS, REPOSITORY};
 use crate::repository::{PackageOf, Repositories, Repository};
 use crate::{Access, Authorized, DocumentStore, documents};
 
@@ -37,6 +38,13 @@ pub enum RepositoryError {
     /// The account has too many.
     #[error("an account can have at most {REPOSITORIES_MAX} repositories")]
     TooMany,
+    /// It would have too many secrets, or one that is too long.
+    #[error(
+        "a repository can have at most {} secrets of {} bytes each",
+        RepositoryConnections::SECRETS_MAX,
+        RepositoryConnections::SECRET_BYTES_MAX
+    )]
+    SecretLimit,
     /// It is not as the caller has found it.
     #[error("the repository was just modified or deleted: try again")]
     Changed,
@@ -71,7 +79,7 @@ impl<S: DocumentStore> People<S> {
         Ok(new)
     }
 
-    /// Removes a repository. Its objects stay.
+    /// Removes a repository with its connections. Its objects stay.
     pub async fn delete_repository(&self, delete: Proof) -> Result<(), RepositoryError> {
         let old = Some(Arc::clone(&delete.input().repository));
         self.0.in_order(move |people| people.store_repository(delete, old, None)).await
@@ -96,17 +104,23 @@ impl<S: DocumentStore> Inner<S> {
         let shown =
             |it: &Option<Arc<Repository>>| it.iter().flat_map(|it| it.properties()).collect();
         (entry.before, entry.after) = (shown(&old), shown(&new));
-        let put = match &new {
-            Some(new) => documents::write(REPOSITORY, name, record::encode_repository(new)),
-            None => documents::remove(REPOSITORY, name),
+        let is_deleted = new.is_none();
+        let puts = match &new {
+            Some(new) => vec![documents::write(REPOSITORY, name, record::encode_repository(new))],
+            None => [REPOSITORY, CONNECTIONS].map(|kind| documents::remove(kind, name)).into(),
         };
         // A repository has to be closed to the public on a full drive, too.
         let store = self.store.asked_by(proof.asker());
         let store = if old.is_some() { store.urgent() } else { store };
-        store.commit(vec![put], &entry).await?;
+        store.commit(puts, &entry).await?;
         let others = all.by_name.values().filter(|it| it.name != *name).cloned();
         let all = Arc::new(others.chain(new).collect());
-        self.access.change(|directory| directory.repositories = all);
+        self.access.change(|directory| {
+            directory.repositories = all;
+            if is_deleted {
+                Arc::make_mut(&mut directory.connections).remove(name.as_str());
+            }
+        });
         Ok(())
     }
 }

@@ -15,6 +15,7 @@
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
 //! | `bucket_rules`, the bucket's id | 2 | no |
 //! | `repository`, its name | 1 | no |
+//! | `repository_connections`, the repository's name | 1 | yes |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
 //! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 | yes |
 //! | `settings`, `last-start` | 1 | no |
@@ -26,6 +27,7 @@ mod access_key;
 mod account;
 mod backup;
 mod bucket_rules;
+mod connections;
 mod entry;
 mod group;
 pub(crate) mod job;
@@ -42,8 +44,7 @@ mod user;
 use std::fmt::Display;
 
 use coffer_types::{AccountId, InvalidText};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 use crate::policy::PolicyError;
@@ -54,6 +55,7 @@ pub(crate) use self::backup::{decode_last, decode_remote, encode_last, encode_re
 pub(crate) use self::bucket_rules::{
     bucket_of, decode_rules, deleted_default, encode_rules, name_of,
 };
+pub(crate) use self::connections::{decode_connections, encode_connections};
 pub(crate) use self::entry::{decode_entry, encode_entry, trail};
 pub(crate) use self::group::{decode_group, encode_group};
 pub(crate) use self::link::{decode_link, encode_link};
@@ -90,6 +92,8 @@ pub(crate) const BACKUP_REMOTE: &str = "backup_remote";
 
 /// Document kind of repositories of packages.
 pub(crate) const REPOSITORY: &str = "repository";
+/// Document kind of the credentials and permissions with which repositories reach other servers.
+pub(crate) const CONNECTIONS: &str = "repository_connections";
 /// Document kind of what buckets say about access.
 pub(crate) const BUCKET_RULES: &str = "bucket_rules";
 /// Document kind of settings that every bucket is created with and that were deleted from one. Only
@@ -101,7 +105,7 @@ pub(crate) const PUBLIC_ACCESS: &str = "publicAccessBlock";
 pub(crate) const OWNERSHIP: &str = "ownershipControls";
 
 /// The kinds that hold secrets.
-pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER, BACKUP_REMOTE, share::SHARE];
+pub(crate) const SEALED: &[&str] = &[ACCESS_KEY, USER, BACKUP_REMOTE, CONNECTIONS, share::SHARE];
 
 /// The name of the document of something that has a name within its account.
 pub(crate) fn name_in(account: AccountId, name: &impl Display) -> String {
@@ -149,7 +153,7 @@ fn encode(version: u8, record: &impl Serialize) -> Zeroizing<Vec<u8>> {
 }
 
 /// Decodes a record whose kind has had one version so far.
-fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, RecordError> {
+fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, RecordError> {
     parse(versioned(bytes, 1)?.1)
 }
 
@@ -162,7 +166,7 @@ fn versioned(bytes: &[u8], newest: u8) -> Result<(u8, &[u8]), RecordError> {
     }
 }
 
-fn parse<T: DeserializeOwned>(record: &[u8]) -> Result<T, RecordError> {
+fn parse<'a, T: Deserialize<'a>>(record: &'a [u8]) -> Result<T, RecordError> {
     let (value, rest) = postcard::take_from_bytes(record).map_err(RecordError::Decode)?;
     if rest.is_empty() { Ok(value) } else { Err(RecordError::Trailing(rest.len())) }
 }

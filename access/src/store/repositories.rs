@@ -37,6 +37,7 @@ pub struct RepositoryReader {
 }
 
 /// Reads and changes them.
+#[derive(Clone)]
 pub struct RepositoryWriter {
     reader: RepositoryReader,
     access: Arc<Access>,

@@ -75,6 +75,7 @@ pub(crate) fn reset_store_key(
          (`coffer audit --topic identity` shows those that changed recently).\n\
          Access keys deleted: {}\n\
          All share links were deleted.\n\
+         Upstream secrets, approvals and follow settings of all repositories were deleted.\n\
          The next start generates a new root key, unless one is configured.\n",
         access_keys.join(", ")
     ))?;

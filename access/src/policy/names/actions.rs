@@ -105,6 +105,7 @@ actions! {
         VerifyBackups;
     "coffer" on Other: CreateEncryptionKey DeleteEncryptionKey ListEncryptionKeys
         RotateEncryptionKey UpdateEncryptionKey;
+    "coffer" on Other: ApproveUpstream;
     // What the administration of users, groups, policies and keys needs.
     "iam" on Other:
         AddUserToGroup AttachGroupPolicy AttachUserPolicy ChangePassword CreateAccessKey CreateGroup
