@@ -16,7 +16,7 @@ use crate::endpoint::Endpoint;
 use crate::tls::Trust;
 
 /// Shorter than servers and proxies keep an idle connection, so that none is reused as it closes.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
+pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The default is 100, but the 2 KiB of an object's user metadata can be over 1,000 headers.
 const RESPONSE_HEADERS_MAX: usize = 2_048;
 
@@ -181,7 +181,7 @@ impl HttpClient {
 }
 
 /// Whether parsing a URL would turn this path into that of another resource.
-fn is_rewritten(path: &str) -> bool {
+pub(crate) fn is_rewritten(path: &str) -> bool {
     let path = path.to_ascii_lowercase().replace("%2e", ".");
     path.contains('\\') || path.split('/').any(|segment| matches!(segment, "." | ".."))
 }

@@ -1,9 +1,11 @@
-//! Clients for other servers: HTTP, and S3 as a backup target.
+//! Clients for other servers: HTTP, a guarded client for URLs that users supply, and S3 as a
+//! backup target.
 //!
 //! Errors are typed and say what happened. What to do about it depends on the caller's flags and
 //! settings, so the caller adds that.
 
 pub mod endpoint;
+pub mod guarded;
 pub mod http;
 pub mod s3;
 pub mod tls;
