@@ -1,0 +1,244 @@
+//! Encodes values as text whose byte order is their sort order, for the keys of index rows.
+//!
+//! No key is a prefix of another with the same order and direction, so keys can be
+//! concatenated. The format is stored, and must not change:
+//!
+//! | Value | Bytes |
+//! |---|---|
+//! | null, or not a scalar | `00` |
+//! | text | `01`, the UTF-8 with `00` and `01` escaped as `01 01` and `01 02`, `00` |
+//! | number | `02`, its `f64` made sortable, two bytes for an integer's distance from that, its text |
+//! | semantic version | `03`, three integers, `01` and identifiers or `02` for a release, the build as text |
+//!
+//! An integer is its length and its big-endian bytes. Descending order inverts every byte. The
+//! bytes are written in Base64 without padding, with an alphabet in ASCII order.
+
+use semver::Version;
+
+use crate::value::Value;
+
+const ALPHABET: &[u8; 64] = b"-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz";
+
+const END: u8 = 0;
+const TEXT: u8 = 1;
+const NUMBER: u8 = 2;
+const VERSION: u8 = 3;
+
+const PRERELEASE: u8 = 1;
+const RELEASE: u8 = 2;
+
+const NUMERIC_IDENTIFIER: u8 = 1;
+const TEXT_IDENTIFIER: u8 = 2;
+
+/// How values compare. A value that does not fit the order sorts as text, below all that do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Order {
+    /// Strings by their UTF-8 bytes; JSON numbers by value, above all strings.
+    Text,
+    /// Numbers, and strings that hold a number, by value.
+    Number,
+    /// By Semantic Versioning 2.0; build metadata breaks ties.
+    Semver,
+}
+
+/// Which end comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Direction {
+    /// Lowest first.
+    Ascending,
+    /// Highest first.
+    Descending,
+}
+
+/// The key of `value`, made of letters, digits, `-` and `_`. Null sorts lowest.
+pub fn sort_key(value: &Value, order: Order, direction: Direction) -> String {
+    let mut bytes = Vec::new();
+    match (value, value.to_text()) {
+        (_, None) => bytes.push(END),
+        (Value::Number(number), Some(text)) if order != Order::Semver => {
+            push_number(&mut bytes, number, &text);
+        }
+        (_, Some(text)) => {
+            if order == Order::Semver
+                && let Ok(version) = Version::parse(&text)
+            {
+                push_version(&mut bytes, &version);
+            } else if order == Order::Number
+                && let Ok(number) = text.parse()
+            {
+                push_number(&mut bytes, &number, &text);
+            } else {
+                bytes.push(TEXT);
+                push_text(&mut bytes, &text);
+            }
+        }
+    }
+    encode(&bytes, direction)
+}
+
+/// Whether `version` is a semantic version with a prerelease part.
+pub fn is_prerelease(version: &str) -> bool {
+    Version::parse(version).is_ok_and(|version| !version.pre.is_empty())
+}
+
+/// Whether `version` follows Semantic Versioning 2.0.
+pub fn is_semver(version: &str) -> bool {
+    Version::parse(version).is_ok()
+}
+
+/// A key just below every prerelease of the same major, minor and patch as `version`. A descending
+/// scan that continues after it skips them all at once. `None` if it is not a semantic version.
+pub fn below_prereleases(version: &str, direction: Direction) -> Option<String> {
+    let mut bytes = Vec::new();
+    push_version_core(&mut bytes, &Version::parse(version).ok()?);
+    bytes.push(END);
+    Some(encode(&bytes, direction))
+}
+
+fn push_text(bytes: &mut Vec<u8>, text: &str) {
+    for byte in text.bytes() {
+        if byte <= 1 {
+            bytes.extend([1, byte + 1]);
+        } else {
+            bytes.push(byte);
+        }
+    }
+    bytes.push(END);
+}
+
+fn push_integer(bytes: &mut Vec<u8>, integer: u64) {
+    let length =
+        integer.to_be_bytes().iter().skip_while(|byte| **byte == 0).fold(0, |length, _| length + 1);
+    bytes.push(length);
+    bytes.extend(&integer.to_be_bytes()[8 - usize::from(length)..]);
+}
+
+#[expect(clippy::cast_possible_truncation, reason = "the float was rounded from a 64-bit integer")]
+fn push_number(bytes: &mut Vec<u8>, number: &serde_json::Number, text: &str) {
+    const SIGN: u64 = 1 << 63;
+    // Adding zero turns -0 into 0.
+    let float = number.as_f64().unwrap_or_default() + 0.0;
+    let bits = float.to_bits();
+    bytes.push(NUMBER);
+    bytes.extend(if bits & SIGN == 0 { bits | SIGN } else { !bits }.to_be_bytes());
+    // Integers above 2^53 share a float, but are at most 1,024 away from it.
+    let distance = number.as_i128().map_or(0, |integer| integer - float as i128);
+    bytes.extend((distance as i16).cast_unsigned().wrapping_add(1 << 15).to_be_bytes());
+    // "1" and "1.0" are different versions, and need different rows.
+    push_text(bytes, text);
+}
+
+fn push_version_core(bytes: &mut Vec<u8>, version: &Version) {
+    bytes.push(VERSION);
+    for integer in [version.major, version.minor, version.patch] {
+        push_integer(bytes, integer);
+    }
+}
+
+fn push_version(bytes: &mut Vec<u8>, version: &Version) {
+    push_version_core(bytes, version);
+    if version.pre.is_empty() {
+        bytes.push(RELEASE);
+    } else {
+        bytes.push(PRERELEASE);
+        for identifier in version.pre.split('.') {
+            if identifier.bytes().all(|byte| byte.is_ascii_digit()) {
+                // There are no leading zeros, so the longer number is the greater.
+                bytes.push(NUMERIC_IDENTIFIER);
+                push_integer(bytes, identifier.len() as u64);
+                bytes.extend(identifier.bytes());
+            } else {
+                bytes.push(TEXT_IDENTIFIER);
+                push_text(bytes, identifier);
+            }
+        }
+        bytes.push(END);
+    }
+    push_text(bytes, &version.build);
+}
+
+fn encode(bytes: &[u8], direction: Direction) -> String {
+    let mask = if direction == Direction::Descending { 0xff } else { 0 };
+    let mut text = String::with_capacity(bytes.len() * 4 / 3 + 1);
+    for group in bytes.chunks(3) {
+        let byte = |at: usize| group.get(at).map_or(0, |byte| usize::from(byte ^ mask));
+        let bits = (byte(0) << 16) | (byte(1) << 8) | byte(2);
+        text.extend((0..=group.len()).map(|at| char::from(ALPHABET[(bits >> (18 - 6 * at)) & 63])));
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::Direction::{Ascending, Descending};
+    use super::*;
+
+    /// The suffixes would reverse the order if one key were a prefix of the other.
+    fn assert_below(low: &Value, high: &Value, order: Order) {
+        let key = |value, direction, suffix| sort_key(value, order, direction) + suffix;
+        assert!(key(low, Ascending, "~") < key(high, Ascending, "!"), "{low:?} < {high:?}");
+        assert!(key(high, Descending, "~") < key(low, Descending, "!"), "{high:?} > {low:?}");
+    }
+
+    #[test]
+    fn values_sort_in_their_order() {
+        for (order, sorted) in [
+            (
+                Order::Text,
+                r#"[null, "", "\u0000", "\u0001", "10", "9", "a", "a\u0000", "ab", 9, 10]"#,
+            ),
+            (
+                Order::Number,
+                r#"["x", -1e300, -2, "-1.5", 0, "1", "1.0", 9, "10", 9007199254740992, 9007199254740993, 18446744073709551614, 18446744073709551615, 1e300]"#,
+            ),
+            (
+                Order::Semver,
+                r#"["2024", "nightly", "0.0.0", "1.0.0-2", "1.0.0-11", "1.0.0-a", "1.0.0-a.1", "1.0.0-a.b", "1.0.0", "1.0.0+b", "9.0.0", "10.0.0", "256.0.0"]"#,
+            ),
+        ] {
+            let values = Value::parse(sorted.as_bytes()).unwrap();
+            for pair in values.as_list().unwrap().windows(2) {
+                assert_below(&pair[0], &pair[1], order);
+            }
+        }
+    }
+
+    #[test]
+    fn a_scan_can_skip_the_prereleases_of_a_version() {
+        let key = |version: &str| sort_key(&version.into(), Order::Semver, Descending);
+        let bound = below_prereleases("2.0.0-rc.1", Descending).unwrap();
+        assert!(key("2.0.0-0") + "~" < bound && bound < key("1.99.0"));
+    }
+
+    #[test]
+    fn golden_keys() {
+        assert_eq!(
+            sort_key(&"1.2.3-rc.1+b".into(), Order::Semver, Descending),
+            "zEvyzjryzEvxYOnzzjvynjySzk"
+        );
+        assert_eq!(sort_key(&"abc".into(), Order::Text, Ascending), "-L4XNk-");
+        assert_eq!(sort_key(&7_u64.into(), Order::Number, Ascending), "-g-R--------V--r--");
+    }
+
+    fn version() -> impl Strategy<Value = Version> {
+        let identifier = prop::sample::select(&["0", "9", "10", "a", "a-", "B", "1a"][..]);
+        ([0..3_u64, 254..258, 0..2], prop::collection::vec(identifier, 0..3)).prop_map(
+            |([major, minor, patch], pre)| Version {
+                pre: semver::Prerelease::new(&pre.join(".")).unwrap(),
+                ..Version::new(major, minor, patch)
+            },
+        )
+    }
+
+    proptest! {
+        #[test]
+        fn keys_agree_with_the_semver_crate(a in version(), b in version()) {
+            let same_core = Version { pre: b.pre.clone(), ..a.clone() };
+            for b in [b, same_core].iter().filter(|b| **b != a) {
+                assert_below(&(&a).min(b).to_string().into(), &(&a).max(b).to_string().into(), Order::Semver);
+            }
+        }
+    }
+}
