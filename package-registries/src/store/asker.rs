@@ -26,6 +26,7 @@ pub(crate) struct Asker {
 }
 
 /// Changes the objects of a repository, for one package.
+#[derive(Clone)]
 pub(crate) struct Writer {
     pub(crate) shared: Arc<Shared>,
     pub(crate) objects: RepositoryWriter,
@@ -149,6 +150,16 @@ impl Asker {
         let deletes = action.name() == action::DeletePackage.name();
         let objects = if deletes { objects.urgent() } else { objects };
         Ok(Writer::new(&self.shared, objects, Some(self.clone())))
+    }
+
+    /// For changes that free space, and so may use the reserve of a full drive.
+    pub(crate) fn write_urgently(
+        &self,
+        action: impl ChangesPackages,
+        package: Option<&str>,
+    ) -> Result<Writer, Failure> {
+        let writer = self.write(action, package)?;
+        Ok(Writer { objects: writer.objects.urgent(), ..writer })
     }
 }
 

@@ -1,10 +1,12 @@
 //! A list of changes that take effect together, and what has to be done at a later time.
 
 use bytes::Bytes;
-use coffer_access::Headers;
-use coffer_storage_engine::changes::{Change, Staged};
+use coffer_access::{Headers, WriteError};
+use coffer_storage_engine::changes::{Change, CommitError, Staged};
 use coffer_storage_engine::object::copy::NewMetadata;
-use coffer_storage_engine::object::{ETag, StoredHeader, TagCondition, WriteCondition};
+use coffer_storage_engine::object::{
+    ETag, ObjectError, StoredHeader, TagCondition, WriteCondition,
+};
 use coffer_types::{ObjectKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +28,16 @@ impl Expect {
     /// What was read there.
     pub(crate) fn seen(tag: Option<ETag>) -> Self {
         tag.map_or(Self::Nothing, Self::Tag)
+    }
+
+    /// Whether it is met by an object with this entity tag, or by none.
+    pub(crate) fn holds_for(&self, stored: Option<&ETag>) -> bool {
+        match self {
+            Self::Anything => true,
+            Self::Nothing => stored.is_none(),
+            Self::Something => stored.is_some(),
+            Self::Tag(tag) => stored == Some(tag),
+        }
     }
 
     fn condition(self) -> WriteCondition {
@@ -118,6 +130,30 @@ impl Writer {
         Commit { writer: self, changes: Vec::new() }
     }
 
+    async fn commit(&self, changes: Vec<Change>, told: &[(&str, &str)]) -> Result<(), WriteError> {
+        let headers = self.asker.as_ref().map_or(&() as &dyn Headers, |asker| &asker.headers);
+        self.objects.commit(changes, (self.shared.now(), headers), told).await
+    }
+
+    /// See [`Commit::try_finish`]. The first change must be the one that [`Self::begin`] adds.
+    pub(crate) async fn try_commit(
+        &self,
+        changes: Vec<Change>,
+        told: &[(&str, &str)],
+    ) -> Result<bool, Failure> {
+        match self.commit(changes, told).await {
+            Ok(()) => Ok(true),
+            Err(WriteError::Commit(CommitError::Refused {
+                change: 1..,
+                why:
+                    ObjectError::PreconditionFailed(_)
+                    | ObjectError::NothingToMatch
+                    | ObjectError::NoSuchKey { .. },
+            })) => Ok(false),
+            Err(error) => Err(error.into()),
+        }
+    }
+
     pub(crate) fn key(&self, path: &str) -> Result<ObjectKey, Failure> {
         let too_long = || Failure::invalid(format!("the path {} is too long", quoted(path)));
         self.objects.key(path).ok_or_else(too_long)
@@ -193,8 +229,17 @@ impl Commit<'_> {
 
     /// Commits. `told` goes into the audit, unless it is empty.
     pub(crate) async fn finish(self, told: &[(&str, &str)]) -> Result<(), Failure> {
-        let Writer { shared, objects, asker, .. } = self.writer;
-        let headers = asker.as_ref().map_or(&() as &dyn Headers, |asker| &asker.headers);
-        Ok(objects.commit(self.changes, (shared.now(), headers), told).await?)
+        Ok(self.writer.commit(self.changes, told).await?)
+    }
+
+    /// Commits, and returns false if one of the conditions did not hold. Nothing has changed then,
+    /// so the caller may read again and retry.
+    pub(crate) async fn try_finish(self, told: &[(&str, &str)]) -> Result<bool, Failure> {
+        self.writer.try_commit(self.changes, told).await
+    }
+
+    /// For [`Writer::try_commit`], in a task that cannot borrow the writer.
+    pub(crate) fn into_changes(self) -> Vec<Change> {
+        self.changes
     }
 }

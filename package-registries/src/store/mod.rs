@@ -37,6 +37,20 @@ pub(crate) struct Page {
     pub(crate) next: Option<String>,
 }
 
+/// A page of paths with their entity tags.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct EntryPage {
+    pub(crate) entries: Vec<Entry>,
+    /// The path after which the next page begins.
+    pub(crate) next: Option<String>,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) path: String,
+    pub(crate) etag: ETag,
+}
+
 fn found<T>(result: Result<T, ObjectError>) -> Result<Option<T>, Failure> {
     match result {
         Ok(found) => Ok(Some(found)),
@@ -93,15 +107,26 @@ impl Reader {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Page, Failure> {
+        let page = self.entries((prefix, delimiter), after, limit).await?;
+        Ok(Page { paths: page.entries.into_iter().map(|it| it.path).collect(), next: page.next })
+    }
+
+    /// Like [`Self::list`], with the entity tag of each object.
+    pub(crate) async fn entries(
+        &self,
+        (prefix, delimiter): (&str, &str),
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<EntryPage, Failure> {
         let whole = [&self.0.repository().prefix, prefix].concat();
         let after = after.map(|after| [&whole, after].concat());
         let page = self.0.list((prefix, delimiter), after, limit).await?;
         let path = |key: &str| key.get(whole.len()..).unwrap_or_default().to_owned();
-        let paths = page.entries.iter().filter_map(|entry| match entry {
-            ListEntry::Item(object) => Some(path(object.key.as_str())),
+        let entries = page.entries.into_iter().filter_map(|entry| match entry {
+            ListEntry::Item(it) => Some(Entry { path: path(it.key.as_str()), etag: it.etag }),
             ListEntry::CommonPrefix(_) => None,
         });
-        Ok(Page { paths: paths.collect(), next: page.next.as_deref().map(path) })
+        Ok(EntryPage { entries: entries.collect(), next: page.next.as_deref().map(path) })
     }
 
     /// The first paths with a prefix, without that prefix: all of them, if there are at most `most`.
@@ -119,7 +144,7 @@ impl Reader {
     }
 }
 
-fn foreign(path: &str) -> Failure {
+pub(crate) fn foreign(path: &str) -> Failure {
     let message = format!(
         "the object {path} of this repository was not written by this version of the registry: \
          restore it from a backup"

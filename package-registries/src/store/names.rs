@@ -24,16 +24,22 @@ impl Commit<'_> {
         told: &[(&str, &str)],
     ) -> Result<(), Failure> {
         let (names, repository) = (&self.writer.shared.names, self.writer.repository());
-        let path = [PREFIX, package].concat();
-        match &summary {
-            Some(summary) => {
-                self.put_bytes(Stored::json(&path), json::bytes(summary)).await?;
-                names.note(repository, package, true).await;
-            }
-            None => self.delete(&path)?,
-        }
+        self.put_summary(package, summary.as_ref()).await?;
         self.finish(told).await?;
         names.note(repository, package, summary.is_some()).await;
+        Ok(())
+    }
+
+    /// Stores or deletes a summary. After the commit, the caller must note the name again.
+    pub(crate) async fn put_summary(
+        &mut self,
+        package: &str,
+        summary: Option<&Summary>,
+    ) -> Result<(), Failure> {
+        let path = [PREFIX, package].concat();
+        let Some(summary) = summary else { return self.delete(&path) };
+        self.put_bytes(Stored::json(&path), json::bytes(summary)).await?;
+        self.writer.shared.names.note(self.writer.repository(), package, true).await;
         Ok(())
     }
 }
@@ -108,7 +114,10 @@ impl Asker {
         (from, most): (usize, usize),
     ) -> (Vec<Box<str>>, usize) {
         // Only these have capitals in their names.
-        let folds = matches!(self.repository.format, PackageFormat::Files | PackageFormat::Npm);
+        let folds = matches!(
+            self.repository.format,
+            PackageFormat::Files | PackageFormat::Npm | PackageFormat::Declarative
+        );
         let finder = memchr::memmem::Finder::new(text);
         let at = |name: &str| {
             if folds && name.bytes().any(|byte| byte.is_ascii_uppercase()) {
