@@ -48,7 +48,7 @@ pub(crate) fn set(
     }
 }
 
-pub(super) fn full(status: StatusCode, bytes: Bytes) -> Answer {
+pub(crate) fn full(status: StatusCode, bytes: Bytes) -> Answer {
     let mut answer = Response::new(Full::new(bytes).map_err(|never| match never {}).boxed_unsync());
     *answer.status_mut() = status;
     answer
@@ -101,8 +101,19 @@ pub(super) fn describe(answer: &mut Answer, info: &VersionInfo) {
     set(answer, header::CONTENT_TYPE, content_type(info));
 }
 
+/// Sets the length of a response with stored bytes, and marks it as partial if it holds only a
+/// range of them: the first offset and the length, as the engine reports them.
+pub(crate) fn describe_range(answer: &mut Answer, size: u64, range: Option<(u64, u64)>) {
+    set(answer, header::CONTENT_LENGTH, range.map_or(size, |(_, len)| len));
+    set(answer, header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
+    if let Some((first, len)) = range {
+        *answer.status_mut() = StatusCode::PARTIAL_CONTENT;
+        set(answer, header::CONTENT_RANGE, format!("bytes {first}-{}/{size}", first + len - 1));
+    }
+}
+
 /// An answer with these bytes. The first piece is read now, so that damage there has a status.
-pub(super) async fn streamed(
+pub(crate) async fn streamed(
     mut pieces: impl futures::Stream<Item = Result<Bytes, ObjectError>> + Send + Unpin + 'static,
     len: u64,
 ) -> Result<Answer, Failure> {
@@ -169,13 +180,7 @@ impl Call<'_> {
             None => empty(StatusCode::OK),
         };
         describe(&mut answer, &info);
-        set(&mut answer, header::CONTENT_LENGTH, len);
-        set(&mut answer, header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
-        if let Some((first, len)) = range {
-            *answer.status_mut() = StatusCode::PARTIAL_CONTENT;
-            let range = format!("bytes {first}-{}/{}", first + len - 1, info.size);
-            set(&mut answer, header::CONTENT_RANGE, range);
-        }
+        describe_range(&mut answer, info.size, range);
         Ok(Some((answer, info)))
     }
 

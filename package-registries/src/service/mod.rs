@@ -19,7 +19,8 @@ use hyper::http::request::Parts;
 pub use self::address::{Mount, is_registry_path, redacted_path};
 pub use self::answer::Answer;
 pub(crate) use self::answer::{
-    Lifetime, empty, guard, json, only_reads, set, with_reason, with_type,
+    Lifetime, describe_range, empty, full, guard, json, only_reads, set, streamed, with_reason,
+    with_type,
 };
 pub(crate) use self::inbound::Inbound;
 pub(crate) use self::metadata::vary;
@@ -73,6 +74,12 @@ impl Call<'_> {
     /// The segments of the path. A slash at its end is an empty one.
     pub(crate) fn segments(&self) -> Vec<&str> {
         self.path.iter().map(String::as_str).collect()
+    }
+
+    /// The path below the repository as it was sent, without its leading slash.
+    pub(crate) fn encoded_path(&self) -> &str {
+        let skipped = if self.has_own_host { 1 } else { 3 };
+        self.head.uri.path().splitn(skipped + 1, '/').nth(skipped).unwrap_or_default()
     }
 
     /// The URL of the repository as this client reaches it, without a slash at the end.

@@ -1,0 +1,168 @@
+//! Decides whether a caller may run a route, and which packages the route may touch for them.
+//!
+//! The package comes from the path alone, normalized as the schema says, so neither a body nor
+//! another spelling of a name gets around a policy.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use coffer_access::action::{AdministerRepository, DeletePackage, PublishPackage, ReadPackage};
+use coffer_repo_schema::entity::FieldError;
+use coffer_repo_schema::value::Fields;
+use coffer_repo_schema::{Packages, PolicyAction, Route, Schema, ScopeId};
+
+use crate::failure::Failure;
+use crate::store::{Asker, Writer};
+
+/// The package on which a route is decided if its path names none.
+const ANY_PACKAGE: &str = "*";
+
+/// A caller's permission to run a route.
+pub(super) struct Grant<'r> {
+    asker: &'r Asker,
+    schema: &'r Schema,
+    route: &'r Route,
+    package: Option<String>,
+    /// The route is a listing that was admitted on entry to the repository. Its rows are filtered.
+    is_entry_only: bool,
+    saw_other_package: AtomicBool,
+}
+
+impl<'r> Grant<'r> {
+    pub(super) fn decide(
+        asker: &'r Asker,
+        schema: &'r Schema,
+        route: &'r Route,
+        path: &Fields,
+    ) -> Result<Self, Failure> {
+        let packages = schema.packages.as_ref();
+        let package = packages
+            .filter(|_| route.names_package)
+            .map(|packages| package_name(schema, packages, path).map_err(|it| invalid_field(&it)))
+            .transpose()?;
+        let only_reads =
+            |scope: &ScopeId| schema[*scope].policy_actions == [PolicyAction::ReadPackage];
+        let is_entry_only = route.is_listing
+            && packages.is_some()
+            && package.is_none()
+            && route.required.iter().all(|scopes| scopes.iter().any(only_reads));
+        let saw_other_package = AtomicBool::new(false);
+        let grant = Self { asker, schema, route, package, is_entry_only, saw_other_package };
+        if !is_entry_only {
+            grant.require_route(grant.resource())?;
+        }
+        Ok(grant)
+    }
+
+    /// The package that the path names.
+    pub(super) fn package(&self) -> Option<&str> {
+        self.package.as_deref()
+    }
+
+    /// Whether anything so far depended on a package other than the path's.
+    pub(super) fn saw_other_package(&self) -> bool {
+        self.saw_other_package.load(Ordering::Relaxed)
+    }
+
+    /// Requires one of `scopes`, in addition to what the route requires.
+    pub(super) fn require_scopes(&self, scopes: &[ScopeId]) -> Result<(), Failure> {
+        self.require_any(scopes, self.resource())
+    }
+
+    /// Requires the route's scopes on a package that a key or a value names.
+    pub(super) fn require_package(&self, package: &str) -> Result<(), Failure> {
+        if self.is_own(package) { Ok(()) } else { self.require_route(package) }
+    }
+
+    /// Whether a query may return a row of this package, or one that names no package.
+    pub(super) fn may_list(&self, package: Option<&str>) -> bool {
+        let holds_route = |package| {
+            let holds_any =
+                |scopes: &Vec<ScopeId>| scopes.iter().any(|it| self.holds(*it, package));
+            self.route.required.iter().all(holds_any)
+        };
+        match package {
+            Some(package) => self.is_own(package) || holds_route(package),
+            None => !self.is_entry_only || holds_route(ANY_PACKAGE),
+        }
+    }
+
+    /// Opens the repository for the route's writes. Each commit checks the permission again.
+    pub(super) fn writer(&self) -> Result<Writer, Failure> {
+        let (asker, package) = (self.asker, self.resource());
+        if self.route.is_ingest {
+            let objects = asker.shared.store.maintain_repository(&asker.repository)?;
+            return Ok(Writer::new(&asker.shared, objects, None));
+        }
+        let held = self.route.required.iter().flatten().filter(|it| self.holds(**it, package));
+        let actions = held.flat_map(|scope| &self.schema[*scope].policy_actions);
+        match actions.filter(|action| **action != PolicyAction::ReadPackage).min() {
+            Some(PolicyAction::DeletePackage) => asker.write(DeletePackage, Some(package)),
+            Some(PolicyAction::AdministerRepository) => asker.write(AdministerRepository, None),
+            _ => asker.write(PublishPackage, Some(package)),
+        }
+    }
+
+    fn resource(&self) -> &str {
+        self.package().unwrap_or(ANY_PACKAGE)
+    }
+
+    fn is_own(&self, package: &str) -> bool {
+        let is_own = self.package() == Some(package);
+        if !is_own {
+            self.saw_other_package.store(true, Ordering::Relaxed);
+        }
+        is_own
+    }
+
+    fn require_route(&self, package: &str) -> Result<(), Failure> {
+        self.route.required.iter().try_for_each(|scopes| self.require_any(scopes, package))
+    }
+
+    /// Only the first scope is asked for on the record, so that a caller who holds another one is
+    /// not counted as denied.
+    fn require_any(&self, scopes: &[ScopeId], package: &str) -> Result<(), Failure> {
+        let (first, others) = scopes.split_first().expect("a list of scopes is never empty");
+        if others.iter().any(|scope| self.holds(*scope, package)) {
+            return Ok(());
+        }
+        let (asker, package) = (self.asker, Some(package));
+        self.schema[*first].policy_actions.iter().try_for_each(|action| match action {
+            PolicyAction::ReadPackage => asker.authorize(ReadPackage, package).map(drop),
+            PolicyAction::PublishPackage => asker.authorize(PublishPackage, package).map(drop),
+            PolicyAction::DeletePackage => asker.authorize(DeletePackage, package).map(drop),
+            PolicyAction::AdministerRepository => {
+                asker.authorize(AdministerRepository, None).map(drop)
+            }
+        })
+    }
+
+    fn holds(&self, scope: ScopeId, package: &str) -> bool {
+        let (asker, package) = (self.asker, Some(package));
+        self.schema[scope].policy_actions.iter().all(|action| match action {
+            PolicyAction::ReadPackage => asker.may(ReadPackage, package),
+            PolicyAction::PublishPackage => asker.may(PublishPackage, package),
+            PolicyAction::DeletePackage => asker.may(DeletePackage, package),
+            PolicyAction::AdministerRepository => asker.may(AdministerRepository, None),
+        })
+    }
+}
+
+/// The error for a field that its entity rejects. It names no step, so that the same input gets the
+/// same response from every route.
+pub(super) fn invalid_field(error: &FieldError) -> Failure {
+    Failure::invalid(error.to_string()).coded("VALIDATION_ERROR")
+}
+
+fn package_name(schema: &Schema, packages: &Packages, path: &Fields) -> Result<String, FieldError> {
+    let entity = &schema[packages.entity].entity;
+    let mut name = String::new();
+    for (at, field) in packages.name_fields.iter().enumerate() {
+        let mut value = path.get(field).cloned().unwrap_or_default();
+        if let Some(field) = entity.field(field) {
+            field.normalize(&mut value)?;
+        }
+        name.push_str(if at == 0 { "" } else { "/" });
+        name.push_str(&value.to_text().unwrap_or_default());
+    }
+    Ok(name)
+}
