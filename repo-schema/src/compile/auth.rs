@@ -13,6 +13,8 @@ pub(super) const MAX_TAGS: usize = 16;
 pub(super) struct Auth {
     pub(super) scopes: Table<Scope>,
     pub(super) policies: Vec<TagPolicy>,
+    /// False if a policy failed to compile. What a route requires is then unknown.
+    pub(super) has_all_policies: bool,
 }
 
 pub(super) fn auth(root: &Node<'_>) -> Auth {
@@ -23,12 +25,11 @@ pub(super) fn auth(root: &Node<'_>) -> Auth {
     } else {
         default_scopes()
     };
-    let policies = Table::new("policy").of_items(
-        &node.list("policies", MAX_POLICIES),
-        "name",
-        |name, node| policy(name, node, &scopes),
-    );
-    Auth { scopes, policies: policies.items }
+    let listed = node.list("policies", MAX_POLICIES);
+    let policies = Table::new("policy")
+        .of_items(&listed, "name", |name, node| policy(name, node, &scopes))
+        .items;
+    Auth { scopes, has_all_policies: policies.len() == listed.len(), policies }
 }
 
 /// A list of scope names, any one of which suffices.
@@ -84,7 +85,7 @@ fn scope(name: String, node: &Node<'_>) -> Option<Scope> {
         let message =
             format!("the scope allows `{}`, but every reader would hold it", write.name());
         let remedy = "Add `coffer:PublishPackage`, or remove the write operations from `actions`";
-        node.at("policy_actions").reject(id::POLICY_ACTIONS, message, remedy);
+        return node.at("policy_actions").fail(id::POLICY_ACTIONS, message, remedy);
     }
     Some(Scope { name, description: node.description(), actions, policy_actions })
 }

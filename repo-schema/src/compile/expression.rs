@@ -49,7 +49,7 @@ pub(super) fn json_schema(node: &Node<'_>) -> Option<Arc<JsonSchema>> {
         let compiled = JsonSchema::compile(node.json);
         compiled
             .map_err(|error| {
-                node.below(&error.path).reject(id::JSON_SCHEMA, &error.message, error.remedy)
+                node.below(&error.path).reject(id::JSON_SCHEMA, &error.message, error.remedy);
             })
             .ok()
     };

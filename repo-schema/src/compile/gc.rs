@@ -43,7 +43,6 @@ pub(super) fn gc(root: &Node<'_>, documents: &Table<Document>, packages: Option<
         keep_last_n_versions: retention
             .get("keep_last_n_versions")
             .and_then(|count| count.number(1..=MAX_KEPT_VERSIONS)),
-        keep_tags_forever: true,
         schedule: sweep.get("schedule").and_then(|node| schedule(&node)),
         mark_blobs_by,
         grace: Duration::from_secs(grace),

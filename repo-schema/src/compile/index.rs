@@ -116,9 +116,8 @@ impl Compiler<'_> {
         if field == self.versions.field {
             return self.versions.order;
         }
-        let schemas = &self.storage.schemas;
-        let schema = document.schema_name.as_ref().and_then(|name| schemas.find(name));
-        let declared = schema.map(|at| &schemas.items[at].source["properties"][field]["type"]);
+        let schema = document.schema.as_ref();
+        let declared = schema.map(|schema| &schema.source()["properties"][field]["type"]);
         match declared.and_then(Json::as_str) {
             Some("integer" | "number") => Order::Number,
             _ => Order::Text,

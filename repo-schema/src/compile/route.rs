@@ -79,7 +79,9 @@ fn route(
         steps,
     };
     route.is_ingest = access::is_ingest(&route, &declared.auth.scopes.items);
-    access::check_route(&guarded, &route, &declared.auth.scopes.items);
+    if declared.auth.has_all_policies {
+        access::check_route(&guarded, &route, &declared.auth.scopes.items);
+    }
     Some(route)
 }
 

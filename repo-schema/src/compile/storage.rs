@@ -8,7 +8,7 @@ use crate::check::findings::quote;
 use crate::check::id;
 use crate::check::node::{Node, is_name};
 use crate::json_schema::JsonSchema;
-use crate::model::{BlobStore, Document, KvStore, KvStoreId, Limits, NamedSchema, PathPart};
+use crate::model::{BlobStore, Document, KvStore, KvStoreId, Limits, PathPart};
 use crate::template::{Part, Reference, Text};
 
 const MAX_STORES: usize = 16;
@@ -22,8 +22,14 @@ const DIGEST_DIGITS: usize = 64;
 pub(super) struct Storage {
     pub(super) blob_stores: Table<BlobStore>,
     pub(super) kv_stores: Table<KvStore>,
-    pub(super) schemas: Table<NamedSchema>,
+    schemas: Table<NamedSchema>,
     pub(super) documents: Table<Document>,
+}
+
+/// An entry of `storage.schemas`.
+struct NamedSchema {
+    name: String,
+    schema: Arc<JsonSchema>,
 }
 
 impl Storage {
@@ -52,7 +58,7 @@ pub(super) fn storage(root: &Node<'_>) -> Storage {
         node.at("schemas").entries(MAX_SCHEMAS),
         |name, node| {
             let schema = expression::json_schema(node)?;
-            Some(NamedSchema { name, schema, source: node.json.clone() })
+            Some(NamedSchema { name, schema })
         },
     );
     let documents = Table::new("document")

@@ -33,7 +33,7 @@ pub use settings::{
     RuntimeChecks, Versioning,
 };
 pub(crate) use storage::PathPart;
-pub use storage::{BlobStore, Document, Index, IndexKey, KvStore, NamedSchema, SortField};
+pub use storage::{BlobStore, Document, Index, IndexKey, KvStore, SortField};
 pub use upstream::{HealthCheck, Retry, SecretSource, Upstream, UpstreamAuth};
 
 use crate::entity::Entity;
@@ -54,8 +54,6 @@ pub struct Schema {
     pub blob_stores: Vec<BlobStore>,
     /// The key-value stores, sorted by name.
     pub kv_stores: Vec<KvStore>,
-    /// The JSON Schemas of `storage.schemas`, sorted by name.
-    pub json_schemas: Vec<NamedSchema>,
     /// The document types, sorted by name.
     pub documents: Vec<Document>,
     /// The indexes, sorted by name.
@@ -68,8 +66,6 @@ pub struct Schema {
     pub upstreams: Vec<Upstream>,
     /// The two caches.
     pub caching: Caching,
-    /// The operations that pipelines may use.
-    pub allowed_ops: Vec<OpKind>,
     /// The limits of one request.
     pub limits: Limits,
     /// The routes, in document order.

@@ -73,6 +73,7 @@ pub struct BlobCache {
 
 /// `ops.limits`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_field_names, reason = "named after the keys of the document")]
 pub struct Limits {
     /// The most steps in a pipeline.
     pub max_pipeline_ops: usize,
@@ -110,8 +111,6 @@ pub struct Gc {
     /// How many versions of a package are kept. `None` keeps all; `Some` implies that
     /// `Schema::packages` has a version index.
     pub keep_last_n_versions: Option<usize>,
-    /// Whether tagged versions are exempt from retention. Always true.
-    pub keep_tags_forever: bool,
     /// When sweeps run. `None` means only on request.
     pub schedule: Option<Schedule>,
     /// The members of documents that keep blobs alive, in every blob store. They are filled in

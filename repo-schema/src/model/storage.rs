@@ -57,17 +57,6 @@ pub struct KvStore {
     pub root: String,
 }
 
-/// An entry of `storage.schemas`.
-#[derive(Debug)]
-pub struct NamedSchema {
-    /// Its key in `storage.schemas`.
-    pub name: String,
-    /// The compiled JSON Schema.
-    pub schema: Arc<JsonSchema>,
-    /// The JSON Schema as written.
-    pub source: serde_json::Value,
-}
-
 /// An entry of `storage.documents`.
 #[derive(Debug)]
 pub struct Document {
