@@ -99,7 +99,8 @@ class Wire:
 class Store:
     """A store in a folder of its own. Its ports stay the same across restarts."""
 
-    def __init__(self, settings="", drives=1, drives_in=None):
+    def __init__(self, settings="", drives=1, drives_in=None, environment=None):
+        self.environment = environment or {}
         self.folder = tempfile.mkdtemp()
         self.drives = [f"{drives_in or self.folder}/drive-{number}" for number in range(drives)]
         self.port, self.management = free_port(), free_port()
@@ -119,6 +120,7 @@ class Store:
     def start(self):
         ports = ["--listen", self.host, "--management-listen", f"127.0.0.1:{self.management}"]
         keys = {"COFFER_ROOT_ACCESS_KEY": ROOT.access, "COFFER_ROOT_SECRET_KEY": ROOT.secret}
+        keys |= self.environment
         with open(f"{self.folder}/log", "ab") as log:
             command = [COFFER, "serve", *self.drives, *ports, "--log-format", "json"]
             self.process = subprocess.Popen(
@@ -277,10 +279,11 @@ class Case(unittest.TestCase):
     maxDiff = None
     SETTINGS = ""
     DRIVES, DRIVES_IN = 1, None
+    ENVIRONMENT = None
 
     @classmethod
     def setUpClass(cls):
-        cls.store = Store(cls.SETTINGS, cls.DRIVES, cls.DRIVES_IN)
+        cls.store = Store(cls.SETTINGS, cls.DRIVES, cls.DRIVES_IN, cls.ENVIRONMENT)
         cls.addClassCleanup(cls.store.remove)
 
     def setUp(self):

@@ -1,0 +1,246 @@
+//! The entries of all caches, with their expiry and eviction. It has no clock and no lock of its own.
+//!
+//! An entry counts twice: its `size` against the limit of its pool (one cache of one repository), and
+//! its `memory` against the limit of the server. Each limit evicts its least recently used entries.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use coffer_repo_schema::CacheKind;
+
+/// A hash that stands for a name.
+pub(super) type Id = u128;
+
+/// The field order makes the entries of a repository, and those of a package, a range.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Key {
+    pub(super) repository: Id,
+    pub(super) package: Id,
+    pub(super) entry: Id,
+}
+
+/// What a caller supplies about an entry.
+pub(super) struct Entry<V> {
+    pub(super) value: V,
+    pub(super) kind: CacheKind,
+    /// The size of the value, including the blobs that it refers to.
+    pub(super) size: u64,
+    pub(super) memory: u64,
+    pub(super) ttl: Duration,
+    /// Whether a hit restarts the TTL.
+    pub(super) is_renewed: bool,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Capacity {
+    pub(super) pool_size: u64,
+    pub(super) memory: u64,
+}
+
+/// The contents of one cache of one repository.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Usage {
+    pub(crate) entries: u64,
+    /// Including the blobs that the entries refer to.
+    pub(crate) bytes: u64,
+}
+
+struct Stored<V> {
+    entry: Entry<V>,
+    last_use: u64,
+    expires: Duration,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct PoolId {
+    repository: Id,
+    kind: CacheKind,
+}
+
+#[derive(Default)]
+struct Pool {
+    by_use: BTreeMap<u64, Key>,
+    size: u64,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Expiry {
+    time: Duration,
+    key: Key,
+}
+
+pub(super) struct Store<V> {
+    entries: BTreeMap<Key, Stored<V>>,
+    pools: BTreeMap<PoolId, Pool>,
+    by_use: BTreeMap<u64, Key>,
+    by_expiry: BTreeSet<Expiry>,
+    uses: u64,
+    memory: u64,
+}
+
+impl<V> Default for Store<V> {
+    fn default() -> Self {
+        let (entries, pools, by_use, by_expiry) = Default::default();
+        Self { entries, pools, by_use, by_expiry, uses: 0, memory: 0 }
+    }
+}
+
+impl<V: Clone> Store<V> {
+    pub(super) fn get(&mut self, key: Key, now: Duration) -> Option<V> {
+        let Stored { entry, expires, .. } = self.remove(key).filter(|it| now < it.expires)?;
+        let value = entry.value.clone();
+        let expires = if entry.is_renewed { now.saturating_add(entry.ttl) } else { expires };
+        self.link(key, entry, expires);
+        Some(value)
+    }
+
+    /// Replaces the entry at `key`. One that can never fit only removes the old one.
+    pub(super) fn put(&mut self, key: Key, entry: Entry<V>, capacity: Capacity, now: Duration) {
+        self.remove(key);
+        self.expire(now);
+        let (Some(pool_size), Some(memory)) =
+            (capacity.pool_size.checked_sub(entry.size), capacity.memory.checked_sub(entry.memory))
+        else {
+            return;
+        };
+        let pool = PoolId { repository: key.repository, kind: entry.kind };
+        while let Some(full) = self.pools.get(&pool).filter(|pool| pool.size > pool_size)
+            && let Some((_, &oldest)) = full.by_use.first_key_value()
+        {
+            self.remove(oldest);
+        }
+        while self.memory > memory
+            && let Some((_, &oldest)) = self.by_use.first_key_value()
+        {
+            self.remove(oldest);
+        }
+        let expires = now.saturating_add(entry.ttl);
+        self.link(key, entry, expires);
+    }
+
+    /// Removes the entries of a repository whose package is in this range.
+    pub(super) fn remove_packages(&mut self, repository: Id, packages: RangeInclusive<Id>) {
+        let first = Key { repository, package: *packages.start(), entry: Id::MIN };
+        let last = Key { repository, package: *packages.end(), entry: Id::MAX };
+        while let Some((&key, _)) = self.entries.range(first..=last).next() {
+            self.remove(key);
+        }
+    }
+
+    pub(super) fn expire(&mut self, now: Duration) {
+        while let Some(key) = self.by_expiry.first().filter(|it| it.time <= now).map(|it| it.key) {
+            self.remove(key);
+        }
+    }
+
+    pub(super) fn usage(&self, repository: Id, kind: CacheKind) -> Usage {
+        let usage = |pool: &Pool| Usage { entries: pool.by_use.len() as u64, bytes: pool.size };
+        self.pools.get(&PoolId { repository, kind }).map(usage).unwrap_or_default()
+    }
+
+    pub(super) fn memory(&self) -> u64 {
+        self.memory
+    }
+
+    fn link(&mut self, key: Key, entry: Entry<V>, expires: Duration) {
+        self.uses += 1;
+        let pool =
+            self.pools.entry(PoolId { repository: key.repository, kind: entry.kind }).or_default();
+        pool.by_use.insert(self.uses, key);
+        pool.size += entry.size;
+        self.by_use.insert(self.uses, key);
+        self.by_expiry.insert(Expiry { time: expires, key });
+        self.memory += entry.memory;
+        self.entries.insert(key, Stored { entry, last_use: self.uses, expires });
+    }
+
+    pub(super) fn discard(&mut self, key: Key) {
+        self.remove(key);
+    }
+
+    fn remove(&mut self, key: Key) -> Option<Stored<V>> {
+        let stored = self.entries.remove(&key)?;
+        let id = PoolId { repository: key.repository, kind: stored.entry.kind };
+        let pool = self.pools.get_mut(&id).expect("every entry is in its pool");
+        pool.by_use.remove(&stored.last_use);
+        pool.size -= stored.entry.size;
+        if pool.by_use.is_empty() {
+            self.pools.remove(&id);
+        }
+        self.by_use.remove(&stored.last_use);
+        self.by_expiry.remove(&Expiry { time: stored.expires, key });
+        self.memory -= stored.entry.memory;
+        Some(stored)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CAPACITY: Capacity = Capacity { pool_size: 30, memory: 4 };
+    const START: Duration = Duration::ZERO;
+
+    fn key(repository: Id, number: Id) -> Key {
+        Key { repository, package: number, entry: number }
+    }
+
+    fn entry() -> Entry<()> {
+        let ttl = Duration::from_secs(10);
+        Entry { value: (), kind: CacheKind::Response, size: 10, memory: 1, ttl, is_renewed: false }
+    }
+
+    fn filled(keys: &[Key]) -> Store<()> {
+        let mut store = Store::default();
+        for key in keys {
+            store.put(*key, entry(), CAPACITY, START);
+        }
+        store
+    }
+
+    fn keys(store: &Store<()>) -> Vec<Key> {
+        store.entries.keys().copied().collect()
+    }
+
+    #[test]
+    fn a_full_pool_evicts_its_own_least_recently_used_entry() {
+        let mut store = filled(&[key(2, 1), key(1, 1), key(1, 2), key(1, 3)]);
+        store.get(key(1, 1), START);
+        store.put(key(1, 4), entry(), CAPACITY, START);
+        assert_eq!(keys(&store), [key(1, 1), key(1, 3), key(1, 4), key(2, 1)]);
+        assert_eq!(store.usage(1, CacheKind::Response), Usage { entries: 3, bytes: 30 });
+    }
+
+    #[test]
+    fn the_memory_limit_evicts_across_repositories() {
+        let store = filled(&[key(1, 1), key(2, 1), key(3, 1), key(4, 1), key(5, 1)]);
+        assert_eq!(keys(&store), [key(2, 1), key(3, 1), key(4, 1), key(5, 1)]);
+    }
+
+    #[test]
+    fn an_entry_that_cannot_fit_evicts_only_the_one_that_it_replaces() {
+        let mut store = filled(&[key(1, 1), key(1, 2)]);
+        store.put(key(1, 1), Entry { size: 31, ..entry() }, CAPACITY, START);
+        store.put(key(1, 3), Entry { memory: 5, ..entry() }, CAPACITY, START);
+        assert_eq!(keys(&store), [key(1, 2)]);
+    }
+
+    #[test]
+    fn a_hit_restarts_the_ttl_only_of_a_renewed_entry() {
+        let mut store = filled(&[key(1, 1)]);
+        store.put(key(1, 2), Entry { is_renewed: true, ..entry() }, CAPACITY, START);
+        let mut hits = |at| [1, 2].map(|n| store.get(key(1, n), Duration::from_secs(at)).is_some());
+        assert_eq!([hits(9), hits(10), hits(20)], [[true, true], [false, true], [false, false]]);
+    }
+
+    #[test]
+    fn removed_and_expired_entries_leave_nothing_behind() {
+        let mut store = filled(&[key(1, 1), key(1, 2), key(2, 1)]);
+        store.remove_packages(1, 1..=1);
+        assert_eq!(keys(&store), [key(1, 2), key(2, 1)]);
+        store.expire(Duration::from_secs(10));
+        assert!(store.pools.is_empty() && store.by_use.is_empty() && store.by_expiry.is_empty());
+        assert_eq!(store.memory(), 0);
+    }
+}

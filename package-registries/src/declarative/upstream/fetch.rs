@@ -1,0 +1,191 @@
+//! Sends a request with retries, and streams its response.
+//!
+//! Only the wait for the response head is retried. Once a body has begun, its bytes may already be
+//! on their way to a client, so a failure ends the stream with an error.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+use coffer_access::{Follow, Repository};
+use coffer_connectors::guarded::{GuardedRequest, GuardedResponse};
+use coffer_repo_schema::{Retry, Schema, UpstreamId, is_forbidden_header};
+use futures::future::{self, Either};
+use futures::stream::{self, BoxStream};
+use hyper::header::HeaderName;
+use hyper::{HeaderMap, Method, StatusCode};
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::credentials::Secrets;
+use super::request::{self, Peer};
+use super::state::{OPEN_RESPONSES_MAX, RepositoryState, Upstreams};
+use crate::failure::{Failure, Kind};
+use crate::shared::Shared;
+
+/// Counts the proxy routes that a request has passed, so that repositories that are each other's
+/// upstream do not call each other without end.
+const HOPS: HeaderName = HeaderName::from_static("coffer-hops");
+const HOPS_MAX: u32 = 3;
+const BACKOFF_MAX: Duration = Duration::from_secs(10);
+/// A follower repeats the whole round instead.
+const NO_RETRY: Retry = Retry { max_attempts: 1, backoff: Duration::ZERO, exponential: false };
+
+/// One `proxy.fetch`.
+pub(crate) struct Fetch<'a> {
+    pub(crate) upstream: UpstreamId,
+    /// GET or HEAD.
+    pub(crate) method: Method,
+    /// Percent-encoded, with a leading slash and perhaps a query.
+    pub(crate) path: &'a str,
+    /// The headers of the request that is being served. None of them is forwarded.
+    pub(crate) request_headers: &'a HeaderMap,
+}
+
+/// A response of any status.
+pub(crate) struct Fetched {
+    pub(crate) status: StatusCode,
+    /// Without the headers that a route may not send, such as `Set-Cookie` and `Content-Length`.
+    pub(crate) headers: HeaderMap,
+    /// The declared length of the body.
+    pub(crate) length: Option<u64>,
+    /// Ends with an error if it is truncated or stalls. The reader has to limit its size.
+    pub(crate) body: BoxStream<'static, Result<Bytes, Failure>>,
+}
+
+/// Fails unless the schema enables `proxy.fetch`.
+pub(crate) fn require_proxy(schema: &Schema) -> Result<(), Failure> {
+    if schema.features.proxy_enabled {
+        return Ok(());
+    }
+    let message = "this repository does not fetch from upstreams: features.proxy_enabled is false";
+    Err(Failure::not_found(message).coded("PROXY_DISABLED"))
+}
+
+/// Fetches a path from an upstream of the schema.
+pub(crate) async fn fetch(
+    shared: &Shared,
+    repository: &Repository,
+    schema: &Schema,
+    fetch: Fetch<'_>,
+) -> Result<Fetched, Failure> {
+    require_proxy(schema)?;
+    let upstream = &schema[fetch.upstream];
+    let peer = Peer::upstream(upstream);
+    let hops = hops(fetch.request_headers);
+    if hops >= HOPS_MAX {
+        // Not a 502, which each proxy before this one would retry.
+        let message = format!("the request has passed {HOPS_MAX} proxy routes: look for a loop");
+        return Err(Failure::new(Kind::Unprocessable, message).coded("UPSTREAM_LOOP"));
+    }
+    let slot = slot(shared, repository, upstream.connect_timeout + upstream.read_timeout).await?;
+    let connections = shared.access.connections(repository);
+    let secrets = Secrets { connections: &connections, environment: shared.config.environment };
+    let mut request = request::to_upstream(&secrets, upstream, fetch.path)?;
+    request.method = fetch.method;
+    request.headers.insert(HOPS, (hops + 1).into());
+    let response = send(shared, &request, upstream.retry, &peer).await?;
+    Ok(Fetched::new(response, peer, Some(slot)))
+}
+
+/// Gets a path below the URL of the repository that this one follows, in one attempt.
+pub(crate) async fn fetch_source(
+    shared: &Shared,
+    repository: &Repository,
+    follow: &Follow,
+    path: &str,
+) -> Result<Fetched, Failure> {
+    let request = request::to_source(&shared.access.connections(repository), follow, path)?;
+    let peer = Peer::source();
+    let response = send(shared, &request, NO_RETRY, &peer).await?;
+    Ok(Fetched::new(response, peer, None))
+}
+
+fn hops(headers: &HeaderMap) -> u32 {
+    headers.get(HOPS).and_then(|hops| hops.to_str().ok()?.parse().ok()).unwrap_or(0)
+}
+
+async fn slot(
+    shared: &Shared,
+    repository: &Repository,
+    timeout: Duration,
+) -> Result<OwnedSemaphorePermit, Failure> {
+    let slots = Arc::clone(&RepositoryState::of(shared, repository).slots);
+    let timer = shared.config.world.runtime.sleep(timeout);
+    if let Either::Left((Ok(slot), _)) = future::select(pin!(slots.acquire_owned()), timer).await {
+        return Ok(slot);
+    }
+    let message = format!("{OPEN_RESPONSES_MAX} upstream requests are in progress: try again");
+    Err(Failure::new(Kind::Unavailable, message).coded("UPSTREAM_BUSY"))
+}
+
+/// The last response is returned whatever its status, because the pipeline decides what it means.
+async fn send(
+    shared: &Shared,
+    request: &GuardedRequest,
+    retry: Retry,
+    peer: &Peer,
+) -> Result<GuardedResponse, Failure> {
+    let upstreams = shared.state::<Upstreams>();
+    let mut attempts = 0;
+    loop {
+        attempts += 1;
+        upstreams.requests.fetch_add(1, Ordering::Relaxed);
+        let result = upstreams.client.send(request).await;
+        let is_transient = match &result {
+            Ok(response) => matches!(response.status().as_u16(), 408 | 429 | 500 | 502..=504),
+            Err(error) => error.is_transient(),
+        };
+        if is_transient || result.is_err() {
+            upstreams.failures.fetch_add(1, Ordering::Relaxed);
+        }
+        if !is_transient || attempts >= retry.max_attempts {
+            return result.map_err(|error| peer.request_failure(&error, attempts));
+        }
+        drop(result);
+        shared.config.world.runtime.sleep(backoff(retry, attempts)).await;
+    }
+}
+
+/// The pause after this many attempts.
+fn backoff(retry: Retry, attempts: u32) -> Duration {
+    let factor = if retry.exponential { 2_u32.saturating_pow(attempts - 1) } else { 1 };
+    retry.backoff.saturating_mul(factor).min(BACKOFF_MAX)
+}
+
+/// A body that is being read. It keeps its slot until it ends or is dropped.
+struct OpenBody {
+    response: GuardedResponse,
+    peer: Peer,
+    _slot: Option<OwnedSemaphorePermit>,
+}
+
+impl Fetched {
+    fn new(response: GuardedResponse, peer: Peer, slot: Option<OwnedSemaphorePermit>) -> Self {
+        let allowed =
+            response.headers().iter().filter(|(name, _)| !is_forbidden_header(name.as_str()));
+        let headers = allowed.map(|(name, value)| (name.clone(), value.clone())).collect();
+        let (status, length) = (response.status(), response.length());
+        let body = stream::try_unfold(OpenBody { response, peer, _slot: slot }, |mut open| async {
+            let chunk = open.response.chunk().await.map_err(|error| open.peer.failure(error))?;
+            Ok(chunk.map(|chunk| (chunk, open)))
+        });
+        Self { status, headers, length, body: Box::pin(body) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_backoff_doubles_up_to_its_limit() {
+        let pauses = |exponential| {
+            let retry = Retry { max_attempts: 5, backoff: Duration::from_secs(2), exponential };
+            [1, 2, 3, 4].map(|attempts| backoff(retry, attempts).as_secs())
+        };
+        assert_eq!(pauses(true), [2, 4, 8, 10]);
+        assert_eq!(pauses(false), [2; 4]);
+    }
+}

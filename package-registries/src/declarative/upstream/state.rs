@@ -1,0 +1,85 @@
+//! What the server keeps in memory about upstreams: the client, counters, and for each repository
+//! its request slots and the results of its health checks.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use coffer_access::{Repository, RepositoryConnections};
+use coffer_connectors::guarded::GuardedClient;
+use coffer_storage_engine::object::ETag;
+use coffer_types::{RepositoryName, Timestamp};
+use tokio::sync::Semaphore;
+
+use crate::shared::Shared;
+
+/// The most upstream responses that a repository may have open. Each takes a socket.
+pub(super) const OPEN_RESPONSES_MAX: usize = 64;
+
+#[derive(Default)]
+pub(crate) struct Upstreams {
+    /// Attempts by pipelines and followers. Health checks are not counted.
+    pub(crate) requests: AtomicU64,
+    /// Attempts that ended without a response, or with a status that is retried.
+    pub(crate) failures: AtomicU64,
+    pub(super) client: Arc<GuardedClient>,
+    repositories: Mutex<BTreeMap<RepositoryName, Arc<RepositoryState>>>,
+}
+
+pub(super) struct RepositoryState {
+    created: Timestamp,
+    pub(super) slots: Arc<Semaphore>,
+    checks: Mutex<Option<Checks>>,
+}
+
+/// The health checks of one schema with one set of connections. A change of either starts over.
+pub(super) struct Checks {
+    pub(super) schema_etag: ETag,
+    pub(super) connections: Arc<RepositoryConnections>,
+    /// In the order of the schema's upstreams.
+    pub(super) upstreams: Vec<Arc<Mutex<Check>>>,
+}
+
+#[derive(Default)]
+pub(super) struct Check {
+    /// On the monotonic clock.
+    pub(super) due: Duration,
+    pub(super) is_running: bool,
+    pub(super) last: Option<Health>,
+}
+
+/// The result of a health check.
+#[derive(Clone, Debug)]
+pub(crate) struct Health {
+    pub(crate) checked_at: Timestamp,
+    /// Why the upstream is down; `None` if it is up.
+    pub(crate) problem: Option<String>,
+}
+
+impl RepositoryState {
+    pub(super) fn of(shared: &Shared, repository: &Repository) -> Arc<Self> {
+        let mut all = lock(&shared.state::<Upstreams>().repositories);
+        if let Some(state) = all.get(&repository.name).filter(|it| it.created == repository.created)
+        {
+            return Arc::clone(state);
+        }
+        // The map grows only here, so this is enough to keep deleted repositories from piling up.
+        all.retain(|name, _| shared.access.repository(name.as_str()).is_some());
+        let state = Arc::new(Self {
+            created: repository.created,
+            slots: Arc::new(Semaphore::new(OPEN_RESPONSES_MAX)),
+            checks: Mutex::default(),
+        });
+        all.insert(repository.name.clone(), Arc::clone(&state));
+        state
+    }
+
+    pub(super) fn checks(&self) -> MutexGuard<'_, Option<Checks>> {
+        lock(&self.checks)
+    }
+}
+
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
