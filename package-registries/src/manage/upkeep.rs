@@ -1,5 +1,7 @@
 //! Removing what has expired. Each commit that leaves something for later leaves a note under that
-//! time, so a round reads only the notes that are due.
+//! time, so a round reads only the notes that are due. Declarative repositories have work of their own.
+
+mod declarative;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,8 +17,13 @@ use crate::store::{Due, Writer};
 const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_mins(1));
 
 impl Registries {
-    /// Removes what is due, again and again. It can be dropped at any moment.
+    /// Does the background work of all repositories. It can be dropped at any moment.
     pub async fn keep_up(self) {
+        futures::future::join(self.expire(), declarative::supervise(&self.shared)).await;
+    }
+
+    /// Removes what is due, again and again.
+    async fn expire(&self) {
         let config = &self.shared.config;
         let pause = (config.keep_deleted.min(config.keep_unused) / 4).clamp(PAUSE.0, PAUSE.1);
         loop {

@@ -1,0 +1,57 @@
+//! The stored report of the last sweep, from which the time of the next one follows.
+
+use serde::{Deserialize, Serialize};
+
+use super::report::{SweepReport, SweepStatus};
+use crate::declarative::loaded::Loaded;
+use crate::failure::{Failure, Kind};
+use crate::json;
+use crate::store::{Reader, Stored, Writer};
+
+const PATH: &str = ".coffer/declarative/upkeep/sweep";
+const FORMAT: u32 = 1;
+
+#[derive(Serialize, Deserialize)]
+struct Record {
+    format: u32,
+    report: SweepReport,
+}
+
+/// The last sweep and the next one. A sweep that was missed while the server was down is due now.
+pub(crate) async fn status(reader: &Reader, loaded: &Loaded) -> Result<SweepStatus, Failure> {
+    let record = reader.json::<Record>(PATH).await?.map(|(record, _)| record);
+    if record.as_ref().is_some_and(|record| record.format > FORMAT) {
+        let message = "a newer version of Coffer has swept this repository: use that one";
+        return Err(Failure::new(Kind::Internal, message));
+    }
+    let last = record.map(|record| record.report);
+    // Occurrences before a schema was loaded do not count, or loading one could start a sweep.
+    let since = last.as_ref().map_or(loaded.stored_at, |last| last.time.max(loaded.stored_at));
+    let gc = &loaded.schema.gc;
+    let next = gc.schedule.as_ref().filter(|_| gc.enabled).and_then(|it| it.next_after(since));
+    Ok(SweepStatus { last, next })
+}
+
+pub(super) async fn store(writer: &Writer, report: &SweepReport) -> Result<(), Failure> {
+    let record = Record { format: FORMAT, report: report.clone() };
+    let mut commit = writer.begin();
+    commit.put_bytes(Stored::json(PATH), json::bytes(&record)).await?;
+    let (versions, blobs) = (report.versions.to_string(), report.blobs.to_string());
+    commit.finish(&[("swept versions", &versions), ("swept blobs", &blobs)]).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn golden_bytes() {
+        let golden = concat!(
+            r#"{"format":1,"report":{"time":1767322800000,"dryRun":false,"#,
+            r#""versions":1,"listed":[{"package":"a/b","version":"1.0.0","variant":"any"}],"#,
+            r#""blobs":2,"bytes":30,"blobsInGrace":4,"problems":[]}}"#
+        );
+        let record: Record = serde_json::from_str(golden).expect("readable");
+        assert_eq!(serde_json::to_string(&record).expect("writable"), golden);
+    }
+}

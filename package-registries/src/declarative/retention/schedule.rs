@@ -1,0 +1,47 @@
+//! Starts the sweeps of one repository when its schedule says so.
+
+use std::time::Duration;
+
+use coffer_storage_engine::object::ETag;
+use coffer_types::Timestamp;
+
+use super::record;
+use super::sweep::sweep;
+use crate::declarative::loaded::Loaded;
+use crate::failure::Failure;
+use crate::store::Writer;
+
+/// The pause after a failed sweep, unless the schema is replaced.
+const RETRY_PAUSE: Duration = Duration::from_mins(5);
+
+/// Remembers when the next sweep is due, so that most calls read nothing.
+#[derive(Default)]
+pub(crate) struct Scheduler {
+    /// The ETag of the schema for which `due` holds.
+    schema: Option<ETag>,
+    due: Option<Timestamp>,
+}
+
+impl Scheduler {
+    /// Sweeps if a sweep is due. Call it often.
+    pub(crate) async fn poll(&mut self, writer: &Writer, loaded: &Loaded) -> Result<(), Failure> {
+        let now = writer.shared.now();
+        if self.schema.as_ref() == Some(&loaded.etag) && self.due.is_none_or(|due| due > now) {
+            return Ok(());
+        }
+        *self = Self { schema: Some(loaded.etag.clone()), due: Some(now.plus(RETRY_PAUSE)) };
+        let mut next = record::status(writer, loaded).await?.next;
+        if next.is_some_and(|next| next <= now) {
+            let report = sweep(writer, loaded, false).await?;
+            let (versions, blobs, problems) =
+                (report.versions, report.blobs, report.problems.len());
+            if versions > 0 || blobs > 0 || problems > 0 {
+                let repository = writer.repository().name.as_str();
+                tracing::info!(repository, versions, blobs, problems, "swept a repository");
+            }
+            next = record::status(writer, loaded).await?.next;
+        }
+        self.due = next;
+        Ok(())
+    }
+}

@@ -1,0 +1,157 @@
+//! Retention: deletes the versions of each package that are beyond `keep_last_n_versions`.
+//!
+//! All variants of a version count as one and are kept together. Besides the highest versions,
+//! tagged ones and the highest release are kept, so that prereleases cannot push out `latest`.
+
+use std::collections::BTreeSet;
+
+use super::report::{SweepReport, SweptVersion};
+use crate::declarative::data::View;
+use crate::declarative::data::packages::{self, Version};
+use crate::declarative::loaded::Loaded;
+use crate::failure::{Failure, Kind};
+use crate::store::Writer;
+
+const PAGE: usize = 200;
+
+/// The keys of the version documents that a dry run would have deleted. Empty after a real run.
+pub(super) type Pending = BTreeSet<String>;
+
+/// Decides about the versions of one package, from the highest to the lowest.
+struct Rule {
+    places_left: usize,
+    has_release: bool,
+}
+
+impl Rule {
+    fn keeps(&mut self, is_prerelease: bool, is_tagged: bool) -> bool {
+        let is_recent = self.places_left > 0;
+        let is_highest_release = !is_prerelease && !self.has_release;
+        self.places_left = self.places_left.saturating_sub(1);
+        self.has_release |= !is_prerelease;
+        is_recent || is_highest_release || is_tagged
+    }
+}
+
+/// One variant of a version. Unlike `Version`, it does not hold the document.
+struct Variant {
+    key: String,
+    name: Option<String>,
+}
+
+/// All variants of one version.
+struct Group {
+    version: String,
+    is_prerelease: bool,
+    variants: Vec<Variant>,
+}
+
+struct Retention<'a> {
+    writer: &'a Writer,
+    loaded: &'a Loaded,
+    report: &'a mut SweepReport,
+    pending: Pending,
+}
+
+pub(super) async fn apply_retention(
+    writer: &Writer,
+    loaded: &Loaded,
+    report: &mut SweepReport,
+) -> Result<Pending, Failure> {
+    let Some(keep) = loaded.schema.gc.keep_last_n_versions else { return Ok(Pending::new()) };
+    let mut retention = Retention { writer, loaded, report, pending: Pending::new() };
+    let mut after = None;
+    loop {
+        let page = packages::names(writer, after.as_deref(), PAGE).await?;
+        for package in &page.paths {
+            retention.trim(package, keep).await?;
+        }
+        after = page.next;
+        if after.is_none() {
+            return Ok(retention.pending);
+        }
+    }
+}
+
+impl Retention<'_> {
+    async fn trim(&mut self, package: &str, keep: usize) -> Result<(), Failure> {
+        let view = View::new(self.writer, self.loaded);
+        let tags = packages::tags(view, package).await?;
+        let tagged: BTreeSet<String> = tags.into_iter().map(|tag| tag.target).collect();
+        let mut rule = Rule { places_left: keep, has_release: false };
+        let (mut groups, mut after) = (Vec::new(), None);
+        loop {
+            let page = packages::versions(view, package, after.as_deref(), PAGE).await?;
+            after = page.next;
+            for version in page.versions {
+                add_to_group(&mut groups, version);
+            }
+            // The variants of the last version may continue on the next page.
+            let unfinished = groups.pop_if(|_| after.is_some());
+            for group in std::mem::replace(&mut groups, Vec::from_iter(unfinished)) {
+                let is_tagged = group.variants.iter().any(|variant| tagged.contains(&variant.key));
+                if !rule.keeps(group.is_prerelease, is_tagged) {
+                    self.delete(package, group).await?;
+                }
+            }
+            tokio::task::yield_now().await;
+            if after.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn delete(&mut self, package: &str, group: Group) -> Result<(), Failure> {
+        for Variant { key, name } in group.variants {
+            if self.report.dry_run {
+                self.pending.insert(key);
+            } else if let Err(failure) =
+                packages::delete_version(self.writer, self.loaded, &key).await
+            {
+                match (failure.kind, failure.code) {
+                    // It was tagged, or has become the latest, since it was listed.
+                    (_, Some("VERSION_TAGGED" | "LATEST_MONOTONIC")) => return Ok(()),
+                    (Kind::NotFound, _) => {}
+                    // These concern one version, such as an event that its schema rejects.
+                    (Kind::Invalid | Kind::Unprocessable | Kind::TooLarge, _) => {
+                        self.report.add_problem(format!("{key} was not deleted: {failure}"));
+                    }
+                    _ => return Err(failure),
+                }
+                continue;
+            }
+            let (package, version) = (package.to_owned(), group.version.clone());
+            self.report.add_version(SweptVersion { package, version, variant: name });
+        }
+        Ok(())
+    }
+}
+
+fn add_to_group(groups: &mut Vec<Group>, found: Version) {
+    let Version { key, version, variant, is_prerelease, .. } = found;
+    let variant = Variant { key, name: Some(variant).filter(|name| !name.is_empty()) };
+    match groups.last_mut() {
+        Some(group) if group.version == version => group.variants.push(variant),
+        _ => groups.push(Group { version, is_prerelease, variants: vec![variant] }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Versions from the highest: `p` is a prerelease, `r` a release, and capitals are tagged.
+    fn kept(keep: usize, versions: &str) -> String {
+        let mut rule = Rule { places_left: keep, has_release: false };
+        let mut keeps = |it: char| rule.keeps(it.eq_ignore_ascii_case(&'p'), it.is_uppercase());
+        versions.chars().map(|it| if keeps(it) { it } else { '-' }).collect()
+    }
+
+    #[test]
+    fn the_highest_the_tagged_and_the_highest_release_are_kept() {
+        assert_eq!(kept(2, "rrrRr"), "rr-R-");
+        assert_eq!(kept(2, "RRrr"), "RR--");
+        assert_eq!(kept(2, "ppprrP"), "pp-r-P");
+        assert_eq!(kept(1, "rpr"), "r--");
+    }
+}
