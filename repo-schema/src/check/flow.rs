@@ -4,7 +4,7 @@
 //! pipeline runs.
 
 use super::findings::quote;
-use super::node::{Node, suggest};
+use super::node::Node;
 use super::{id, usage};
 use crate::model::{Category, Op, OpKind, RuntimeChecks, Step};
 use crate::template::{Accessor, Reference, Source};
@@ -102,13 +102,13 @@ impl Known<'_> {
         };
         let has_member = |members: &[&str]| match reference.path.first() {
             Some(Accessor::Member(name)) if !members.contains(&name.as_str()) => {
-                fail("does not exist", &suggest(name, members).unwrap_or_default())
+                fail("does not exist", &args.suggest(name, members).unwrap_or_default())
             }
             _ => Some(()),
         };
         match &reference.source {
             Source::Variable(name) if !self.variables.contains(&name.as_str()) => {
-                let remedy = suggest(name, &self.variables);
+                let remedy = args.suggest(name, &self.variables);
                 let remedy =
                     remedy.as_deref().unwrap_or("Set it with the `out` of an earlier step");
                 fail("is not set by an earlier step", remedy)

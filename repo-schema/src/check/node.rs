@@ -45,7 +45,9 @@ impl<'a> Node<'a> {
     }
 
     pub(crate) fn reject(&self, check: &str, message: impl Display, remedy: impl Display) {
-        self.findings.reject(self.problem(check, &message, &remedy));
+        if !self.findings.is_full(self.category) {
+            self.findings.reject(self.problem(check, &message, &remedy));
+        }
     }
 
     /// Like `reject`, for use as a return value.
@@ -71,6 +73,19 @@ impl<'a> Node<'a> {
             message: message.to_string(),
             remedy: remedy.to_string(),
         }
+    }
+
+    /// The remedy for a `word` that is not among the `known` ones, unless there are none.
+    pub(crate) fn suggest(&self, word: &str, known: &[&str]) -> Option<String> {
+        // Edit distances are slow enough to matter for a document that is all mistakes.
+        if known.is_empty() || self.findings.is_full(self.category) {
+            return None;
+        }
+        let similar = (word.len() <= MAX_NAME_BYTES).then(|| nearest(word, known.iter().copied()));
+        Some(match similar.flatten() {
+            Some(similar) => format!("Change it to {}", quote(similar)),
+            None => format!("Use one of {}", quote_all(known)),
+        })
     }
 
     fn wrong_type<T>(&self, expected: &str) -> Option<T> {
@@ -131,7 +146,7 @@ impl<'a> Node<'a> {
         let is_known = |key: &str| known.contains(&key) || ANNOTATIONS.contains(&key);
         for key in members.keys().filter(|key| !is_known(key)) {
             let message = format!("{} is not a known key here", quote(key));
-            let remedy = suggest(key, known).unwrap_or_else(|| "Remove it".to_owned());
+            let remedy = self.suggest(key, known).unwrap_or_else(|| "Remove it".to_owned());
             self.at(key).reject(id::UNKNOWN_KEY, message, remedy);
         }
         Some(self.clone())
@@ -223,7 +238,12 @@ impl<'a> Node<'a> {
         let number = self.json.as_u64().and_then(|number| T::try_from(number).ok());
         number.filter(|number| range.contains(number)).or_else(|| {
             let remedy = format!("Use a whole number from {} to {}", range.start(), range.end());
-            self.fail(check, format!("{} is out of range", self.json), remedy)
+            let fault = if self.json.is_f64() {
+                "is not written as a whole number"
+            } else {
+                "is out of range"
+            };
+            self.fail(check, format!("{} {fault}", self.json), remedy)
         })
     }
 
@@ -332,17 +352,6 @@ impl<'a> Node<'a> {
 pub(crate) fn all<T>(items: impl Iterator<Item = Option<T>>) -> Option<Vec<T>> {
     let items: Vec<Option<T>> = items.collect();
     items.into_iter().collect()
-}
-
-/// The remedy for a `word` that is not among the `known` ones, unless there are none.
-pub(crate) fn suggest(word: &str, known: &[&str]) -> Option<String> {
-    // The edit distance takes time in proportion to the word's length.
-    let similar = (word.len() <= MAX_NAME_BYTES).then(|| nearest(word, known.iter().copied()));
-    match similar.flatten() {
-        Some(similar) => Some(format!("Change it to {}", quote(similar))),
-        None if known.is_empty() => None,
-        None => Some(format!("Use one of {}", quote_all(known))),
-    }
 }
 
 /// How a JSON path selects the member `key`.

@@ -4,7 +4,7 @@ use super::expression::template;
 use super::table::Table;
 use crate::check::findings::{quote, quote_all};
 use crate::check::id;
-use crate::check::node::{Node, all, suggest};
+use crate::check::node::{Node, all};
 use crate::model::{Index, IndexId, IndexKey, KeyField, Op};
 use crate::sort_key::Direction;
 use crate::template::Template;
@@ -57,7 +57,7 @@ pub(super) fn upsert(args: &Node<'_>, indexes: &Table<Index>) -> Option<Op> {
     known.dedup();
     if let Some(unknown) = key.iter().find(|field| !known.contains(&field.name.as_str())) {
         let message = format!("{} is not a field of the index", quote(&unknown.name));
-        let remedy = suggest(&unknown.name, &known).unwrap_or_default();
+        let remedy = args.suggest(&unknown.name, &known).unwrap_or_default();
         return args.at("key").at(&unknown.name).fail(id::INDEX_FIELDS, message, remedy);
     }
     // The members of a value that is a reference are known only at run time.
@@ -105,7 +105,7 @@ fn key_named(node: &Node<'_>, index: &Index) -> Option<usize> {
     let names: Vec<&str> = index.keys.iter().map(|key| key.name.as_str()).collect();
     names.iter().position(|other| *other == name).or_else(|| {
         let message = format!("the index has no key {}", quote(name));
-        node.fail(id::UNKNOWN_REFERENCE, message, suggest(name, &names).unwrap_or_default())
+        node.fail(id::UNKNOWN_REFERENCE, message, node.suggest(name, &names).unwrap_or_default())
     })
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::index::{ORDERS, order_name};
 use crate::check::findings::quote;
 use crate::check::id;
-use crate::check::node::{Node, is_header_name, suggest};
+use crate::check::node::{Node, is_header_name};
 use crate::model::{
     BlobCache, Caching, Features, LatestPolicy, Limits, OpKind, ResponseCache, Versioning,
 };
@@ -108,7 +108,7 @@ pub(super) fn ops(root: &Node<'_>) -> Ops {
 pub(super) fn op_kind(node: &Node<'_>) -> Option<OpKind> {
     let name = node.string()?;
     OpKind::from_name(name).or_else(|| {
-        let remedy = suggest(name, &OpKind::ALL.map(OpKind::name)).unwrap_or_default();
+        let remedy = node.suggest(name, &OpKind::ALL.map(OpKind::name)).unwrap_or_default();
         node.fail(id::ALLOWED_OPS, format!("there is no operation {}", quote(name)), remedy)
     })
 }

@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 
 use crate::check::findings::quote;
 use crate::check::id;
-use crate::check::node::{Entry, Node, suggest};
+use crate::check::node::{Entry, Node};
 
 /// Remembers the names of items that failed to compile, so that one mistake is reported once, and
 /// not again at each reference.
@@ -110,7 +110,8 @@ impl<T> Table<T> {
             return slot.position;
         }
         let names: Vec<&str> = self.slots.iter().map(|slot| slot.name.as_str()).collect();
-        let remedy = suggest(name, &names).unwrap_or_else(|| format!("Declare the {}", self.noun));
+        let remedy =
+            node.suggest(name, &names).unwrap_or_else(|| format!("Declare the {}", self.noun));
         node.fail(self.unknown_check, format!("there is no {} {}", self.noun, quote(name)), remedy)
     }
 }
