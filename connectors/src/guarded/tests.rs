@@ -9,7 +9,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
 use super::*;
-use crate::http::HttpError;
+use crate::http::{Distrust, HttpError};
 
 const OK: &str = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
@@ -171,4 +171,37 @@ async fn resolving_counts_against_the_connect_timeout() {
     request.timeouts.connect = Duration::from_millis(20);
     let expected = GuardedError::ConnectTimeout(request.timeouts.connect);
     assert_eq!(body(&client, &request).await, Err(expected));
+}
+
+/// Serves `connections` connections over TLS, and returns its port and a trust in its certificate.
+fn start_tls_mock(name: &str, connections: usize) -> (u16, Trust) {
+    use std::io::{Read, Write};
+    let made = rcgen::generate_simple_self_signed([name.to_owned()]).expect("a certificate");
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, made.cert.pem()).expect("written");
+    let key = rustls::pki_types::PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
+    let config = rustls::ServerConfig::builder().with_no_client_auth();
+    let config = config.with_single_cert(vec![made.cert.der().clone()], key.into());
+    let config = Arc::new(config.expect("its own key"));
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let port = listener.local_addr().expect("bound").port();
+    std::thread::spawn(move || {
+        for socket in listener.incoming().flatten().take(connections) {
+            let connection = rustls::ServerConnection::new(Arc::clone(&config)).expect("valid");
+            let mut stream = rustls::StreamOwned::new(connection, socket);
+            // A client that rejects the certificate ends the handshake.
+            let _ = stream.read(&mut [0; 1024]).and_then(|_| stream.write_all(OK.as_bytes()));
+        }
+    });
+    (port, Trust::file(file.path()).expect("a certificate"))
+}
+
+#[tokio::test]
+async fn a_certificate_must_name_the_host_of_the_url() {
+    let (port, trust) = start_tls_mock("mock.localhost", 2);
+    let client = GuardedClient { trust: trust.into(), ..client() };
+    let to = |host| request(&format!("https://{host}:{port}/"), Reach::Private);
+    assert_eq!(body(&client, &to("mock.localhost")).await, Ok(b"ok".to_vec()));
+    let rejected = HttpError::Untrusted(Distrust::OtherName);
+    assert_eq!(body(&client, &to("other.localhost")).await, Err(rejected.into()));
 }

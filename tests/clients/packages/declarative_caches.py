@@ -6,7 +6,7 @@ import threading
 import time
 import unittest
 
-from declarative import DeclarativeCase, Repository, policy, respond, route, step
+from declarative import DeclarativeCase, Repository, policy, respond, route, sha256, step
 from mock_upstream import MockUpstream, reply
 from store import ROOT, until
 
@@ -115,6 +115,16 @@ class Caches(DeclarativeCase):
         repository.offer("d", "x" * 1000)
         repository.offer("e", "x" * 1200)
         self.assertEqual([entry for entry in "abcde" if repository.cached(entry)], ["a", "c", "d"])
+
+    def test_g65_a_blob_counts_with_its_size(self):
+        blob = step("blob.get", store="primary", digest="$q.value", out="blob")
+        routes = [memo(blob, value={"body": "$blob"})]
+        routes[0]["pipeline"][5]["args"]["body"] = {"value": "$cached.body.size"}
+        repository = self.memo(*routes, response={"max_entry_bytes": 2000})
+        for size, expected in [(1000, 1000), (2000, None)]:
+            repository.publish(f"acme/tool/{size}.0.0/linux", bytes(size)).expect(201)
+            repository.offer(size, sha256(bytes(size)))
+            self.assertEqual(repository.cached(size), expected)
 
     def test_g65_a_disabled_cache_always_misses(self):
         repository = self.memo(response={"enabled": False})

@@ -14,7 +14,7 @@ import unittest
 
 from declarative import DeclarativeCase, Repository, respond, route, sha256, step
 from mock_upstream import MockUpstream, hang, in_turn, redirect, reply
-from store import ROOT, until
+from store import ROOT, Key, until
 
 ARTIFACT = "acme/tool/1.0.0/linux"
 PROXY = f"/v1/proxy/{ARTIFACT}/blob"
@@ -23,6 +23,8 @@ SECRET = "a-secret-for-the-upstream"
 BEARER = {"mode": "bearer_token", "token_secret": "token"}
 FROM_VARIABLE = {"mode": "bearer_token", "token_env": "UPSTREAM_TOKEN"}
 SHORT = {"connect": 300, "read": 300}
+UNFINISHED = reply(body=b"start", headers={"Content-Length": 1 << 20})
+OTHER = Key("OTHERACCOUNTSKEY", "secret-of-the-other-account")
 VARIABLES = {"UPSTREAM_TOKEN": SECRET}
 
 
@@ -168,38 +170,49 @@ class Fetching(UpstreamCase):
         self.assertEqual((repository.get("/status").json(), len(mock.seen)), (500, 4))
 
     def test_a_bad_response_is_an_error_and_stores_nothing(self):
-        unfinished = reply(body=b"start", headers={"Content-Length": 1 << 20})
+        mock = self.mock()
+        repository = self.proxy(mock.url)
+        before = repository.objects()
         chunked = {"Content-Length": None, "Transfer-Encoding": "chunked"}
+        for behavior, words in [
+            (UNFINISHED, "connection was lost"),
+            (reply(body=b"2\r\nok\r\n", headers=chunked), "connection was lost"),
+            (reply(headers={"Content-Length": "many"}), "HTTP"),
+            (lambda handler: handler.wfile.write(b"hello\r\n\r\n"), "HTTP"),
+            (reply(body=b"x", headers={"Content-Encoding": "gzip"}), "content encoding"),
+            (redirect("/again"), "more than 5 redirects"),
+            (redirect(mock.url.replace("http", "ftp")), "redirect was rejected"),
+        ]:
+            with self.subTest(words):
+                mock.behavior = behavior
+                self.assert_error(repository.get(PROXY), 502, "UPSTREAM_ERROR", words)
+        self.assertEqual(repository.objects(), before)
 
+    def test_g59_a_body_that_stalls_or_drips_times_out(self):
         def stall(handler):
-            unfinished(handler)
+            UNFINISHED(handler)
             hang(handler)
 
         def drip(handler):
-            unfinished(handler)
+            UNFINISHED(handler)
             for _ in range(600):
                 handler.wfile.write(b"x")
                 time.sleep(0.05)
 
-        mock = self.mock()
-        repository = self.proxy(mock.url, timeouts_ms=SHORT)
-        before = repository.objects()
-        for name, behavior in {
-            "shorter than declared": unfinished,
-            "without its last chunk": reply(body=b"2\r\nok\r\n", headers=chunked),
-            "an invalid length": reply(headers={"Content-Length": "many"}),
-            "encoded": reply(body=b"x", headers={"Content-Encoding": "gzip"}),
-            "not HTTP": lambda handler: handler.wfile.write(b"hello\r\n\r\n"),
-            "redirects in a circle": redirect("/again"),
-            "redirects to another scheme": redirect(mock.url.replace("http", "ftp")),
-            "stalls": stall,
-            "drips": drip,
-        }.items():
-            with self.subTest(name):
-                mock.behavior, start = behavior, time.monotonic()
-                self.assert_error(repository.get(PROXY), 502, "UPSTREAM_ERROR")
-                self.assertLess(time.monotonic() - start, 20)
-        self.assertEqual(repository.objects(), before)
+        for behavior in [stall, drip]:
+            repository = self.proxy(self.mock(behavior).url, timeouts_ms=SHORT)
+            before, start = repository.objects(), time.monotonic()
+            self.assert_error(repository.get(PROXY), 502, "UPSTREAM_ERROR")
+            self.assertLess(time.monotonic() - start, 20)
+            self.assertEqual(repository.objects(), before)
+
+    def test_open_responses_are_limited_and_released(self):
+        mock = self.mock(reply(body=b"never read"))
+        routes = [route("GET", f"/{n}", *[fetching("/x")] * n, respond(n)) for n in (64, 65)]
+        repository = self.proxy(mock.url, *routes, timeouts_ms={"connect": 700, "read": 700})
+        self.assert_error(repository.get("/65"), 503, "UPSTREAM_BUSY")
+        self.assertEqual(len(mock.seen), 64)
+        repository.get("/64").expect(200)
 
     def test_a_body_above_the_limit_is_rejected(self):
         mock = self.mock()
@@ -246,6 +259,33 @@ class Fetching(UpstreamCase):
 
 class Permissions(UpstreamCase):
     ENVIRONMENT = VARIABLES
+    SETTINGS = f"""[[bootstrap_account]]
+        name = "other"
+        canonical_id = "{"b" * 64}"
+        access_key = "{OTHER.access}"
+        secret_key = "{OTHER.secret}"
+    """
+
+    def test_another_account_needs_the_approval_of_the_root_account(self):
+        mock = self.mock()
+
+        def create(auth, **terms):
+            schema = json.dumps(self.proxy_schema(mock.url, auth=auth))
+            request = {"name": "theirs", "format": "declarative", "bucket": "theirs"}
+            request |= {"schema": schema, "terms": terms}
+            return self.store.manage("POST", "repositories", request, OTHER)
+
+        def allow(key):
+            terms = {"allowPrivateUpstream": True}
+            return self.store.manage("PUT", "repositories/theirs", terms, key)
+
+        create(FROM_VARIABLE).expect(403)
+        create({"mode": "none"}, allowPrivateUpstream=True).expect(403)
+        create({"mode": "none"}).expect(201)
+        allow(OTHER).expect(403)
+        allow(ROOT).expect(200)
+        self.store.ask("GET", "/r/theirs/status", key=OTHER).expect(200)
+        self.assertEqual(len(mock.seen), 1)
 
     def test_a_private_address_needs_an_administrator_of_the_store(self):
         mock = self.mock()

@@ -14,6 +14,7 @@ def reply(status=200, body=b"", headers=None):
 
     def behave(handler):
         handler.send_response(status)
+        handler.send_header("Connection", "close")
         for name, value in {"Content-Length": len(body), **(headers or {})}.items():
             if value is not None:
                 handler.send_header(name, value)
@@ -40,9 +41,11 @@ def in_turn(*behaviors):
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
     timeout = 60
 
     def do_GET(self):
+        self.close_connection = True
         self.server.seen.append(Seen(self.command, self.path, self.headers, time.monotonic()))
         try:
             self.server.behavior(self)
