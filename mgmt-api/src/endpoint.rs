@@ -13,8 +13,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::{
-    BODY_MAX, Me, PreviewLifecycle, RULES_BODY_MAX, SetBucketTags, SetCors, SetLifecycle,
-    SetWebsite,
+    ApplyEventBatch, BATCH_BODY_MAX, BODY_MAX, CheckSchema, CreateRepository, DOCUMENT_BODY_MAX,
+    LoadSchema, Me, MergeSchemaTemplate, PreviewLifecycle, RULES_BODY_MAX, SetBucketTags, SetCors,
+    SetLifecycle, SetWebsite,
 };
 
 /// What all paths of the API begin with.
@@ -100,7 +101,21 @@ impl Line {
             SetWebsite::LINE,
             SetBucketTags::LINE,
         ];
-        if with_rules.contains(self) { RULES_BODY_MAX } else { BODY_MAX }
+        let with_documents = [
+            CreateRepository::LINE,
+            LoadSchema::LINE,
+            CheckSchema::LINE,
+            MergeSchemaTemplate::LINE,
+        ];
+        if with_rules.contains(self) {
+            RULES_BODY_MAX
+        } else if with_documents.contains(self) {
+            DOCUMENT_BODY_MAX
+        } else if *self == ApplyEventBatch::LINE {
+            BATCH_BODY_MAX
+        } else {
+            BODY_MAX
+        }
     }
 }
 

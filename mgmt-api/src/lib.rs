@@ -18,6 +18,7 @@ mod backup;
 mod browse;
 mod bucket;
 mod bucket_settings;
+mod declarative;
 mod drives;
 mod encryption;
 mod endpoint;
@@ -46,6 +47,7 @@ pub use backup::*;
 pub use browse::*;
 pub use bucket::*;
 pub use bucket_settings::*;
+pub use declarative::*;
 pub use drives::*;
 pub use encryption::*;
 pub use endpoint::{At, Endpoint, Line, Method, Needs, ROOT, body, has_fields, target};
@@ -68,7 +70,8 @@ pub use user::*;
 
 /// Below this path, the S3 API answers whoever is signed in to the console.
 pub const S3_PATH: &str = "/s3/";
-/// The most bytes that the body of a request may have, except for [`RULES_BODY_MAX`].
+/// The most bytes that the body of a request may have, except for [`RULES_BODY_MAX`],
+/// [`DOCUMENT_BODY_MAX`] and [`BATCH_BODY_MAX`].
 pub const BODY_MAX: usize = 64 << 10;
 /// The content type of all bodies, except those of problems.
 pub const JSON_TYPE: &str = "application/json";

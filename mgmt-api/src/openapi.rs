@@ -11,8 +11,8 @@ use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
 
 use crate::{
-    BODY_MAX, CONSOLE_HEADER, Endpoint, JSON_TYPE, Line, Method, Needs, PROBLEM_TYPE, Problem,
-    REQUEST_ID_HEADER, RULES_BODY_MAX, has_fields,
+    BATCH_BODY_MAX, BODY_MAX, CONSOLE_HEADER, DOCUMENT_BODY_MAX, Endpoint, JSON_TYPE, Line, Method,
+    Needs, PROBLEM_TYPE, Problem, REQUEST_ID_HEADER, RULES_BODY_MAX, has_fields,
 };
 
 /// Where the server publishes the document. No authentication is required.
@@ -33,7 +33,8 @@ pub(crate) fn document(describe: fn(&mut Builder)) -> Value {
             "version": env!("CARGO_PKG_VERSION"),
             "description": format!(
                 "Administers a Coffer server. Objects are read and written through the S3 API. \
-                 Request bodies are limited to {BODY_MAX} bytes ({RULES_BODY_MAX} for bucket rules), \
+                 Request bodies are limited to {BODY_MAX} bytes ({RULES_BODY_MAX} for bucket rules, \
+                 {DOCUMENT_BODY_MAX} for schemas, {BATCH_BODY_MAX} for batches of events), \
                  and unknown request fields are rejected. \
                  Responses may gain fields. Times are milliseconds since the Unix epoch."
             ),

@@ -71,6 +71,9 @@ pub struct CreateRepository {
     /// The settings that can be changed later.
     #[serde(default)]
     pub terms: ChangeRepository,
+    /// The text of a declarative repository's schema; by default the built-in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schema: Option<String>,
 }
 
 /// Updates a repository. Omitted fields keep their values.
@@ -87,6 +90,10 @@ pub struct ChangeRepository {
     pub largest_file: Option<u64>,
     /// Additional host names that serve it at their root. Only the root account can set them.
     pub hosts: Option<Vec<String>>,
+    /// Whether a declarative repository may connect to private addresses. Initially false. Only an
+    /// administrator of the store can turn it on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allow_private_upstream: Option<bool>,
 }
 
 /// Deletes a repository.

@@ -166,6 +166,11 @@ impl<'a> Claim<'a> {
         Sha256::digest(self.authorization.signature.as_bytes()).into()
     }
 
+    /// The SHA-256 that the body must have, for checking a body that is streamed.
+    pub fn body_hash(&self) -> &'a str {
+        self.body
+    }
+
     /// Whether this is the body that was signed.
     pub fn covers_body(&self, body: &[u8]) -> bool {
         hash(body).as_bytes().ct_eq(self.body.as_bytes()).into()

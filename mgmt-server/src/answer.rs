@@ -48,7 +48,7 @@ pub(crate) fn with_type(status: StatusCode, content_type: &'static str, body: Ve
 }
 
 /// A response without a body.
-fn bare(status: StatusCode) -> Response {
+pub(crate) fn bare(status: StatusCode) -> Response {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = status;
     let no_store = HeaderValue::from_static("no-store");

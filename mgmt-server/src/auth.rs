@@ -120,6 +120,38 @@ pub(crate) async fn identify(
     Ok((sender, body::read(body, body_max).await?))
 }
 
+/// The sender of a request whose body is streamed.
+pub(crate) struct StreamSender {
+    pub(crate) principal: Principal,
+    pub(crate) session: Option<SessionId>,
+    /// The SHA-256 that was signed. The receiver must check it before it stores anything.
+    pub(crate) body_hash: Option<String>,
+}
+
+/// Authenticates a request without reading its body.
+pub(crate) fn identify_stream(
+    api: &Api,
+    needs: Needs,
+    head: &Parts,
+    cookies: &str,
+    sent: &Sent,
+) -> Result<StreamSender, Failure> {
+    match Way::of(needs, &head.headers)? {
+        Way::Signature => {
+            let head = text_of(head);
+            let (claim, principal) = verify_head(&head, &api.access, sent)?;
+            let body_hash = Some(claim.body_hash().to_owned());
+            Ok(StreamSender { principal, session: None, body_hash })
+        }
+        Way::Session { acts } => {
+            let resumed = api.people.resume(cookies, sent, acts);
+            let (principal, session) = resumed.ok_or_else(Failure::signed_out)?;
+            Ok(StreamSender { principal, session: Some(session), body_hash: None })
+        }
+        Way::None => Err(Refused::Anonymous.into()),
+    }
+}
+
 /// Checks the signature, then reads the body that it covers.
 async fn verify(
     head: &Parts,
@@ -128,23 +160,34 @@ async fn verify(
     access: &Access,
     sent: &Sent,
 ) -> Result<(Principal, Signed), Failure> {
-    let (head, now) = (text_of(head), sent.time);
-    let claim = Claim::read(&head, now)?;
+    let head = text_of(head);
+    let (claim, _) = verify_head(&head, access, sent)?;
+    let body = body::read(body, body_max).await?;
+    // The key may have been locked while the body was on its way.
+    let principal = access.principal(claim.access_key(), sent.time);
+    let principal = principal.ok_or_else(Failure::wrong_key)?;
+    if !claim.covers_body(&body) {
+        return Err(Failure::other_body());
+    }
+    Ok((principal, Signed { fingerprint: claim.fingerprint(), body }))
+}
+
+/// Checks the signature, and that its key is neither locked nor expired.
+fn verify_head<'h>(
+    head: &'h Head<'h>,
+    access: &Access,
+    sent: &Sent,
+) -> Result<(Claim<'h>, Principal), Failure> {
+    let claim = Claim::read(head, sent.time)?;
     let found = access.key(claim.access_key());
     let count = |_: &Failure| {
         let why = "the signature is wrong, or the access key is unknown, disabled or expired";
         access.count_failed_authentication(sent, claim.access_key(), why);
     };
     believe(&claim, found.as_ref().map(|key| &key.secret)).inspect_err(count)?;
-    // It may be locked, or have expired, also while the body was on its way.
-    let principal = || access.principal(claim.access_key(), now).ok_or_else(Failure::wrong_key);
-    principal().inspect_err(count)?;
-    let body = body::read(body, body_max).await?;
-    let principal = principal()?;
-    if !claim.covers_body(&body) {
-        return Err(Failure::other_body());
-    }
-    Ok((principal, Signed { fingerprint: claim.fingerprint(), body }))
+    let principal = access.principal(claim.access_key(), sent.time);
+    let principal = principal.ok_or_else(Failure::wrong_key).inspect_err(count)?;
+    Ok((claim, principal))
 }
 
 /// Whether a claim is signed with the secret of its key, if there is one.

@@ -79,7 +79,8 @@ fn count_values(json: &str) -> usize {
     count
 }
 
-fn parse_query<T: DeserializeOwned>(query: &str) -> Result<T, Failure> {
+/// Parses the fields of a query.
+pub(crate) fn parse_query<T: DeserializeOwned>(query: &str) -> Result<T, Failure> {
     let pairs = serde_urlencoded::Deserializer::new(form_urlencoded::parse(query.as_bytes()));
     serde_path_to_error::deserialize(pairs)
         .map_err(|error| Failure::malformed_query(error.inner()).at(name_of(error.path())))

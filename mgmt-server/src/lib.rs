@@ -28,6 +28,7 @@ mod objects;
 mod route;
 
 pub use api::{Api, BackupRequestError, BackupService, Process};
+pub use handlers::declarative::{schema_report, schema_templates};
 pub use handlers::drives::shown_drives;
 pub use objects::BrowserState;
 
@@ -39,7 +40,7 @@ use axum::response::Response;
 use axum::{BoxError, Extension, Router};
 use bytes::Bytes;
 use coffer_access::{Client, Link, Principal, Sent};
-use coffer_mgmt_api::{DOWNLOAD_PATH, ENDPOINTS, Hidden, Line};
+use coffer_mgmt_api::{DOWNLOAD_PATH, ENDPOINTS, Hidden, Line, TRANSFERS};
 use coffer_types::{RequestId, SessionId};
 use hyper::{Request, StatusCode, Uri, header};
 use tower_service::Service;
@@ -118,7 +119,7 @@ fn methods_at(path: &str) -> Vec<&'static str> {
         let (ours, theirs) = (route.split('/'), path.split('/'));
         ours.clone().count() == theirs.clone().count() && ours.zip(theirs).all(same)
     };
-    let lines = ENDPOINTS.iter().filter(|line| is_there(line.path));
+    let lines = ENDPOINTS.iter().chain(&TRANSFERS).filter(|line| is_there(line.path));
     lines.map(|line| line.method.as_str()).chain(is_there(DOWNLOAD_PATH).then_some("GET")).collect()
 }
 

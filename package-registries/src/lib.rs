@@ -39,6 +39,15 @@ mod shared;
 mod store;
 mod text;
 
+pub use declarative::manage::{
+    AreaUsage, ArtifactInfo, ArtifactRef, BlobDownload, CacheUsage, ConnectionSettings,
+    DeclarativeRepository, KeyInfo, KeyPage, KeyQuery, NewArtifact, PackageContents, Published,
+    RepositoryState, SampleOutcome, SchemaRevision, SecretStatus, StreamedRequest, TagInfo,
+    UpstreamState, UsagePage,
+};
+pub use declarative::replication::{Applied, FollowerStatus, ReplicationStatus};
+pub use declarative::retention::{SweepReport, SweepStatus, SweptVersion};
+pub use declarative::stats::DeclarativeStats;
 pub use errors::refusal;
 pub use failure::{Failure, Kind};
 pub use manage::{Caller, Check, NewRepository, NewTerms, PackageQuery, VersionRef};

@@ -1,9 +1,12 @@
-//! Operations that are not in the endpoint table, because their responses are not typed JSON.
+//! Operations that are not in the endpoint table, because their bodies or responses are not typed JSON.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{Builder, PATH, path_parameter, response_headers};
-use crate::{DOWNLOAD_PATH, JSON_TYPE, Method};
+use crate::{
+    DOWNLOAD_PATH, FIELD_PARAMETER, JSON_TYPE, LABEL_PARAMETER, Method, PublishArtifact,
+    PublishedArtifact, RepositoryBlob,
+};
 
 pub(super) fn describe(builder: &mut Builder) {
     let operation = json!({
@@ -37,4 +40,49 @@ pub(super) fn describe(builder: &mut Builder) {
         },
     });
     builder.insert(Method::Get, DOWNLOAD_PATH, operation);
+
+    describe_publishing(builder);
+    describe_blobs(builder);
+}
+
+fn describe_publishing(builder: &mut Builder) {
+    let (line, response) = (PublishArtifact::LINE, builder.reference::<PublishedArtifact>());
+    let mut operation = builder.operation(line, None, Some(response));
+    let text = json!({ "type": "string" });
+    let named = format!(
+        "`{FIELD_PARAMETER}NAME` for each path field of the publish route, and \
+         `{LABEL_PARAMETER}KEY` for each label."
+    );
+    let parameters = [
+        ("description", "The description of the version.", text.clone()),
+        ("digest", "Reject the body unless it has this SHA-256 digest.", text.clone()),
+        ("fields", &named, json!({ "type": "object", "additionalProperties": text })),
+    ];
+    let parameters = parameters.map(|(name, description, schema)| {
+        json!({ "name": name, "in": "query", "description": description, "schema": schema })
+    });
+    let parameters = path_parameter(line.path).into_iter().chain(parameters);
+    operation["parameters"] = parameters.collect();
+    operation["requestBody"] = json!({ "required": true, "content": bytes() });
+    insert_declarative(builder, line.method, line.path, operation);
+}
+
+fn describe_blobs(builder: &mut Builder) {
+    let (query, path) = (builder.reference::<RepositoryBlob>(), RepositoryBlob::GET.path);
+    let mut get = builder.operation(RepositoryBlob::GET, Some(query), None);
+    get["responses"]["200"]["content"] = bytes();
+    let mut put = builder.operation(RepositoryBlob::PUT, None, None);
+    put["parameters"] = get["parameters"].clone();
+    put["requestBody"] = json!({ "required": true, "content": bytes() });
+    insert_declarative(builder, Method::Get, path, get);
+    insert_declarative(builder, Method::Put, path, put);
+}
+
+fn insert_declarative(builder: &mut Builder, method: Method, path: &str, mut operation: Value) {
+    operation["tags"] = json!(["Declarative"]);
+    builder.insert(method, path, operation);
+}
+
+fn bytes() -> Value {
+    json!({ "application/octet-stream": { "schema": { "type": "string", "format": "binary" } } })
 }

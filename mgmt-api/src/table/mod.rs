@@ -30,6 +30,7 @@ macro_rules! endpoints {
 
 mod bucket_settings;
 mod buckets;
+mod declarative;
 mod identity;
 mod keys;
 mod objects;
@@ -37,7 +38,7 @@ mod packages;
 mod server;
 mod shares;
 
-const AREAS: [&[Line]; 8] = [
+const AREAS: [&[Line]; 9] = [
     server::LINES,
     identity::LINES,
     buckets::LINES,
@@ -46,6 +47,7 @@ const AREAS: [&[Line]; 8] = [
     objects::LINES,
     shares::LINES,
     packages::LINES,
+    declarative::LINES,
 ];
 
 /// All endpoints.
@@ -73,6 +75,7 @@ fn describe(builder: &mut crate::openapi::Builder) {
         ("Objects", "Objects, versions and jobs", objects::OPERATIONS),
         ("Shares", "Share links", shares::OPERATIONS),
         ("Packages", "Package repositories", packages::OPERATIONS),
+        ("Declarative", "Repositories that a schema describes", declarative::OPERATIONS),
     ];
     for (tag, description, operations) in areas {
         builder.tag(tag, description);

@@ -1,5 +1,7 @@
 //! Errors of the package registries, as problems.
 
+use hyper::StatusCode;
+
 use super::Failure;
 
 impl From<coffer_package_registries::Failure> for Failure {
@@ -10,6 +12,11 @@ impl From<coffer_package_registries::Failure> for Failure {
             (Some(denied), _) => denied.into(),
             (None, "invalid") => failure.specifically("InvalidParameter", "Invalid parameter"),
             (None, "exists") => failure.specifically("AlreadyExists", "Already exists"),
+            // The kind that the console shows for every edit of a stale version.
+            (None, "precondition-failed") => {
+                Self::new(StatusCode::CONFLICT, "changed-meanwhile", "Modified by another user", "")
+                    .code("ConcurrentModification")
+            }
             (None, "internal") => failure.specifically("InternalError", "Internal error"),
             (None, _) => failure,
         };

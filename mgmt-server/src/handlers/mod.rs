@@ -9,6 +9,7 @@ mod bucket_settings;
 mod buckets;
 mod caller;
 mod create_bucket;
+pub(crate) mod declarative;
 mod delete_bucket;
 mod delete_objects;
 pub(crate) mod downloads;

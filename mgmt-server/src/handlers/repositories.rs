@@ -21,9 +21,16 @@ impl Handled for ListRepositories {
 impl Handled for CreateRepository {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let caller = asked.caller();
-        let Self { name, format, bucket, prefix, take_over, terms } = asked.what;
-        let new =
-            NewRepository { name, format, bucket, prefix, take_over, terms: new_terms(terms) };
+        let Self { name, format, bucket, prefix, take_over, terms, schema } = asked.what;
+        let new = NewRepository {
+            name,
+            format,
+            bucket,
+            prefix,
+            take_over,
+            terms: new_terms(terms),
+            schema,
+        };
         let created = api.registries.create(&caller, new).await?;
         Ok(Reply::new(describe(api, &created)))
     }
@@ -87,6 +94,12 @@ fn describe(api: &Api, repository: &coffer_access::Repository) -> Repository {
 }
 
 fn new_terms(change: ChangeRepository) -> NewTerms {
-    let ChangeRepository { public, replace, largest_file, hosts } = change;
-    NewTerms { is_public: public, may_replace: replace, largest_file, hosts }
+    let ChangeRepository { public, replace, largest_file, hosts, allow_private_upstream } = change;
+    NewTerms {
+        is_public: public,
+        may_replace: replace,
+        largest_file,
+        hosts,
+        allow_private_upstream,
+    }
 }

@@ -2,6 +2,7 @@
 
 mod bucket_settings;
 mod buckets;
+mod declarative;
 mod identity;
 mod keys;
 mod objects;
@@ -37,6 +38,7 @@ impl Routes {
         objects::mount(&mut routes);
         shares::mount(&mut routes);
         packages::mount(&mut routes);
+        declarative::mount(&mut routes);
         openapi::mount(&mut routes);
         routes
     }

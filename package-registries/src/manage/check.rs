@@ -7,6 +7,8 @@ use coffer_types::{PackageFormat, RepositoryName};
 use super::Caller;
 use super::repositories::put_marker;
 use super::upkeep::carry_out;
+use crate::declarative::loaded::{self, Loaded};
+use crate::declarative::manage::{reindex_object, verify_object};
 use crate::failure::{Failure, Kind};
 use crate::npm;
 use crate::oci::Image;
@@ -34,8 +36,13 @@ impl Registries {
         name: &RepositoryName,
         after: Option<&str>,
     ) -> Result<Checked, Failure> {
-        let mut writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
-        writer.objects = writer.objects.urgent();
+        let writer = self.asker(caller, name)?.write_urgently(AdministerRepository, None)?;
+        if writer.repository().format == PackageFormat::Declarative {
+            return Err(Failure::invalid(format!(
+                "a declarative repository keeps no deleted versions: `coffer registry sweep {name}` \
+                 deletes the blobs whose grace period has ended"
+            )));
+        }
         if !writer.objects.is_settled() {
             let message = "the store is still checking its index: try again in a moment";
             return Err(Failure::new(Kind::Unavailable, message));
@@ -63,24 +70,35 @@ impl Registries {
     ) -> Result<Checked, Failure> {
         let writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
         let is_images = writer.repository().format == PackageFormat::Oci;
-        let prefix = if is_images { "" } else { RECORDS };
+        let is_declarative = writer.repository().format == PackageFormat::Declarative;
+        let has_records = !is_images && !is_declarative;
+        let prefix = if has_records { RECORDS } else { "" };
         let page = writer.list((prefix, ""), after, STEP_MAX.0).await?;
         let mut done = Checked { next: page.next, ..Checked::default() };
         if after.is_none() && !writer.has(MARKER).await? {
             match check {
-                Check::Reindex => put_marker(&writer).await?,
+                Check::Reindex => put_marker(&writer, None).await?,
                 Check::Verify => done.problems.push(format!(
                     "{MARKER} is missing, and perhaps more: `coffer registry reindex {name}` goes \
                      on with what is left"
                 )),
             }
         }
+        let mut schema = None;
+        if is_declarative {
+            schema = Some(loaded::current(&self.shared, &writer).await?);
+        }
         for path in page.paths {
-            done.packages += u64::from(!is_images || path.starts_with(SUMMARIES));
-            let result = match (check, is_images) {
-                (Check::Verify, _) => verify(&writer, &path, &mut done).await,
-                (Check::Reindex, true) => Image::reindex(&writer, &path, &mut done).await,
-                (Check::Reindex, false) => reindex(&writer, &path, &mut done).await,
+            done.packages += u64::from(has_records || path.starts_with(SUMMARIES));
+            let result = match (check, schema.as_deref()) {
+                (Check::Verify, schema) => verify(&writer, schema, &path, &mut done).await,
+                (Check::Reindex, Some(schema)) => {
+                    reindex_object(&writer, schema, &path, &mut done).await
+                }
+                (Check::Reindex, None) if is_images => {
+                    Image::reindex(&writer, &path, &mut done).await
+                }
+                (Check::Reindex, None) => reindex(&writer, &path, &mut done).await,
             };
             match result {
                 Err(failure)
@@ -103,11 +121,18 @@ impl Registries {
 }
 
 /// Publishers do not wait for a look. Only if it finds something, it is repeated during their turn.
-async fn verify(writer: &Writer, path: &str, done: &mut Checked) -> Result<(), Failure> {
+async fn verify(
+    writer: &Writer,
+    schema: Option<&Loaded>,
+    path: &str,
+    done: &mut Checked,
+) -> Result<(), Failure> {
     let is_images = writer.repository().format == PackageFormat::Oci;
     let look = async || {
         let mut found = Checked::default();
-        let result = if is_images {
+        let result = if let Some(schema) = schema {
+            verify_object(writer, schema, path, &mut found).await
+        } else if is_images {
             Image::verify(writer, path, &mut found).await
         } else {
             verify_package(writer, path, &mut found).await
@@ -117,6 +142,8 @@ async fn verify(writer: &Writer, path: &str, done: &mut Checked) -> Result<(), F
     let (mut result, mut found) = look().await;
     if result.is_err() || !found.problems.is_empty() {
         let package = if is_images { Image::owner_of(path).unwrap_or(path) } else { path };
+        // A declarative repository has one turn for all its packages.
+        let package = if schema.is_some() { "" } else { package };
         let _turn = writer.shared.turn(writer.repository(), package).await;
         (result, found) = look().await;
     }

@@ -2,6 +2,7 @@
 //! itself whether its caller may.
 
 mod check;
+mod declarative;
 mod packages;
 pub(crate) mod readme;
 mod repositories;

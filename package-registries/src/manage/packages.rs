@@ -5,10 +5,10 @@ use std::sync::Arc;
 use coffer_access::action::{self, ChangesPackages};
 use coffer_types::package::{Package, PackageFile, PackageLine, PackageVersion};
 use coffer_types::{PackageFormat, RepositoryName, Timestamp};
-use serde_json::json;
 
 use super::{Caller, readme};
-use crate::conventions::Place;
+use crate::conventions::{KEY, Place, SECRET};
+use crate::declarative::manage::{DeclarativeRepository, PackageContents};
 use crate::failure::Failure;
 use crate::oci::Image;
 use crate::record::{Summary, Version, no_package};
@@ -83,6 +83,14 @@ impl Registries {
         PackageQuery { repository, name, origin, may_be_new }: PackageQuery<'_>,
     ) -> Result<Package, Failure> {
         let asker = self.asker(caller, repository)?;
+        if asker.repository.format == PackageFormat::Declarative {
+            let place = Place { repository: &asker.repository, origin };
+            let contents = DeclarativeRepository::new(asker.clone())?.contents(name).await?;
+            if contents.artifacts.is_empty() && !may_be_new {
+                return Err(no_package(name));
+            }
+            return Ok(declarative_package(&place, contents));
+        }
         let package = asker.format().package(name)?;
         let reader = asker.read(Some(&package))?;
         let record = reader.record(&package).await?.map(|(it, _)| it).unwrap_or_default();
@@ -100,11 +108,6 @@ impl Registries {
         let owners = record.owner_names();
         let name = if record.name.is_empty() { package.clone() } else { record.name };
         let place = Place { repository: &asker.repository, origin };
-        let statement = json!({
-            "Effect": "Allow",
-            "Action": ["coffer:ReadPackage", "coffer:PublishPackage"],
-            "Resource": format!("arn:aws:coffer:::{repository}/{package}"),
-        });
         Ok(Package {
             install: asker.format().install(&place, &name, &summary.latest),
             name,
@@ -113,7 +116,7 @@ impl Registries {
             owners,
             versions,
             more,
-            policy: format!("{:#}", json!({"Version": "2012-10-17", "Statement": [statement]})),
+            policy: Self::publish_policy(repository, &package),
         })
     }
 
@@ -125,12 +128,15 @@ impl Registries {
         reason: Option<&str>,
     ) -> Result<(), Failure> {
         let (writer, package) = self.writer(caller, action::PublishPackage, repository, name)?;
-        if writer.repository().format == PackageFormat::Oci {
-            return Err(Failure::invalid(
+        match writer.repository().format {
+            PackageFormat::Oci => Err(Failure::invalid(
                 "a tag cannot be yanked: delete it, or restore an earlier one",
-            ));
+            )),
+            PackageFormat::Declarative => Err(Failure::invalid(
+                "a declarative repository cannot yank: delete the version, or publish a higher one",
+            )),
+            _ => writer.yank((&package, version), reason).await,
         }
-        writer.yank((&package, version), reason).await
     }
 
     /// Deletes a version, or a tag or a manifest of an image.
@@ -139,6 +145,10 @@ impl Registries {
         caller: &Caller,
         VersionRef { repository, name, version }: VersionRef<'_>,
     ) -> Result<(), Failure> {
+        let asker = self.asker(caller, repository)?;
+        if asker.repository.format == PackageFormat::Declarative {
+            return DeclarativeRepository::new(asker)?.delete_named(name, version).await;
+        }
         let (writer, package) = self.writer(caller, action::DeletePackage, repository, name)?;
         match writer.repository().format {
             PackageFormat::Oci => Image(&package).delete(&writer, version).await,
@@ -156,6 +166,9 @@ impl Registries {
         let (writer, package) = self.writer(caller, action::PublishPackage, repository, name)?;
         match writer.repository().format {
             PackageFormat::Oci => Image(&package).restore(&writer, version, digest).await,
+            PackageFormat::Declarative => Err(Failure::invalid(
+                "deletions from a declarative repository are permanent: publish the version again",
+            )),
             _ => writer.restore_version(&package, version, digest).await,
         }
     }
@@ -171,6 +184,48 @@ impl Registries {
         let asker = self.asker(caller, repository)?;
         let package = asker.format().package(name)?;
         Ok((asker.write(action, Some(&package))?, package))
+    }
+}
+
+/// Shows each variant as a file of its version. The highest version comes first.
+fn declarative_package(place: &Place<'_>, contents: PackageContents) -> Package {
+    let PackageContents { name, description, latest, artifacts, more, .. } = contents;
+    let latest = artifacts.iter().find(|artifact| artifact.version == latest);
+    let install = latest
+        .and_then(|artifact| artifact.path.as_ref())
+        .map(|path| format!("curl -f -u \"{KEY}:{SECRET}\" -o FILE {}{path}", place.url()));
+    let versions = artifacts.chunk_by(|a, b| a.version == b.version).map(|variants| {
+        let files = variants.iter().map(|artifact| PackageFile {
+            path: artifact
+                .path
+                .as_deref()
+                .unwrap_or(&artifact.variant)
+                .trim_start_matches('/')
+                .into(),
+            size: artifact.size,
+            digest: artifact.digest.clone(),
+            published: artifact.published.unwrap_or(Timestamp::from_millis(0)),
+        });
+        let files: Vec<_> = files.collect();
+        PackageVersion {
+            version: variants[0].version.clone(),
+            published: files[0].published,
+            by: variants[0].by.clone(),
+            yanked: None,
+            kept_until: None,
+            files,
+        }
+    });
+    Package {
+        install: install.unwrap_or_default(),
+        policy: Registries::publish_policy(&place.repository.name, &name),
+        name,
+        description,
+        readme: String::new(),
+        owners: Vec::new(),
+        versions: versions.collect(),
+        // Counting them would take a scan, so this is a lower bound.
+        more: usize::from(more),
     }
 }
 

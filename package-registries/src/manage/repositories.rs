@@ -14,6 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Caller;
 use crate::conventions::Place;
+use crate::declarative::manage::{self as declarative, Creation};
+use crate::declarative::upstream::settings;
 use crate::failure::{Failure, Kind, quoted};
 use crate::json;
 use crate::registries::{Registries, format_of};
@@ -23,6 +25,7 @@ const BUCKET: &str = "packages";
 /// The longest paths of images still fit behind it.
 const PREFIX_MAX: usize = 200;
 const HOSTS_MAX: usize = 16;
+const PRIVATE_UPSTREAMS: &str = "the setting for private upstreams";
 
 /// A repository to create.
 #[derive(Debug)]
@@ -39,6 +42,8 @@ pub struct NewRepository {
     pub take_over: bool,
     /// What differs from the defaults.
     pub terms: NewTerms,
+    /// The schema of a declarative repository; by default the built-in one.
+    pub schema: Option<String>,
 }
 
 /// Changes to [`RepositoryTerms`].
@@ -49,6 +54,8 @@ pub struct NewTerms {
     pub may_replace: Option<bool>,
     pub largest_file: Option<u64>,
     pub hosts: Option<Vec<String>>,
+    /// Whether a declarative repository may connect to private addresses.
+    pub allow_private_upstream: Option<bool>,
 }
 
 /// What is at [`MARKER`].
@@ -64,9 +71,24 @@ impl Marker {
     }
 }
 
-pub(super) async fn put_marker(writer: &Writer) -> Result<(), Failure> {
+impl NewTerms {
+    /// Whether any of the [`RepositoryTerms`] is given.
+    fn has_terms(&self) -> bool {
+        let Self { is_public, may_replace, largest_file, hosts, allow_private_upstream: _ } = self;
+        is_public.is_some() || may_replace.is_some() || largest_file.is_some() || hosts.is_some()
+    }
+}
+
+/// Writes the marker, and in the same commit the schema of a new declarative repository.
+pub(super) async fn put_marker(
+    writer: &Writer,
+    creation: Option<&Creation>,
+) -> Result<(), Failure> {
     let (mut commit, marker) = (writer.begin_anew(), Marker::of(writer.repository().format));
     commit.put_bytes(Stored::json(MARKER), json::bytes(&marker)).await?;
+    if let Some(creation) = creation {
+        creation.put_schema(&mut commit).await?;
+    }
     commit.finish(&[]).await
 }
 
@@ -90,12 +112,12 @@ impl Registries {
 
     /// The policy that narrows an access key to reading all packages of a repository.
     pub fn read_policy(repository: &Repository) -> String {
-        let statement = serde_json::json!({
-            "Effect": "Allow",
-            "Action": ["coffer:ReadPackage"],
-            "Resource": format!("arn:aws:coffer:::{}/*", repository.name),
-        });
-        format!("{:#}", serde_json::json!({"Version": "2012-10-17", "Statement": [statement]}))
+        policy(&["coffer:ReadPackage"], &repository.name, "*")
+    }
+
+    /// The policy that narrows an access key to reading and publishing one package.
+    pub fn publish_policy(repository: &RepositoryName, package: &str) -> String {
+        policy(&["coffer:ReadPackage", "coffer:PublishPackage"], repository, package)
     }
 
     /// Creates a repository, and its bucket if that is missing.
@@ -104,7 +126,10 @@ impl Registries {
         caller: &Caller,
         new: NewRepository,
     ) -> Result<Arc<Repository>, Failure> {
-        let NewRepository { name, format, bucket, prefix, take_over, terms } = new;
+        let NewRepository { name, format, bucket, prefix, take_over, terms, schema } = new;
+        let allows_private = terms.allow_private_upstream;
+        require_declarative(format, schema.is_some(), "a schema")?;
+        require_declarative(format, allows_private.is_some(), PRIVATE_UPSTREAMS)?;
         let owner = caller.principal.account().ok_or(Denied::Anonymous)?.id;
         let bucket = bucket.unwrap_or_else(|| BucketName::parse(BUCKET).expect("a valid name"));
         let prefix = check_prefix(prefix.as_deref().unwrap_or(name.as_str()))?;
@@ -121,13 +146,26 @@ impl Registries {
             Arc::new(Repository { name, owner, format, bucket, prefix, created, terms });
         let asker = Asker::new(&self.shared, Arc::clone(&repository), caller.sender());
         let create = asker.authorize(AdministerRepository, None)?;
+        let mut creation = None;
+        if format == PackageFormat::Declarative {
+            creation = Some(Creation::begin(&asker, schema, allows_private == Some(true)).await?);
+        }
         self.shared.people.check_new_repository(&create)?;
         let bucket = asker.claim_keys().await?;
-        if mark(&asker.write(AdministerRepository, None)?).await? {
-            asker.admit_takeover(&bucket, take_over)?;
+        let writer = asker.write(AdministerRepository, None)?;
+        if mark(&writer, creation.as_ref()).await? {
+            if !is_empty(&writer).await? {
+                asker.admit_takeover(&bucket, take_over)?;
+            }
+            if let Some(creation) = &mut creation {
+                creation.adopt(&asker, &writer, take_over).await?;
+            }
         }
         self.shared.people.create_repository(create).await?;
         self.shared.names.forget(&repository);
+        if let Some(creation) = creation {
+            creation.finish(&asker).await?;
+        }
         Ok(repository)
     }
 
@@ -139,8 +177,19 @@ impl Registries {
         new: NewTerms,
     ) -> Result<Arc<Repository>, Failure> {
         let asker = self.asker(caller, name)?;
+        let (format, private) = (asker.repository.format, new.allow_private_upstream);
+        // An administrator of the store decides this alone, also for another account's repository.
+        if let Some(is_allowed) = private.filter(|_| !new.has_terms()) {
+            require_declarative(format, true, PRIVATE_UPSTREAMS)?;
+            settings::set_private(&asker, is_allowed).await?;
+            return Ok(asker.repository);
+        }
         let change = asker.authorize(AdministerRepository, None)?;
+        require_declarative(format, private.is_some(), PRIVATE_UPSTREAMS)?;
         let terms = self.terms(caller, &asker.repository.terms, new)?;
+        if let Some(is_allowed) = private {
+            settings::set_private(&asker, is_allowed).await?;
+        }
         Ok(self.shared.people.change_repository(change, terms).await?)
     }
 
@@ -158,7 +207,7 @@ impl Registries {
             opened => Some(Writer::new(&self.shared, opened?.urgent(), None)),
         };
         if let Some(writer) = objects.as_ref().filter(|_| with_objects.is_none())
-            && writer.first("", 2).await?.iter().any(|path| path != MARKER)
+            && !is_empty(writer).await?
         {
             let message = "the repository is not empty: say what becomes of its objects, with \
                            --objects keep or --objects delete";
@@ -167,6 +216,9 @@ impl Registries {
         // In this order, a crash leaves objects without a repository, which a new one can take over.
         self.shared.people.delete_repository(delete).await?;
         self.shared.names.forget(&asker.repository);
+        if asker.repository.format == PackageFormat::Declarative {
+            declarative::forget(&asker);
+        }
         if let Some(writer) = objects.filter(|_| with_objects != Some(false)) {
             writer.objects.drop_all().await?;
         }
@@ -223,6 +275,34 @@ impl Registries {
         };
         Err(Failure::invalid(format!("{} {why}", quoted(host))))
     }
+}
+
+fn policy(actions: &[&str], repository: &RepositoryName, package: &str) -> String {
+    let statement = serde_json::json!({
+        "Effect": "Allow",
+        "Action": actions,
+        "Resource": format!("arn:aws:coffer:::{repository}/{package}"),
+    });
+    format!("{:#}", serde_json::json!({"Version": "2012-10-17", "Statement": [statement]}))
+}
+
+/// Rejects a setting that the format would ignore.
+fn require_declarative(format: PackageFormat, is_given: bool, what: &str) -> Result<(), Failure> {
+    if is_given && format != PackageFormat::Declarative {
+        let message =
+            format!("only a declarative repository has {what}, not one of the format {format}");
+        return Err(Failure::invalid(message));
+    }
+    Ok(())
+}
+
+/// Whether a repository's keys hold nothing that was published.
+async fn is_empty(writer: &Writer) -> Result<bool, Failure> {
+    if writer.first("", 2).await?.iter().all(|path| path == MARKER) {
+        return Ok(true);
+    }
+    Ok(writer.repository().format == PackageFormat::Declarative
+        && declarative::is_empty(writer).await?)
 }
 
 /// The prefix with a slash at its end.
@@ -296,16 +376,14 @@ impl Asker {
 }
 
 /// Marks the keys of a new repository, unless one of the same format has left them. Returns whether
-/// that has left anything else.
-async fn mark(writer: &Writer) -> Result<bool, Failure> {
+/// one has.
+async fn mark(writer: &Writer, creation: Option<&Creation>) -> Result<bool, Failure> {
     let Repository { format, bucket, prefix, .. } = writer.repository();
     let what = match writer.json::<Marker>(MARKER).await? {
-        Some((found, _)) if found == Marker::of(*format) => {
-            return Ok(writer.first("", 2).await?.len() > 1);
-        }
+        Some((found, _)) if found == Marker::of(*format) => return Ok(true),
         Some((found, _)) => format!("the objects of a repository of the format {}", found.format),
         None if writer.first("", 1).await?.is_empty() => {
-            return put_marker(writer).await.map(|()| false);
+            return put_marker(writer, creation).await.map(|()| false);
         }
         None => "other objects".to_owned(),
     };

@@ -19,6 +19,11 @@ pub(crate) fn table<const COLUMNS: usize>(
     aligned([header.map(str::to_owned)].into_iter().chain(rows))
 }
 
+/// A table whose columns are only known at run time.
+pub(crate) fn dynamic_table(header: &[String], rows: &[Vec<String>]) -> String {
+    aligned([header.to_vec()].into_iter().chain(rows.iter().cloned()))
+}
+
 /// One line per field: its label and its value.
 pub(crate) fn details<'a>(fields: impl IntoIterator<Item = (&'a str, String)>) -> String {
     aligned(fields.into_iter().map(|(label, value)| [format!("{label}:"), value]))
@@ -39,11 +44,12 @@ pub(crate) fn yes_or_no(value: bool) -> String {
     if value { "Yes" } else { "No" }.to_owned()
 }
 
-fn aligned<const COLUMNS: usize>(rows: impl Iterator<Item = [String; COLUMNS]>) -> String {
+fn aligned(rows: impl Iterator<Item = impl IntoIterator<Item = String>>) -> String {
     let mut table = Table::new();
     table.load_preset(NOTHING);
     for row in rows {
-        table.add_row(row.map(|cell| if cell.is_empty() { EMPTY.into() } else { escape(&cell) }));
+        let shown = |cell: String| if cell.is_empty() { EMPTY.into() } else { escape(&cell) };
+        table.add_row(row.into_iter().map(shown).collect::<Vec<_>>());
     }
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));

@@ -4,6 +4,7 @@
 //! the operations of S3.
 
 mod callers;
+mod declarative;
 mod objects;
 mod repositories;
 mod s3;
@@ -55,9 +56,8 @@ fn make(server: &Server, path: &str, name: &str, body: &Value) -> String {
 /// A request that succeeds if its sender may make it: the value of the placeholder, with the query
 /// if there is one, and the body.
 fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
-    if let Some(request) =
-        objects::valid(server, line).or_else(|| settings::valid(server, line, number))
-    {
+    let request = objects::valid(server, line).or_else(|| settings::valid(server, line, number));
+    if let Some(request) = request.or_else(|| declarative::valid(server, line, number)) {
         return request;
     }
     let Keys { access, secret } = &server.keys;
@@ -305,9 +305,11 @@ fn everybody_may_do_what_the_table_says_and_nothing_else() {
     assert_eq!(server.call(&put, b"x").status, 200);
 
     settings::prepare(&server);
+    declarative::prepare(&server);
 
     let others = Others::of(&server, other);
-    let table = table();
+    let mut table = table();
+    table.extend(declarative::transfers());
     let cases = table.iter().flat_map(|line| CALLERS.map(|caller| (line, caller)));
     let (of_s3, mut wrong) = s3::cases(&server, &others);
     let mut count = 0;

@@ -39,8 +39,14 @@ fn the_document_lists_every_endpoint_and_its_references_resolve() {
             let has_placeholder = operation["parameters"][0]["in"] == "path";
             assert_eq!(has_placeholder, text("path").contains('{'), "{endpoint}");
         }
-        for path in [PATH, "/api/v1/downloads/{download}"] {
-            assert!(document["paths"][path]["get"].is_object(), "{path}");
+        for (method, path) in [
+            ("get", PATH),
+            ("get", "/api/v1/downloads/{download}"),
+            ("put", "/api/v1/repositories/{repository}/publish"),
+            ("get", "/api/v1/repositories/{repository}/blob"),
+            ("put", "/api/v1/repositories/{repository}/blob"),
+        ] {
+            assert!(document["paths"][path][method].is_object(), "{method} {path}");
         }
 
         let mut targets = BTreeSet::new();

@@ -8,7 +8,7 @@
 use std::io::{self, Read};
 
 use clap::Args;
-use coffer_mgmt_api::{ENDPOINTS, Line, Needs, RULES_BODY_MAX};
+use coffer_mgmt_api::{BATCH_BODY_MAX, ENDPOINTS, Line, Needs};
 use coffer_types::printable::escape_json;
 use hyper::Uri;
 use serde_json::Value;
@@ -110,7 +110,7 @@ fn read_body(body: Option<&str>, input: impl Read) -> Result<Vec<u8>, Failure> {
     }
     let mut read = Vec::new();
     // One byte more than allowed is enough for the server to reject it.
-    let read_all = input.take(RULES_BODY_MAX as u64 + 1).read_to_end(&mut read);
+    let read_all = input.take(BATCH_BODY_MAX as u64 + 1).read_to_end(&mut read);
     let failed = |error| Failure::failed(format!("cannot read standard input: {error}"));
     read_all.map(|_| read).map_err(failed)
 }
@@ -177,7 +177,7 @@ mod tests {
         assert_eq!(read(Some("{}")), b"{}");
         assert_eq!(read(Some("-")), b"{\"a\": 1}");
         let endless = read_body(Some("-"), io::repeat(b' ')).expect("read");
-        assert_eq!(endless.len(), RULES_BODY_MAX + 1);
+        assert_eq!(endless.len(), BATCH_BODY_MAX + 1);
     }
 
     #[test]

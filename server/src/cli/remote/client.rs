@@ -3,19 +3,22 @@
 //! Invariants: a call has a time limit; of a response no more than [`RESPONSE_MAX`] bytes are
 //! read; a response that does not come from the management API is recognised.
 
+use std::io;
 use std::time::Duration;
 
 use coffer_access::Credentials;
-use coffer_connectors::http::{HttpClient, Response};
+use coffer_connectors::http::{HttpClient, HttpError, Response};
 use coffer_connectors::tls::Trust;
 use coffer_mgmt_api::signature::{
     BODY_HEADER, DATE_HEADER, REGION, SERVICE, Signer, Unsigned, hash,
 };
 use coffer_mgmt_api::{
-    CONSOLE_ACTS, CONSOLE_HEADER, JSON_TYPE, PROBLEM_TYPE, Problem, body, has_fields, target,
+    CONSOLE_ACTS, CONSOLE_HEADER, JSON_TYPE, NO_SUCH_BLOB, PROBLEM_TYPE, Problem, RepositoryBlob,
+    body, has_fields, target,
 };
 use coffer_runtime::SystemClock;
-use coffer_types::Clock;
+use coffer_types::{Clock, RepositoryName};
+use futures::Stream;
 use hyper::body::Bytes;
 use hyper::header::{self, HeaderValue};
 use hyper::{Request, StatusCode};
@@ -24,8 +27,18 @@ use super::call_error::CallError;
 
 /// Time for a call, from connecting to the last byte of its response.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// The most bytes of a response.
-const RESPONSE_MAX: usize = 4 << 20;
+/// Time for sending a file of any size.
+const UPLOAD_TIMEOUT: Duration = Duration::from_hours(6);
+/// The most bytes of a response. The largest ones carry a batch of events.
+const RESPONSE_MAX: usize = coffer_mgmt_api::BATCH_BODY_MAX;
+
+/// A streamed request body.
+pub(super) struct Upload<'a, S> {
+    pub(super) size: u64,
+    /// Its SHA-256 in hexadecimal digits, which the signature covers.
+    pub(super) sha256: &'a str,
+    pub(super) chunks: S,
+}
 
 /// Calls one server with one access key.
 pub(super) struct Client {
@@ -68,9 +81,7 @@ impl Client {
         let answer = self.send(E::LINE.method.as_str(), &path, body(request)).await?;
         let answer = if has_fields::<E::Answer>() { &answer[..] } else { b"null" };
         // An endpoint of Coffer, but of another version.
-        let status = E::LINE.status;
-        serde_json::from_slice(answer)
-            .map_err(|_| CallError::NotManagementApi(self.http.endpoint().url(), status))
+        serde_json::from_slice(answer).map_err(|_| self.not_management_api(E::LINE.status))
     }
 
     /// Sends a request to a path with its query. Returns the body of a success.
@@ -80,30 +91,88 @@ impl Client {
         path: &str,
         body: Vec<u8>,
     ) -> Result<Bytes, CallError> {
-        let request = self.request(method, path, body)?;
-        let answered = tokio::time::timeout(self.timeout, async {
-            let response = self.http.send(request).await;
-            let response = response.map_err(|error| CallError::of_http(&self.http, error))?;
-            self.read(response).await
-        });
-        let slow = || CallError::TimedOut(self.http.endpoint().url(), self.timeout.as_secs());
-        answered.await.map_err(|_| slow())?
+        let mut request = self.signed(method, path, &hash(&body))?;
+        if !body.is_empty() {
+            request.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(JSON_TYPE));
+        }
+        let sent = self.http.send(request.map(|()| Bytes::from(body)));
+        self.within(self.timeout, async { self.read(self.response(sent.await)?).await }).await
     }
 
-    fn request(
+    /// Sends a PUT with a streamed body. Returns the body of a success.
+    pub(super) async fn upload(
         &self,
-        method: &str,
         path: &str,
-        body: Vec<u8>,
-    ) -> Result<Request<Bytes>, CallError> {
+        body: Upload<'_, impl Stream<Item = io::Result<Bytes>> + Send + 'static>,
+    ) -> Result<Bytes, CallError> {
+        let mut request = self.signed("PUT", path, body.sha256)?;
+        request.headers_mut().insert(header::CONTENT_LENGTH, body.size.into());
+        let sent = self.http.send_stream(request.map(|()| body.chunks));
+        self.within(UPLOAD_TIMEOUT, async { self.read(self.response(sent.await)?).await }).await
+    }
+
+    /// Stores a blob of a declarative repository.
+    pub(super) async fn upload_blob(
+        &self,
+        repository: &RepositoryName,
+        blob: &RepositoryBlob,
+        size: u64,
+        chunks: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
+    ) -> Result<(), CallError> {
+        let sha256 = blob.digest.strip_prefix("sha256:").unwrap_or(&blob.digest);
+        self.upload(&blob.target(repository), Upload { size, sha256, chunks }).await.map(drop)
+    }
+
+    /// Starts to download a blob of a declarative repository; `None` if it has been collected.
+    pub(super) async fn download_blob(
+        &self,
+        repository: &RepositoryName,
+        blob: &RepositoryBlob,
+    ) -> Result<Option<Response>, CallError> {
+        let request = self.signed("GET", &blob.target(repository), &hash(b""))?;
+        let start = async {
+            let response = self.response(self.http.send(request.map(|()| Bytes::new())).await)?;
+            let status = response.status();
+            if status == StatusCode::OK && response.content_type() == b"application/octet-stream" {
+                return Ok(Some(response));
+            }
+            match self.read(response).await {
+                Err(CallError::Problem(problem)) if problem.is(NO_SUCH_BLOB) => Ok(None),
+                Err(error) => Err(error),
+                Ok(_) => Err(self.not_management_api(status.as_u16())),
+            }
+        };
+        self.within(self.timeout, start).await
+    }
+
+    /// The error for a response that a compatible server would not send.
+    pub(super) fn not_management_api(&self, status: u16) -> CallError {
+        CallError::NotManagementApi(self.http.endpoint().url(), status)
+    }
+
+    async fn within<T>(
+        &self,
+        timeout: Duration,
+        call: impl Future<Output = Result<T, CallError>>,
+    ) -> Result<T, CallError> {
+        let slow = |_| CallError::TimedOut(self.http.endpoint().url(), timeout.as_secs());
+        tokio::time::timeout(timeout, call).await.map_err(slow)?
+    }
+
+    fn response(&self, sent: Result<Response, HttpError>) -> Result<Response, CallError> {
+        sent.map_err(|error| CallError::of_http(&self.http, error))
+    }
+
+    /// The head of a request whose body has this SHA-256.
+    fn signed(&self, method: &str, path: &str, sha256: &str) -> Result<Request<()>, CallError> {
         let host = &self.http.endpoint().authority;
-        let unsigned = Unsigned { method, target: path, host, headers: &[], body: &hash(&body) };
+        let unsigned = Unsigned { method, target: path, host, headers: &[], body: sha256 };
         let signer = self.signer(REGION, SERVICE);
         let signed = signer.sign(unsigned, SystemClock::new().wall()).ok_or(CallError::Key)?;
         let mut authorization =
             HeaderValue::try_from(signed.authorization).map_err(|_| CallError::Key)?;
         authorization.set_sensitive(true);
-        let mut request = Request::builder()
+        let request = Request::builder()
             .method(method)
             .uri(path)
             .header(header::HOST, host.as_str())
@@ -112,16 +181,12 @@ impl Client {
             // The endpoints for signing in want it from everybody.
             .header(CONSOLE_HEADER, CONSOLE_ACTS)
             .header(header::AUTHORIZATION, authorization);
-        if !body.is_empty() {
-            request = request.header(header::CONTENT_TYPE, JSON_TYPE);
-        }
-        request.body(Bytes::from(body)).map_err(|_| CallError::Key)
+        request.body(()).map_err(|_| CallError::Key)
     }
 
     async fn read(&self, response: Response) -> Result<Bytes, CallError> {
         let status = response.status();
-        let not_management_api =
-            || CallError::NotManagementApi(self.http.endpoint().url(), status.as_u16());
+        let not_management_api = || self.not_management_api(status.as_u16());
         if status == StatusCode::NO_CONTENT {
             return Ok(Bytes::new());
         }

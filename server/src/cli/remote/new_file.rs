@@ -1,7 +1,7 @@
 //! A local file that appears under its name only when it is complete.
 
 use std::fs::{File, Permissions};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, IsTerminal};
 use std::os::fd::AsFd;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
@@ -116,4 +116,23 @@ impl NewFile {
             Err(error) => Err(WriteError::Io(path, error)),
         }
     }
+}
+
+/// Standard output, a pipe or a device; `None` for a regular file.
+pub(super) fn open_stream(path: &Path) -> Result<Option<File>, Failure> {
+    let opened = if is_standard_output(path) {
+        io::stdout().as_fd().try_clone_to_owned().map(File::from)
+    } else if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
+        File::options().write(true).open(path)
+    } else {
+        return Ok(None);
+    };
+    let stream = opened
+        .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))?;
+    if stream.is_terminal() {
+        return Err(Failure::usage(
+            "cannot write an archive to a terminal: name a file, or use a pipe",
+        ));
+    }
+    Ok(Some(stream))
 }

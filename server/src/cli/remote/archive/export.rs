@@ -1,9 +1,7 @@
 //! `coffer bucket export`. It either writes every object that it lists, or fails and leaves no file.
 
-use std::fs::File;
-use std::io::{self, BufWriter, IsTerminal, Write};
-use std::os::fd::AsFd;
-use std::path::{Path, PathBuf};
+use std::io::{BufWriter, Write};
+use std::path::PathBuf;
 
 use clap::Args;
 use coffer_mgmt_api::{
@@ -15,7 +13,7 @@ use serde::Serialize;
 use super::writer::ArchiveWriter;
 use super::{FORMAT_VERSION, Header, Manifest, ObjectRecord};
 use crate::cli::output::{json, note, warn};
-use crate::cli::remote::new_file::{NewFile, follow_link, is_standard_output};
+use crate::cli::remote::new_file::{NewFile, follow_link, open_stream};
 use crate::cli::remote::s3::{Attributes, S3Client, S3Error, S3Response, tags};
 use crate::cli::remote::session::{S3Args, Session};
 use crate::cli::remote::transfer::{ConflictArgs, Transfer};
@@ -104,25 +102,6 @@ impl ExportArgs {
         if session.json { json(&report) } else { text }.lines().for_each(note);
         Ok(())
     }
-}
-
-/// Standard output, a pipe or a device; `None` for a regular file.
-fn open_stream(path: &Path) -> Result<Option<File>, Failure> {
-    let opened = if is_standard_output(path) {
-        io::stdout().as_fd().try_clone_to_owned().map(File::from)
-    } else if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
-        File::options().write(true).open(path)
-    } else {
-        return Ok(None);
-    };
-    let stream = opened
-        .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))?;
-    if stream.is_terminal() {
-        return Err(Failure::usage(
-            "cannot write an archive to a terminal: name a file, or use a pipe",
-        ));
-    }
-    Ok(Some(stream))
 }
 
 struct Exported {

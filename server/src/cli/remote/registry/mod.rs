@@ -1,19 +1,36 @@
 //! `coffer registry`: the repositories of a running server, and their packages.
 
+mod artifacts;
+mod connections;
+mod description;
+mod events;
 mod packages;
 mod repositories;
+mod schema;
+mod storage;
 mod token;
+
+use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{CreateRepository, Endpoint};
 use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName};
 use serde::Serialize;
 
+use self::artifacts::ArtifactCommand;
+use self::connections::ConnectionCommand;
+use self::events::EventsCommand;
+use self::schema::SchemaCommand;
+use self::storage::StorageCommand;
 use self::token::TokenArgs;
 use super::{RemoteArgs, runtime};
 use crate::cli::output;
 use crate::cli::terminal::one_line;
 use crate::failure::Failure;
+
+/// Time for a sweep, or for a step of verifying, which reads at least one whole package or layer.
+const STEP_TIMEOUT: Duration = Duration::from_hours(6);
 
 #[derive(Args)]
 pub(crate) struct RegistryArgs {
@@ -33,7 +50,7 @@ enum Command {
         /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
-        /// Package format: files, cargo, npm, pypi or oci
+        /// Package format: files, cargo, npm, pypi, oci or declarative
         #[arg(long)]
         format: PackageFormat,
         /// Bucket that stores the packages; created if missing [default: packages]
@@ -45,6 +62,9 @@ enum Command {
         /// Adopt existing packages under the prefix, left by a deleted repository or a restore
         #[arg(long)]
         take_over: bool,
+        /// Schema of a declarative repository; - reads standard input [default: the built-in one]
+        #[arg(long, value_name = "FILE")]
+        schema: Option<PathBuf>,
         #[command(flatten)]
         terms: RepositoryOptions,
     },
@@ -125,7 +145,8 @@ enum Command {
         #[arg(long, conflicts_with = "reason")]
         undo: bool,
     },
-    /// Delete a version or a tag; it can be restored until packages.keep_deleted expires
+    /// Delete a version or a tag; unless the repository is declarative, it can be restored until
+    /// packages.keep_deleted expires
     Remove(VersionArgs),
     /// Restore a deleted version, or point a tag back to an earlier manifest
     Restore {
@@ -137,6 +158,18 @@ enum Command {
     },
     /// Create a token (a scoped access key) that publishes one package or reads a repository
     Token(TokenArgs),
+    /// Check, load, export and extend the schemas of declarative repositories
+    #[command(subcommand)]
+    Schema(SchemaCommand),
+    #[command(flatten)]
+    Artifacts(ArtifactCommand),
+    #[command(flatten)]
+    Connections(ConnectionCommand),
+    /// Export or import the event log of a declarative repository
+    #[command(subcommand)]
+    Events(EventsCommand),
+    #[command(flatten)]
+    Storage(StorageCommand),
 }
 
 #[derive(Args)]
@@ -153,6 +186,17 @@ struct RepositoryOptions {
     /// Also serve the repository at the root of this host name; repeatable; "" clears the list
     #[arg(long, value_name = "NAME")]
     host: Option<Vec<String>>,
+    /// Let a declarative repository connect to private addresses [initially: false]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true")]
+    allow_private_upstream: Option<bool>,
+}
+
+#[derive(Args)]
+struct RepositoryArg {
+    /// Repository name
+    #[arg(value_parser = repository)]
+    name: RepositoryName,
 }
 
 #[derive(Args)]
@@ -162,7 +206,7 @@ struct VersionArgs {
     name: RepositoryName,
     /// Package or image name
     package: String,
-    /// Version; for an image, a tag or a manifest digest
+    /// Version; for an image, a tag or a manifest digest; if declarative, VERSION[/VARIANT]
     version: String,
 }
 
@@ -174,16 +218,16 @@ impl RegistryArgs {
     /// Runs the command.
     pub(crate) fn run(&self) -> Result<(), Failure> {
         match &self.command {
-            Command::Create { name, format, bucket, prefix, take_over, terms } => {
-                self.create(&CreateRepository {
+            Command::Create { name, format, bucket, prefix, take_over, schema, terms } => self
+                .create(&CreateRepository {
                     name: name.clone(),
                     format: *format,
                     bucket: bucket.clone(),
                     prefix: prefix.clone(),
                     take_over: *take_over,
                     terms: terms.change(),
-                })
-            }
+                    schema: schema.as_deref().map(|file| self.valid_schema(file)).transpose()?,
+                }),
             Command::List => self.list(),
             Command::Show { name, client } => self.show(name, client.as_deref()),
             Command::Set { name, terms } => self.set(name, terms),
@@ -199,11 +243,22 @@ impl RegistryArgs {
             Command::Remove(version) => self.remove(version),
             Command::Restore { version, digest } => self.restore(version, digest.clone()),
             Command::Token(token) => self.token(token),
+            Command::Schema(command) => self.schema(command),
+            Command::Artifacts(command) => self.artifacts(command),
+            Command::Connections(command) => self.connections(command),
+            Command::Events(command) => self.events(command),
+            Command::Storage(command) => self.storage(command),
         }
     }
 
     fn call<E: Endpoint>(&self, at: &E::At, request: &E) -> Result<E::Answer, Failure> {
         Ok(runtime()?.block_on(self.server.client()?.call(at, request))?)
+    }
+
+    /// Calls an endpoint that may read a whole repository.
+    fn call_slow<E: Endpoint>(&self, at: &E::At, request: &E) -> Result<E::Answer, Failure> {
+        let client = self.server.client()?.with_timeout(STEP_TIMEOUT);
+        Ok(runtime()?.block_on(client.call(at, request))?)
     }
 
     /// Prints a response. `text` must pass whatever a publisher wrote through [`one_line`]; this

@@ -1,8 +1,8 @@
 //! The commands about packages.
 
 use coffer_mgmt_api::{DeletePackage, GetPackage, ListPackages, RestorePackage, YankPackage};
-use coffer_types::RepositoryName;
 use coffer_types::package::{Package, PackageLine};
+use coffer_types::{PackageFormat, RepositoryName};
 
 use super::{RegistryArgs, VersionArgs, one_line};
 use crate::cli::table::table;
@@ -30,6 +30,9 @@ impl RegistryArgs {
     }
 
     pub(super) fn package(&self, repository: &RepositoryName, name: &str) -> Result<(), Failure> {
+        if self.is_declarative(repository) {
+            return self.show_artifacts(repository, name);
+        }
         let package = self.call(repository, &GetPackage { name: name.to_owned(), new: false })?;
         self.print(&package, || shown(&package))
     }
@@ -44,6 +47,9 @@ impl RegistryArgs {
     pub(super) fn remove(&self, args: &VersionArgs) -> Result<(), Failure> {
         let (name, version) = (args.package.clone(), args.version.clone());
         self.call(&args.name, &DeletePackage { name, version })?;
+        if self.is_declarative(&args.name) {
+            return self.is(args, "deleted permanently");
+        }
         self.is(args, "deleted; `coffer registry restore` can undo this for a limited time")
     }
 
@@ -55,6 +61,11 @@ impl RegistryArgs {
         let (name, version) = (args.package.clone(), args.version.clone());
         self.call(&args.name, &RestorePackage { name, version, digest })?;
         self.is(args, "restored")
+    }
+
+    /// A failure counts as no: the command's own call reports it.
+    fn is_declarative(&self, repository: &RepositoryName) -> bool {
+        self.find(repository).is_ok_and(|found| found.format == PackageFormat::Declarative)
     }
 
     fn is(&self, args: &VersionArgs, state: &str) -> Result<(), Failure> {

@@ -1,7 +1,6 @@
 //! The commands about whole repositories.
 
 use std::fmt::Write;
-use std::time::Duration;
 
 use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, DeleteRepository, Endpoint, LeftObjects, ListRepositories,
@@ -10,15 +9,12 @@ use coffer_mgmt_api::{
 use coffer_types::RepositoryName;
 use coffer_types::package::Checked;
 
-use super::{RegistryArgs, RepositoryOptions, one_line};
+use super::{RegistryArgs, RepositoryOptions, STEP_TIMEOUT, one_line};
 use crate::cli::progress::ProgressLine;
 use crate::cli::remote::runtime;
 use crate::cli::table::table;
 use crate::failure::Failure;
 use crate::units::{bytes, count};
-
-/// Time for a step of verifying, which reads at least one whole package or layer.
-const STEP_TIMEOUT: Duration = Duration::from_hours(6);
 
 impl RepositoryOptions {
     pub(super) fn change(&self) -> ChangeRepository {
@@ -28,6 +24,7 @@ impl RepositoryOptions {
             replace: self.replace,
             largest_file: self.largest_file.map(|bytes| bytes as u64),
             hosts: self.host.as_ref().map(named),
+            allow_private_upstream: self.allow_private_upstream,
         }
     }
 }

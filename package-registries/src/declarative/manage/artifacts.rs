@@ -1,0 +1,198 @@
+//! Showing a package's artifacts and tags, and deleting them.
+
+use std::collections::BTreeMap;
+
+use coffer_access::action::DeletePackage;
+use coffer_repo_schema::router::PathPattern;
+use coffer_repo_schema::value::Object;
+use coffer_repo_schema::{Value, VersionDocument};
+use coffer_types::Timestamp;
+
+use super::handle::{DeclarativeRepository, Opened};
+use super::package::{Package, VERSIONS_PER_PAGE};
+use crate::declarative::data::View;
+use crate::declarative::data::packages::{self, Tag, Version};
+use crate::failure::{Failure, Kind, quoted};
+use crate::text::cut;
+
+// With these limits, a package fits into one response whatever its publishers have stored.
+const ARTIFACTS_MAX: usize = 500;
+const TAGS_MAX: usize = 1_000;
+const LABELS_MAX: usize = 64;
+const LABEL_BYTES_MAX: usize = 256;
+const TEXT_BYTES_MAX: usize = 1 << 10;
+
+/// One variant of one version, in any spelling that the schema accepts.
+#[derive(Clone, Copy, Debug)]
+pub struct ArtifactRef<'a> {
+    /// The package.
+    pub package: &'a str,
+    /// The version.
+    pub version: &'a str,
+    /// The variant; empty for the version's only one.
+    pub variant: &'a str,
+}
+
+/// The highest versions of a package, and its tags.
+pub struct PackageContents {
+    /// Its normalized name.
+    pub name: String,
+    /// The description of its latest version.
+    pub description: String,
+    /// Its latest version; empty without one.
+    pub latest: String,
+    /// One entry per variant, the highest version first.
+    pub artifacts: Vec<ArtifactInfo>,
+    /// Whether lower versions are left out.
+    pub more: bool,
+    /// Its tags.
+    pub tags: Vec<TagInfo>,
+}
+
+/// One variant of one version. Texts that the schema does not record are empty.
+pub struct ArtifactInfo {
+    /// The version.
+    pub version: String,
+    /// The variant.
+    pub variant: String,
+    /// The digest of its blob.
+    pub digest: String,
+    /// The size of its blob.
+    pub size: u64,
+    /// When it was published.
+    pub published: Option<Timestamp>,
+    /// Who published it.
+    pub by: String,
+    /// Its description.
+    pub description: String,
+    /// Its labels.
+    pub labels: BTreeMap<String, String>,
+    /// Where the fetch route serves it, below the repository's URL.
+    pub path: Option<String>,
+}
+
+/// A tag and its target.
+pub struct TagInfo {
+    /// The tag.
+    pub tag: String,
+    /// The version.
+    pub version: String,
+    /// The variant; may be empty.
+    pub variant: String,
+}
+
+impl DeclarativeRepository {
+    /// Reads a package. One that does not exist has no artifacts and no tags.
+    pub async fn contents(&self, name: &str) -> Result<PackageContents, Failure> {
+        let Opened { loaded, .. } = self.enter().await?;
+        let package = Package::new(&loaded, name)?;
+        let reader = self.asker.read(Some(&package.name))?;
+        let (view, mut artifacts, mut after) = (View::new(&reader, &loaded), Vec::new(), None);
+        loop {
+            let page = packages::versions(view, &package.name, after.as_deref(), VERSIONS_PER_PAGE);
+            let page = page.await?;
+            artifacts.extend(page.versions.into_iter().map(|it| artifact(&package, it)));
+            after = page.next;
+            if after.is_none() || artifacts.len() >= ARTIFACTS_MAX {
+                break;
+            }
+        }
+        let tags = packages::tags(view, &package.name).await?.into_iter().take(TAGS_MAX);
+        let tags = tags.map(|it| tag(&package, it)).collect();
+        let summary = reader.summary(&package.name).await?.unwrap_or_default();
+        Ok(PackageContents {
+            name: package.name,
+            description: summary.description,
+            latest: summary.latest,
+            artifacts,
+            more: after.is_some(),
+            tags,
+        })
+    }
+
+    /// Deletes an artifact permanently. Its blob stays until a sweep finds it unreferenced.
+    pub async fn delete_artifact(&self, artifact: ArtifactRef<'_>) -> Result<(), Failure> {
+        let Opened { loaded, .. } = self.enter().await?;
+        let package = Package::new(&loaded, artifact.package)?;
+        let writer = self.asker.write(DeletePackage, Some(&package.name))?;
+        let key = if artifact.variant.is_empty() {
+            package.default_variant(&writer, artifact.version).await?.key
+        } else {
+            let fields = package.version_fields(artifact.version, artifact.variant)?;
+            package.key(package.layout.versions.document, &fields)?
+        };
+        packages::delete_version(&writer, &loaded, &key).await
+    }
+
+    /// Deletes a tag permanently.
+    pub async fn delete_tag(&self, name: &str, tag: &str) -> Result<(), Failure> {
+        let Opened { loaded, .. } = self.enter().await?;
+        let package = Package::new(&loaded, name)?;
+        let writer = self.asker.write(DeletePackage, Some(&package.name))?;
+        let key = package.key(package.tag_layout()?.document, &package.tag_fields(tag)?)?;
+        packages::delete_tag(&writer, &loaded, &key).await
+    }
+
+    /// Deletes `VERSION/VARIANT`, a version's only variant, or else the tag of that name.
+    pub(crate) async fn delete_named(&self, package: &str, name: &str) -> Result<(), Failure> {
+        let (version, variant) = name.split_once('/').unwrap_or((name, ""));
+        match self.delete_artifact(ArtifactRef { package, version, variant }).await {
+            Err(failure) if failure.kind == Kind::NotFound && variant.is_empty() => {
+                let contents = self.contents(package).await?;
+                if contents.tags.iter().any(|it| it.tag == name) {
+                    return self.delete_tag(package, name).await;
+                }
+                let (package, name) = (contents.name, quoted(name));
+                Err(Failure::not_found(format!("{package} has no version or tag {name}")))
+            }
+            deleted => deleted,
+        }
+    }
+}
+
+fn artifact(package: &Package<'_>, entry: Version) -> ArtifactInfo {
+    let VersionDocument { time_field, author_field, description_field, labels_field, .. } =
+        &package.layout.versions;
+    let text = |field: &str| {
+        let value = entry.document.get(field).and_then(Value::as_str);
+        cut(value.unwrap_or_default(), TEXT_BYTES_MAX).to_owned()
+    };
+    let labels = entry.document.get(labels_field).and_then(Value::as_object);
+    let labels = labels.into_iter().flat_map(Object::iter).filter_map(|(key, value)| {
+        let short = |text: &str| cut(text, LABEL_BYTES_MAX).to_owned();
+        Some((short(key), short(&value.to_text()?)))
+    });
+    ArtifactInfo {
+        published: parse_time(&text(time_field)),
+        by: text(author_field),
+        description: text(description_field),
+        labels: labels.take(LABELS_MAX).collect(),
+        path: fetch_path(package, &entry.key),
+        version: entry.version,
+        variant: entry.variant,
+        digest: entry.digest,
+        size: entry.size,
+    }
+}
+
+fn fetch_path(package: &Package<'_>, key: &str) -> Option<String> {
+    let (schema, layout) = (&package.loaded.schema, package.layout);
+    let fields = schema[layout.versions.document].key.capture(key)?;
+    PathPattern::parse(&schema[layout.fetch_route?].path).ok()?.fill(&fields)
+}
+
+fn tag(package: &Package<'_>, tag: Tag) -> TagInfo {
+    let versions = &package.layout.versions;
+    let fields = package.loaded.schema[versions.document].key.capture(&tag.target);
+    let text = |field: &str| Some(fields.as_ref()?.get(field)?.to_text()?.into_owned());
+    TagInfo {
+        tag: tag.name,
+        version: text(&versions.version_field).unwrap_or_default(),
+        variant: versions.variant_field.as_deref().and_then(text).unwrap_or_default(),
+    }
+}
+
+fn parse_time(text: &str) -> Option<Timestamp> {
+    let millis = text.parse::<jiff::Timestamp>().ok()?.as_millisecond();
+    millis.try_into().ok().map(Timestamp::from_millis)
+}

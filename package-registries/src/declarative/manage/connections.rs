@@ -1,0 +1,86 @@
+//! A repository's secrets, its permission for private addresses, and the source that it follows.
+
+use std::collections::BTreeMap;
+
+use coffer_access::action::AdministerRepository;
+use coffer_access::{Follow, Secret};
+use coffer_repo_schema::SecretSource;
+
+use super::handle::{DeclarativeRepository, Opened};
+use crate::declarative::replication;
+use crate::declarative::upstream::{self, settings};
+use crate::failure::Failure;
+
+/// The connections of a repository, without the values of secrets.
+pub struct ConnectionSettings {
+    /// Whether it may connect to private addresses.
+    pub allows_private: bool,
+    /// The secrets that are stored, or that the schema names.
+    pub secrets: Vec<SecretStatus>,
+    /// The environment variables that the schema names.
+    pub variables: Vec<SecretStatus>,
+    /// The URL of the repository that it follows.
+    pub follows: Option<String>,
+}
+
+/// A secret without its value.
+pub struct SecretStatus {
+    /// Its name.
+    pub name: String,
+    /// The only origin that it is sent to.
+    pub origin: String,
+    /// Whether it has a value that may be sent there.
+    pub is_set: bool,
+}
+
+impl DeclarativeRepository {
+    /// The current settings.
+    pub async fn connections(&self) -> Result<ConnectionSettings, Failure> {
+        let Opened { loaded, .. } = self.administer().await?;
+        let (shared, repository) = (&self.asker.shared, &*self.asker.repository);
+        let stored = shared.access.connections(repository);
+        let secrets = stored.secrets.iter().map(|(name, secret)| {
+            (name, SecretStatus { name: name.clone(), origin: secret.origin.clone(), is_set: true })
+        });
+        let (mut secrets, mut variables): (BTreeMap<_, _>, _) = (secrets.collect(), Vec::new());
+        for upstream in &loaded.schema.upstreams {
+            let origin = upstream::origin(upstream)?;
+            let is_set = upstream::secret_problem(shared, repository, upstream).is_none();
+            let status = |name: &String| SecretStatus { name: name.clone(), origin, is_set };
+            match upstream.auth.secret() {
+                Some(SecretSource::Sealed(name)) => drop(secrets.insert(name, status(name))),
+                Some(SecretSource::Environment(name)) => variables.push(status(name)),
+                None => {}
+            }
+        }
+        Ok(ConnectionSettings {
+            allows_private: stored.allow_private,
+            secrets: secrets.into_values().collect(),
+            variables,
+            follows: stored.follow.as_ref().map(|follow| follow.url.clone()),
+        })
+    }
+
+    /// Stores a secret that the schema names.
+    pub async fn set_secret(&self, name: &str, value: Secret) -> Result<(), Failure> {
+        let Opened { loaded, .. } = self.administer().await?;
+        settings::set_secret(&self.asker, &loaded.schema, name, value).await
+    }
+
+    /// Deletes a stored secret.
+    pub async fn delete_secret(&self, name: &str) -> Result<(), Failure> {
+        settings::remove_secret(&self.asker, name).await
+    }
+
+    /// Follows a repository from the start of its log. Events that were applied before are skipped.
+    pub async fn follow(&self, source: Follow) -> Result<(), Failure> {
+        let writer = self.asker.write(AdministerRepository, None)?;
+        settings::set_follow(&self.asker, Some(source)).await?;
+        replication::restart(&writer).await
+    }
+
+    /// Stops following.
+    pub async fn unfollow(&self) -> Result<(), Failure> {
+        settings::set_follow(&self.asker, None).await
+    }
+}

@@ -1,0 +1,26 @@
+//! What the management API does with declarative repositories. Each call authorizes its caller.
+
+mod artifacts;
+mod check;
+mod connections;
+mod creation;
+mod handle;
+mod objects;
+mod package;
+mod publish;
+mod routes;
+mod samples;
+mod schema;
+mod upkeep;
+
+pub use self::artifacts::{ArtifactInfo, ArtifactRef, PackageContents, TagInfo};
+pub(crate) use self::check::{reindex_object, verify_object};
+pub use self::connections::{ConnectionSettings, SecretStatus};
+pub(crate) use self::creation::{Creation, forget, is_empty};
+pub use self::handle::DeclarativeRepository;
+pub use self::objects::{AreaUsage, KeyInfo, KeyPage, KeyQuery, UsagePage};
+pub use self::publish::{NewArtifact, Published, StreamedRequest};
+pub use self::samples::SampleOutcome;
+pub(crate) use self::schema::SchemaChanges;
+pub use self::schema::{CacheUsage, RepositoryState, SchemaRevision, UpstreamState};
+pub use self::upkeep::BlobDownload;
