@@ -14,7 +14,7 @@ use crate::model::{BlobSource, Op, Route, Schema};
 use crate::template::{Accessor, Reference, Source, Template};
 use crate::value::{MAX_DEPTH, Value};
 
-/// How much one JSON Schema may grow by inlining. References beyond that become "any value".
+/// Inlining stops when a JSON Schema has grown this much. Further references become "any value".
 const MAX_INLINED_BYTES: usize = 64 << 10;
 
 /// The API of a repository that has this schema and is served at `url`.
@@ -156,36 +156,34 @@ fn schema_of<'a>(route: &'a Route, variable: &str) -> Option<&'a JsonSchema> {
 /// The schema with each `$ref` replaced by its target, because inside the OpenAPI document `#`
 /// would mean that document.
 fn inlined(schema: &JsonSchema) -> Json {
-    fn inline(node: &mut Json, root: &Json, depth: usize, budget: &mut usize) {
-        let target = node["$ref"].as_str().and_then(|to| root.pointer(to.strip_prefix('#')?));
-        if let (Some(target), Some(members)) = (target, node.as_object_mut()) {
-            members.remove("$ref");
-            if *budget > 0 {
-                *budget = budget.saturating_sub(target.to_string().len());
-            }
-            if *budget > 0
-                && depth < MAX_DEPTH
-                && let Some(all) = members.entry("allOf").or_insert(json!([])).as_array_mut()
-            {
-                all.push(target.clone());
-            }
-        }
-        match node {
-            Json::Object(members) => {
-                members.values_mut().for_each(|child| inline(child, root, depth + 1, budget))
-            }
-            Json::Array(items) => {
-                items.iter_mut().for_each(|child| inline(child, root, depth + 1, budget))
-            }
-            _ => {}
-        }
-    }
     let mut copy = schema.source().clone();
     if let Some(members) = copy.as_object_mut() {
         members.retain(|name, _| !matches!(name.as_str(), "$defs" | "definitions" | "$schema"));
     }
     inline(&mut copy, schema.source(), 0, &mut { MAX_INLINED_BYTES });
     copy
+}
+
+fn inline(node: &mut Json, root: &Json, depth: usize, budget: &mut usize) {
+    let target = node["$ref"].as_str().and_then(|to| root.pointer(to.strip_prefix('#')?));
+    if let (Some(target), Some(members)) = (target, node.as_object_mut()) {
+        members.remove("$ref");
+        if *budget > 0
+            && depth < MAX_DEPTH
+            && let Some(all) = members.entry("allOf").or_insert(json!([])).as_array_mut()
+        {
+            *budget = budget.saturating_sub(target.to_string().len());
+            all.push(target.clone());
+        }
+    }
+    let children: Vec<&mut Json> = match node {
+        Json::Object(members) => members.values_mut().collect(),
+        Json::Array(items) => items.iter_mut().collect(),
+        _ => return,
+    };
+    for child in children {
+        inline(child, root, depth + 1, budget);
+    }
 }
 
 fn request_content(route: &Route, op: &Op) -> Option<Json> {

@@ -57,7 +57,7 @@ pub fn add(document: &[u8], kind: TemplateKind, fragment: &[u8]) -> Result<Vec<u
         TemplateKind::AuthScope => extend(&mut root, "auth.scopes", item(fragment))?,
         TemplateKind::Entity => extend(&mut root, "entities", keyed_by_name(fragment)?)?,
         TemplateKind::BlobStore => {
-            extend(&mut root, "storage.blob_stores", keyed_by_name(fragment)?)?
+            extend(&mut root, "storage.blob_stores", keyed_by_name(fragment)?)?;
         }
         TemplateKind::Upstream => extend(&mut root, "upstreams", keyed_by_name(fragment)?)?,
         TemplateKind::Pipeline => {

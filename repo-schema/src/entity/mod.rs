@@ -20,6 +20,8 @@ pub const MAX_FIELD_BYTES: usize = 4096;
 
 const MAX_FIELDS: usize = 64;
 const MAX_CONSTRAINTS: usize = 64;
+/// For all constraints together; see [`pattern::positions`].
+const MAX_POSITIONS: usize = 8192;
 const MAX_NORMALIZERS: usize = 8;
 const MAX_REPLACEMENT_BYTES: usize = 16;
 
@@ -321,6 +323,12 @@ impl Compiler {
             self.array(definition, "", "constraints", MAX_CONSTRAINTS).iter().enumerate()
         {
             self.constraint(&mut fields, json, &format!(".constraints[{at}]"));
+        }
+        let constraints = fields.iter().flat_map(|field| &field.constraints);
+        let positions = constraints.map(|rule| pattern::positions(rule.regex.as_str()));
+        if positions.fold(0, usize::saturating_add) > MAX_POSITIONS {
+            let message = format!("the patterns expand to more than {MAX_POSITIONS} characters");
+            self.report(".constraints", message, "Use fewer or smaller counted repetitions");
         }
         Some(Entity { fields, primary_key })
     }

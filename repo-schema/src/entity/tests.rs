@@ -73,3 +73,13 @@ fn all_mistakes_are_reported_with_their_paths() {
     ];
     assert_eq!(paths, expected);
 }
+
+#[test]
+fn the_patterns_of_an_entity_are_limited_together() {
+    let compile = |count| {
+        let constraints = vec![json!({"field": "a", "regex": "a[ab]{999}"}); count];
+        Entity::compile(&json!({"fields": {"a": {}}, "constraints": constraints}))
+    };
+    assert!(compile(8).is_ok());
+    assert_eq!(compile(9).unwrap_err()[0].path, ".constraints");
+}

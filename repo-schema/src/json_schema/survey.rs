@@ -10,7 +10,7 @@ const MAX_SUBSCHEMAS: usize = 2000;
 /// The deepest nesting, through references too. A cycle exceeds it.
 const MAX_DEPTH: usize = 32;
 const MAX_PATTERNS: usize = 64;
-/// What a pattern, a format or a division costs, relative to a type check.
+/// What a format, a division or the start of a match costs, relative to a type check.
 const SLOW_KEYWORD: usize = 8;
 
 /// Keywords with no effect on validation.
@@ -202,7 +202,8 @@ impl Walk<'_> {
             );
             return Err(self.error(message, pattern::REMEDY));
         }
-        Ok(SLOW_KEYWORD)
+        // The cap keeps sums from overflowing. A pattern that reaches it is too large to compile.
+        Ok(SLOW_KEYWORD + 2 * pattern::positions(source).min(pattern::MAX_COMPILED_BYTES))
     }
 
     fn error(&self, message: impl Into<String>, remedy: &'static str) -> JsonSchemaError {

@@ -65,6 +65,8 @@ fn a_declared_dialect_is_never_fetched() {
 fn work_is_bounded() {
     let nested_quantifiers = json!({"pattern": "^(a+)+$"});
     assert!(check(&nested_quantifiers, &json!("a".repeat(10_000) + "b")).is_err());
+    let slow = check(&json!({"pattern": "a[ab]{999}c"}), &json!("ab".repeat(1 << 20)));
+    assert_eq!(slow, Err(Invalid::TooLarge.to_string()));
     let wide = JsonSchema::compile(&json!({"items": {"allOf": vec![json!({"minimum": 0}); 1000]}}))
         .unwrap();
     let zeros = |count| Value::list(vec![Value::from(0_u64); count]);

@@ -9,6 +9,9 @@ use crate::value::{Fields, Value};
 const SECRET_HEADERS: [&str; 4] =
     ["authorization", "cookie", "proxy-authorization", "x-amz-security-token"];
 
+/// Skipping characters takes time but produces no output, so the size limit would not bound it.
+const MAX_SLICE_START: usize = 4096;
+
 /// Where a reference starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
@@ -212,7 +215,7 @@ fn take_accessor(rest: &mut &str, hyphens: bool) -> Option<Accessor> {
 fn parse_slice(text: &str) -> Option<Slice> {
     let (start, length) = text.split_once(':')?;
     let slice = Slice { start: start.parse().ok()?, length: length.parse().ok()? };
-    (slice.length > 0).then_some(slice)
+    (slice.length > 0 && slice.start <= MAX_SLICE_START).then_some(slice)
 }
 
 fn header_source(path: &[Accessor]) -> Result<Source, TemplateError> {

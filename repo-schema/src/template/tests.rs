@@ -78,6 +78,7 @@ fn mistakes_are_found_by_parsing() {
         "{a.}",
         "{a:1}",
         "{a:0:0}",
+        "{a:5000:1}",
         "{a[x]}",
         "{request.body}",
         "{request.header.COOKIE}",
