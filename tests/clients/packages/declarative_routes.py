@@ -274,6 +274,18 @@ class Authorization(DeclarativeCase):
         repository.get("/fixed", key=repository.key_for([READ])).expect(200)
         repository.get(f"/named/{TOOL}", key=narrow).expect(200)
 
+    def test_a_reader_can_run_a_transaction_that_only_reads(self):
+        reads = [step("kv.get", doc="tag_map", key=f"tag/a/b/{it}", out=it) for it in "xy"]
+        repository = self.repository(
+            route("GET", "/both", *transaction(*reads), respond(["$x", "$y"])),
+            route("GET", "/empty", *transaction(), respond([])),
+            public=True,
+        )
+        before = repository.objects()
+        self.assertEqual(repository.get("/both", key=None).expect(200).json(), [None, None])
+        repository.get("/empty", key=None).expect(200)
+        self.assertEqual(repository.objects(), before)
+
     def test_a_browser_cannot_trigger_a_route_that_writes_on_get(self):
         count = step("kv.put", doc="visit", key="visit/last", value={})
         schema = self.schema(

@@ -111,8 +111,12 @@ impl<'r> Run<'r> {
         let body = if is_head {
             Payload::of(Bytes::new())
         } else {
+            let limit = schema.limits.max_request_body_bytes;
+            if fetched.status.is_success() && fetched.length.is_some_and(|length| length > limit) {
+                return Err(upstream_too_large(limit));
+            }
             let body = Payload { length: fetched.length, chunks: fetched.body };
-            body.limited(schema.limits.max_request_body_bytes, upstream_too_large)
+            body.limited(limit, upstream_too_large)
         };
         self.set(out, response.clone());
         self.transfers.fetches.push(FinishedFetch { position, path, response, body: Some(body) });
@@ -239,6 +243,7 @@ fn reference(blob: Blob) -> BlobRef {
 }
 
 fn upstream_too_large(limit: u64) -> Failure {
-    let message = format!("the upstream sent more than {limit} bytes (max_request_body_bytes)");
+    let message =
+        format!("the upstream's response has more than {limit} bytes (max_request_body_bytes)");
     Failure::new(Kind::BadGateway, message)
 }

@@ -19,7 +19,7 @@ pub(super) struct Context<'r> {
     pub(super) shared: &'r Shared,
     pub(super) loaded: &'r Loaded,
     pub(super) reader: &'r Reader,
-    /// Present if any step writes.
+    /// Present if any step writes or begins a transaction.
     pub(super) writer: Option<&'r Writer>,
     /// The id of the route, or the name of the apply pipeline.
     pub(super) name: &'r str,

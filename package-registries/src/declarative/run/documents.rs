@@ -32,7 +32,7 @@ impl<'r> Run<'r> {
         Ok(())
     }
 
-    pub(super) async fn kv_put(
+    pub(super) fn kv_put(
         &mut self,
         doc: DocumentId,
         key: &Text,
@@ -40,7 +40,7 @@ impl<'r> Run<'r> {
     ) -> Result<(), Failure> {
         let document = &self.context.schema()[doc];
         let (key, value) = (self.eval_key(key)?, self.value_to_store(value)?);
-        self.writing()?.put(document, &key, &value).await
+        self.writing()?.set(document, &key, Some(&value))
     }
 
     pub(super) async fn kv_cas_put(
@@ -67,10 +67,10 @@ impl<'r> Run<'r> {
         transaction.cas_put(document, &key, &value, precondition).await
     }
 
-    pub(super) async fn kv_delete(&mut self, doc: DocumentId, key: &Text) -> Result<(), Failure> {
+    pub(super) fn kv_delete(&mut self, doc: DocumentId, key: &Text) -> Result<(), Failure> {
         let document = &self.context.schema()[doc];
         let key = self.eval_key(key)?;
-        self.writing()?.delete(document, &key).await
+        self.writing()?.set(document, &key, None)
     }
 
     pub(super) async fn index_query(&mut self, op: &'r Op) -> Result<(), Failure> {

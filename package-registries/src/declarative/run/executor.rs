@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use coffer_repo_schema::{Op, OpKind, Step};
+use coffer_repo_schema::{Condition, Op, OpKind, Step};
 
 use super::body::RequestBody;
 use super::context::Context;
@@ -68,7 +68,13 @@ impl<'r> Run<'r> {
         let clock = &*context.shared.config.world.clock;
         let (mut reruns, mut slot, mut yielded_at) = (0, None, cpu.total());
         while let Some(step) = context.steps.get(self.progress.position) {
-            let flow = if is_transfer(&step.op) {
+            let is_due = match &step.when {
+                Some(when) => cpu.measure_call(clock, || self.holds(when))?,
+                None => true,
+            };
+            let flow = if !is_due {
+                Flow::Next
+            } else if is_storage_bound(&step.op) {
                 self.step(step).await?
             } else {
                 cpu.measure(clock, self.step(step)).await?
@@ -102,6 +108,10 @@ impl<'r> Run<'r> {
         Box::pin(self.finish_replay()).await.map(|()| None)
     }
 
+    fn holds(&self, condition: &Condition) -> Result<bool, Failure> {
+        self.evaluated(condition.eval(&self.progress.variables, self.max_json_bytes()))
+    }
+
     fn check_limits(&self, cpu: &CpuMeter) -> Result<(), Failure> {
         let max_cpu = self.context.schema().limits.max_cpu;
         let problem = if cpu.used() > max_cpu {
@@ -119,11 +129,6 @@ impl<'r> Run<'r> {
 
     /// Steps that use storage are boxed, so that the future of a request stays small.
     async fn step(&mut self, step: &'r Step) -> Result<Flow, Failure> {
-        if let Some(when) = &step.when
-            && !self.evaluated(when.eval(&self.progress.variables, self.max_json_bytes()))?
-        {
-            return Ok(Flow::Next);
-        }
         match &step.op {
             // Without a condition, it is part of what the route requires.
             Op::RequireScopes { .. } if step.when.is_none() => {}
@@ -164,18 +169,18 @@ impl<'r> Run<'r> {
             }
             Op::ParseJson { out } => Box::pin(self.parse_json(out)).await?,
             Op::KvGet { doc, key, out } => Box::pin(self.kv_get(*doc, key, out)).await?,
-            Op::KvPut { doc, key, value } => Box::pin(self.kv_put(*doc, key, value)).await?,
+            Op::KvPut { doc, key, value } => self.kv_put(*doc, key, value)?,
             Op::KvCasPut { doc, key, value, expected } => {
                 Box::pin(self.kv_cas_put(*doc, key, value, expected)).await?;
             }
-            Op::KvDelete { doc, key } => Box::pin(self.kv_delete(*doc, key)).await?,
+            Op::KvDelete { doc, key } => self.kv_delete(*doc, key)?,
             Op::IndexQuery { .. } => Box::pin(self.index_query(&step.op)).await?,
             Op::IndexUpsert { index, key, value } => {
                 Box::pin(self.index_upsert(*index, key, value)).await?;
             }
             Op::IndexDelete { index, key } => Box::pin(self.index_delete(*index, key)).await?,
             Op::BlobGet { store, digest, out } => {
-                Box::pin(self.blob_get(*store, digest, out)).await?
+                Box::pin(self.blob_get(*store, digest, out)).await?;
             }
             Op::BlobPut { store, from, out, out_size } => {
                 Box::pin(self.blob_put(*store, from, out, out_size)).await?;
@@ -197,7 +202,12 @@ impl Flow {
     }
 }
 
-/// Whether an operation moves the bytes of a blob. That is bounded by size, not by CPU time.
-fn is_transfer(op: &Op) -> bool {
-    matches!(op, Op::BlobPut { .. } | Op::BlobVerifyDigest { .. } | Op::ProxyFetch { .. })
+/// Whether an operation's time goes into moving blobs or many rows. The limits on sizes and storage
+/// operations bound that, so a full page does not fail just because the machine is busy.
+fn is_storage_bound(op: &Op) -> bool {
+    use OpKind::{BlobPut, BlobVerifyDigest, IndexDelete, IndexQuery, ProxyFetch, TxnCommit};
+    matches!(
+        op.kind(),
+        BlobPut | BlobVerifyDigest | ProxyFetch | IndexQuery | IndexDelete | TxnCommit
+    )
 }

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use coffer_access::action::{AdministerRepository, DeletePackage, PublishPackage, ReadPackage};
 use coffer_repo_schema::entity::FieldError;
 use coffer_repo_schema::value::Fields;
-use coffer_repo_schema::{Packages, PolicyAction, Route, Schema, ScopeId};
+use coffer_repo_schema::{OpKind, Packages, PolicyAction, Route, Schema, ScopeId};
 
 use crate::failure::Failure;
 use crate::store::{Asker, Writer};
@@ -86,13 +86,23 @@ impl<'r> Grant<'r> {
         }
     }
 
-    /// Opens the repository for the route's writes. Each commit checks the permission again.
-    pub(super) fn writer(&self) -> Result<Writer, Failure> {
-        let (asker, package) = (self.asker, self.resource());
-        if self.route.is_ingest {
-            let objects = asker.shared.store.maintain_repository(&asker.repository)?;
-            return Ok(Writer::new(&asker.shared, objects, None));
+    /// Opens the repository for the route's writes and transactions, if it has any.
+    pub(super) fn writer(&self) -> Result<Option<Writer>, Failure> {
+        let Self { asker, route, .. } = self;
+        if route.writes && !route.is_ingest {
+            return self.writer_for_caller().map(Some);
         }
+        // A transaction that only reads needs a writer to validate its reads. It stores nothing.
+        if route.is_ingest || route.steps.iter().any(|step| step.op.kind() == OpKind::TxnBegin) {
+            let objects = asker.shared.store.maintain_repository(&asker.repository)?;
+            return Ok(Some(Writer::new(&asker.shared, objects, None)));
+        }
+        Ok(None)
+    }
+
+    /// Each commit of this writer checks the caller's permission again.
+    fn writer_for_caller(&self) -> Result<Writer, Failure> {
+        let (asker, package) = (self.asker, self.resource());
         let held = self.route.required.iter().flatten().filter(|it| self.holds(**it, package));
         let actions = held.flat_map(|scope| &self.schema[*scope].policy_actions);
         match actions.filter(|action| **action != PolicyAction::ReadPackage).min() {

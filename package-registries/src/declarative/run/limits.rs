@@ -55,13 +55,14 @@ impl CpuMeter {
         work: impl Future<Output = T>,
     ) -> T {
         let mut work = pin!(work);
-        poll_fn(|cx| {
-            let start = clock.monotonic();
-            let polled = work.as_mut().poll(cx);
-            self.add(clock.monotonic().saturating_sub(start));
-            polled
-        })
-        .await
+        poll_fn(|cx| self.measure_call(clock, || work.as_mut().poll(cx))).await
+    }
+
+    pub(super) fn measure_call<T>(&mut self, clock: &dyn Clock, work: impl FnOnce() -> T) -> T {
+        let start = clock.monotonic();
+        let result = work();
+        self.add(clock.monotonic().saturating_sub(start));
+        result
     }
 
     /// The time that counts against the limit.

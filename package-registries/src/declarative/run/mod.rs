@@ -169,7 +169,7 @@ impl Routed<'_> {
         if route.tags.iter().any(|tag| tag == "proxy") {
             upstream::require_proxy(schema)?;
         }
-        let writer = route.writes.then(|| grant.writer()).transpose()?;
+        let writer = grant.writer()?;
         let has_own_host = self.has_own_host;
         let request = Request { asker, route, grant, query, headers, generation, has_own_host };
         let context = Context {

@@ -152,7 +152,7 @@ impl<'r> Run<'r> {
     }
 
     pub(super) fn writer(&self) -> &'r Writer {
-        self.context.writer.expect("a pipeline with a step that writes has a writer")
+        self.context.writer.expect("a pipeline that writes or has a transaction has a writer")
     }
 
     /// A mistake in the pipeline, rather than in the request.
