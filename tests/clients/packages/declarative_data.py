@@ -111,6 +111,25 @@ class Indexes(ItemsCase):
         self.assertEqual(repository.get("/v1/a/b/latest").expect(200).json()["version"], "1.0.0")
         self.assert_error(repository.get("/v1/a/b/versions"), 422, "LIMIT_EXCEEDED")
 
+    def test_the_longest_names_of_the_default_schema_fit(self):
+        repository, word = self.repository(), "x" * 128
+        for version in (word, "1.0.0-" + "1." * 60 + "10"):
+            repository.publish(f"{word}/{word}/{version}/{word}").expect(201)
+            repository.tag(f"{word}/{word}/{version}/{word}", word).expect(200)
+        self.assertEqual(len(list(repository.pages(f"/v1/{word}/{word}/versions", 1))), 2)
+
+    def test_hidden_rows_neither_shorten_a_page_nor_show_in_its_cursor(self):
+        repository = self.repository()
+        for name in "abcdef":
+            repository.publish(f"team/{name}/1.0.0/x").expect(201)
+        cursors = [page["next"] for page in repository.pages("/v1/packages", 1)]
+        key = repository.key_for(["ReadPackage"], "team/b", "team/e", "team/f")
+        pages = list(repository.pages("/v1/packages", 2, key))
+        self.assertEqual(
+            [[it["name"] for it in page["packages"]] for page in pages], [["b", "e"], ["f"]]
+        )
+        self.assertEqual(pages[0]["next"], cursors[4])
+
     def test_g39_an_upsert_replaces_and_moves_its_row(self):
         items = self.items()
         for name, rank in (("a", 9), ("b", 10), ("c", 10), ("a", 9), ("b", -1), ("a", 100)):
@@ -118,6 +137,18 @@ class Indexes(ItemsCase):
         ranked = [(row["who"], row["rank"]) for row in self.rows(items, "g")]
         self.assertEqual(ranked, [("a", 100), ("c", 10), ("b", -1)])
         self.assert_error(items.ask("PUT", "/rows/g/a", {"rank": [1]}), 400, "VALIDATION_ERROR")
+
+    def test_any_row_that_is_accepted_can_be_read_and_replaced(self):
+        items, nested = self.items(), 1
+        for _ in range(99):
+            nested = [nested]
+        deep = items.ask("PUT", "/rows/g/a", {"rank": 1, "nested": nested})
+        self.assert_error(deep, 400, "VALIDATION_ERROR", "deeply")
+        self.assert_error(items.ask("PUT", "/rows/g/a", {"rank": "x" * 900}), 400, "INVALID_KEY")
+        self.assertEqual(self.rows(items, "g" * 900), [])
+        for rank in (0.1 + 0.2, 5e-324, 1.7976931348623157e308, 2**64 - 1, "", None, "\0/.", True):
+            items.ask("PUT", "/rows/g/a", {"rank": rank}).expect(200)
+            self.assertEqual(self.rows(items, "g"), [{"rank": rank}])
 
     def test_g39_a_unique_key_has_one_row(self):
         repository = self.repository()
@@ -340,6 +371,21 @@ class Rules(ItemsCase):
             b"monotonic", self.delete_artifact(repository, "a/b/2.0.0/y").expect(409).body
         )
         self.assertEqual(repository.get("/v1/a/b/latest").json()["variant"], "y")
+
+    def test_versions_are_ordered_without_an_index(self):
+        schema = self.schema()
+        del schema["packages"]["versions"]["index"]
+        repository = Repository(self.store, schema)
+        for version in ("9.0.0", "11.0.0-rc", "10.0.0"):
+            repository.publish(f"a/b/{version}/x").expect(201)
+        repository.publish("a/bc/12.0.0/x").expect(201)
+        shown = self.store.manage(
+            "GET", f"repositories/{repository.name}/artifacts?name=a%2Fb"
+        ).json()
+        self.assertEqual(
+            [it["version"] for it in shown["artifacts"]], ["11.0.0-rc", "10.0.0", "9.0.0"]
+        )
+        self.assertEqual(shown["latest"], "10.0.0")
 
     def test_a_package_disappears_with_its_last_version(self):
         repository = self.repository()

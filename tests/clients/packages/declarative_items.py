@@ -1,6 +1,7 @@
 """A schema with a route for each storage operation, for the tests of documents and transactions."""
 
 import json
+from urllib.parse import urlencode
 
 from declarative import DeclarativeCase, Repository, add_document, respond, route, step, transaction
 from store import Request
@@ -116,8 +117,8 @@ class ItemsCase(DeclarativeCase):
 
     def delete_artifact(self, repository, artifact):
         namespace, name, version, variant = artifact.split("/")
-        body = {"name": f"{namespace}/{name}", "version": version, "variant": variant}
-        return self.store.manage("DELETE", f"repositories/{repository.name}/artifacts", body)
+        target = urlencode({"name": f"{namespace}/{name}", "version": version, "variant": variant})
+        return self.store.manage("DELETE", f"repositories/{repository.name}/artifacts?{target}")
 
 
 def compact(value):

@@ -19,6 +19,7 @@ const SCAN_BYTES_MAX: usize = 32 << 20;
 const DESCRIPTION_MAX: usize = 1_000;
 
 /// One variant of one version.
+#[expect(clippy::struct_field_names, reason = "named after the member of the document")]
 pub(crate) struct Version {
     pub(crate) key: String,
     pub(crate) version: String,
@@ -39,11 +40,9 @@ pub(crate) struct VersionPage {
 }
 
 pub(crate) struct Tag {
-    pub(crate) key: String,
     pub(crate) name: String,
     /// The key of a version document.
     pub(crate) target: String,
-    pub(crate) document: Value,
 }
 
 /// One package in a view.
@@ -151,11 +150,9 @@ impl<'a> Package<'a> {
     pub(super) async fn tags(&self) -> Result<Vec<Tag>, Failure> {
         let Some(tags) = &self.mapping.tags else { return Ok(Vec::new()) };
         let found = self.scan(&self.view.schema[tags.document]).await?;
-        let tag = |Keyed { key, value }| Tag {
-            key,
+        let tag = |Keyed { value, .. }| Tag {
             name: text_of(&value, &tags.tag_field),
             target: text_of(&value, &tags.target_field),
-            document: value,
         };
         Ok(found.into_iter().map(tag).collect())
     }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use coffer_repo_schema::template::check_key;
-use coffer_repo_schema::value::{JsonError, MAX_VALUES};
+use coffer_repo_schema::value::{JsonError, MAX_DEPTH, MAX_VALUES};
 use coffer_repo_schema::{Document, JsonSchema, Schema, Value};
 
 use crate::failure::{Failure, Kind, quoted};
@@ -81,6 +81,9 @@ pub(super) fn to_bytes(value: &Value, limit: usize, what: &str) -> Result<Bytes,
         ),
         other => invalid_value(format!("{what} cannot be stored: {other}")),
     };
+    if value.depth() > MAX_DEPTH {
+        return Err(invalid_value(format!("{what} is nested too deeply to be stored")));
+    }
     let bytes = value.to_vec(limit).map_err(failure)?;
     if bytes.len() > MAX_VALUES {
         // A template can combine more values than the parser accepts.

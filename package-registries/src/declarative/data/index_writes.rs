@@ -3,6 +3,7 @@
 //! A document has at most one row under each key of an index. What these operations read to keep
 //! that true is checked at commit at every isolation level.
 
+use coffer_repo_schema::value::Object;
 use coffer_repo_schema::{Index, IndexKey, Value};
 
 use super::documents::{self, text_of};
@@ -139,6 +140,6 @@ impl Transaction<'_> {
 }
 
 fn has_fields(row: &Row, wanted: &Value) -> bool {
-    let mut members = wanted.as_object().into_iter().flat_map(|object| object.iter());
+    let mut members = wanted.as_object().into_iter().flat_map(Object::iter);
     members.all(|(name, _)| text_of(&row.fields, name) == text_of(wanted, name))
 }

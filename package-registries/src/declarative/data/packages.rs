@@ -92,7 +92,7 @@ impl Deletion<'_> {
         let mut transaction = Transaction::begin(writer, loaded, Isolation::Serializable);
         let missing = || Failure::not_found(format!("{} does not exist", quoted(self.key)));
         let value = transaction.get(self.document, self.key).await?.ok_or_else(missing)?;
-        transaction.delete(self.document, self.key).await?;
+        transaction.set(self.document, self.key, None)?;
 
         let name = self.packages.name_of(&value).unwrap_or_default();
         for index in schema.indexes.iter().filter(|it| schema[it.source].name == self.document.name)

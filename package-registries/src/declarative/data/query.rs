@@ -3,6 +3,7 @@
 use coffer_repo_schema::sort_key::{Order, below_prereleases, is_prerelease};
 use coffer_repo_schema::{Index, IndexKey, Value};
 
+use super::budget::IoBudget;
 use super::rows::{self, COLUMN_END, Row};
 use super::view::View;
 use super::walk::{Trace, Walk};
@@ -80,7 +81,7 @@ impl View<'_> {
             let Some(bytes) = walk.read(&item).await? else { continue };
             let row = Row::parse(&item.name, &bytes)?;
             if query.keep.is_some_and(|keep| !self.is_kept(&row, keep)) {
-                self.source.budget.map_or(Ok(()), |budget| budget.skip_row())?;
+                self.source.budget.map_or(Ok(()), IoBudget::skip_row)?;
                 continue;
             }
             self.source.spend()?;

@@ -11,6 +11,7 @@
 use std::collections::BTreeSet;
 
 use coffer_repo_schema::sort_key::{Direction, Order, sort_key};
+use coffer_repo_schema::value::Object;
 use coffer_repo_schema::{Document, Index, IndexKey, Value};
 
 use super::documents::{self, text_of};
@@ -126,7 +127,7 @@ pub(super) fn fields_of(
 }
 
 pub(super) fn check_scalars(index: &Index, fields: &Value) -> Result<(), Failure> {
-    let mut members = fields.as_object().into_iter().flat_map(|object| object.iter());
+    let mut members = fields.as_object().into_iter().flat_map(Object::iter);
     match members.find(|(_, value)| !value.is_null() && value.to_text().is_none()) {
         Some((name, value)) => Err(documents::invalid_value(format!(
             "the field {name} of the index {} is {}, but must be a string, number or boolean",

@@ -167,25 +167,6 @@ impl<'a> Transaction<'a> {
         bytes.map(|bytes| documents::parse(path, bytes)).transpose()
     }
 
-    #[expect(clippy::unused_async, reason = "all writes are awaited alike")]
-    pub(crate) async fn put(
-        &mut self,
-        document: &'a Document,
-        key: &str,
-        value: &Value,
-    ) -> Result<(), Failure> {
-        self.write_document(document, key, Some(value))
-    }
-
-    #[expect(clippy::unused_async, reason = "all writes are awaited alike")]
-    pub(crate) async fn delete(
-        &mut self,
-        document: &'a Document,
-        key: &str,
-    ) -> Result<(), Failure> {
-        self.write_document(document, key, None)
-    }
-
     pub(crate) async fn cas_put(
         &mut self,
         document: &'a Document,
@@ -209,7 +190,7 @@ impl<'a> Transaction<'a> {
             }
             _ => {}
         }
-        self.write_document(document, key, Some(value))
+        self.set(document, key, Some(value))
     }
 
     /// Whether `if_absent` gives way to `allow_overwrite_artifacts`. A copy from an upstream, which
@@ -257,7 +238,8 @@ impl<'a> Transaction<'a> {
         Ok(())
     }
 
-    fn write_document(
+    /// Replaces a document, or deletes it if `value` is `None`.
+    pub(crate) fn set(
         &mut self,
         document: &'a Document,
         key: &str,
