@@ -135,7 +135,12 @@ impl<'a> Decision<'a> {
             policy.statements().iter().any(|statement| statement.may_open(repository, &actions))
         };
         let Policies { identity, key, .. } = self.policies;
-        key.is_none_or(opens)
+        let is_denied = |action: &ActionName| {
+            let mut policies = identity.iter().map(Borrow::borrow).chain(key);
+            policies.any(|policy: &Policy| policy.denies_everywhere(*action))
+        };
+        !actions.iter().all(is_denied)
+            && key.is_none_or(opens)
             && (matches!(self.caller, Caller::Root(_))
                 || identity.iter().map(Borrow::borrow).any(opens))
     }
