@@ -2,7 +2,11 @@
 //!
 //! The result is text, not markup, and contains names that the schema's author chose.
 
-use crate::model::{BlobSource, Expected, KeyField, Op, OpKind, Route, Schema, ScopeId, Step};
+use crate::model::{
+    BlobSource, BlobStoreId, DocumentId, EntityId, Expected, IndexId, KeyField, Op, OpKind, Route,
+    Schema, ScopeId, Step,
+};
+use crate::template::{Template, Text};
 
 /// A route in plain words.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -133,63 +137,46 @@ fn any_scope(schema: &Schema, scopes: &[ScopeId]) -> String {
 }
 
 fn sentence(schema: &Schema, op: &Op) -> String {
+    let fields = |id: &EntityId| format!("the {} fields", schema[*id].name);
+    let document = |id: &DocumentId, key: &Text| format!("the {} document {key}", schema[*id].name);
+    let store_of = |id: &BlobStoreId| format!("the store {}", schema[*id].name);
+    let index_of = |id: &IndexId| format!("the index {}", schema[*id].name);
+    let respond = |status: &u16, what: &str| format!("Respond with status {status} and {what}");
     match op {
         Op::RequireScopes { scopes } => format!("Require {}", any_scope(schema, scopes)),
-        Op::ParsePath { entity } => {
-            format!("Read the {} fields from the path", schema[*entity].name)
-        }
+        Op::ParsePath { entity } => format!("Read {} from the path", fields(entity)),
         Op::ParseQuery { out } => format!("Read the query string into ${out}"),
         Op::ParseJson { out } => format!("Read the JSON body into ${out}"),
-        Op::NormalizeEntity { entity } => format!("Normalize the {} fields", schema[*entity].name),
-        Op::ValidateEntity { entity } => format!("Validate the {} fields", schema[*entity].name),
+        Op::NormalizeEntity { entity } => format!("Normalize {}", fields(entity)),
+        Op::ValidateEntity { entity } => format!("Validate {}", fields(entity)),
         Op::ValidateJsonSchema { value, .. } => format!("Validate {value} against a JSON Schema"),
         Op::TxnBegin { isolation } => {
             format!("Begin a {} transaction", isolation.name().replace('_', " "))
         }
         Op::TxnCommit => "Commit the transaction".to_owned(),
         Op::TxnAbort => "Roll back the transaction".to_owned(),
-        Op::KvGet { doc, key, out } => {
-            format!("Read the {} document {key} into ${out}", schema[*doc].name)
-        }
-        Op::KvPut { doc, key, .. } => format!("Write the {} document {key}", schema[*doc].name),
+        Op::KvGet { doc, key, out } => format!("Read {} into ${out}", document(doc, key)),
+        Op::KvPut { doc, key, .. } => format!("Write {}", document(doc, key)),
         Op::KvCasPut { doc, key, expected, .. } => {
-            format!(
-                "Write the {} document {key}, or fail {}",
-                schema[*doc].name,
-                conflict(expected)
-            )
+            format!("Write {}, or fail {}", document(doc, key), conflict(expected))
         }
-        Op::KvDelete { doc, key } => format!("Delete the {} document {key}", schema[*doc].name),
+        Op::KvDelete { doc, key } => format!("Delete {}", document(doc, key)),
         Op::BlobGet { store, digest, out } => {
-            format!("Open the blob {digest} in the store {} as ${out}", schema[*store].name)
+            format!("Open the blob {digest} in {} as ${out}", store_of(store))
         }
         Op::BlobPut { store, from, out, .. } => {
-            format!(
-                "Save {} in the store {}, with its digest in ${out}",
-                blob(from),
-                schema[*store].name
-            )
+            format!("Save {} in {}, with its digest in ${out}", blob(from), store_of(store))
         }
-        Op::BlobVerifyDigest { digest, expected, .. } => {
-            let also = expected.as_ref().map(|other| format!(", and {other} if that is given"));
-            format!(
-                "Check that the stored blob has the digest {digest}{}",
-                also.unwrap_or_default()
-            )
-        }
+        Op::BlobVerifyDigest { digest, expected, .. } => verification(digest, expected.as_ref()),
         Op::IndexQuery { index, key, latest, out, .. } => {
             let rows = if *latest { "the latest version" } else { "rows" };
-            format!(
-                "Read {rows}{} from the index {} into ${out}",
-                selection(key),
-                schema[*index].name
-            )
+            format!("Read {rows}{} from {} into ${out}", selection(key), index_of(index))
         }
         Op::IndexUpsert { index, key, .. } => {
-            format!("Add or replace a row{} in the index {}", selection(key), schema[*index].name)
+            format!("Add or replace a row{} in {}", selection(key), index_of(index))
         }
         Op::IndexDelete { index, key } => {
-            format!("Remove the rows{} from the index {}", selection(key), schema[*index].name)
+            format!("Remove the rows{} from {}", selection(key), index_of(index))
         }
         Op::CacheGet { kind, key, value_out, .. } => {
             format!("Look up {key} in the {} cache, into ${value_out}", kind.name())
@@ -200,20 +187,21 @@ fn sentence(schema: &Schema, op: &Op) -> String {
         Op::ProxyFetch { upstream, method, path, out } => {
             format!("Send {method} {path} to the upstream {}, into ${out}", schema[*upstream].name)
         }
-        Op::RespondJson { status, .. } => format!("Respond with status {status} and JSON"),
-        Op::RespondBytes { status, body, .. } => {
-            format!("Respond with status {status} and the bytes of {body}")
-        }
+        Op::RespondJson { status, .. } => respond(status, "JSON"),
+        Op::RespondBytes { status, body, .. } => respond(status, &format!("the bytes of {body}")),
         Op::RespondRedirect { status, location } => {
             format!("Redirect to {location} with status {status}")
         }
-        Op::RespondError { status, code, .. } => {
-            format!("Respond with status {status} and the error {code}")
-        }
+        Op::RespondError { status, code, .. } => respond(status, &format!("the error {code}")),
         Op::EmitEvent { event, .. } => format!("Record the event {}", schema[*event].name),
         Op::TimeNow { out } => format!("Put the current time into ${out}"),
         Op::StringFormat { template, out } => format!("Put the text \"{template}\" into ${out}"),
     }
+}
+
+fn verification(digest: &Text, expected: Option<&Template>) -> String {
+    let also = expected.map(|other| format!(", and {other} if that is given"));
+    format!("Check that the stored blob has the digest {digest}{}", also.unwrap_or_default())
 }
 
 fn conflict(expected: &Expected) -> String {
