@@ -130,7 +130,7 @@ impl<'r> Run<'r> {
             Source::Request => {
                 let limit = self.context.schema().limits.max_request_body_bytes;
                 let body = transfers.request.take().map(|body| body.into_payload(limit));
-                body.or_else(|| transfers.buffered.clone().map(Payload::of))
+                body.or_else(|| Some(Payload::of(transfers.parsed.as_ref()?.bytes.clone())))
             }
             Source::Value(Value::Stream(id)) => transfers.fetches[id.0].body.take(),
             Source::Value(Value::String(text)) => {

@@ -74,7 +74,7 @@ impl<'r> Run<'r> {
             };
             let flow = if !is_due {
                 Flow::Next
-            } else if is_storage_bound(&step.op) {
+            } else if is_io_bound(&step.op) {
                 self.step(step).await?
             } else {
                 cpu.measure(clock, self.step(step)).await?
@@ -202,12 +202,17 @@ impl Flow {
     }
 }
 
-/// Whether an operation's time goes into moving blobs or many rows. The limits on sizes and storage
-/// operations bound that, so a full page does not fail just because the machine is busy.
-fn is_storage_bound(op: &Op) -> bool {
-    use OpKind::{BlobPut, BlobVerifyDigest, IndexDelete, IndexQuery, ProxyFetch, TxnCommit};
+/// Whether an operation's time goes into moving a body, a blob or many rows. The limits on sizes and
+/// storage operations bound that, so it is not metered, and does not fail on a busy machine.
+fn is_io_bound(op: &Op) -> bool {
     matches!(
         op.kind(),
-        BlobPut | BlobVerifyDigest | ProxyFetch | IndexQuery | IndexDelete | TxnCommit
+        OpKind::ParseJson
+            | OpKind::BlobPut
+            | OpKind::BlobVerifyDigest
+            | OpKind::ProxyFetch
+            | OpKind::IndexQuery
+            | OpKind::IndexDelete
+            | OpKind::TxnCommit
     )
 }

@@ -8,7 +8,7 @@ use coffer_repo_schema::{EntityId, JsonSchema, Template, Value};
 use percent_encoding::percent_decode_str;
 
 use super::grant::invalid_field;
-use super::state::{Run, Source, check};
+use super::state::{ParsedBody, Run, Source, check};
 use crate::failure::{Failure, Kind, quoted};
 
 impl<'r> Run<'r> {
@@ -18,24 +18,29 @@ impl<'r> Run<'r> {
     }
 
     pub(super) async fn parse_json(&mut self, out: &'r str) -> Result<(), Failure> {
+        let value = match &self.transfers.parsed {
+            Some(parsed) => parsed.value.clone(),
+            None => self.receive_json().await?,
+        };
+        self.progress.variables.body = value.clone();
+        self.set(out, value);
+        Ok(())
+    }
+
+    async fn receive_json(&mut self) -> Result<Value, Failure> {
         let limits = self.context.schema().limits;
-        let bytes = match (self.transfers.buffered.clone(), self.transfers.request.take()) {
-            (Some(bytes), _) => bytes,
-            (None, Some(body)) => {
-                self.turn = None;
+        self.turn = None;
+        let bytes = match self.transfers.request.take() {
+            Some(body) => {
                 body.read_json(limits.max_json_bytes, limits.max_request_body_bytes).await?
             }
-            (None, None) => {
-                self.open(&Source::Request).await?.read_json(limits.max_json_bytes).await?
-            }
+            None => self.open(&Source::Request).await?.read_json(limits.max_json_bytes).await?,
         };
         let value = Value::parse(&bytes).map_err(|error| {
             Failure::invalid(format!("the body is {error}")).coded("INVALID_JSON")
         })?;
-        self.transfers.buffered = Some(bytes);
-        self.progress.variables.body = value.clone();
-        self.set(out, value);
-        Ok(())
+        self.transfers.parsed = Some(ParsedBody { bytes, value: value.clone() });
+        Ok(value)
     }
 
     pub(super) fn normalize_entity(&mut self, entity: EntityId) -> Result<(), Failure> {

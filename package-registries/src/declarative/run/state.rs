@@ -60,11 +60,16 @@ pub(super) struct Transfers<'r> {
     /// The request body, until a step reads it.
     pub(super) request: Option<RequestBody<'r>>,
     /// The request body, once `parse.json` has read it.
-    pub(super) buffered: Option<Bytes>,
+    pub(super) parsed: Option<ParsedBody>,
     /// Indexed by `StreamId`.
     pub(super) fetches: Vec<FinishedFetch>,
     pub(super) stored: Vec<StoredBlob>,
     pub(super) verified: Vec<BlobRef>,
+}
+
+pub(super) struct ParsedBody {
+    pub(super) bytes: Bytes,
+    pub(super) value: Value,
 }
 
 pub(super) struct FinishedFetch {
