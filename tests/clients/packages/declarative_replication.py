@@ -368,7 +368,9 @@ class Archives(ReplicaCase):
                 "COFFER_SECRET_KEY": ROOT.secret,
             }
             command = [COFFER, "registry", "events", verb, repository.name, "-"]
-            done = subprocess.run(command, env=environment, input=data, capture_output=True)
+            done = subprocess.run(
+                command, env=environment, input=data, capture_output=True, check=False
+            )
             self.assertEqual(done.returncode, 0, done.stderr)
             return done.stdout
 

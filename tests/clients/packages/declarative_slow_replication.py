@@ -76,6 +76,8 @@ class Kills(ReplicaCase):
             listed = self.assert_downloads(repository, published)
             self.assertLessEqual(set(kept), set(listed))
             self.assertEqual(last_event(repository) - first, VERSIONS - len(listed))
+            if deleted == 1:
+                self.assertGreater(len(listed), len(kept), "the sweep was not interrupted")
 
         # Blobs are deleted in the order of their digests.
         doomed = min(sha256(content) for it, content in published.items() if it not in kept)

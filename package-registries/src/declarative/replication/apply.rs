@@ -73,7 +73,7 @@ impl Applier<'_> {
                 }
             }
             last = Some(event);
-            tokio::task::yield_now().await;
+            coffer_http_common::yield_now().await;
         }
         report.position = last.map_or(start.sequence, |event| event.sequence);
         if let Some(event) = last {

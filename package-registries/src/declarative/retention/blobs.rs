@@ -90,7 +90,7 @@ pub(super) async fn collect(
                     Outcome::Changed => {}
                 }
             }
-            tokio::task::yield_now().await;
+            coffer_http_common::yield_now().await;
         }
         if after.is_none() {
             return Ok(());
@@ -151,7 +151,7 @@ impl Collector<'_> {
             if after.is_none() {
                 break;
             }
-            tokio::task::yield_now().await;
+            coffer_http_common::yield_now().await;
         }
         Ok(())
     }

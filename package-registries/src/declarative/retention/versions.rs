@@ -94,7 +94,7 @@ impl Retention<'_> {
                     self.delete(package, group).await?;
                 }
             }
-            tokio::task::yield_now().await;
+            coffer_http_common::yield_now().await;
             if after.is_none() {
                 return Ok(());
             }
