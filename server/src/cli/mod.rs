@@ -83,7 +83,7 @@ enum Command {
     /// List, add and drain drives, and throttle rebuilds and rebalancing
     #[command(subcommand)]
     Drive(Box<DriveCommand>),
-    /// Manage package repositories for cargo, npm, PyPI, OCI images and plain files
+    /// Manage package repositories for cargo, npm, PyPI, OCI images, plain files and custom formats
     Registry(Box<remote::RegistryArgs>),
     /// Validate the configuration
     #[command(subcommand)]

@@ -83,7 +83,7 @@ impl Transfer {
     fn open(
         api: &Api,
         line: Line,
-        sent: Sent,
+        mut sent: Sent,
         request: Request,
         actor: &mut Actor,
     ) -> Result<Self, Failure> {
@@ -96,7 +96,8 @@ impl Transfer {
         let name = RepositoryName::from_path(name);
         let name = name.map_err(|why| Failure::path(RepositoryName::INVALID, why))?;
         let headers = route::policy_headers(&head.headers, session.is_some());
-        let caller = Caller { principal, sent: Sent { session, ..sent }, headers };
+        sent.session = session;
+        let caller = Caller { principal, sent, headers };
         let body = body.map_err(Into::into).boxed_unsync();
         Ok(Self {
             repository: api.registries.declarative(&caller, &name)?,
