@@ -132,6 +132,20 @@ class Language(DeclarativeCase):
                 self.assertEqual(repository.get(path).json()["text"], text)
         self.assertEqual([it["type"] for it in repository.events()], ["note.updated"] * 2)
 
+    def test_g16_the_proxy_pattern_falls_back_to_the_upstream(self):
+        origin, mirror = self.repository(public=True), self.repository()
+        for repository in (origin, mirror):
+            self.add_template(repository, "pipeline")
+        origin.ask("PUT", "/v1/acme/tool/notes/1.0.0", {"text": "remote"}).expect(200)
+        self.assert_error(mirror.get("/upstream/acme/tool/notes/1.0.0"), 404, "PROXY_DISABLED")
+        schema = mirror.get("/schema").json()
+        schema["upstreams"]["origin"]["base_url"] = self.store.url + origin.base
+        schema["features"]["proxy_enabled"] = True
+        mirror.load(schema).expect(200)
+        self.store.registry("set", mirror.name, "--allow-private-upstream")
+        self.assertEqual(mirror.get("/upstream/acme/tool/notes/1.0.0").json()["text"], "remote")
+        self.assert_error(mirror.get("/upstream/acme/tool/notes/2.0.0"), 502, "UPSTREAM_ERROR")
+
     def test_g20_every_route_reports_a_bad_name_alike(self):
         custom = route("GET", "/own/{namespace}/{name}", *checked("artifact"), respond({}))
         repository = self.repository(custom)

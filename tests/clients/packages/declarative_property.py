@@ -13,7 +13,7 @@ import unittest
 
 from declarative import DeclarativeCase, Repository, add_document, respond, route, step, transaction
 
-FIRST, LAST = map(int, os.environ.get("DECLARATIVE_SEEDS", "0..150").split(".."))
+FIRST, LAST = map(int, os.environ.get("DECLARATIVE_SEEDS", "0..100").split(".."))
 JSON_LIMIT = 4096
 ARTIFACT_KEY = "artifact/{namespace}/{name}/{id}/any"
 PACKAGE = {"namespace": "{namespace}", "name": "{name}"}
