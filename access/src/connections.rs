@@ -49,7 +49,7 @@ pub struct ApprovedVariable {
 pub struct Follow {
     /// The URL of the source repository, without credentials.
     pub url: String,
-    /// A bearer token for it; `None` if it is public.
+    /// A bearer token for it.
     pub token: Option<Secret>,
 }
 

@@ -65,9 +65,8 @@ pub struct DeleteUpstreamSecret {
 pub struct FollowRepository {
     /// The URL of the source, such as `https://packages.example.com/r/tools`.
     pub url: String,
-    /// `ACCESS-KEY:SECRET` of a key that can read all its packages; omit it for a public source.
-    #[serde(default)]
-    pub token: Option<Hidden>,
+    /// `ACCESS-KEY:SECRET` of a key that can read all its packages.
+    pub token: Hidden,
 }
 
 /// Stops replicating. What was replicated stays.

@@ -55,7 +55,7 @@ impl DeclarativeStats {
             sweeps_failed: read(&sweeps.failed),
             swept_versions: read(&sweeps.versions),
             swept_blobs: read(&sweeps.blobs),
-            failing_followers: shared.state::<Followers>().failing(),
+            failing_followers: shared.state::<Followers>().failing() as u64,
         }
     }
 }

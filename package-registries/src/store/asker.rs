@@ -125,12 +125,17 @@ impl Asker {
 
     /// Refuses whoever could not publish any package here, before a body is read that says which.
     pub(crate) fn admit_publisher(&self) -> Result<(), Failure> {
-        let denied = match self.principal.account() {
-            None => Denied::Anonymous,
-            Some(account) if account.id != self.repository.owner => Denied::NotOwner,
-            Some(_) => return self.authorize(action::ReadPackage, None).map(drop),
-        };
-        Err(denied.into())
+        self.require_owner_account()?;
+        self.authorize(action::ReadPackage, None).map(drop)
+    }
+
+    /// Rejects anonymous callers and other accounts, even if the repository is public.
+    pub(crate) fn require_owner_account(&self) -> Result<(), Failure> {
+        match self.principal.account() {
+            None => Err(Denied::Anonymous.into()),
+            Some(account) if account.id != self.repository.owner => Err(Denied::NotOwner.into()),
+            Some(_) => Ok(()),
+        }
     }
 
     /// Opens the repository to read a package. Without one, the caller has to ask about each package

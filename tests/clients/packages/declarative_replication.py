@@ -156,6 +156,14 @@ class Followers(ReplicaCase):
         denied = self.store.user("but-one", "but-one")
         self.assert_error(source.get("/-/events", key=denied), 403, "FORBIDDEN")
 
+    def test_a_public_repository_keeps_its_log_and_deleted_blobs_private(self):
+        source = self.repository(public=True)
+        source.publish("acme/tool/1.0.0/any", b"content").expect(201)
+        source.get("/v1/acme/tool/latest", key=None).expect(200)
+        for path in ("/-/events", f"/-/blobs/primary/{sha256(b'content')}"):
+            self.assert_error(source.get(path, key=None), 401, "UNAUTHORIZED")
+            source.get(path).expect(200)
+
     def test_bad_parameters_get_clear_errors(self):
         source = self.source()
         source.publish("acme/tool/1.0.0/any").expect(201)
@@ -215,7 +223,7 @@ class Followers(ReplicaCase):
         requests = []
         port = self.mock(lambda path: requests.append(path) or b"").rpartition(":")[2]
         follower = Repository(self.other)
-        request = {"url": f"http://127.0.0.1:{port}"}
+        request = {"url": f"http://127.0.0.1:{port}", "token": "KEY:SECRET"}
         self.addCleanup(self.other.manage, "DELETE", path_of(follower, "follow"))
         if self.other.manage("PUT", path_of(follower, "follow"), request).status < 300:
             error_with(follower, "private")

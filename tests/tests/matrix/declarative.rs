@@ -99,7 +99,10 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> Option<(Stri
         "LoadSchema" => json!({ "document": document(server, NAME) }),
         "SetArtifactTag" => tag,
         "SetUpstreamSecret" => secret,
-        "FollowRepository" => json!({ "url": format!("http://{}/r/{SOURCE}", server.s3) }),
+        "FollowRepository" => {
+            let token = format!("{}:{}", server.keys.access, server.keys.secret);
+            json!({ "url": format!("http://{}/r/{SOURCE}", server.s3), "token": token })
+        }
         "ApplyEventBatch" => json!({ "batch": get(server, SOURCE, "events")["batch"] }),
         _ => return None,
     };

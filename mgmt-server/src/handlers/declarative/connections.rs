@@ -45,7 +45,7 @@ impl Handled for FollowRepository {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let repository = asked.declarative(api)?;
         let Self { url, token } = asked.what;
-        let token = token.map(|token| Secret::new(token.expose()));
+        let token = Some(Secret::new(token.expose()));
         repository.follow(Follow { url, token }).await?;
         Ok(Reply::new(()))
     }

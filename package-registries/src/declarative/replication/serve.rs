@@ -1,6 +1,7 @@
 //! The source's side: `GET /-/events` and `GET /-/blobs/{store}/{digest}`.
 //!
-//! Both reveal all packages, so they need the read permission on the package `*`.
+//! Both reveal all packages, so they need the read permission on the package `*`. They also
+//! reveal deleted versions, so making a repository public does not open them.
 
 use std::collections::BTreeSet;
 
@@ -39,6 +40,7 @@ pub(crate) async fn serve(call: &Call<'_>) -> Result<Answer, Failure> {
 }
 
 async fn events(call: &Call<'_>) -> Result<Answer, Failure> {
+    call.asker.require_owner_account()?;
     let reader = call.asker.read(ALL_PACKAGES)?;
     let loaded = loaded::current(call.shared, &reader).await?;
     let after = call.count("after")?.unwrap_or(0) as u64;
@@ -48,6 +50,7 @@ async fn events(call: &Call<'_>) -> Result<Answer, Failure> {
 }
 
 async fn blob(call: &Call<'_>, store: &str, digest: &str) -> Result<Answer, Failure> {
+    call.asker.require_owner_account()?;
     let reader = call.asker.read(ALL_PACKAGES)?;
     let loaded = loaded::current(call.shared, &reader).await?;
     let store = blob_store(&loaded.schema, store)

@@ -30,7 +30,7 @@ pub(super) enum ConnectionCommand {
         url: String,
         /// File with ACCESS-KEY:SECRET of a key that can read the source; - reads standard input
         #[arg(long, value_name = "FILE")]
-        token_file: Option<PathBuf>,
+        token_file: PathBuf,
     },
     /// Stop replicating; replicated packages stay
     Unfollow(RepositoryArg),
@@ -66,7 +66,7 @@ impl RegistryArgs {
         match command {
             ConnectionCommand::Secret(command) => self.secret(command),
             ConnectionCommand::Follow { repository: RepositoryArg { name }, url, token_file } => {
-                let token = token_file.as_deref().map(read_secret).transpose()?;
+                let token = read_secret(token_file)?;
                 self.call(name, &FollowRepository { url: url.clone(), token })?;
                 self.done(&format!(
                     "Repository {name} follows {url}; see `coffer registry replication {name}`."
