@@ -6,9 +6,10 @@ import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
+import { connect, createServer as createRelay } from "node:net";
 
 import {
-  ANNA, CONSOLE, ROOT, becomes, call, expect, go, look, openAs, please, walk,
+  ANNA, CONSOLE, ROOT, becomes, call, expect, go, look, openAs, please, until, walk,
 } from "./browser.mjs";
 
 const TOKEN = `${ROOT.name}:${ROOT.password}`;
@@ -71,6 +72,36 @@ async function withUpstream(respond, work) {
     server.close();
     server.closeAllConnections();
   }
+}
+
+/**
+ * A TCP relay to the console. Its `state` is "up", "down", or "stalling": then it passes on only
+ * the start of an upload, and lists that connection in `held`.
+ */
+async function unreliableNetwork() {
+  const network = { state: "up", held: new Set() };
+  const relay = createRelay((browser) => {
+    const server = connect(new URL(CONSOLE).port, "127.0.0.1");
+    let received = 0;
+    browser.on("data", (chunk) => {
+      received += chunk.length;
+      if (network.state === "down") browser.destroy();
+      else if (network.state === "stalling" && received > 300_000) network.held.add(browser);
+      else server.write(chunk);
+    });
+    server.pipe(browser);
+    for (const [one, other] of [[browser, server], [server, browser]]) {
+      one.on("error", () => one.destroy()).on("close", () => other.destroy());
+    }
+    browser.on("close", () => network.held.delete(browser));
+  });
+  await once(relay.listen(0, "127.0.0.1").unref(), "listening");
+  network.url = `http://127.0.0.1:${relay.address().port}`;
+  network.cut = () => {
+    network.state = "down";
+    for (const connection of network.held) connection.destroy();
+  };
+  return network;
 }
 
 async function saveSchema(page) {
@@ -137,7 +168,8 @@ walk("A26: a package is found, with its versions, variants, labels and tags", as
 walk("A29: an upload survives a network failure, and its digest is checked", async (open) => {
   const page = await withRepository(open, "uploads");
   await client("PUT", "uploads/v1/acme/tool/0.1.0/linux/blob", "first");
-  await page.goto(`${CONSOLE}/packages/uploads/acme/tool`);
+  const network = await unreliableNetwork();
+  await page.goto(`${network.url}/packages/uploads/acme/tool`);
   await follow(page, "Publish");
   const content = randomBytes(1_200_000);
   await fill(page, "Version", "1.0.0+a");
@@ -148,27 +180,24 @@ walk("A29: an upload survives a network failure, and its digest is checked", asy
   await fill(page, "Value 1", "a&b=c");
   await page.getByLabel("File", { exact: true }).setInputFiles(file(content));
 
-  const tools = await page.context().newCDPSession(page);
-  const network = (conditions) => tools.send("Network.emulateNetworkConditions", {
-    offline: false, latency: 0, downloadThroughput: -1, uploadThroughput: -1, ...conditions,
-  });
-  const isUnderway = () => page.getByText(/^[1-9][\d.]* KiB of 1\.1\d* MiB$/).waitFor();
+  const isUnderway = async () => {
+    await until("a part of the file has arrived", () => network.held.size > 0);
+    await page.getByText(/^[1-9][\d.]* [KM]iB of 1\.1\d* MiB$/).waitFor();
+  };
   const path = "uploads/v1/acme/tool/1.0.0+a/linux/blob";
-  await tools.send("Network.enable");
-  await network({ uploadThroughput: 20_000 });
+  network.state = "stalling";
   await press(page, "Publish");
   await isUnderway();
-  const aborted = page.waitForEvent("requestfailed", (request) => request.method() === "PUT");
   await press(page, "Cancel");
-  await aborted;
+  await until("the upload has been aborted", () => network.held.size === 0);
 
   await press(page, "Publish");
   await isUnderway();
-  expect(page, /ERR_INTERNET_DISCONNECTED/);
-  await network({ offline: true });
+  expect(page, /net::ERR_/);
+  network.cut();
   await page.getByText("Cannot reach the server. Retrying.").waitFor();
   assert.equal((await client("GET", path)).status, 404);
-  await network({});
+  network.state = "up";
   await page.getByText("Published. The server's SHA-256 digest matches").waitFor();
   await page.getByText(digest(content)).waitFor();
   assert.equal(digest(Buffer.from(await (await client("GET", path)).arrayBuffer())), digest(content));
@@ -360,7 +389,7 @@ walk("secrets, upstream health, following and sweeps", async (open) => {
   await follow(tabs(page), "Maintenance");
   await press(page, "Follow a repository");
   await fill(page, "URL", `${process.env.ENDPOINT}/r/source`);
-  await page.getByLabel("Token (optional)").fill(TOKEN);
+  await page.getByLabel("Token", { exact: true }).fill(TOKEN);
   await press(page.getByRole("dialog"), "Follow");
   await region(page, "Replication").getByText("14 of 14").waitFor();
   await region(page, "Replication").getByText("Up to date", { exact: true }).waitFor();

@@ -105,7 +105,7 @@ texts! {
     follow_caught_up = "Last up to date";
     follow_error = "Error";
     follow_url_help = "A declarative repository, such as https://packages.example.com/r/tools.";
-    follow_token = "Token (optional)";
+    follow_token = "Token";
     follow_token_help = "ACCESSKEY:SECRET of a key that can read all its packages.";
     unfollow = "Stop following";
     unfollow_title = "Stop following?";
@@ -120,6 +120,6 @@ texts! {
         permanently. A dry run lists them.";
     sweep_would_delete = "Would delete";
     sweep_counts(artifacts, files, size) = "Artifacts: {artifacts}. Files: {files} ({size}).";
-    sweep_in_grace = "Files in their grace period";
+    sweep_in_grace = "In grace period";
     sweep_first_items = "First artifacts";
 }

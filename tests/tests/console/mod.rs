@@ -128,11 +128,7 @@ fn packages() {
 
 #[test]
 fn declarative_repositories() {
-    let Some(browser) = browser() else { return };
-    let mut stage = Stage::seeded();
-    let script = browser.script("declarative", "declarative", stage.server());
-    stage.announce(&["upstream", "follow"]);
-    stage.play(script, DECLARATIVE_TESTS);
+    plays("declarative", DECLARATIVE_TESTS);
 }
 
 #[test]

@@ -42,8 +42,8 @@ pub(super) fn with(
     parts::kept(all, move || {
         let show = show.clone();
         parts::anew(move || {
-            created.track();
-            untrack(|| show(found.get()))
+            let found = created.get().and_then(|_| found.get_untracked());
+            untrack(|| show(found))
         })
     })
 }

@@ -35,7 +35,10 @@ fn view(repository: Repository) -> AnyView {
         search::card(Some(name.clone()), || parts::nothing(text::no_packages()))
     };
     vec![
-        parts::data("", parts::head(name.to_string(), url, buttons.into_any())),
+        parts::data(
+            "",
+            parts::head(name.to_string(), url, parts::within("row", buttons.into_any())),
+        ),
         content,
         parts::anew(move || page.form.get().map(|form| repositories::open(form, page, secret))),
     ]

@@ -21,7 +21,7 @@ fn of_schema(at: RepositoryName, show: fn(RepositoryDescription) -> AnyView) -> 
     let etag = Memo::new(move |_| live.value.with(|it| it.as_ref().map(|it| it.etag.clone())));
     parts::kept(live, move || {
         parts::anew(move || {
-            etag.track();
+            etag.get()?;
             live.value.get_untracked().map(show)
         })
     })
@@ -120,8 +120,10 @@ fn table(DescriptionTable { title, columns, rows }: DescriptionTable) -> AnyView
 /// A problem or a warning, with its check, its place and its remedy.
 pub(super) fn finding(mood: Mood, problem: &SchemaProblem, action: AnyView) -> AnyView {
     let SchemaProblem { check, path, message, remedy } = problem;
-    let place = format::without_bidi(&format!("{path} [{check}]"));
-    let why = vec![parts::words(remedy), parts::within("mono", place.into_any())];
-    let what = format::sentence(&format::without_bidi(message));
-    parts::data("finding", parts::note(mood, what, why.into_any(), action))
+    let why = vec![
+        parts::within("message", parts::words(message)),
+        parts::words(remedy),
+        parts::within("mono", format::without_bidi(path).into_any()),
+    ];
+    parts::data("finding", parts::note(mood, format::name(check), why.into_any(), action))
 }

@@ -141,20 +141,15 @@ fn follow_form(at: RepositoryName, page: Page) -> AnyView {
         first: true,
         ..Input::new("url", text::repository_url())
     };
-    let token_input = Input {
-        help: text::follow_token_help(),
-        fill: "new-password",
-        optional: true,
-        ..Input::new("token", text::follow_token())
-    };
+    let token_input =
+        Input { help: text::follow_token_help(), ..Input::new("token", text::follow_token()) };
     let inside = vec![
         parts::alert(page.sending.failed),
         parts::field(url, url_input),
         parts::field(token, token_input),
     ];
     let send = move || {
-        let typed = Some(token.trimmed()).filter(|token| !token.is_empty()).map(Hidden::new);
-        let request = FollowRepository { url: url.trimmed(), token: typed };
+        let request = FollowRepository { url: url.trimmed(), token: Hidden::new(token.trimmed()) };
         page.send_form(Question::of(&at, &request), vec![("url", url), ("token", token)]);
     };
     let sheet =

@@ -157,9 +157,9 @@ fn open(at: &RepositoryName, form: Form, page: Page) -> AnyView {
 
 fn secret_form(at: RepositoryName, secret: UpstreamSecret, page: Page) -> AnyView {
     let (value, page) = (Field::new(), Page { sending: Sending::new(), ..page });
+    // Plain text: a password manager would offer to replace the user's own password with it.
     let input = Input {
         help: text::secret_help(format::name(&secret.origin)),
-        fill: "new-password",
         first: true,
         ..Input::new("secret", text::value())
     };
