@@ -108,7 +108,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "A repository cannot follow its source. `coffer registry show` has the reason."
+          summary: "A repository cannot follow its source. `coffer registry replication` has the reason."
 
       - alert: CofferLogDropped
         expr: increase(coffer_log_dropped_lines_total[15m]) > 0

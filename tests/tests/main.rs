@@ -10,6 +10,7 @@ mod buckets;
 mod cli;
 mod clients;
 mod console;
+mod declarative;
 mod drives;
 mod empty;
 mod exchanges;

@@ -143,3 +143,13 @@ fn yarn() {
     let script = package_script("with_yarn.py").env("CLIENT", &modules);
     script.env("NPM", &installed("npm/node_modules/.bin")).passes(YARN_TESTS, LIMIT);
 }
+
+#[test]
+fn declarative_lists() {
+    package_script("declarative_slow_lists.py").passes(1, 2 * LIMIT);
+}
+
+#[test]
+fn declarative_replication() {
+    package_script("declarative_slow_replication.py").passes(6, 2 * LIMIT);
+}

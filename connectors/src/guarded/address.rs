@@ -60,7 +60,7 @@ fn restriction(address: IpAddr) -> Option<Blocked> {
 fn ipv4_restriction(address: Ipv4Addr) -> Option<Blocked> {
     match address.octets() {
         // "This network", multicast and above, link-local, protocol assignments, documentation.
-        [0 | 224.., ..]
+        [0 | 224..=255, ..]
         | [169, 254, ..]
         | [192, 0, 0 | 2, _]
         | [198, 51, 100, _]
@@ -82,9 +82,9 @@ fn ipv6_restriction(address: Ipv6Addr) -> Option<Blocked> {
             Some(Blocked::Private)
         }
         // Everything outside global unicast; protocol assignments, with Teredo; documentation.
-        [..=0x1fff | 0x4000.., ..] | [0x2001, ..=0x1ff | 0xdb8, ..] | [0x3fff, ..=0xfff, ..] => {
-            Some(Blocked::Reserved)
-        }
+        [0..=0x1fff | 0x4000..=0xffff, ..]
+        | [0x2001, 0..=0x1ff | 0xdb8, ..]
+        | [0x3fff, 0..=0xfff, ..] => Some(Blocked::Reserved),
         _ => None,
     }
 }

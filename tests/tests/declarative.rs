@@ -1,0 +1,77 @@
+//! Declarative repositories over HTTP and the command line. The scripts start their own servers.
+
+use std::time::Duration;
+
+use coffer_tests::package_script;
+
+const LIMIT: Duration = Duration::from_mins(10);
+
+#[test]
+fn admin() {
+    package_script("declarative_admin.py").passes(19, LIMIT);
+}
+
+#[test]
+fn caches() {
+    package_script("declarative_caches.py").passes(14, LIMIT);
+}
+
+#[test]
+fn data() {
+    package_script("declarative_data.py").passes(30, LIMIT);
+}
+
+#[test]
+fn docs() {
+    package_script("declarative_docs.py").passes(4, LIMIT);
+}
+
+#[test]
+fn language() {
+    package_script("declarative_language.py").passes(13, LIMIT);
+}
+
+#[test]
+fn loading() {
+    package_script("declarative_loading.py").passes(12, LIMIT);
+}
+
+#[test]
+fn operations() {
+    package_script("declarative_operations.py").passes(27, LIMIT);
+}
+
+#[test]
+fn property() {
+    package_script("declarative_property.py").passes(1, LIMIT);
+}
+
+#[test]
+fn replication() {
+    package_script("declarative_replication.py").passes(20, LIMIT);
+}
+
+#[test]
+fn reruns() {
+    package_script("declarative_reruns.py").passes(5, LIMIT);
+}
+
+#[test]
+fn retention() {
+    package_script("declarative_retention.py").passes(8, LIMIT);
+}
+
+#[test]
+fn routes() {
+    package_script("declarative_routes.py").passes(19, LIMIT);
+}
+
+#[test]
+fn transactions() {
+    package_script("declarative_transactions.py").passes(10, LIMIT);
+}
+
+#[test]
+fn upstreams() {
+    package_script("declarative_upstreams.py").passes(25, LIMIT);
+}
