@@ -127,6 +127,11 @@ fn size(versions: &[SavedVersion]) -> u64 {
     versions.iter().map(|version| version.row.size).sum()
 }
 
+/// What a completion says about saved parts that are encrypted as they are restored.
+fn seal_of_parts(parts: &PartsRef, envelope: Vec<u8>) -> Sealed {
+    Sealed { stored_size: parts.layout.iter().map(|part| stored_size(part.size)).sum(), envelope }
+}
+
 /// What tells a version from the others of its key, without its id.
 fn mark(version: &VersionRow) -> (Timestamp, String) {
     (version.modified, version.etag.to_etag().to_string())
@@ -307,13 +312,7 @@ impl Restorer<'_> {
             return commit(Restored::Whole(put), sealed, small).await;
         };
         let new_envelope = new_key.map(|key| key.envelope().encode());
-        let sealed = match (saved_seal, &new_envelope) {
-            (None, Some(envelope)) => {
-                let sizes = parts.layout.iter().map(|part| stored_size(part.size));
-                Some(Sealed { stored_size: sizes.sum(), envelope: envelope.clone() })
-            }
-            (saved_seal, _) => saved_seal,
-        };
+        let sealed = saved_seal.or_else(|| Some(seal_of_parts(parts, new_envelope.clone()?)));
         let begin =
             NewUpload { bucket, key: key.clone(), headers, user_metadata, checksum: None, class };
         let extras = WriteExtras { attributes: None, sealed: sealed.clone() };
