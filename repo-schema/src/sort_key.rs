@@ -8,12 +8,15 @@
 //! | null, or not a scalar | `00` |
 //! | text | `01`, the UTF-8 with `00` and `01` escaped as `01 01` and `01 02`, `00` |
 //! | number | `02`, its `f64` made sortable, two bytes for an integer's distance from that, its text |
-//! | semantic version | `03`, three integers, `01` and identifiers or `02` for a release, the build as text |
+//! | version | `03`, three integers, `03` and an integer for each further number, `01` and identifiers or `02` for a release, the build in natural order |
+//! | other text among versions | `01`, the text in natural order |
 //!
-//! An integer is its length and its big-endian bytes. Descending order inverts every byte. The
-//! bytes are written in Base64 without padding, with an alphabet in ASCII order.
+//! An integer is its length and its big-endian bytes. Natural order is like text, but each run of
+//! digits is its length and its significant digits, and the counts of leading zeros follow the `00`.
+//! Descending order inverts every byte. The bytes are written in Base64 without padding, with an
+//! alphabet in ASCII order.
 
-use semver::Version;
+use semver::{BuildMetadata, Prerelease};
 
 use crate::value::Value;
 
@@ -26,6 +29,7 @@ const VERSION: u8 = 3;
 
 const PRERELEASE: u8 = 1;
 const RELEASE: u8 = 2;
+const FURTHER_NUMBER: u8 = 3;
 
 const NUMERIC_IDENTIFIER: u8 = 1;
 const TEXT_IDENTIFIER: u8 = 2;
@@ -37,7 +41,8 @@ pub enum Order {
     Text,
     /// Numbers, and strings that hold a number, by value.
     Number,
-    /// By Semantic Versioning 2.0; build metadata breaks ties.
+    /// By Semantic Versioning 2.0, extended to `v1.2.3`, `1.2`, `1.2.3.4` and `2024.01.15`; build
+    /// metadata breaks ties. In other text, runs of digits compare as numbers.
     Semver,
 }
 
@@ -50,6 +55,43 @@ pub enum Direction {
     Descending,
 }
 
+/// A semantic version, or one of the spellings that are common in its place.
+struct Version<'a> {
+    /// The text before the prerelease and the build.
+    core: &'a str,
+    /// At least three. Further ones do not end with a zero.
+    numbers: Vec<u64>,
+    prerelease: Option<&'a str>,
+    build: &'a str,
+}
+
+impl<'a> Version<'a> {
+    fn parse(text: &'a str) -> Option<Self> {
+        let split =
+            |text: &'a str, at| text.split_once(at).map_or((text, None), |(a, b)| (a, Some(b)));
+        let (rest, build) = split(text, '+');
+        let (core, prerelease) = split(rest, '-');
+        let digits = core.strip_prefix(['v', 'V']).unwrap_or(core);
+        // A lone number can be a commit hash or the year of a date, and must not outrank releases.
+        if (digits == core && !core.contains('.'))
+            || prerelease.is_some_and(|it| it.is_empty() || Prerelease::new(it).is_err())
+            || build.is_some_and(|it| it.is_empty() || BuildMetadata::new(it).is_err())
+        {
+            return None;
+        }
+        let mut numbers =
+            digits.split('.').map(|number| number.parse().ok()).collect::<Option<Vec<u64>>>()?;
+        let significant = numbers.iter().rposition(|number| *number != 0).map_or(0, |at| at + 1);
+        numbers.resize(significant.max(3), 0);
+        Some(Self { core, numbers, prerelease, build: build.unwrap_or_default() })
+    }
+
+    /// Whether its numbers are written as Semantic Versioning requires.
+    fn is_canonical(&self) -> bool {
+        self.core.split('.').eq(self.numbers[..3].iter().map(u64::to_string))
+    }
+}
+
 /// The key of `value`, made of letters, digits, `-` and `_`. Null sorts lowest.
 pub fn sort_key(value: &Value, order: Order, direction: Direction) -> String {
     let mut bytes = Vec::new();
@@ -59,10 +101,13 @@ pub fn sort_key(value: &Value, order: Order, direction: Direction) -> String {
             push_number(&mut bytes, number, &text);
         }
         (_, Some(text)) => {
-            if order == Order::Semver
-                && let Ok(version) = Version::parse(&text)
-            {
-                push_version(&mut bytes, &version);
+            if order == Order::Semver {
+                if let Some(version) = Version::parse(&text) {
+                    push_version(&mut bytes, &version);
+                } else {
+                    bytes.push(TEXT);
+                    push_natural(&mut bytes, &text);
+                }
             } else if order == Order::Number
                 && let Ok(number) = text.parse()
             {
@@ -76,34 +121,57 @@ pub fn sort_key(value: &Value, order: Order, direction: Direction) -> String {
     encode(&bytes, direction)
 }
 
-/// Whether `version` is a semantic version with a prerelease part.
+/// Whether `version` is a version with a prerelease part.
 pub fn is_prerelease(version: &str) -> bool {
-    Version::parse(version).is_ok_and(|version| !version.pre.is_empty())
+    Version::parse(version).is_some_and(|version| version.prerelease.is_some())
 }
 
-/// Whether `version` follows Semantic Versioning 2.0.
-pub fn is_semver(version: &str) -> bool {
-    Version::parse(version).is_ok()
-}
-
-/// A key just below every prerelease of the same major, minor and patch as `version`. A descending
-/// scan that continues after it skips them all at once. `None` if it is not a semantic version.
+/// A key just below every prerelease with the same numbers as `version`. A descending scan that
+/// continues after it skips them all at once. `None` if it is not a version.
 pub fn below_prereleases(version: &str, direction: Direction) -> Option<String> {
     let mut bytes = Vec::new();
-    push_version_core(&mut bytes, &Version::parse(version).ok()?);
+    push_version_core(&mut bytes, &Version::parse(version)?);
     bytes.push(END);
     Some(encode(&bytes, direction))
 }
 
 fn push_text(bytes: &mut Vec<u8>, text: &str) {
-    for byte in text.bytes() {
+    push_escaped(bytes, text.as_bytes());
+    bytes.push(END);
+}
+
+fn push_escaped(bytes: &mut Vec<u8>, text: &[u8]) {
+    for &byte in text {
         if byte <= 1 {
             bytes.extend([1, byte + 1]);
         } else {
             bytes.push(byte);
         }
     }
+}
+
+/// Like `push_text`, but `build-9` sorts below `build-10`.
+fn push_natural(bytes: &mut Vec<u8>, text: &str) {
+    let mut leading_zeros = Vec::new();
+    for run in text.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()) {
+        if !run[0].is_ascii_digit() {
+            push_escaped(bytes, run);
+            continue;
+        }
+        let zeros = run.iter().take_while(|digit| **digit == b'0').count();
+        // The length is written as a digit, so that it cannot be taken for other text.
+        match u8::try_from(run.len() - zeros) {
+            Ok(length @ ..9) => bytes.push(b'0' + length),
+            _ => {
+                bytes.push(b'9');
+                push_integer(bytes, (run.len() - zeros) as u64);
+            }
+        }
+        bytes.extend(&run[zeros..]);
+        push_integer(&mut leading_zeros, zeros as u64);
+    }
     bytes.push(END);
+    bytes.extend(leading_zeros);
 }
 
 fn push_integer(bytes: &mut Vec<u8>, integer: u64) {
@@ -128,20 +196,21 @@ fn push_number(bytes: &mut Vec<u8>, number: &serde_json::Number, text: &str) {
     push_text(bytes, text);
 }
 
-fn push_version_core(bytes: &mut Vec<u8>, version: &Version) {
+fn push_version_core(bytes: &mut Vec<u8>, version: &Version<'_>) {
     bytes.push(VERSION);
-    for integer in [version.major, version.minor, version.patch] {
-        push_integer(bytes, integer);
+    for (position, number) in version.numbers.iter().enumerate() {
+        if position >= 3 {
+            bytes.push(FURTHER_NUMBER);
+        }
+        push_integer(bytes, *number);
     }
 }
 
-fn push_version(bytes: &mut Vec<u8>, version: &Version) {
+fn push_version(bytes: &mut Vec<u8>, version: &Version<'_>) {
     push_version_core(bytes, version);
-    if version.pre.is_empty() {
-        bytes.push(RELEASE);
-    } else {
+    if let Some(prerelease) = version.prerelease {
         bytes.push(PRERELEASE);
-        for identifier in version.pre.split('.') {
+        for identifier in prerelease.split('.') {
             if identifier.bytes().all(|byte| byte.is_ascii_digit()) {
                 // There are no leading zeros, so the longer number is the greater.
                 bytes.push(NUMERIC_IDENTIFIER);
@@ -153,8 +222,15 @@ fn push_version(bytes: &mut Vec<u8>, version: &Version) {
             }
         }
         bytes.push(END);
+    } else {
+        bytes.push(RELEASE);
     }
-    push_text(bytes, &version.build);
+    if version.is_canonical() {
+        push_natural(bytes, version.build);
+    } else {
+        // `1.0`, `v1.0.0` and `1.0.0` need different rows. No build contains a `+`.
+        push_natural(bytes, &format!("{}+{}", version.build, version.core));
+    }
 }
 
 fn encode(bytes: &[u8], direction: Direction) -> String {
@@ -171,6 +247,7 @@ fn encode(bytes: &[u8], direction: Direction) -> String {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use semver::Version;
 
     use super::Direction::{Ascending, Descending};
     use super::*;
@@ -197,6 +274,10 @@ mod tests {
                 Order::Semver,
                 r#"["2024", "nightly", "0.0.0", "1.0.0-2", "1.0.0-11", "1.0.0-a", "1.0.0-a.1", "1.0.0-a.b", "1.0.0", "1.0.0+b", "9.0.0", "10.0.0", "256.0.0"]"#,
             ),
+            (
+                Order::Semver,
+                r#"["1.1.0rc1", "9", "09", "10", "99999999", "100000000", "1000000000", "b9", "b10", "1.0-a", "1.0.0", "1.0", "v1.0.0", "1.0.0+9", "1.0.0+10", "1.0.0.9", "1.0.0.10-a", "1.0.0.10", "1.9", "v1.10.0", "v2", "2024.01.15"]"#,
+            ),
         ] {
             let values = Value::parse(sorted.as_bytes()).unwrap();
             for pair in values.as_list().unwrap().windows(2) {
@@ -210,6 +291,8 @@ mod tests {
         let key = |version: &str| sort_key(&version.into(), Order::Semver, Descending);
         let bound = below_prereleases("2.0.0-rc.1", Descending).unwrap();
         assert!(key("2.0.0-0") + "~" < bound && bound < key("1.99.0"));
+        let bound = below_prereleases("v2.0.0.1-rc.1", Descending).unwrap();
+        assert!(key("2.0.0.1-0") + "~" < bound && bound < key("2.0.0"));
     }
 
     #[test]
@@ -218,6 +301,9 @@ mod tests {
             sort_key(&"1.2.3-rc.1+b".into(), Order::Semver, Descending),
             "zEvyzjryzEvxYOnzzjvynjySzk"
         );
+        let key = |version: &str| sort_key(&version.into(), Order::Semver, Ascending);
+        assert_eq!(key("v1.0.0.2"), "-k30---2-F719rNlBHskAY-iBI7---30-F3-");
+        assert_eq!(key("b010"), "-L7mBI---F3");
         assert_eq!(sort_key(&"abc".into(), Order::Text, Ascending), "-L4XNk-");
         assert_eq!(sort_key(&7_u64.into(), Order::Number, Ascending), "-g-R--------V--r--");
     }
@@ -226,13 +312,19 @@ mod tests {
         let identifier = prop::sample::select(&["0", "9", "10", "a", "a-", "B", "1a"][..]);
         ([0..3_u64, 254..258, 0..2], prop::collection::vec(identifier, 0..3)).prop_map(
             |([major, minor, patch], pre)| Version {
-                pre: semver::Prerelease::new(&pre.join(".")).unwrap(),
+                pre: Prerelease::new(&pre.join(".")).unwrap(),
                 ..Version::new(major, minor, patch)
             },
         )
     }
 
     proptest! {
+        #[test]
+        fn different_versions_have_different_keys(a in "v?[01.+-]{0,7}", b in "v?[01.+-]{0,7}") {
+            let key = |text: &str| sort_key(&text.into(), Order::Semver, Ascending);
+            prop_assert_eq!(key(&a) == key(&b), a == b);
+        }
+
         #[test]
         fn keys_agree_with_the_semver_crate(a in version(), b in version()) {
             let same_core = Version { pre: b.pre.clone(), ..a.clone() };
