@@ -11,6 +11,7 @@ use crate::describe::describe_access;
 use crate::entity::Field;
 use crate::json_schema::JsonSchema;
 use crate::model::{BlobSource, Op, Route, Schema};
+use crate::router::Method;
 use crate::template::{Accessor, Reference, Source, Template};
 use crate::value::{MAX_DEPTH, Value};
 
@@ -233,6 +234,19 @@ fn responses(route: &Route) -> Json {
         let slot = &mut responses[status.to_string()];
         if slot.is_null() {
             *slot = response;
+        }
+    }
+    // Unless they are listed, `default` describes these as errors.
+    if matches!(route.method, Method::Get | Method::Head) && !responses["200"].is_null() {
+        let mut implied = vec![("304", json!({"description": "Not modified."}))];
+        if route.steps.iter().any(|step| matches!(step.op, Op::RespondBytes { status: 200, .. })) {
+            let range = json!({"description": "The requested range.", "content": {"*/*": {}}});
+            implied.push(("206", range));
+        }
+        for (status, response) in implied {
+            if responses[status].is_null() {
+                responses[status] = response;
+            }
         }
     }
     responses

@@ -3,8 +3,6 @@
 use coffer_access::action;
 use coffer_http_common::conditions::Comparison;
 use coffer_storage_engine::object::TagCondition;
-use coffer_storage_engine::object::body::ExpectedDigests;
-use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use hyper::{StatusCode, header};
 use serde_json::json;
 
@@ -32,8 +30,9 @@ pub(super) async fn put(
     }
     let path = format!("{package}/{version}/{file}");
     check_conditions(call, &writer, &path).await?;
-    let mut wanted = Wanted { expected: claimed(call)?, ..Wanted::artifact(body.length()) };
-    wanted.algorithms.extend(wanted.expected.checksums.iter().map(ChecksumValue::algorithm));
+    service::require_whole_file(&call.head.headers, body.length())?;
+    let claimed = service::claimed_digests(&call.head.headers)?;
+    let wanted = Wanted::artifact(body.length()).expecting(claimed);
     let staged = writer.stage(body, wanted).await?;
     // curl calls all that it sends with `--data-binary` a form.
     let is_type = |it: &&str| it.len() <= NAME_MAX && !it.contains("x-www-form-urlencoded");
@@ -76,42 +75,4 @@ pub(super) async fn check_conditions(
         return Ok(());
     }
     Err(Failure::new(Kind::Precondition, "the file is not as If-Match or If-None-Match requires"))
-}
-
-/// The digests that the headers claim.
-fn claimed(call: &Call<'_>) -> Result<ExpectedDigests, Failure> {
-    let hex = |text: &str| hex_simd::decode_to_vec(text).ok();
-    let base64 = |text: &str| base64_simd::STANDARD.decode_to_vec(text.trim_matches(':')).ok();
-    let plain =
-        [("x-checksum-sha256", "sha-256"), ("x-checksum-sha1", "sha"), ("x-checksum-md5", "md5")];
-    let mut all: Vec<_> = plain
-        .iter()
-        .filter_map(|(name, kind)| Some((*name, *kind, hex(call.header(*name)?))))
-        .collect();
-    all.extend(call.header("content-md5").map(|text| ("content-md5", "md5", base64(text))));
-    for name in ["repr-digest", "content-digest", "digest"] {
-        for member in call.header(name).into_iter().flat_map(|list| list.split(',')) {
-            let (kind, value) = member.trim().split_once('=').unwrap_or_default();
-            all.push((name, kind, base64(value)));
-        }
-    }
-    let mut expected = ExpectedDigests::default();
-    for (name, kind, bytes) in all {
-        let wrong = || Failure::invalid(format!("{name} is not a valid SHA-256, SHA-1 or MD5"));
-        let bytes = bytes.ok_or_else(wrong)?;
-        let algorithm = match &*kind.to_ascii_lowercase() {
-            "sha-256" => ChecksumAlgorithm::Sha256,
-            "sha" => ChecksumAlgorithm::Sha1,
-            "md5" => {
-                let md5 = bytes.try_into().map_err(|_| wrong())?;
-                if expected.md5.replace(md5).is_some_and(|other| other != md5) {
-                    return Err(wrong());
-                }
-                continue;
-            }
-            _ => return Err(wrong()),
-        };
-        expected.checksums.push(ChecksumValue::new(algorithm, &bytes).map_err(|_| wrong())?);
-    }
-    Ok(expected)
 }

@@ -6,6 +6,7 @@ mod inbound;
 mod metadata;
 mod negotiate;
 mod signature;
+mod upload;
 mod who;
 
 use std::error::Error;
@@ -24,6 +25,7 @@ pub(crate) use self::answer::{
 };
 pub(crate) use self::inbound::Inbound;
 pub(crate) use self::metadata::vary;
+pub(crate) use self::upload::{claimed_digests, require_whole_file};
 pub(crate) use self::who::{Credentials, identify, pass};
 use crate::failure::Failure;
 use crate::shared::Shared;
@@ -74,12 +76,6 @@ impl Call<'_> {
     /// The segments of the path. A slash at its end is an empty one.
     pub(crate) fn segments(&self) -> Vec<&str> {
         self.path.iter().map(String::as_str).collect()
-    }
-
-    /// The path below the repository as it was sent, without its leading slash.
-    pub(crate) fn encoded_path(&self) -> &str {
-        let skipped = if self.has_own_host { 1 } else { 3 };
-        self.head.uri.path().splitn(skipped + 1, '/').nth(skipped).unwrap_or_default()
     }
 
     /// The URL of the repository as this client reaches it, without a slash at the end.

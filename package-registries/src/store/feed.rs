@@ -7,7 +7,7 @@ use bytes::Bytes;
 use coffer_http_common::budget::{Budget, Claim, FREE, Holding, Recall};
 use coffer_storage_engine::changes::Staged;
 use coffer_storage_engine::object::body::{Body, BodyError, ExpectedDigests};
-use coffer_types::ChecksumAlgorithm;
+use coffer_types::{ChecksumAlgorithm, ChecksumValue};
 use futures::Stream;
 
 use super::Writer;
@@ -28,6 +28,12 @@ impl Wanted {
     /// An artifact, which has a SHA-256.
     pub(crate) fn artifact(length: Option<u64>) -> Self {
         Self { length, algorithms: vec![ChecksumAlgorithm::Sha256], ..Self::default() }
+    }
+
+    /// The same, if the bytes have these digests.
+    pub(crate) fn expecting(mut self, expected: ExpectedDigests) -> Self {
+        self.algorithms.extend(expected.checksums.iter().map(ChecksumValue::algorithm));
+        Self { expected, ..self }
     }
 }
 

@@ -9,6 +9,7 @@ use std::pin::pin;
 use bytes::Bytes;
 use coffer_repo_schema::{BlobStore, Document, Schema, Value};
 use coffer_storage_engine::changes::Staged;
+use coffer_storage_engine::object::body::ExpectedDigests;
 use coffer_storage_engine::object::{ETag, ObjectError};
 use coffer_types::{ChecksumAlgorithm, Timestamp};
 use futures::{Stream, StreamExt};
@@ -53,11 +54,13 @@ pub(crate) struct Locator {
 }
 
 /// What is known about a blob before it arrives.
-#[derive(Clone, Copy, Default)]
+#[derive(Default)]
 pub(crate) struct Upload<'a> {
     pub(crate) length: Option<u64>,
     /// A blob with another digest is not stored.
     pub(crate) expected: Option<&'a str>,
+    /// Further digests that it must have, from the headers of a request.
+    pub(crate) claimed: ExpectedDigests,
 }
 
 /// The hexadecimal digits of a digest that is written with or without `sha256:`.
@@ -101,11 +104,7 @@ pub(crate) async fn read_locator(
 pub(crate) fn references(schema: &Schema, document: &Document, value: &Value) -> Vec<String> {
     let marks =
         schema.gc.mark_blobs_by.iter().filter(|mark| schema[mark.document].name == document.name);
-    let members =
-        marks.filter_map(|mark| mark.path.iter().try_fold(value, |value, name| value.get(name)));
-    let digests =
-        members.flat_map(|member| member.as_list().unwrap_or(std::slice::from_ref(member)));
-    digests.filter_map(|digest| hex_of(digest.as_str()?)).collect()
+    marks.flat_map(|mark| mark.strings_in(value)).filter_map(hex_of).collect()
 }
 
 impl View<'_> {
@@ -161,7 +160,8 @@ pub(crate) async fn put_blob(
     body: impl Stream<Item = Result<Bytes, Failure>> + Send,
 ) -> Result<Blob, Failure> {
     let expected = upload.expected.map(parse_digest).transpose()?;
-    let staged = receive(writer, store, upload.length, body).await?;
+    let wanted = Wanted::artifact(upload.length).expecting(upload.claimed);
+    let staged = receive(writer, store, wanted, body).await?;
     let hex = checksum(staged.checksums(), ChecksumAlgorithm::Sha256);
     let digest = Digest::sha256(hex.expect("an artifact is staged with its SHA-256"));
     if let Some(expected) = expected.filter(|expected| *expected != digest) {
@@ -188,7 +188,7 @@ pub(crate) async fn put_blob(
 async fn receive(
     writer: &Writer,
     store: &BlobStore,
-    length: Option<u64>,
+    wanted: Wanted,
     body: impl Stream<Item = Result<Bytes, Failure>> + Send,
 ) -> Result<Staged, Failure> {
     let check_max = |size: u64| {
@@ -201,14 +201,14 @@ async fn receive(
         );
         Err(Failure::new(Kind::TooLarge, message).coded("BLOB_TOO_LARGE"))
     };
-    check_max(length.unwrap_or(0))?;
+    check_max(wanted.length.unwrap_or(0))?;
     let mut received = 0;
     let bounded = pin!(body.map(|piece| {
         let piece = piece?;
         received += piece.len() as u64;
         check_max(received).map(|()| piece)
     }));
-    let staged = writer.stage(bounded, Wanted::artifact(length)).await?;
+    let staged = writer.stage(bounded, wanted).await?;
     if staged.size() < store.min_blob_bytes {
         let message = format!(
             "a blob of the store {} has at least {} bytes",

@@ -93,7 +93,7 @@ impl DeclarativeRepository {
     async fn put_blob(&self, store: &str, digest: &str, body: &mut Inbound) -> Result<(), Failure> {
         let Opened { objects, loaded } = self.administer().await?;
         let store = blob_store(&loaded.schema, store)?;
-        let upload = Upload { length: body.length(), expected: Some(digest) };
+        let upload = Upload { length: body.length(), expected: Some(digest), ..Upload::default() };
         data::put_blob(&objects, &loaded, store, upload, body).await.map(drop)
     }
 }

@@ -145,7 +145,8 @@ impl Applier<'_> {
             (Some(stored), _) => stored,
             (None, _) if is_collected => return Ok(false),
             (None, Some(source)) => {
-                let upload = Upload { length: Some(blob.size), expected: Some(digest) };
+                let upload =
+                    Upload { length: Some(blob.size), expected: Some(digest), ..Upload::default() };
                 let bytes = source.blob(blob).await?;
                 data::put_blob(self.writer, self.loaded, store, upload, bytes).await?
             }

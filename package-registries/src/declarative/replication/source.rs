@@ -67,7 +67,7 @@ impl Source<'_> {
         let remedy = match fetched.status {
             StatusCode::OK => return Ok(fetched.body),
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-                "follow it with a token that may read all its packages"
+                "follow it with a token that may read all its packages, at a URL that does not redirect"
             }
             StatusCode::NOT_FOUND => remedy_if_missing,
             _ => "see its log",

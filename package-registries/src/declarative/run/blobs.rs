@@ -7,6 +7,7 @@ use coffer_repo_schema::{
     BlobSource, BlobStore, BlobStoreId, Method, Op, OpKind, Template, Text, UpstreamId, Value,
 };
 use futures::{StreamExt, TryStreamExt};
+use hyper::{HeaderMap, header};
 
 use super::body::Payload;
 use super::state::{FinishedFetch, Run, Source, StoredBlob, check};
@@ -14,6 +15,7 @@ use super::variables::header_value;
 use crate::declarative::data::{self, Blob, Upload, canonical_digest};
 use crate::declarative::upstream::{self, Fetch};
 use crate::failure::{Failure, Kind};
+use crate::service;
 
 impl<'r> Run<'r> {
     pub(super) async fn blob_get(
@@ -173,7 +175,17 @@ impl<'r> Run<'r> {
             self.progress.variables.count(value);
         }
         let Payload { length, chunks } = self.open(&source).await?;
-        let (writer, upload) = (self.writer(), Upload { length, expected });
+        let mut upload = Upload { length, expected, ..Upload::default() };
+        if source == Source::Request {
+            let request = self.request();
+            reject_form(request.headers)?;
+            // With other methods, a schema can define its own protocol for parts.
+            if request.route.method == Method::Put {
+                service::require_whole_file(request.headers, length)?;
+            }
+            upload.claimed = service::claimed_digests(request.headers)?;
+        }
+        let writer = self.writer();
         let blob = data::put_blob(writer, self.context.loaded, store, upload, chunks).await?;
         let blob = reference(blob);
         self.transfers.stored.push(StoredBlob { source, blob: blob.clone() });
@@ -236,6 +248,17 @@ impl<'r> Run<'r> {
         }
         Err(Failure::not_found(format!("there is no blob {digest}")).coded("BLOB_NOT_FOUND"))
     }
+}
+
+/// A form would be stored with its boundaries and part headers around the file.
+fn reject_form(headers: &HeaderMap) -> Result<(), Failure> {
+    let content_type =
+        headers.get(header::CONTENT_TYPE).map(|it| it.as_bytes().to_ascii_lowercase());
+    if content_type.is_some_and(|it| it.starts_with(b"multipart/form-data")) {
+        let message = "the body is a form: send the file itself, as `curl -T FILE` does";
+        return Err(Failure::new(Kind::Encoding, message));
+    }
+    Ok(())
 }
 
 fn reference(blob: Blob) -> BlobRef {

@@ -53,18 +53,14 @@ impl Run<'_> {
     }
 
     pub(super) fn redirect(&self, status: u16, location: &Text) -> Result<Reply, Failure> {
-        let (request, mut location) = (self.request(), self.eval_path(location)?);
-        if location.starts_with('/') {
-            if !request.has_own_host {
-                location = format!("/r/{}{location}", request.asker.repository.name);
-            }
-        } else if !location.starts_with("https://") && !location.starts_with("http://") {
+        let location = self.eval_path(location)?;
+        if !["/", "https://", "http://"].iter().any(|start| location.starts_with(start)) {
             let problem = "a location must begin with /, http:// or https://";
             return Err(self.fault(check::RESPONSE, problem));
         }
         let location =
             HeaderValue::try_from(location).expect("an evaluated path is printable ASCII");
-        let headers = HeaderMap::from_iter([(header::LOCATION, location)]);
+        let headers = HeaderMap::from_iter([(header::LOCATION, self.mounted(location))]);
         self.reply(status, headers, Content::Bytes(Bytes::new()))
     }
 
@@ -87,10 +83,24 @@ impl Run<'_> {
         let mut headers = headers::from_value(&self.eval_optional(template)?)
             .map_err(|error| self.fault(check::RESPONSE, error))?;
         headers.entry(header::CONTENT_TYPE).or_insert(HeaderValue::from_static(default_type));
+        if let Some(location) = headers.remove(header::LOCATION) {
+            headers.insert(header::LOCATION, self.mounted(location));
+        }
         if !self.request().asker.repository.terms.is_public {
             headers::make_private(&mut headers);
         }
         Ok(headers)
+    }
+
+    /// Turns a path in the repository into one on the server. Any other location is unchanged.
+    fn mounted(&self, location: HeaderValue) -> HeaderValue {
+        let request = self.request();
+        if request.has_own_host || !location.as_bytes().starts_with(b"/") {
+            return location;
+        }
+        let path = [b"/r/", request.asker.repository.name.as_str().as_bytes(), location.as_bytes()]
+            .concat();
+        HeaderValue::try_from(path).expect("a repository's name is valid in a header")
     }
 
     fn reply(&self, status: u16, headers: HeaderMap, content: Content) -> Result<Reply, Failure> {
