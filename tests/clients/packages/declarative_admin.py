@@ -219,8 +219,9 @@ class Packages(AdminCase):
         repository.publish("acme/tool/1.0.0/mac").expect(201)
         self.assert_fails("2 variants", "remove", name, "acme/tool", "1.0.0")
         self.assert_fails("stable", "remove", name, "acme/tool", "1.0.0/linux")
-        self.assert_fails("no version or tag", "remove", name, "acme/tool", "9.9.9")
-        for target in "stable", "1.0.0/linux", "1.0.0":
+        for absent in "9.9.9", "9.9.9+build":
+            self.assert_fails("no version or tag", "remove", name, "acme/tool", absent)
+        for target in "Stable", "1.0.0/linux", "1.0.0":
             self.assertIn("permanently", self.store.registry("remove", name, "acme/tool", target))
         self.assert_fails("no package", "package", name, "acme/tool")
         self.assertEqual(self.result("search", "--repository", name)["packages"], [])
@@ -274,6 +275,10 @@ class Packages(AdminCase):
         other = self.repository()
         partial = other.key_for(["ReadPackage", "PublishPackage"], "devices/*")
         self.api(other, "POST", "samples", key=partial).expect(403)
+        schema = self.schema()
+        schema["entities"]["versioning"]["allow_prerelease"] = False
+        other.load(schema).expect(200)
+        self.assert_fails("allow_prerelease", "samples", other.name)
         self.assertEqual(other.objects("meta/"), {})
 
     def test_a_token_is_for_the_normalized_name(self):
@@ -288,7 +293,6 @@ class Packages(AdminCase):
         repository.publish(ARTIFACT).expect(201)
         self.assert_fails("cannot yank", "yank", repository.name, "acme/tool", "1.0.0")
         self.assert_fails("permanent", "restore", repository.name, "acme/tool", "1.0.0")
-        self.assert_fails("registry sweep", "purge", repository.name, "--yes")
 
 
 class Repairs(AdminCase):

@@ -63,7 +63,7 @@ pub(super) fn mapping(schema: &Schema) -> Result<&Packages, Failure> {
     })
 }
 
-pub(super) fn counts_as_prerelease(schema: &Schema, version: &str) -> bool {
+pub(crate) fn counts_as_prerelease(schema: &Schema, version: &str) -> bool {
     schema.versioning.ordering == Order::Semver && is_prerelease(version)
 }
 

@@ -3,7 +3,7 @@
 use coffer_repo_schema::{Document, EventTypeId, Index, Isolation, Packages, Value};
 
 use super::catalog::{Package, mapping};
-pub(crate) use super::catalog::{Tag, Version, VersionPage};
+pub(crate) use super::catalog::{Tag, Version, VersionPage, counts_as_prerelease};
 use super::commit::Turn;
 use super::rows;
 use super::transaction::Transaction;

@@ -138,11 +138,16 @@ impl DeclarativeRepository {
         let (version, variant) = name.split_once('/').unwrap_or((name, ""));
         match self.delete_artifact(ArtifactRef { package, version, variant }).await {
             Err(failure) if failure.kind == Kind::NotFound && variant.is_empty() => {
-                let contents = self.contents(package).await?;
-                if contents.tags.iter().any(|it| it.tag == name) {
-                    return self.delete_tag(package, name).await;
+                let Opened { loaded, .. } = self.enter().await?;
+                let package = Package::new(&loaded, package)?;
+                // A version need not be a valid tag, and a schema need not have tags.
+                if package.tag_fields(name).is_ok() {
+                    match self.delete_tag(&package.name, name).await {
+                        Err(failure) if failure.kind == Kind::NotFound => {}
+                        deleted => return deleted,
+                    }
                 }
-                let (package, name) = (contents.name, quoted(name));
+                let (package, name) = (package.name, quoted(name));
                 Err(Failure::not_found(format!("{package} has no version or tag {name}")))
             }
             deleted => deleted,

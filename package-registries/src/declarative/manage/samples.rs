@@ -11,6 +11,7 @@ use super::handle::{DeclarativeRepository, Opened};
 use super::package::{Package, layout};
 use super::routes::{outcome, path_fields, route};
 use crate::declarative::data::View;
+use crate::declarative::data::packages::counts_as_prerelease;
 use crate::declarative::loaded::Loaded;
 use crate::declarative::run::{RequestBody, RouteRequest, call_route};
 use crate::failure::Failure;
@@ -52,6 +53,11 @@ impl DeclarativeRepository {
         for sample in SAMPLES {
             let fits = Package::new(loaded, &sample.package()).and_then(|package| {
                 path_fields(publish, &package.version_fields(sample.version, sample.variant)?)?;
+                if !schema.versioning.allow_prerelease
+                    && counts_as_prerelease(schema, sample.version)
+                {
+                    return Err(Failure::invalid("the schema sets allow_prerelease to false"));
+                }
                 Ok(package)
             });
             let package = fits.map_err(|failure| about(&sample, failure))?;

@@ -36,7 +36,8 @@ pub(crate) async fn sweep(
     dry_run: bool,
 ) -> Result<SweepReport, Failure> {
     if !loaded.schema.gc.enabled {
-        let message = "the schema disables garbage collection: set gc.enabled to true";
+        let message = "the schema disables garbage collection: set gc.enabled to true, and \
+                       remove features.gc_enabled if it is false";
         return Err(Failure::new(Kind::Conflict, message).coded("GC_DISABLED"));
     }
     let sweeps = writer.shared.state::<Sweeps>();
