@@ -63,7 +63,7 @@ impl DeclarativeRepository {
         digest: &str,
     ) -> Result<Option<BlobDownload>, Failure> {
         let Opened { loaded, .. } = self.administer().await?;
-        let (reader, store) = (self.asker.read(Some("*"))?, blob_store(&loaded.schema, store)?);
+        let (reader, store) = (self.asker.read_everything()?, blob_store(&loaded.schema, store)?);
         let Some(blob) = View::new(&reader, &loaded).find_blob(store, digest).await? else {
             return Ok(None);
         };
