@@ -143,6 +143,12 @@ impl Failure {
         Self { cause: Some(Box::new(cause)), ..self }
     }
 
+    /// Whether no drive has an intact copy of an object. A drive that is only out of reach does not
+    /// count, because its copy may come back.
+    pub(crate) fn is_damage(&self) -> bool {
+        matches!(self.cause.as_ref().and_then(|it| it.downcast_ref()), Some(ObjectError::Corrupt))
+    }
+
     fn changed() -> Self {
         Self::new(Kind::Unavailable, "somebody else has changed this at the same moment: try again")
     }

@@ -18,7 +18,7 @@ use crate::store::Reader;
 
 /// The object that holds the schema document, as it was uploaded.
 pub(crate) const PATH: &str = ".coffer/schema";
-/// The error code of a repository whose schema is missing or does not compile.
+/// The error code of a repository whose schema is missing, damaged or does not compile.
 pub(crate) const UNUSABLE: &str = "SCHEMA_UNUSABLE";
 
 /// A stored schema.
@@ -63,7 +63,7 @@ pub(crate) async fn current(shared: &Shared, reader: &Reader) -> Result<Arc<Load
 async fn compile(shared: &Shared, reader: &Reader) -> Result<Arc<Loaded>, Failure> {
     let (schemas, name) = (shared.state::<Schemas>(), &reader.0.repository().name);
     let _compiling = schemas.compiling.lock().await;
-    let (bytes, stored) = reader.read(PATH).await?.ok_or_else(|| unusable("is missing"))?;
+    let (bytes, stored) = read(reader).await?;
     if let Some(loaded) = schemas.matching(name, &stored) {
         return Ok(loaded);
     }
@@ -75,6 +75,16 @@ async fn compile(shared: &Shared, reader: &Reader) -> Result<Arc<Loaded>, Failur
     let loaded = Arc::new(Loaded { schema, etag: stored.etag, bytes, stored_at: stored.modified });
     schemas.lock().insert(name.clone(), Arc::clone(&loaded));
     Ok(loaded)
+}
+
+/// Reads the stored document, also if a compiled copy is in memory.
+pub(crate) async fn read(reader: &Reader) -> Result<(Bytes, VersionInfo), Failure> {
+    match reader.read(PATH).await {
+        Err(failure) if failure.is_damage() => {
+            Err(Failure { kind: failure.kind, cause: failure.cause, ..unusable("is damaged") })
+        }
+        stored => stored?.ok_or_else(|| unusable("is missing")),
+    }
 }
 
 /// Frees the compiled schema of a deleted repository.

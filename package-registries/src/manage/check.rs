@@ -9,6 +9,7 @@ use super::repositories::put_marker;
 use super::upkeep::carry_out;
 use crate::declarative::loaded::{self, Loaded};
 use crate::declarative::manage::{reindex_object, verify_object};
+use crate::declarative::retention;
 use crate::failure::{Failure, Kind};
 use crate::npm;
 use crate::oci::Image;
@@ -37,15 +38,18 @@ impl Registries {
         after: Option<&str>,
     ) -> Result<Checked, Failure> {
         let writer = self.asker(caller, name)?.write_urgently(AdministerRepository, None)?;
-        if writer.repository().format == PackageFormat::Declarative {
-            return Err(Failure::invalid(format!(
-                "a declarative repository keeps no deleted versions: `coffer registry sweep {name}` \
-                 deletes the blobs whose grace period has ended"
-            )));
-        }
         if !writer.objects.is_settled() {
             let message = "the store is still checking its index: try again in a moment";
             return Err(Failure::new(Kind::Unavailable, message));
+        }
+        if writer.repository().format == PackageFormat::Declarative {
+            let loaded = loaded::current(&self.shared, &writer).await?;
+            let report = retention::purge(&writer, &loaded).await?;
+            return Ok(Checked {
+                objects: report.blobs,
+                bytes: report.bytes,
+                ..Checked::default()
+            });
         }
         if after.is_none() {
             writer.begin().finish(&[("purged", "all that was deleted")]).await?;

@@ -14,7 +14,7 @@ use crate::failure::{Failure, Kind};
 use crate::json;
 use crate::store::{Commit, Expect, Reader, Stored, foreign};
 
-const HEAD: &str = ".coffer/declarative/head";
+pub(super) const HEAD: &str = ".coffer/declarative/head";
 /// The version of the head, events, locators and index rows.
 const LAYOUT: u32 = 1;
 
@@ -83,7 +83,7 @@ pub(crate) fn log_prefix(schema: &Schema) -> &str {
     schema.replication.log_prefix.as_deref().unwrap_or(".coffer/declarative/events/")
 }
 
-fn event_path(schema: &Schema, sequence: u64) -> String {
+pub(super) fn event_path(schema: &Schema, sequence: u64) -> String {
     format!("{}{sequence:020}", log_prefix(schema))
 }
 
@@ -109,7 +109,7 @@ pub(crate) async fn read_events(
     let (mut events, mut size) = (Vec::new(), 0);
     for sequence in (after..last).map(|before| before + 1).take(limits.events) {
         let path = event_path(&loaded.schema, sequence);
-        let (bytes, _) = reader.read(&path).await?.ok_or_else(|| foreign(&path))?;
+        let (bytes, _) = reader.read(&path).await?.ok_or_else(|| missing(&path))?;
         size += bytes.len() + 1;
         if size > limits.bytes && !events.is_empty() {
             break;
@@ -120,7 +120,19 @@ pub(crate) async fn read_events(
     Ok(events)
 }
 
+pub(super) fn missing(path: &str) -> Failure {
+    Failure::new(Kind::Internal, format!("the event {path} is missing: restore it from a backup"))
+}
+
 impl Head {
+    /// A head that continues after `last`, in place of one that is lost. The log gets a new id, so
+    /// followers read it again and skip the events that they have.
+    pub(super) fn rebuilt(last: Option<&Event>, replaces: Option<ETag>) -> Self {
+        let sequence = last.map_or(0, |event| event.sequence);
+        let hash = last.map(Event::hash).unwrap_or_default();
+        Self { sequence, hash, etag: replaces, ..Self::default() }
+    }
+
     /// Adds an event to the log, giving it its `sequence` and `previous`, and an id if it has none.
     pub(super) async fn append(
         &mut self,

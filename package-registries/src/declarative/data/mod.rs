@@ -13,6 +13,7 @@ mod events;
 mod index_writes;
 pub(crate) mod packages;
 mod query;
+pub(crate) mod repair;
 mod rows;
 mod rules;
 mod schema_change;

@@ -1,12 +1,12 @@
 //! Verifying and reindexing a declarative repository, one object at a time.
 //!
-//! Index rows are written by pipelines and do not follow from the documents, so only the package
-//! summaries can be rebuilt.
+//! Index rows are written by pipelines and do not follow from the documents, so they cannot be
+//! rebuilt. The package summaries, the head and the locators can.
 
 use coffer_repo_schema::{Document, Schema, Value};
 use coffer_types::package::Checked;
 
-use crate::declarative::data::{self, View, packages};
+use crate::declarative::data::{self, View, packages, repair};
 use crate::declarative::loaded::Loaded;
 use crate::digest::Digest;
 use crate::failure::{Failure, Kind};
@@ -19,6 +19,7 @@ pub(crate) async fn verify_object(
     path: &str,
     done: &mut Checked,
 ) -> Result<(), Failure> {
+    repair::verify(writer, loaded, path).await?;
     if let Some((store, hex)) = path.strip_prefix(data::LOCATORS).and_then(|it| it.split_once('/'))
     {
         let Some((locator, _)) = data::read_locator(writer, store, hex).await? else {
@@ -44,13 +45,15 @@ pub(crate) async fn verify_object(
     Ok(())
 }
 
-/// Rewrites the summary that is at `path`, or the missing one of the version that is there.
+/// Rewrites the summary that is at `path`, the missing one of the version that is there, or a lost
+/// head or locator.
 pub(crate) async fn reindex_object(
     writer: &Writer,
     loaded: &Loaded,
     path: &str,
     done: &mut Checked,
 ) -> Result<(), Failure> {
+    done.objects += u64::from(repair::rebuild(writer, loaded, path).await?);
     let Some(layout) = &loaded.schema.packages else { return Ok(()) };
     let names = if let Some(package) = path.strip_prefix(SUMMARIES) {
         let Some(parts) = layout.split_name(package) else { return Ok(()) };

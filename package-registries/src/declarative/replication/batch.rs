@@ -24,7 +24,7 @@ pub(crate) struct Batch {
     /// The sequence number of the log's newest event.
     pub(super) head: u64,
     pub(super) events: Vec<Event>,
-    /// The hash of the last event; empty without events.
+    /// The hash of the last event. Without events, that of the log's newest if `after` is `head`.
     pub(super) hash: String,
     /// The blobs of these events that the source no longer has.
     pub(super) collected: BTreeSet<BlobName>,
@@ -109,6 +109,8 @@ impl Batch {
         let hash = match (next, self.events.last()) {
             (Some(next), _) => &next.previous,
             (None, Some(last)) if last.sequence == known => &self.hash,
+            // A restored source may have as many events as were received, but other ones.
+            (None, None) if self.after == known && !self.hash.is_empty() => &self.hash,
             (None, _) => return Ok(()),
         };
         if *hash == position.hash { Ok(()) } else { Err(diverged()) }

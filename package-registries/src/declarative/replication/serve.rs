@@ -1,12 +1,10 @@
 //! The source's side: `GET /-/events` and `GET /-/blobs/{store}/{digest}`.
 //!
-//! Both reveal all packages, so they need the read permission on the package `*`. They also
+//! Both reveal all packages, so they need a policy that allows reading every one. They also
 //! reveal deleted versions, so making a repository public does not open them.
 
 use std::collections::BTreeSet;
 
-use coffer_access::action::ReadPackage;
-use coffer_repo_schema::value::Value;
 use coffer_repo_schema::{BlobStore, Schema};
 use hyper::StatusCode;
 
@@ -16,8 +14,6 @@ use crate::declarative::loaded::{self, Loaded};
 use crate::failure::{Failure, quoted};
 use crate::service::{self, Answer, Call};
 use crate::store::{Asker, Reader};
-
-const ALL_PACKAGES: Option<&str> = Some("*");
 
 /// Which events to read. The schema's batch limits apply too.
 #[derive(Clone, Copy, Debug)]
@@ -40,8 +36,7 @@ pub(crate) async fn serve(call: &Call<'_>) -> Result<Answer, Failure> {
 }
 
 async fn events(call: &Call<'_>) -> Result<Answer, Failure> {
-    call.asker.require_owner_account()?;
-    let reader = call.asker.read(ALL_PACKAGES)?;
+    let reader = call.asker.read_everything()?;
     let loaded = loaded::current(call.shared, &reader).await?;
     let after = call.count("after")?.unwrap_or(0) as u64;
     let request = BatchRequest { after, events: call.count("limit")?, bytes: call.count("bytes")? };
@@ -50,8 +45,7 @@ async fn events(call: &Call<'_>) -> Result<Answer, Failure> {
 }
 
 async fn blob(call: &Call<'_>, store: &str, digest: &str) -> Result<Answer, Failure> {
-    call.asker.require_owner_account()?;
-    let reader = call.asker.read(ALL_PACKAGES)?;
+    let reader = call.asker.read_everything()?;
     let loaded = loaded::current(call.shared, &reader).await?;
     let store = blob_store(&loaded.schema, store)
         .ok_or_else(|| Failure::not_found(format!("there is no blob store {}", quoted(store))))?;
@@ -66,7 +60,7 @@ pub(crate) async fn read_batch(
     loaded: &Loaded,
     request: BatchRequest,
 ) -> Result<Batch, Failure> {
-    let reader = asker.read(ALL_PACKAGES)?;
+    let reader = asker.read_everything()?;
     if request.events == Some(0) || request.bytes == Some(0) {
         return Err(Failure::invalid("the limits of a batch must be at least 1"));
     }
@@ -81,28 +75,19 @@ pub(crate) async fn read_batch(
         let _room = asker.shared.room_for_record(limits.bytes as u64).await;
         events = data::read_events(&reader, loaded, request.after, limits).await?;
     }
-    authorize_packages(asker, &loaded.schema, &events)?;
     let collected = collected_blobs(&reader, loaded, &events).await?;
     // Read last, so that it covers the deletions that have led to the collected blobs.
     let head = data::read_head(&reader).await?;
+    let at_head = (request.after == head.sequence).then_some(head.hash);
     Ok(Batch {
         format: FORMAT,
         log: head.log,
         after: request.after,
         head: head.sequence,
-        hash: events.last().map(Event::hash).unwrap_or_default(),
+        hash: events.last().map(Event::hash).or(at_head).unwrap_or_default(),
         events,
         collected,
     })
-}
-
-/// A policy may allow `*` and deny single packages. Leaving their events out would break the chain.
-fn authorize_packages(asker: &Asker, schema: &Schema, events: &[Event]) -> Result<(), Failure> {
-    let Some(packages) = &schema.packages else { return Ok(()) };
-    let payloads =
-        events.iter().filter_map(|event| Value::parse(event.payload.get().as_bytes()).ok());
-    let names: BTreeSet<String> = payloads.filter_map(|it| packages.name_of(&it)).collect();
-    names.iter().try_for_each(|name| asker.authorize(ReadPackage, Some(name)).map(drop))
 }
 
 async fn collected_blobs(

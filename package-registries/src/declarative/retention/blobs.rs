@@ -12,6 +12,7 @@ use coffer_storage_engine::object::list::ListEntry;
 use coffer_types::Timestamp;
 use futures::future::try_join_all;
 
+use super::record;
 use super::report::SweepReport;
 use super::versions::Pending;
 use crate::declarative::cache;
@@ -54,6 +55,7 @@ struct Collector<'a> {
     loaded: &'a Loaded,
     pending: &'a Pending,
     dry_run: bool,
+    obeys_grace: bool,
 }
 
 /// After a failed write whose outcome is unknown, a document may exist that cannot be read yet.
@@ -71,14 +73,33 @@ pub(super) async fn collect(
     pending: &Pending,
     report: &mut SweepReport,
 ) -> Result<(), Failure> {
-    let collector = Collector { writer, loaded, pending, dry_run: report.dry_run };
+    run(Collector { writer, loaded, pending, dry_run: report.dry_run, obeys_grace: true }, report)
+        .await
+}
+
+/// Deletes all unreferenced blobs, whatever their age, and no version. On a full drive nothing else
+/// frees the space of deleted versions, because a schema with a shorter grace cannot be stored.
+pub(crate) async fn purge(writer: &Writer, loaded: &Loaded) -> Result<SweepReport, Failure> {
+    if !loaded.schema.gc.enabled {
+        let message = "the schema disables garbage collection, so no blob can be purged";
+        return Err(Failure::new(Kind::Conflict, message).coded("GC_DISABLED"));
+    }
+    require_settled(writer)?;
+    writer.begin().finish(&[("purged", "all unreferenced blobs")]).await?;
+    let (pending, mut report) = (&Pending::new(), SweepReport::new(writer.shared.now(), false));
+    run(Collector { writer, loaded, pending, dry_run: false, obeys_grace: false }, &mut report)
+        .await?;
+    Ok(report)
+}
+
+async fn run(collector: Collector<'_>, report: &mut SweepReport) -> Result<(), Failure> {
     let mut after = None;
     loop {
         let mut candidates = collector.list(&mut after).await?;
         collector.mark(&mut candidates).await?;
         let unmarked: Vec<Candidate> = candidates.into_values().flatten().collect();
         for some in unmarked.chunks(CONCURRENT_DELETIONS) {
-            require_settled(writer)?;
+            require_settled(collector.writer)?;
             let deletions: Vec<_> = some.iter().map(|it| collector.delete_if_old(it)).collect();
             for outcome in try_join_all(deletions).await? {
                 match outcome {
@@ -159,7 +180,8 @@ impl Collector<'_> {
     async fn delete_if_old(&self, candidate: &Candidate) -> Result<Outcome, Failure> {
         let Some(locator) = self.unchanged(candidate).await? else { return Ok(Outcome::Changed) };
         let now = self.writer.shared.now();
-        if !self.is_past_grace(if candidate.is_released { now } else { locator.time }, now) {
+        let last_used = if candidate.is_released { now } else { locator.time };
+        if self.obeys_grace && !self.is_past_grace(last_used, now) {
             return Ok(Outcome::InGrace);
         }
         if !self.dry_run && !self.delete(candidate, &locator).await? {
@@ -171,7 +193,8 @@ impl Collector<'_> {
 
     /// A new schema restarts the grace period, because it may mark fewer blobs by mistake.
     fn is_past_grace(&self, last_used: Timestamp, now: Timestamp) -> bool {
-        last_used.max(self.loaded.stored_at).plus(self.loaded.schema.gc.grace) <= now
+        let since = last_used.max(record::in_force_since(self.writer, self.loaded));
+        since.plus(self.loaded.schema.gc.grace) <= now
     }
 
     /// The locator, if it still has the ETag from before marking.

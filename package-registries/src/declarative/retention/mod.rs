@@ -11,6 +11,7 @@ mod schedule;
 mod sweep;
 mod versions;
 
+pub(crate) use self::blobs::purge;
 pub(crate) use self::record::status;
 pub use self::report::{SweepReport, SweepStatus, SweptVersion};
 pub(crate) use self::schedule::Scheduler;

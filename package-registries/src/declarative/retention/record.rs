@@ -1,12 +1,13 @@
 //! The stored report of the last sweep, from which the time of the next one follows.
 
+use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::report::{SweepReport, SweepStatus};
 use crate::declarative::loaded::Loaded;
 use crate::failure::{Failure, Kind};
 use crate::json;
-use crate::store::{Reader, Stored, Writer};
+use crate::store::{Stored, Writer};
 
 const PATH: &str = ".coffer/declarative/upkeep/sweep";
 const FORMAT: u32 = 1;
@@ -18,18 +19,34 @@ struct Record {
 }
 
 /// The last sweep and the next one. A sweep that was missed while the server was down is due now.
-pub(crate) async fn status(reader: &Reader, loaded: &Loaded) -> Result<SweepStatus, Failure> {
-    let record = reader.json::<Record>(PATH).await?.map(|(record, _)| record);
+pub(crate) async fn status(writer: &Writer, loaded: &Loaded) -> Result<SweepStatus, Failure> {
+    let record = match writer.json::<Record>(PATH).await {
+        // The next sweep replaces it.
+        Err(failure) if failure.is_damage() => None,
+        stored => stored?.map(|(record, _)| record),
+    };
     if record.as_ref().is_some_and(|record| record.format > FORMAT) {
         let message = "a newer version of Coffer has swept this repository: use that one";
         return Err(Failure::new(Kind::Internal, message));
     }
     let last = record.map(|record| record.report);
     // Occurrences before a schema was loaded do not count, or loading one could start a sweep.
-    let since = last.as_ref().map_or(loaded.stored_at, |last| last.time.max(loaded.stored_at));
+    let since = latest(writer, in_force_since(writer, loaded), last.as_ref().map(|it| it.time));
     let gc = &loaded.schema.gc;
     let next = gc.schedule.as_ref().filter(|_| gc.enabled).and_then(|it| it.next_after(since));
     Ok(SweepStatus { last, next })
+}
+
+/// When the schema was loaded or taken over. Objects that were restored from a backup keep their
+/// dates, and must not be swept before the operator has seen them.
+pub(super) fn in_force_since(writer: &Writer, loaded: &Loaded) -> Timestamp {
+    latest(writer, loaded.stored_at, Some(writer.repository().created))
+}
+
+/// The later of two times. `other` is ignored if it is in the future: a wrong clock has recorded
+/// it, and it would suspend sweeps until then.
+fn latest(writer: &Writer, time: Timestamp, other: Option<Timestamp>) -> Timestamp {
+    other.filter(|it| *it <= writer.shared.now()).map_or(time, |other| other.max(time))
 }
 
 pub(super) async fn store(writer: &Writer, report: &SweepReport) -> Result<(), Failure> {

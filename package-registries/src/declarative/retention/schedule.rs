@@ -17,8 +17,10 @@ const RETRY_PAUSE: Duration = Duration::from_mins(5);
 /// Remembers when the next sweep is due, so that most calls read nothing.
 #[derive(Default)]
 pub(crate) struct Scheduler {
-    /// The ETag of the schema for which `due` holds.
-    schema: Option<ETag>,
+    /// The ETag of the schema for which `due` holds, and when it was stored.
+    schema: Option<(ETag, Timestamp)>,
+    /// When `due` was computed. If the clock is set back, it is computed again.
+    computed_at: Option<Timestamp>,
     due: Option<Timestamp>,
 }
 
@@ -26,10 +28,12 @@ impl Scheduler {
     /// Sweeps if a sweep is due. Call it often.
     pub(crate) async fn poll(&mut self, writer: &Writer, loaded: &Loaded) -> Result<(), Failure> {
         let now = writer.shared.now();
-        if self.schema.as_ref() == Some(&loaded.etag) && self.due.is_none_or(|due| due > now) {
+        let schema = Some((loaded.etag.clone(), loaded.stored_at));
+        let is_valid = self.schema == schema && self.computed_at <= Some(now);
+        if is_valid && self.due.is_none_or(|due| due > now) {
             return Ok(());
         }
-        *self = Self { schema: Some(loaded.etag.clone()), due: Some(now.plus(RETRY_PAUSE)) };
+        *self = Self { schema, computed_at: Some(now), due: Some(now.plus(RETRY_PAUSE)) };
         let mut next = record::status(writer, loaded).await?.next;
         if next.is_some_and(|next| next <= now) {
             let report = sweep(writer, loaded, false).await?;
