@@ -126,13 +126,34 @@ pub fn is_prerelease(version: &str) -> bool {
     Version::parse(version).is_some_and(|version| version.prerelease.is_some())
 }
 
-/// A key just below every prerelease with the same numbers as `version`. A descending scan that
-/// continues after it skips them all at once. `None` if it is not a version.
-pub fn below_prereleases(version: &str, direction: Direction) -> Option<String> {
-    let mut bytes = Vec::new();
-    push_version_core(&mut bytes, &Version::parse(version)?);
-    bytes.push(END);
-    Some(encode(&bytes, direction))
+/// If `key` begins with the key of a prerelease: a key just below every prerelease with the same
+/// numbers. A descending scan that continues after it skips them all, without reading any.
+pub fn past_prereleases(key: &str, direction: Direction) -> Option<String> {
+    let mut bytes = decode(key, direction);
+    let end_of_integer = |at: usize| Some(at + 1 + usize::from(*bytes.get(at)?));
+    let first = (bytes.first() == Some(&VERSION)).then_some(1)?;
+    let mut at = end_of_integer(end_of_integer(end_of_integer(first)?)?)?;
+    while bytes.get(at) == Some(&FURTHER_NUMBER) {
+        at = end_of_integer(at + 1)?;
+    }
+    (bytes.get(at) == Some(&PRERELEASE)).then(|| {
+        bytes[at] = END;
+        encode(&bytes[..=at], direction)
+    })
+}
+
+/// The bytes of the key at the start of `text`.
+fn decode(text: &str, direction: Direction) -> Vec<u8> {
+    let mask = if direction == Direction::Descending { 0xff } else { 0 };
+    let (mut bytes, mut bits, mut count) = (Vec::with_capacity(text.len()), 0_usize, 0);
+    for digit in text.bytes().map_while(|letter| ALPHABET.binary_search(&letter).ok()) {
+        (bits, count) = ((bits << 6) | digit, count + 6);
+        if count >= 8 {
+            count -= 8;
+            bytes.push(u8::try_from((bits >> count) & 0xff).expect("eight bits") ^ mask);
+        }
+    }
+    bytes
 }
 
 fn push_text(bytes: &mut Vec<u8>, text: &str) {
@@ -289,10 +310,13 @@ mod tests {
     #[test]
     fn a_scan_can_skip_the_prereleases_of_a_version() {
         let key = |version: &str| sort_key(&version.into(), Order::Semver, Descending);
-        let bound = below_prereleases("2.0.0-rc.1", Descending).unwrap();
+        let bound = past_prereleases(&key("2.0.0-rc.1"), Descending).unwrap();
         assert!(key("2.0.0-0") + "~" < bound && bound < key("1.99.0"));
-        let bound = below_prereleases("v2.0.0.1-rc.1", Descending).unwrap();
+        let bound = past_prereleases(&key("v2.0.0.1-rc.1"), Descending).unwrap();
         assert!(key("2.0.0.1-0") + "~" < bound && bound < key("2.0.0"));
+        for release in ["2.0.0", "1.1.1+a-b", "1.2.3.1", "nightly-1", ""] {
+            assert_eq!(past_prereleases(&(key(release) + ".-F-."), Descending), None, "{release}");
+        }
     }
 
     #[test]

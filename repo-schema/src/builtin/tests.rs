@@ -58,10 +58,10 @@ fn steps_are_described_in_words() {
     let latest = routes.iter().find(|route| route.id == "latest").unwrap();
     assert_eq!(latest.access, "Requires the scope read.");
     assert_eq!(
-        latest.steps[4].text,
+        latest.steps[6].text,
         "Read the latest version for {namespace}, {name} from the index artifact_versions into $rows."
     );
-    assert_eq!(latest.steps[5].condition.as_deref(), Some("${rows} is empty"));
+    assert_eq!(latest.steps[7].condition.as_deref(), Some("${rows} is empty"));
 }
 
 #[test]

@@ -6,10 +6,9 @@
 #[cfg(test)]
 mod tests;
 
-use std::borrow::Cow;
 use std::fmt;
 
-use percent_encoding::{percent_decode_str, utf8_percent_encode};
+use percent_encoding::utf8_percent_encode;
 
 use crate::template::{URL_COMPONENT, is_dot_segment, is_field_name};
 use crate::value::Fields;
@@ -175,7 +174,7 @@ impl PathPattern {
         self.segments.iter().map(Segment::literal).eq(other.segments.iter().map(Segment::literal))
     }
 
-    fn matches(&self, path: &[Cow<'_, str>]) -> bool {
+    fn matches(&self, path: &[String]) -> bool {
         self.segments.len() == path.len()
             && self.segments.iter().zip(path).all(|(segment, text)| match segment {
                 Segment::Literal(literal) => literal == text,
@@ -237,9 +236,6 @@ pub enum NoRoute {
         /// The methods for the `Allow` header.
         allowed: Vec<Method>,
     },
-    /// The path is malformed (400).
-    #[error("the path is not UTF-8, or has a control character or a '.' or '..' segment")]
-    InvalidPath,
 }
 
 impl Router {
@@ -261,25 +257,19 @@ impl Router {
         Ok(())
     }
 
-    /// Finds the route. `path` is relative to the repository and still percent-encoded; its leading
-    /// slash is optional.
-    pub fn find(&self, method: &str, path: &str) -> Result<Matched, NoRoute> {
-        let segments = split(path.strip_prefix('/').unwrap_or(path))
-            .take(MAX_SEGMENTS + 1)
-            .map(|text| {
-                percent_decode_str(text).decode_utf8().ok().filter(|text| is_valid_segment(text))
-            })
-            .collect::<Option<Vec<_>>>()
-            .ok_or(NoRoute::InvalidPath)?;
+    /// Finds the route for a path relative to the repository. The caller has percent-decoded its
+    /// segments, and rejected `.`, `..` and control characters.
+    pub fn find(&self, method: &str, path: &[String]) -> Result<Matched, NoRoute> {
+        let segments = if path == [""] { &[] } else { path };
         let find = |method: Method| {
             self.entries
                 .iter()
-                .find(|entry| entry.method.serves(method) && entry.pattern.matches(&segments))
+                .find(|entry| entry.method.serves(method) && entry.pattern.matches(segments))
         };
         if let Some(entry) = Method::parse(method).and_then(find) {
             let fields =
-                entry.pattern.segments.iter().zip(&segments).filter_map(|(segment, text)| {
-                    Some((segment.field()?.to_owned(), text.as_ref().into()))
+                entry.pattern.segments.iter().zip(segments).filter_map(|(segment, text)| {
+                    Some((segment.field()?.to_owned(), text.as_str().into()))
                 });
             return Ok(Matched { route: entry.route, fields: fields.collect() });
         }

@@ -19,19 +19,28 @@ fn router(order: impl Iterator<Item = usize>) -> Router {
     router
 }
 
+fn segments(path: &str) -> Vec<String> {
+    path.split('/').skip(1).map(str::to_owned).collect()
+}
+
 #[test]
 fn the_leftmost_literal_wins_in_any_order() {
     for router in [router(0..6), router((0..6).rev())] {
         for (method, path, route) in [
             ("GET", "/x/y", 0),
-            ("GET", "x/l%61test", 1),
+            ("GET", "/x/latest", 1),
             ("GET", "/v1/latest", 2),
             ("PUT", "/v1/latest", 3),
             ("HEAD", "/x/latest", 4),
             ("HEAD", "/v1/latest", 2),
             ("GET", "", 5),
+            ("GET", "/", 5),
         ] {
-            assert_eq!(router.find(method, path).unwrap().route, route, "{method} {path}");
+            assert_eq!(
+                router.find(method, &segments(path)).unwrap().route,
+                route,
+                "{method} {path}"
+            );
         }
     }
 }
@@ -40,18 +49,15 @@ fn the_leftmost_literal_wins_in_any_order() {
 fn requests_without_a_route_are_told_apart() {
     let router = router(0..6);
     for path in ["/x", "/x/", "/x/y/", "//y"] {
-        assert_eq!(router.find("GET", path), Err(NoRoute::NotFound), "{path}");
-    }
-    for path in ["/x/..", "/x/%2E", "/x/%00", "/x/%ff"] {
-        assert_eq!(router.find("GET", path), Err(NoRoute::InvalidPath), "{path}");
+        assert_eq!(router.find("GET", &segments(path)), Err(NoRoute::NotFound), "{path}");
     }
     let allowed = vec![Method::Get, Method::Head, Method::Put];
-    assert_eq!(router.find("TRACE", "/x/y"), Err(NoRoute::MethodNotAllowed { allowed }));
+    assert_eq!(router.find("TRACE", &segments("/x/y")), Err(NoRoute::MethodNotAllowed { allowed }));
 }
 
 #[test]
-fn fields_are_decoded_once_and_can_be_filled_back() {
-    let matched = router(0..1).find("GET", "/a%2Fb/%2541%20").unwrap();
+fn fields_are_not_decoded_again_and_can_be_filled_back() {
+    let matched = router(0..1).find("GET", &["a/b".into(), "%41 ".into()]).unwrap();
     assert_eq!(
         (matched.fields["a"].as_str(), matched.fields["b"].as_str()),
         (Some("a/b"), Some("%41 "))

@@ -54,10 +54,23 @@ pub(super) fn beside_files(bench: &Bench) -> anyhow::Result<Figures> {
     ])
 }
 
+/// A cached response costs the same whatever is stored, and would hide a slow index.
+fn disable_cache(bench: &Bench, tools: &Tools) -> anyhow::Result<()> {
+    let command = |arguments: &[&str]| tools.server.command(&bench.binary, arguments);
+    let mut schema: serde_json::Value =
+        serde_json::from_str(&command(&["registry", "schema", "default"])?)?;
+    schema["caching"]["response_cache"]["enabled"] = false.into();
+    let file = tempfile::NamedTempFile::new_in(&bench.dir)?;
+    serde_json::to_writer(&file, &schema)?;
+    let path = file.path().to_string_lossy();
+    command(&["registry", "schema", "load", "declarative", &path]).map(drop)
+}
+
 /// `latest` of a package with many versions, compared with one that has a hundred.
 pub(super) fn many_versions(bench: &Bench) -> anyhow::Result<Figures> {
     let drive = Drive::new(&bench.dir)?;
     let tools = start(bench, &drive)?;
+    disable_cache(bench, &tools)?;
     let packages = [("long", if bench.quick { 10_000 } else { 100_000 }), ("short", VERSIONS)];
     for (package, versions) in packages {
         tools.cost(versions, 32, |at| put(&paths(package, at)[0], at, 64))?;

@@ -114,7 +114,7 @@ impl RequestCache<'_> {
             },
             CacheKind::Blob => Settings {
                 is_enabled: caching.blob.enabled,
-                entry_size: caching.blob.max_bytes,
+                entry_size: caching.blob.max_entry_bytes,
                 pool_size: caching.blob.max_bytes,
                 is_renewed: caching.blob.pin_on_access,
             },

@@ -49,6 +49,8 @@ pub(crate) struct Usage {
 struct Stored<V> {
     entry: Entry<V>,
     last_use: u64,
+    /// Its key in both `by_use` maps. A hit does not move it there; eviction catches up.
+    linked_use: u64,
     expires: Duration,
 }
 
@@ -88,11 +90,19 @@ impl<V> Default for Store<V> {
 
 impl<V: Clone> Store<V> {
     pub(super) fn get(&mut self, key: Key, now: Duration) -> Option<V> {
-        let Stored { entry, expires, .. } = self.remove(key).filter(|it| now < it.expires)?;
-        let value = entry.value.clone();
-        let expires = if entry.is_renewed { now.saturating_add(entry.ttl) } else { expires };
-        self.link(key, entry, expires);
-        Some(value)
+        let stored = self.entries.get_mut(&key)?;
+        if stored.expires <= now {
+            self.remove(key);
+            return None;
+        }
+        self.uses += 1;
+        stored.last_use = self.uses;
+        if stored.entry.is_renewed {
+            self.by_expiry.remove(&Expiry { time: stored.expires, key });
+            stored.expires = now.saturating_add(stored.entry.ttl);
+            self.by_expiry.insert(Expiry { time: stored.expires, key });
+        }
+        Some(stored.entry.value.clone())
     }
 
     /// Replaces the entry at `key`. One that can never fit only removes the old one.
@@ -108,15 +118,16 @@ impl<V: Clone> Store<V> {
         while let Some(full) = self.pools.get(&pool).filter(|pool| pool.size > pool_size)
             && let Some((_, &oldest)) = full.by_use.first_key_value()
         {
-            self.remove(oldest);
+            self.evict_or_requeue(oldest);
         }
         while self.memory > memory
             && let Some((_, &oldest)) = self.by_use.first_key_value()
         {
-            self.remove(oldest);
+            self.evict_or_requeue(oldest);
         }
         let expires = now.saturating_add(entry.ttl);
-        self.link(key, entry, expires);
+        self.uses += 1;
+        self.link(key, Stored { entry, last_use: self.uses, linked_use: self.uses, expires });
     }
 
     /// Removes the entries of a repository whose package is in this range.
@@ -143,16 +154,22 @@ impl<V: Clone> Store<V> {
         self.memory
     }
 
-    fn link(&mut self, key: Key, entry: Entry<V>, expires: Duration) {
-        self.uses += 1;
-        let pool =
-            self.pools.entry(PoolId { repository: key.repository, kind: entry.kind }).or_default();
-        pool.by_use.insert(self.uses, key);
-        pool.size += entry.size;
-        self.by_use.insert(self.uses, key);
-        self.by_expiry.insert(Expiry { time: expires, key });
-        self.memory += entry.memory;
-        self.entries.insert(key, Stored { entry, last_use: self.uses, expires });
+    /// Evicts the first entry of a `by_use` map, unless a hit has earned it a later place.
+    fn evict_or_requeue(&mut self, key: Key) {
+        if let Some(stored) = self.remove(key).filter(|it| it.last_use > it.linked_use) {
+            self.link(key, Stored { linked_use: stored.last_use, ..stored });
+        }
+    }
+
+    fn link(&mut self, key: Key, stored: Stored<V>) {
+        let id = PoolId { repository: key.repository, kind: stored.entry.kind };
+        let pool = self.pools.entry(id).or_default();
+        pool.by_use.insert(stored.linked_use, key);
+        pool.size += stored.entry.size;
+        self.by_use.insert(stored.linked_use, key);
+        self.by_expiry.insert(Expiry { time: stored.expires, key });
+        self.memory += stored.entry.memory;
+        self.entries.insert(key, stored);
     }
 
     pub(super) fn discard(&mut self, key: Key) {
@@ -163,12 +180,12 @@ impl<V: Clone> Store<V> {
         let stored = self.entries.remove(&key)?;
         let id = PoolId { repository: key.repository, kind: stored.entry.kind };
         let pool = self.pools.get_mut(&id).expect("every entry is in its pool");
-        pool.by_use.remove(&stored.last_use);
+        pool.by_use.remove(&stored.linked_use);
         pool.size -= stored.entry.size;
         if pool.by_use.is_empty() {
             self.pools.remove(&id);
         }
-        self.by_use.remove(&stored.last_use);
+        self.by_use.remove(&stored.linked_use);
         self.by_expiry.remove(&Expiry { time: stored.expires, key });
         self.memory -= stored.entry.memory;
         Some(stored)
@@ -210,6 +227,18 @@ mod tests {
         store.put(key(1, 4), entry(), CAPACITY, START);
         assert_eq!(keys(&store), [key(1, 1), key(1, 3), key(1, 4), key(2, 1)]);
         assert_eq!(store.usage(1, CacheKind::Response), Usage { entries: 3, bytes: 30 });
+    }
+
+    #[test]
+    fn eviction_follows_the_order_of_hits() {
+        let mut store = filled(&[key(1, 1), key(1, 2), key(1, 3)]);
+        for number in [2, 3, 1] {
+            store.get(key(1, number), START);
+        }
+        store.put(key(1, 4), entry(), CAPACITY, START);
+        assert_eq!(keys(&store), [key(1, 1), key(1, 3), key(1, 4)]);
+        store.put(key(1, 5), entry(), CAPACITY, START);
+        assert_eq!(keys(&store), [key(1, 1), key(1, 4), key(1, 5)]);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Reads a page of an index.
 
-use coffer_repo_schema::sort_key::{Order, below_prereleases, is_prerelease};
+use coffer_repo_schema::sort_key::{Order, past_prereleases};
 use coffer_repo_schema::{Index, IndexKey, Value};
 
 use super::budget::IoBudget;
@@ -78,6 +78,13 @@ impl View<'_> {
             if page.rows.len() == query.limit {
                 return Ok(Rows { next: last, ..page });
             }
+            if query.latest
+                && policy.exclude_prerelease
+                && let Some(end) = end_of_prereleases(key, &item.name)
+            {
+                walk.seek(&end);
+                continue;
+            }
             let Some(bytes) = walk.read(&item).await? else { continue };
             let row = Row::parse(&item.name, &bytes)?;
             if query.keep.is_some_and(|keep| !self.is_kept(&row, keep)) {
@@ -85,13 +92,6 @@ impl View<'_> {
                 continue;
             }
             self.source.spend()?;
-            if query.latest
-                && policy.exclude_prerelease
-                && let Some(end) = end_of_prereleases(key, &row)
-            {
-                walk.seek(&end);
-                continue;
-            }
             size += row.value.size() + 1;
             if size >= query.max_bytes && last.is_some() {
                 return Ok(Rows { next: last, ..page });
@@ -111,11 +111,11 @@ impl View<'_> {
     }
 }
 
-/// If the row is a prerelease: a name after it and after all other prereleases of its version.
-fn end_of_prereleases(key: &IndexKey, row: &Row) -> Option<String> {
+/// If this is the name of a prerelease's row: a name after all prereleases of its version. The row
+/// is not read, because a package with nightly builds can have thousands above its last release.
+fn end_of_prereleases(key: &IndexKey, name: &str) -> Option<String> {
     let sort = key.sort.first().filter(|sort| sort.order == Order::Semver)?;
-    let version = row.fields.get(&sort.field)?.as_str().filter(|it| is_prerelease(it))?;
-    below_prereleases(version, sort.direction)
+    past_prereleases(name, sort.direction)
 }
 
 fn check_cursor(cursor: &str) -> Result<&str, Failure> {

@@ -104,7 +104,8 @@ impl<'a> Walk<'a> {
 
     /// Skips every name up to and including this one. It never moves backward.
     pub(super) fn seek(&mut self, after: &str) {
-        self.listed.retain(|entry| entry.path.as_str() > after);
+        let skipped = self.listed.iter().take_while(|entry| entry.path.as_str() <= after).count();
+        self.listed.drain(..skipped);
         for mark in [&mut self.position, &mut self.listed_to] {
             if mark.as_deref() < Some(after) {
                 *mark = Some(after.to_owned());

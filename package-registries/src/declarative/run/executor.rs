@@ -54,7 +54,7 @@ pub(super) async fn execute(
     let mut cpu = CpuMeter::default();
     match (run.steps(&mut cpu).await, start) {
         // Another download has stored the same artifact in the meantime. Starting over finds it.
-        (Err(failure), Some(start)) if failure.kind == Kind::Exists => {
+        (Err(failure), Some(start)) if failure.kind == Kind::Exists && !run.has_committed => {
             (run.transaction, run.turn, run.progress) = (None, None, start);
             Box::pin(run.steps(&mut cpu)).await
         }
@@ -70,7 +70,7 @@ impl<'r> Run<'r> {
         while let Some(step) = context.steps.get(self.progress.position) {
             let is_due = match &step.when {
                 Some(when) => cpu.measure_call(clock, || self.holds(when))?,
-                None => true,
+                None => !was_run_by_authorization(&step.op),
             };
             let flow = if !is_due {
                 Flow::Next
@@ -130,10 +130,7 @@ impl<'r> Run<'r> {
     /// Steps that use storage are boxed, so that the future of a request stays small.
     async fn step(&mut self, step: &'r Step) -> Result<Flow, Failure> {
         match &step.op {
-            // Without a condition, it is part of what the route requires.
-            Op::RequireScopes { .. } if step.when.is_none() => {}
             Op::RequireScopes { scopes } => self.request().grant.require_scopes(scopes)?,
-            // The path is needed for authorization, so it was parsed before the first step.
             Op::ParsePath { .. } => {}
             Op::ParseQuery { out } => self.parse_query(out)?,
             Op::NormalizeEntity { entity } => self.normalize_entity(*entity)?,
@@ -200,6 +197,12 @@ impl Flow {
     fn respond(reply: Reply) -> Self {
         Self::Respond(Box::new(reply))
     }
+}
+
+/// Whether a step without a condition has nothing left to do: the route's scopes were checked, and
+/// its path parsed for that, before the first step.
+fn was_run_by_authorization(op: &Op) -> bool {
+    matches!(op, Op::RequireScopes { .. } | Op::ParsePath { .. })
 }
 
 /// Whether an operation's time goes into moving a body, a blob or many rows. The limits on sizes and

@@ -8,6 +8,8 @@ use crate::failure::quoted;
 
 const HEADERS_MAX: usize = 64;
 const BYTES_MAX: usize = 16 << 10;
+/// Room for the headers that the server adds to every response, so that the map never has to grow.
+const ADDED_LATER: usize = 9;
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum HeaderError {
@@ -25,15 +27,15 @@ pub(super) enum HeaderError {
 
 /// The headers of an object. Null is no headers, and a null member is left out.
 pub(super) fn from_value(value: &Value) -> Result<HeaderMap, HeaderError> {
-    let mut headers = HeaderMap::new();
     let members = match value {
-        Value::Null => return Ok(headers),
+        Value::Null => return Ok(HeaderMap::with_capacity(ADDED_LATER)),
         Value::Object(members) => members,
         other => return Err(HeaderError::NotAnObject(other.kind())),
     };
     if members.len() > HEADERS_MAX || value.size() > BYTES_MAX {
         return Err(HeaderError::TooLarge);
     }
+    let mut headers = HeaderMap::with_capacity(members.len() + ADDED_LATER);
     for (name, value) in members.iter().filter(|(_, value)| !value.is_null()) {
         if is_forbidden_header(name) {
             return Err(HeaderError::Forbidden(name.to_owned()));

@@ -82,7 +82,7 @@ pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer,
         }
         _ => {}
     }
-    let matched = loaded.schema.router.find(head.method.as_str(), call.encoded_path());
+    let matched = loaded.schema.router.find(head.method.as_str(), call.path);
     let matched = matched.map_err(no_route)?;
     let route = &loaded.schema.routes[matched.route];
     call.is(if route.writes { "DeclarativeWrite" } else { "DeclarativeRead" });
@@ -203,7 +203,6 @@ fn no_route(error: NoRoute) -> Failure {
             let names: Vec<&str> = allowed.into_iter().map(Method::as_str).collect();
             Failure::wrong_method(&names.join(", "))
         }
-        NoRoute::InvalidPath => Failure::invalid(error.to_string()),
     }
 }
 
