@@ -45,10 +45,11 @@ pub(crate) fn check_route(node: &Node<'_>, route: &Route, scopes: &[Scope]) {
         let remedy = if kind.writes() && route.tags.iter().any(|tag| tag == INGEST_TAG) {
             "Require a scope that may write, or write only after an unconditional `proxy.fetch` and \
              do not read the request body"
-        } else if kind.is_storage() {
-            "Add the operation to the scope's `actions`, or require another scope"
+        } else if kind.writes() && !every_caller_holds(route, scopes, |it| !it.is_read_only()) {
+            // Extending the readers' scope instead would change who may read.
+            "Require a scope that may write, with `auth.require_scopes` as the first step"
         } else {
-            "Require a scope that may write"
+            "Add the operation to the scope's `actions`, or require another scope"
         };
         node.at("pipeline").item(position).reject(id::SCOPE_ACTIONS, message, remedy);
     }

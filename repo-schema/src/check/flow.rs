@@ -6,11 +6,15 @@
 use super::findings::quote;
 use super::node::Node;
 use super::{id, usage};
+use crate::condition::Condition;
 use crate::model::{Category, Op, OpKind, RuntimeChecks, Step};
-use crate::template::{Accessor, Reference, Source};
+use crate::template::{Accessor, Reference, Source, Template};
 
 const PRINCIPAL_MEMBERS: [&str; 1] = ["sub"];
 const EVENT_MEMBERS: [&str; 5] = ["id", "sequence", "type", "time", "payload"];
+/// The arguments that usually are one variable.
+const VALUE_ARGUMENTS: [&str; 7] =
+    ["after", "body", "digest", "expected", "from", "payload", "value"];
 
 pub(crate) fn check_route(
     node: &Node<'_>,
@@ -81,6 +85,7 @@ fn check_references<'a>(node: &Node<'_>, steps: &'a [Step], mut known: Known<'a>
         let args = node.item(position).at("args");
         // One problem for each step keeps a long template from flooding the report.
         usage::references(step).into_iter().try_for_each(|reference| known.check(&args, reference));
+        known.check_literals(&args, step);
         let outputs = usage::outputs(&step.op);
         if let [first, second] = outputs[..]
             && first == second
@@ -95,7 +100,35 @@ fn check_references<'a>(node: &Node<'_>, steps: &'a [Step], mut known: Known<'a>
     }
 }
 
+/// The operands of the predicates that have no reference, and so always give the same result.
+fn constant_operands(condition: &Condition) -> Vec<&Template> {
+    match condition {
+        Condition::All(all) | Condition::Any(all) => {
+            all.iter().flat_map(constant_operands).collect()
+        }
+        Condition::Not(inner) => constant_operands(inner),
+        _ if !condition.references().is_empty() => Vec::new(),
+        Condition::Equals(a, b) | Condition::NotIn(a, b) => vec![a, b],
+        Condition::IsNull(a) | Condition::IsNotNull(a) | Condition::IsEmpty(a) => vec![a],
+    }
+}
+
 impl Known<'_> {
+    /// Warns of a variable without its `$`: the route would serve or store the variable's name.
+    fn check_literals(&self, args: &Node<'_>, step: &Step) {
+        let operands = step.when.iter().flat_map(constant_operands);
+        let operands = operands.filter_map(|operand| operand.constant()?.as_str());
+        let arguments = VALUE_ARGUMENTS.iter().filter_map(|name| step.args[name].as_str());
+        let is_variable = |text: &&str| {
+            let name = text.split(['.', '[']).next().unwrap_or_default();
+            *text != "request.body" && self.variables.contains(&name)
+        };
+        if let Some(text) = operands.chain(arguments).find(is_variable) {
+            let message = format!("{} is literal text here, not the variable", quote(text));
+            args.warn(id::VARIABLES, message, format!("Write {}", quote(&format!("${text}"))));
+        }
+    }
+
     fn check(&self, args: &Node<'_>, reference: &Reference) -> Option<()> {
         let fail = |problem: &str, remedy: &str| {
             args.fail(id::VARIABLES, format!("{} {problem}", quote(&reference.to_string())), remedy)
@@ -107,6 +140,12 @@ impl Known<'_> {
             _ => Some(()),
         };
         match &reference.source {
+            Source::Variable(name)
+                if !self.variables.contains(&name.as_str())
+                    && self.fields.as_ref().is_some_and(|it| it.contains(&name.as_str())) =>
+            {
+                fail("is a field of the path, not a variable", &format!("Write `{{{name}}}`"))
+            }
             Source::Variable(name) if !self.variables.contains(&name.as_str()) => {
                 let remedy = args.suggest(name, &self.variables);
                 let remedy =
@@ -114,10 +153,15 @@ impl Known<'_> {
                 fail("is not set by an earlier step", remedy)
             }
             Source::Field(name) => match &self.fields {
-                Some(fields) if !reference.optional && !fields.contains(&name.as_str()) => fail(
-                    "is not a field of the path",
-                    "Add it to the path, put `parse.json` before this step, or write `{field?}`",
-                ),
+                Some(fields) if !reference.optional && !fields.contains(&name.as_str()) => {
+                    if self.variables.contains(&name.as_str()) {
+                        return fail("is a variable, not a field", &format!("Write `${name}`"));
+                    }
+                    fail(
+                        "is not a field of the path",
+                        "Add it to the path, put `parse.json` before this step, or write `{field?}`",
+                    )
+                }
                 _ => Some(()),
             },
             Source::Principal | Source::Header(_) if self.is_apply => fail(

@@ -10,4 +10,5 @@ pub(crate) mod findings;
 pub(crate) mod flow;
 pub(crate) mod id;
 pub(crate) mod node;
+mod omissions;
 mod usage;

@@ -66,7 +66,7 @@ impl Compiler<'_> {
         let entity = node.required("entity", |name| self.declared.entities.resolve(name));
         let name_fields = node.required("name", name_fields)?;
         let versions = node.required("versions", |node| self.versions(node, &name_fields));
-        let tags = node.optional("tags", |node| self.tags(node, &name_fields));
+        let tags = node.optional("tags", |node| self.tags(node, &name_fields, versions.as_ref()));
         let events = node.section("events", &["version_deleted", "tag_deleted"]);
         let event =
             |key| events.optional(key, |name| self.declared.events.resolve(name).map(EventTypeId));
@@ -171,7 +171,12 @@ impl Compiler<'_> {
         })
     }
 
-    fn tags(&self, node: &Node<'_>, name_fields: &[String]) -> Option<TagDocument> {
+    fn tags(
+        &self,
+        node: &Node<'_>,
+        name_fields: &[String],
+        versions: Option<&VersionDocument>,
+    ) -> Option<TagDocument> {
         node.object(&[
             "document",
             "index",
@@ -187,6 +192,9 @@ impl Compiler<'_> {
         self.keyed_by(node, document, &[name_fields, std::slice::from_ref(&tag_field)].concat())?;
         let fits = |key: &IndexKey| key.fields.starts_with(name_fields);
         let remedy = "Begin the `fields` of its first key with the package's name fields";
+        // So that replacing a field's name throughout the default schema gives one that works.
+        let version = versions.map_or("version", |it| &it.version_field);
+        let variant = versions.and_then(|it| it.variant_field.as_deref()).unwrap_or("variant");
         Some(TagDocument {
             document,
             index: node.optional("index", |name| self.index(name, document, fits, remedy))?,
@@ -194,8 +202,10 @@ impl Compiler<'_> {
             target_field: node.identifier_or("target_field", "target_key")?,
             time_field: node.identifier_or("time_field", "updated_at")?,
             author_field: node.identifier_or("author_field", "updated_by")?,
-            version_argument: node.identifier_or("version_argument", "target_version")?,
-            variant_argument: node.identifier_or("variant_argument", "target_variant")?,
+            version_argument: node
+                .identifier_or("version_argument", &format!("target_{version}"))?,
+            variant_argument: node
+                .identifier_or("variant_argument", &format!("target_{variant}"))?,
         })
     }
 
