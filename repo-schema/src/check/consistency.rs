@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 use super::findings::quote;
 use super::id;
 use super::node::Node;
-use crate::model::{Category, MarkedField, Op, Route, Schema};
+use crate::model::{Category, Op, Route, Schema};
 use crate::template::{Reference, Template};
 
 const MAX_CAPABILITIES: usize = 16;
@@ -18,6 +18,8 @@ pub(crate) fn check(root: &Node<'_>, schema: &Schema) {
     }
     let stored = root.within(Category::Storage);
     retention(&stored, schema);
+    promises(&stored, schema);
+    latest_queries(&stored, schema);
     followers(&stored, schema);
     if schema.gc.enabled {
         for (position, route) in schema.routes.iter().enumerate() {
@@ -29,6 +31,7 @@ pub(crate) fn check(root: &Node<'_>, schema: &Schema) {
                        repository, and search and the console list nothing";
         stored.warn(id::PACKAGES, message, "Add a `packages` section");
     }
+    super::omissions::check(&stored, schema);
 }
 
 /// A list in `capabilities` that is present must name everything of its kind that is used.
@@ -92,15 +95,19 @@ fn retention(root: &Node<'_>, schema: &Schema) {
         let remedy = "Name one in `packages.versions.index`, or remove this setting";
         node.at("retention").at("keep_last_n_versions").reject(id::PACKAGES, message, remedy);
     }
-    // These promise something about versions and tags, which only `packages` identifies.
+}
+
+/// These settings promise something about versions and tags, which only `packages` identifies.
+fn promises(root: &Node<'_>, schema: &Schema) {
+    let has_versions = schema.packages.is_some();
+    let has_tags = schema.packages.as_ref().is_some_and(|packages| packages.tags.is_some());
+    let keeps_all = schema.gc.keep_last_n_versions.is_none();
     let promises = [
-        ("/gc/retention/immutable_after_publish", true, schema.packages.is_some()),
-        ("/entities/versioning/allow_prerelease", false, schema.packages.is_some()),
-        (
-            "/features/mutable_tags",
-            false,
-            schema.packages.as_ref().is_some_and(|all| all.tags.is_some()),
-        ),
+        ("/gc/retention/immutable_after_publish", true, has_versions),
+        ("/gc/retention/keep_tags_forever", true, has_tags || keeps_all),
+        ("/entities/versioning/allow_prerelease", false, has_versions),
+        ("/entities/versioning/latest_policy/monotonic", true, has_versions),
+        ("/features/mutable_tags", false, has_tags),
     ];
     for (pointer, promise, is_enforceable) in promises {
         if !is_enforceable && root.json.pointer(pointer).and_then(Json::as_bool) == Some(promise) {
@@ -115,9 +122,35 @@ fn retention(root: &Node<'_>, schema: &Schema) {
     }
 }
 
+/// Warns of a query that looks like one for the latest version, but ignores `latest_policy`.
+fn latest_queries(root: &Node<'_>, schema: &Schema) {
+    let policy = schema.versioning.latest_policy;
+    if policy.enabled && !(policy.exclude_prerelease && schema.versioning.allow_prerelease) {
+        return;
+    }
+    let versions = schema.packages.as_ref().and_then(|packages| packages.versions.index);
+    for (at, route) in schema.routes.iter().enumerate().filter(|(_, route)| !route.writes) {
+        for (position, step) in route.steps.iter().enumerate() {
+            if let Op::IndexQuery { index, latest: false, next_out: None, .. } = &step.op
+                && Some(*index) == versions
+                && step.args["limit"] == 1
+            {
+                let message = "this query for one version ignores `latest_policy`";
+                let place = root.at("api").at("routes").item(at).at("pipeline").item(position);
+                place.warn(id::PACKAGES, message, r#"Add `"latest": true` to apply it"#);
+            }
+        }
+    }
+}
+
 fn followers(root: &Node<'_>, schema: &Schema) {
     if !schema.replication.is_declared {
         return;
+    }
+    if schema.packages.as_ref().is_some_and(|packages| packages.deletion_event.is_none()) {
+        let message = "deleting a version emits no event, so a follower keeps that version";
+        let remedy = "Name an event type in `packages.events.version_deleted`";
+        root.at("replication").warn(id::APPLY, message, remedy);
     }
     for (position, event) in
         schema.events.iter().enumerate().filter(|(_, event)| event.apply.is_none())
@@ -135,13 +168,12 @@ fn followers(root: &Node<'_>, schema: &Schema) {
 fn unmarked_digests(node: &Node<'_>, route: &Route, schema: &Schema) {
     for (position, step) in route.steps.iter().enumerate() {
         let Op::BlobPut { out, .. } = &step.op else { continue };
-        let is_digest = |reference: &&Reference| reference.variable() == Some(out);
         let is_marked = route.steps[position..].iter().any(|step| match &step.op {
             Op::KvPut { doc, value, .. } | Op::KvCasPut { doc, value, .. } => {
                 let marks = schema.gc.mark_blobs_by.iter().filter(|mark| mark.document == *doc);
                 marks
-                    .filter_map(|mark| member(value, mark))
-                    .any(|held| held.references().iter().any(is_digest))
+                    .flat_map(|mark| references_in(value, &mark.path))
+                    .any(|held| held.variable() == Some(out))
             }
             _ => false,
         });
@@ -154,12 +186,15 @@ fn unmarked_digests(node: &Node<'_>, route: &Route, schema: &Schema) {
     }
 }
 
-/// The part of `value` that is stored in the marked member.
-fn member<'a>(value: &'a Template, mark: &MarkedField) -> Option<&'a Template> {
-    mark.path.iter().try_fold(value, |value, name| match value {
-        Template::Object(members) => {
-            members.iter().find(|member| *member.name == **name).map(|member| &member.value)
+/// The references whose values are stored in the member of `value` at `path`.
+fn references_in<'a>(value: &'a Template, path: &[String]) -> Vec<&'a Reference> {
+    match (value, path) {
+        (_, []) => value.references(),
+        (Template::List(items), _) => items.iter().flat_map(|it| references_in(it, path)).collect(),
+        (Template::Object(members), [name, rest @ ..]) => {
+            let named = members.iter().filter(|member| *member.name == **name);
+            named.flat_map(|member| references_in(&member.value, rest)).collect()
         }
-        _ => None,
-    })
+        _ => Vec::new(),
+    }
 }

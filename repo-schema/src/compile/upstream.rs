@@ -136,9 +136,12 @@ fn is_plain_path(path: &str) -> bool {
 fn auth(node: &Node<'_>, upstream: &str) -> Option<UpstreamAuth> {
     let modes = ["none", "basic", "bearer_token", "api_key"];
     let mode = node.any_object()?.require("mode")?.keyword(&modes)?;
+    if let Some(alternatives) = node.get("alternatives") {
+        let message = "`alternatives` has no effect: only `mode` is tried";
+        alternatives.warn(id::UPSTREAM_SECRET, message, "Remove it, because every reader sees it");
+    }
     let secret = |stem: &str, others: &[&str]| {
         let (sealed, variable) = (format!("{stem}_secret"), format!("{stem}_env"));
-        // `alternatives` shows the other modes, as `examples` does.
         node.object(&[&["mode", "alternatives", stem, &sealed, &variable], others].concat());
         if let Some(literal) = node.get(stem) {
             let remedy =

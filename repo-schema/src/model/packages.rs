@@ -80,8 +80,10 @@ pub struct TagDocument {
 
 impl Packages {
     /// The package that a document or an index row names, if it has all the name fields.
+    /// Numbers count as their text, as they do in keys and paths.
     pub fn name_of(&self, value: &Value) -> Option<String> {
-        self.name_from(|field| value.get(field)?.as_str())
+        let parts = self.name_fields.iter().map(|field| value.get(field)?.to_text());
+        Some(parts.collect::<Option<Vec<_>>>()?.join("/"))
     }
 
     /// The package named by the fields that `field` looks up, if it finds them all.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::id::DocumentId;
 use crate::schedule::Schedule;
 use crate::sort_key::Order;
+use crate::value::Value;
 
 /// `entities.versioning`.
 #[derive(Debug)]
@@ -127,6 +128,37 @@ pub struct MarkedField {
     pub document: DocumentId,
     /// The member, and the members inside it: `["integrity", "digest"]`. Never empty.
     pub path: Vec<String>,
+}
+
+impl MarkedField {
+    /// Every string in the member. Arrays on the way to it are searched item by item.
+    pub fn strings_in<'v>(&self, document: &'v Value) -> Vec<&'v str> {
+        let mut found = Vec::new();
+        collect_strings(document, &self.path, &mut found);
+        found
+    }
+}
+
+fn collect_strings<'v>(value: &'v Value, path: &[String], found: &mut Vec<&'v str>) {
+    match (value, path) {
+        (Value::String(text), []) => found.push(text),
+        (Value::List(items), _) => {
+            for item in items.iter() {
+                collect_strings(item, path, found);
+            }
+        }
+        (Value::Object(members), []) => {
+            for (_, member) in members.iter() {
+                collect_strings(member, path, found);
+            }
+        }
+        (Value::Object(members), [name, rest @ ..]) => {
+            if let Some(member) = members.get(name) {
+                collect_strings(member, rest, found);
+            }
+        }
+        _ => {}
+    }
 }
 
 /// `features`.

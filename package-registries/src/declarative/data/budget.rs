@@ -31,6 +31,15 @@ impl IoBudget {
         )))
     }
 
+    pub(crate) fn spent(&self) -> u64 {
+        self.spent.load(Ordering::Relaxed)
+    }
+
+    /// Returns to an earlier count, so that losing a race does not use up the limit.
+    pub(crate) fn rewind(&self, spent: u64) {
+        self.spent.store(spent, Ordering::Relaxed);
+    }
+
     pub(super) fn skip_row(&self) -> Result<(), Failure> {
         if self.skipped.fetch_add(1, Ordering::Relaxed) < SKIPPED_MAX {
             return Ok(());

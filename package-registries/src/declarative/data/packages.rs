@@ -50,9 +50,20 @@ pub(crate) async fn delete_version(
     loaded: &Loaded,
     key: &str,
 ) -> Result<(), Failure> {
+    delete_version_during(&Turn::take(writer).await, writer, loaded, key).await
+}
+
+/// The same, for a caller who holds the turn.
+pub(crate) async fn delete_version_during(
+    turn: &Turn,
+    writer: &Writer,
+    loaded: &Loaded,
+    key: &str,
+) -> Result<(), Failure> {
     let packages = mapping(&loaded.schema)?;
     let document = &loaded.schema[packages.versions.document];
-    Deletion { packages, document, key, event: packages.deletion_event }.run(writer, loaded).await
+    let deletion = Deletion { packages, document, key, event: packages.deletion_event };
+    deletion.run(turn, writer, loaded).await
 }
 
 /// Deletes a tag document with its rows, and emits the schema's event for that.
@@ -62,7 +73,7 @@ pub(crate) async fn delete_tag(writer: &Writer, loaded: &Loaded, key: &str) -> R
         packages.tags.as_ref().ok_or_else(|| Failure::not_found("this schema has no tags"))?;
     let document = &loaded.schema[tags.document];
     Deletion { packages, document, key, event: packages.tag_deletion_event }
-        .run(writer, loaded)
+        .run(&Turn::take(writer).await, writer, loaded)
         .await
 }
 
@@ -87,8 +98,8 @@ struct Deletion<'a> {
 }
 
 impl Deletion<'_> {
-    async fn run(&self, writer: &Writer, loaded: &Loaded) -> Result<(), Failure> {
-        let (schema, turn) = (&*loaded.schema, Turn::take(writer).await);
+    async fn run(&self, turn: &Turn, writer: &Writer, loaded: &Loaded) -> Result<(), Failure> {
+        let schema = &*loaded.schema;
         let mut transaction = Transaction::begin(writer, loaded, Isolation::Serializable);
         let missing = || Failure::not_found(format!("{} does not exist", quoted(self.key)));
         let value = transaction.get(self.document, self.key).await?.ok_or_else(missing)?;
@@ -112,7 +123,7 @@ impl Deletion<'_> {
         if let Some(event) = self.event {
             transaction.emit(&schema[event], &self.payload(writer, &value))?;
         }
-        Ok(transaction.commit(Some(&turn)).await?)
+        Ok(transaction.commit(Some(turn)).await?)
     }
 
     /// Whether the index has one row for each package, which stays until its last version goes.

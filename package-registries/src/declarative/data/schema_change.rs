@@ -1,7 +1,7 @@
 //! Replaces a repository's schema, unless the new one would hide or misread stored data.
 
 use bytes::Bytes;
-use coffer_repo_schema::{Document, Index, Schema};
+use coffer_repo_schema::{Document, Index, MarkedField, Schema};
 use coffer_storage_engine::object::ETag;
 
 use super::blobs::LOCATORS;
@@ -19,6 +19,8 @@ struct Affected {
     prefix: String,
     /// What the new schema does, as the start of a sentence.
     change: String,
+    /// What to do instead of undoing the change.
+    alternative: &'static str,
 }
 
 /// Stores the schema of a new repository.
@@ -51,10 +53,10 @@ pub(crate) async fn replace_schema(
         Err(failure) => return Err(failure),
     };
     let mut commit = writer.begin();
-    for Affected { prefix, change } in affected {
+    for Affected { prefix, change, alternative } in affected {
         if has_objects(writer, &prefix).await? {
             let message = format!(
-                "the new schema {change}, but data is stored below {prefix}: undo that change, or use a new name"
+                "the new schema {change}, but data is stored below {prefix}: undo that change, or {alternative}"
             );
             return Err(Failure::new(Kind::Conflict, message).coded("SCHEMA_INCOMPATIBLE"));
         }
@@ -82,8 +84,9 @@ async fn has_objects(reader: &Reader, prefix: &str) -> Result<bool, Failure> {
 
 fn affected(old: &Schema, new: &Schema) -> Vec<Affected> {
     let mut all = Vec::new();
-    let mut add =
-        |prefix: &str, change: String| all.push(Affected { prefix: prefix.to_owned(), change });
+    let mut add = |prefix: &str, change: String| {
+        all.push(Affected { prefix: prefix.to_owned(), change, alternative: "use a new name" });
+    };
     for document in old.documents.iter().filter(|it| !has_document(new, it)) {
         let change =
             format!("removes the document type {} or changes its store or key", document.name);
@@ -112,6 +115,46 @@ fn affected(old: &Schema, new: &Schema) -> Vec<Affected> {
     };
     if naming(old) != naming(new) {
         add(SUMMARIES, "changes the names or the version document of packages".to_owned());
+    }
+    all.extend(misread_packages(old, new));
+    all
+}
+
+/// The changes of `packages` after which stored versions would not be listed, or a sweep would
+/// delete tagged versions or the blobs of versions.
+fn misread_packages(old: &Schema, new: &Schema) -> Vec<Affected> {
+    let Some(before) = &old.packages else { return Vec::new() };
+    let (versions, after) = (&old[before.versions.document], new.packages.as_ref());
+    let mut all = Vec::new();
+    let mut add = |document: &Document, change, alternative| {
+        all.push(Affected { prefix: document.prefix.clone(), change, alternative });
+    };
+
+    if let Some(index) = after.and_then(|it| it.versions.index).map(|id| &new[id])
+        && old.find_index(&index.name).is_none()
+    {
+        let change = format!("lists versions with the index {}, which has no rows yet", index.name);
+        add(versions, change, "add the index and fill it first");
+    }
+
+    let digest = &before.versions.digest_field;
+    let is_digest = |mark: &MarkedField| {
+        new[mark.document].name == versions.name && mark.path == std::slice::from_ref(digest)
+    };
+    if after.is_some() && !new.gc.mark_blobs_by.iter().any(is_digest) {
+        let change = format!("no longer keeps the blobs in {}.{digest}", versions.name);
+        add(versions, change, "list that member in gc.sweep.mark.mark_blobs_by");
+    }
+
+    if let Some(tags) = &before.tags {
+        let document = &old[tags.document];
+        let is_kept = after.and_then(|it| it.tags.as_ref()).is_some_and(|it| {
+            new[it.document].name == document.name && it.target_field == tags.target_field
+        });
+        if !is_kept {
+            let change = "no longer finds the targets of the stored tags".to_owned();
+            add(document, change, "delete the tags first");
+        }
     }
     all
 }

@@ -78,7 +78,7 @@ pub(crate) struct Transaction<'a> {
     pub(super) overlay: Overlay,
     /// The paths of `overlay` that are documents.
     pub(super) documents: BTreeMap<String, Written<'a>>,
-    /// The packages of the written rows. `None` stands for rows that name no package.
+    /// The packages of the written rows and keys. `None` stands for rows that name no package.
     pub(super) row_packages: BTreeSet<Option<String>>,
     pub(super) events: Vec<Event>,
     held_bytes: usize,
@@ -250,6 +250,10 @@ impl<'a> Transaction<'a> {
         value.into_iter().try_for_each(|value| self.authorize(value))?;
         let encode = |value| documents::encode(self.schema(), document, key, value);
         self.write(path.clone(), value.map(encode).transpose()?)?;
+        // The value may name another package than the key, whose readers have cached the old one.
+        if let Some(package) = self.package_of(&key_fields(document, key)) {
+            self.row_packages.insert(Some(package));
+        }
         self.documents.insert(path, Written { document, key: key.to_owned() });
         Ok(())
     }
@@ -295,8 +299,12 @@ impl<'a> Transaction<'a> {
     }
 
     fn authorize_key(&self, document: &Document, key: &str) -> Result<(), Failure> {
-        self.authorize(&Value::object(document.key.capture(key).unwrap_or_default()))
+        self.authorize(&key_fields(document, key))
     }
+}
+
+fn key_fields(document: &Document, key: &str) -> Value {
+    Value::object(document.key.capture(key).unwrap_or_default())
 }
 
 pub(super) fn too_large(excess: &str) -> Failure {

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 
 use super::report::{SweepReport, SweptVersion};
-use crate::declarative::data::View;
 use crate::declarative::data::packages::{self, Version};
+use crate::declarative::data::{Turn, View};
 use crate::declarative::loaded::Loaded;
 use crate::failure::{Failure, Kind};
 use crate::store::Writer;
@@ -46,6 +46,12 @@ struct Group {
     variants: Vec<Variant>,
 }
 
+impl Group {
+    fn is_among(&self, keys: &BTreeSet<String>) -> bool {
+        self.variants.iter().any(|variant| keys.contains(&variant.key))
+    }
+}
+
 struct Retention<'a> {
     writer: &'a Writer,
     loaded: &'a Loaded,
@@ -76,8 +82,7 @@ pub(super) async fn apply_retention(
 impl Retention<'_> {
     async fn trim(&mut self, package: &str, keep: usize) -> Result<(), Failure> {
         let view = View::new(self.writer, self.loaded);
-        let tags = packages::tags(view, package).await?;
-        let tagged: BTreeSet<String> = tags.into_iter().map(|tag| tag.target).collect();
+        let tagged = self.tagged(package).await?;
         let mut rule = Rule { places_left: keep, has_release: false };
         let (mut groups, mut after) = (Vec::new(), None);
         loop {
@@ -89,8 +94,12 @@ impl Retention<'_> {
             // The variants of the last version may continue on the next page.
             let unfinished = groups.pop_if(|_| after.is_some());
             for group in std::mem::replace(&mut groups, Vec::from_iter(unfinished)) {
-                let is_tagged = group.variants.iter().any(|variant| tagged.contains(&variant.key));
-                if !rule.keeps(group.is_prerelease, is_tagged) {
+                if rule.keeps(group.is_prerelease, group.is_among(&tagged)) {
+                    continue;
+                }
+                if self.report.dry_run {
+                    self.plan(package, group);
+                } else {
                     self.delete(package, group).await?;
                 }
             }
@@ -101,29 +110,49 @@ impl Retention<'_> {
         }
     }
 
-    async fn delete(&mut self, package: &str, group: Group) -> Result<(), Failure> {
+    /// The keys of the package's tagged variants.
+    async fn tagged(&self, package: &str) -> Result<BTreeSet<String>, Failure> {
+        let tags = packages::tags(View::new(self.writer, self.loaded), package).await?;
+        Ok(tags.into_iter().map(|tag| tag.target).collect())
+    }
+
+    fn plan(&mut self, package: &str, group: Group) {
         for Variant { key, name } in group.variants {
-            if self.report.dry_run {
-                self.pending.insert(key);
-            } else if let Err(failure) =
-                packages::delete_version(self.writer, self.loaded, &key).await
-            {
-                match (failure.kind, failure.code) {
-                    // It was tagged, or has become the latest, since it was listed.
-                    (_, Some("VERSION_TAGGED" | "LATEST_MONOTONIC")) => return Ok(()),
-                    (Kind::NotFound, _) => {}
-                    // These concern one version, such as an event that its schema rejects.
-                    (Kind::Invalid | Kind::Unprocessable | Kind::TooLarge, _) => {
-                        self.report.add_problem(format!("{key} was not deleted: {failure}"));
-                    }
-                    _ => return Err(failure),
-                }
+            self.pending.insert(key);
+            self.note(package, &group.version, name);
+        }
+    }
+
+    async fn delete(&mut self, package: &str, group: Group) -> Result<(), Failure> {
+        // A commit protects only the tagged variant itself. One turn for all of them keeps a new tag
+        // from saving a part of the version.
+        let turn = Turn::take(self.writer).await;
+        if group.variants.len() > 1 && group.is_among(&self.tagged(package).await?) {
+            return Ok(());
+        }
+        for Variant { key, name } in group.variants {
+            let deleted = packages::delete_version_during(&turn, self.writer, self.loaded, &key);
+            let Err(failure) = deleted.await else {
+                self.note(package, &group.version, name);
                 continue;
+            };
+            match (failure.kind, failure.code) {
+                // It was tagged, or has become the latest, since it was listed.
+                (_, Some("VERSION_TAGGED" | "LATEST_MONOTONIC")) => return Ok(()),
+                (Kind::NotFound, _) => {}
+                // These concern one version, such as an event that its schema rejects.
+                (Kind::Invalid | Kind::Unprocessable | Kind::TooLarge, _) => {
+                    self.report.add_problem(format!("{key} was not deleted: {failure}"));
+                }
+                _ => return Err(failure),
             }
-            let (package, version) = (package.to_owned(), group.version.clone());
-            self.report.add_version(SweptVersion { package, version, variant: name });
         }
         Ok(())
+    }
+
+    fn note(&mut self, package: &str, version: &str, variant: Option<String>) {
+        let (package, version) = (package.to_owned(), version.to_owned());
+        self.report.add_version(SweptVersion { package, version, variant });
     }
 }
 

@@ -9,7 +9,7 @@ use coffer_repo_schema::{
 
 use super::state::{Run, check};
 use crate::declarative::data::{Precondition, Query};
-use crate::failure::{Failure, quoted};
+use crate::failure::{Failure, Kind, quoted};
 
 impl<'r> Run<'r> {
     pub(super) async fn kv_get(
@@ -19,14 +19,19 @@ impl<'r> Run<'r> {
         out: &'r str,
     ) -> Result<(), Failure> {
         let document = &self.context.schema()[doc];
-        let key = self.key_to_read(document, key)?;
+        let key = self.eval_key(key)?;
+        // Before the document is read, so that a denial does not reveal whether it exists.
+        let package = self.package_of_key(document, &key);
+        package.iter().try_for_each(|package| self.context.require_package(package))?;
         let view = self.view();
         let value = match &mut self.transaction {
             Some(open) => open.transaction.get(document, &key).await?,
             None => view.get(document, &key).await?,
         };
-        if let Some(value) = &value {
-            self.authorize_value(value)?;
+        match &value {
+            Some(value) => self.authorize_value(value)?,
+            None if package.is_none() => self.note_other_package(),
+            None => {}
         }
         self.set(out, value);
         Ok(())
@@ -84,6 +89,9 @@ impl<'r> Run<'r> {
             let message = format!("a cursor is a string, not {}", after.kind());
             return Err(Failure::invalid(message).coded("INVALID_CURSOR"));
         }
+        if self.package_of(&key).is_none() {
+            self.note_other_package();
+        }
         let keep = |package: Option<&str>| {
             context.request().is_none_or(|request| request.grant.may_list(package))
         };
@@ -91,7 +99,8 @@ impl<'r> Run<'r> {
             after: after.as_str(),
             latest: *latest,
             keep: Some(&keep),
-            max_bytes: self.max_json_bytes(),
+            // A page leaves room for the response around it.
+            max_bytes: self.max_json_bytes() / if next_out.is_some() { 2 } else { 1 },
             ..Query::new(&context.schema()[*index], *by, &key, limit)
         };
         let view = self.view();
@@ -99,6 +108,10 @@ impl<'r> Run<'r> {
             Some(open) => open.transaction.query(&query).await?,
             None => view.query(&query).await?,
         };
+        if next_out.is_none() && found.next.is_some() && found.rows.len() < limit {
+            let problem = "the rows do not fit into one page: lower `limit`, or add `next_out`";
+            return Err(self.failure(Kind::TooLarge, check::LIMIT, problem));
+        }
         self.set(out, Value::list(found.rows));
         if let Some(next_out) = next_out {
             self.set(next_out, found.next);
@@ -131,18 +144,24 @@ impl<'r> Run<'r> {
         self.writing()?.emit(event, &payload)
     }
 
-    /// The key is authorized before the document is read, so that a denial does not reveal whether
-    /// the document exists.
-    fn key_to_read(&self, document: &Document, key: &Text) -> Result<String, Failure> {
-        let key = self.eval_key(key)?;
-        if let Some(packages) = &self.context.schema().packages
-            && packages.name_fields.iter().all(|field| document.key_fields.contains(field))
-            && let Some(fields) = document.key.capture(&key)
-            && let Some(package) = packages.name_from(|field| fields.get(field)?.as_str())
-        {
-            self.context.require_package(&package)?;
+    fn package_of_key(&self, document: &Document, key: &str) -> Option<String> {
+        let packages = self.context.schema().packages.as_ref()?;
+        if !packages.name_fields.iter().all(|field| document.key_fields.contains(field)) {
+            return None;
         }
-        Ok(key)
+        let fields = document.key.capture(key)?;
+        packages.name_from(|field| fields.get(field)?.as_str())
+    }
+
+    fn package_of(&self, value: &Value) -> Option<String> {
+        self.context.schema().packages.as_ref()?.name_of(value)
+    }
+
+    /// Keeps the result out of a package's cache: what was not found may come with another package.
+    fn note_other_package(&self) {
+        if let Some(request) = self.context.request() {
+            request.grant.note_other_package();
+        }
     }
 
     fn index_key(&self, fields: &[KeyField]) -> Result<Value, Failure> {
@@ -164,8 +183,7 @@ impl<'r> Run<'r> {
     }
 
     fn authorize_value(&self, value: &Value) -> Result<(), Failure> {
-        let package = self.context.schema().packages.as_ref().and_then(|it| it.name_of(value));
-        package.map_or(Ok(()), |package| self.context.require_package(&package))
+        self.package_of(value).map_or(Ok(()), |package| self.context.require_package(&package))
     }
 }
 

@@ -63,6 +63,11 @@ impl<'r> Grant<'r> {
         self.saw_other_package.load(Ordering::Relaxed)
     }
 
+    /// Notes a read whose result a write to any package could change.
+    pub(super) fn note_other_package(&self) {
+        self.saw_other_package.store(true, Ordering::Relaxed);
+    }
+
     /// Requires one of `scopes`, in addition to what the route requires.
     pub(super) fn require_scopes(&self, scopes: &[ScopeId]) -> Result<(), Failure> {
         self.require_any(scopes, self.resource())
@@ -119,7 +124,7 @@ impl<'r> Grant<'r> {
     fn is_own(&self, package: &str) -> bool {
         let is_own = self.package() == Some(package);
         if !is_own {
-            self.saw_other_package.store(true, Ordering::Relaxed);
+            self.note_other_package();
         }
         is_own
     }

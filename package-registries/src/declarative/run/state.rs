@@ -51,6 +51,8 @@ pub(super) struct OpenTransaction<'r> {
     pub(super) transaction: Transaction<'r>,
     /// The state before its `txn.begin`.
     pub(super) start: Progress<'r>,
+    /// The storage operations that were made before it.
+    pub(super) io_spent: u64,
 }
 
 /// Bodies and what became of them. A rerun finds its results here, because a body can be read only

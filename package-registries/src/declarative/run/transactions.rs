@@ -21,12 +21,13 @@ impl<'r> Run<'r> {
             return Err(self.fault(check::TRANSACTION, "a transaction is already open"));
         }
         let transaction = self.new_transaction(isolation);
-        self.transaction = Some(OpenTransaction { transaction, start: self.progress.clone() });
+        let (start, io_spent) = (self.progress.clone(), self.io.spent());
+        self.transaction = Some(OpenTransaction { transaction, start, io_spent });
         Ok(())
     }
 
     pub(super) async fn commit(&mut self) -> Result<Committed, Failure> {
-        let OpenTransaction { transaction, start } = self.close()?;
+        let OpenTransaction { transaction, start, io_spent } = self.close()?;
         self.require_verified()?;
         match transaction.commit(self.turn.as_ref()).await {
             Ok(()) => {
@@ -35,6 +36,7 @@ impl<'r> Run<'r> {
             }
             Err(CommitError::Conflict) => {
                 self.progress = start;
+                self.io.rewind(io_spent);
                 Ok(Committed::Conflict)
             }
             Err(CommitError::Failed(failure)) => Err(failure),
