@@ -16,9 +16,10 @@ use crate::directory::Directory;
 use crate::grant::Grant;
 use crate::identity::User;
 use crate::policy::{
-    self, AccountRef, ActionName, Area, Caller, Context, Policies, Policy, Request, Statement,
-    Target, Verdict,
+    self, AccountRef, ActionName, Area, Caller, Context, Extent, Policies, Policy, Request,
+    Statement, Target, Verdict,
 };
+use crate::repository::Repository;
 use crate::resource::Resource;
 use crate::rules::BucketRules;
 
@@ -128,21 +129,30 @@ impl<'a> Decision<'a> {
     }
 
     /// Whether the caller's policies may allow anything in a repository of the own account.
-    pub(super) fn may_enter(&self, repository: &str) -> bool {
-        let actions =
-            action::ON_PACKAGES.map(|name| ActionName::find(name).expect("it is in the table"));
-        let opens = |policy: &Policy| {
-            policy.statements().iter().any(|statement| statement.may_open(repository, &actions))
-        };
-        let Policies { identity, key, .. } = self.policies;
-        let is_denied = |action: &ActionName| {
-            let mut policies = identity.iter().map(Borrow::borrow).chain(key);
-            policies.any(|policy: &Policy| policy.denies_everywhere(*action))
-        };
-        !actions.iter().all(is_denied)
-            && key.is_none_or(opens)
-            && (matches!(self.caller, Caller::Root(_))
-                || identity.iter().map(Borrow::borrow).any(opens))
+    pub(super) fn may_enter(&self, repository: &Repository, facts: &Facts<'_>) -> bool {
+        action::ON_PACKAGES.into_iter().any(|action| {
+            if action == action::AdministerRepository.name() {
+                let verdict = self.verdict(action, Resource::Package(repository, None), facts);
+                matches!(verdict, Some(Verdict::Allowed(_)))
+            } else {
+                self.allows_packages(action, repository, Extent::Any, facts)
+            }
+        })
+    }
+
+    /// Whether they allow an action on any or every package of a repository of the own account.
+    pub(super) fn allows_packages(
+        &self,
+        action: &str,
+        repository: &Repository,
+        extent: Extent,
+        facts: &Facts<'_>,
+    ) -> bool {
+        let resource = Resource::Package(repository, None);
+        let values = KeyValues::new(facts, self.directory, action, resource);
+        let action = ActionName::find(action).expect("it is in the table");
+        let (context, name) = (self.context(&values), repository.name.as_str());
+        policy::allows_packages(&self.policies, &context, action, name, extent)
     }
 
     /// The first folders of a bucket that the policies name for the caller.

@@ -13,7 +13,7 @@ use crate::action::{self, Action};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
 use crate::identity::{KeyOf, Who};
-use crate::policy::Verdict;
+use crate::policy::{Extent, Verdict};
 use crate::principal::Principal;
 use crate::repository::{PackageOf, Repository};
 use crate::resource::{Details, Resource, Subject};
@@ -38,7 +38,7 @@ pub(super) fn decide(
     }
     let decision = Decision::new(directory, principal, resource, None);
     if reads && package.is_none() {
-        let enters = is_open || decision.may_enter(repository.name.as_str());
+        let enters = is_open || decision.may_enter(repository, facts);
         return if enters { Ok(()) } else { Err(Denied::NotAllowed) };
     }
     match decision.verdict(action, resource, facts) {
@@ -88,6 +88,22 @@ fn bypass(
 }
 
 impl Access {
+    /// Whether the caller's own policies let them read every package of a repository, whatever its
+    /// name. It does not count that the repository is public.
+    pub fn may_read_every_package(
+        &self,
+        principal: &Principal,
+        (sent, headers): (&Sent, &dyn Headers),
+        repository: &Repository,
+    ) -> bool {
+        let (directory, resource) = (self.glance(), Resource::Package(repository, None));
+        let decision = Decision::new(&directory, principal, resource, None);
+        let (read, facts) =
+            (action::ReadPackage.name(), Facts::new(sent, headers, Details::default()));
+        of_owner(principal, resource).is_ok()
+            && decision.allows_packages(read, repository, Extent::Every, &facts)
+    }
+
     /// Refuses a put whose key has come to belong to a repository since it was allowed.
     pub(crate) fn spares_still(
         &self,

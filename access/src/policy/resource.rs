@@ -43,6 +43,26 @@ impl<'a> Area<'a> {
     }
 }
 
+/// How many packages of a repository a question is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Extent {
+    /// Possibly at least one.
+    Any,
+    /// Surely all, including those that do not exist yet.
+    Every,
+}
+
+impl Extent {
+    /// The extent that an exception must not have: one package spoils `Every`, and only all of them
+    /// spoil `Any`.
+    pub(super) fn opposite(self) -> Self {
+        match self {
+            Self::Any => Self::Every,
+            Self::Every => Self::Any,
+        }
+    }
+}
+
 /// One entry of `Resource` or `NotResource`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Resource {
@@ -144,16 +164,26 @@ impl Resource {
 
     /// Whether it can name this bucket or something in it.
     pub(super) fn can_be_in(&self, bucket: &str) -> bool {
-        self.s3 && self.can_begin_with(bucket)
-    }
-
-    /// The same for a repository.
-    pub(super) fn can_be_in_repository(&self, repository: &str) -> bool {
-        self.packages && self.can_begin_with(repository)
-    }
-
-    fn can_begin_with(&self, name: &str) -> bool {
         let widest = self.name.widest();
-        may_match_below(&widest, Text::object(name, "")) || glob(&widest, Text::plain(name))
+        self.s3
+            && (may_match_below(&widest, Text::object(bucket, ""))
+                || glob(&widest, Text::plain(bucket)))
+    }
+
+    /// Whether it names any or every package of a repository.
+    pub(super) fn names_packages(
+        &self,
+        repository: &str,
+        extent: Extent,
+        context: &Context<'_>,
+    ) -> bool {
+        let Some(pattern) = self.name.filled(context).filter(|_| self.packages) else {
+            return false;
+        };
+        let start = Text::object(repository, "");
+        match extent {
+            Extent::Any => may_match_below(&pattern, start),
+            Extent::Every => covers_below(&pattern, start),
+        }
     }
 }

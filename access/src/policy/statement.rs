@@ -7,7 +7,7 @@ use super::json::{Field, Node};
 use super::names::{ActionName, ActionSet};
 use super::principal::Principals;
 use super::request::{Context, Request};
-use super::resource::{Area, Resource};
+use super::resource::{Area, Extent, Resource};
 use super::warning::Warnings;
 use super::{Kind, Principal};
 
@@ -65,12 +65,19 @@ impl Statement {
         actions.iter().any(|action| self.actions.has(*action))
     }
 
-    /// Whether it may allow one of these actions on a repository or on something in it.
-    pub(crate) fn may_open(&self, repository: &str, actions: &[ActionName]) -> bool {
-        let names = |one: &Resource| one.can_be_in_repository(repository);
-        self.effect == Effect::Allow
-            && self.has_any(actions)
-            && (self.except_resources || self.resources.iter().any(names))
+    /// Whether it applies to an action on any or every package of a repository.
+    pub(super) fn applies_to_packages(
+        &self,
+        action: ActionName,
+        repository: &str,
+        extent: Extent,
+        context: &Context<'_>,
+    ) -> bool {
+        let extent = if self.except_resources { extent.opposite() } else { extent };
+        let names = |one: &Resource| one.names_packages(repository, extent, context);
+        self.actions.has(action)
+            && self.resources.iter().any(names) != self.except_resources
+            && self.conditions.iter().all(|condition| condition.holds(context))
     }
 
     /// Whether it applies to each request for an action.

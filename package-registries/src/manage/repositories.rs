@@ -117,7 +117,7 @@ impl Registries {
 
     /// The policy that narrows an access key to reading and publishing one package.
     pub fn publish_policy(repository: &RepositoryName, package: &str) -> String {
-        policy(&["coffer:ReadPackage", "coffer:PublishPackage"], repository, package)
+        policy(&["coffer:ReadPackage", "coffer:PublishPackage"], repository, &literal(package))
     }
 
     /// Creates a repository, and its bucket if that is missing.
@@ -284,6 +284,11 @@ fn policy(actions: &[&str], repository: &RepositoryName, package: &str) -> Strin
         "Resource": format!("arn:aws:coffer:::{repository}/{package}"),
     });
     format!("{:#}", serde_json::json!({"Version": "2012-10-17", "Statement": [statement]}))
+}
+
+/// A name as a policy resource that matches only itself. A schema may allow any character in a name.
+fn literal(name: &str) -> String {
+    name.replace('$', "${$}").replace('*', "${*}").replace('?', "${?}")
 }
 
 /// Rejects a setting that the format would ignore.

@@ -145,6 +145,23 @@ impl Asker {
         Ok(Reader(self.shared.store.read_repository(&proof)?))
     }
 
+    /// Opens the repository to read what is not filtered by package and includes deleted versions.
+    /// That needs a policy for all packages without an exception, even if the repository is public.
+    pub(crate) fn read_everything(&self) -> Result<Reader, Failure> {
+        self.require_owner_account()?;
+        let reader = self.read(Some("*"))?;
+        let from = (&self.sent, &self.headers as &dyn Headers);
+        if self.shared.access.may_read_every_package(&self.principal, from, &self.repository) {
+            return Ok(reader);
+        }
+        let message = format!(
+            "the access key needs coffer:ReadPackage on arn:aws:coffer:::{}/*, and no policy may \
+             deny or exclude a package",
+            self.repository.name
+        );
+        Err(Failure { message: message.into(), ..Denied::NotAllowed.into() })
+    }
+
     pub(crate) fn write(
         &self,
         action: impl ChangesPackages,
