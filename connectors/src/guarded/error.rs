@@ -29,7 +29,7 @@ pub enum GuardedError {
     /// A redirect cannot be followed.
     #[error("a redirect was rejected: {0}")]
     Redirect(InvalidUrl),
-    /// The body has a `Content-Encoding`, although none was accepted.
+    /// The body has a `Content-Encoding`, or a `Transfer-Encoding` other than chunks.
     #[error("the response has a content encoding that was not requested")]
     Encoded,
     /// There is nothing to verify certificates against.

@@ -17,6 +17,7 @@ use std::time::Duration;
 use reqwest::Method;
 use reqwest::header::{
     ACCEPT_ENCODING, CONTENT_ENCODING, HeaderMap, HeaderName, HeaderValue, LOCATION,
+    TRANSFER_ENCODING,
 };
 use tokio::sync::OnceCell;
 
@@ -107,8 +108,11 @@ impl GuardedClient {
         let response = tokio::time::timeout(connect + read, self.follow(request)).await;
         let response = response.map_err(|_| GuardedError::ReadTimeout(connect + read))??;
         // Passing such a body on would store compressed bytes as the content.
-        let mut encodings = response.headers().get_all(CONTENT_ENCODING).iter();
-        if encodings.any(|encoding| !encoding.as_bytes().eq_ignore_ascii_case(b"identity")) {
+        let has_other = |name, plain: &[u8]| {
+            let mut encodings = response.headers().get_all(name).iter();
+            encodings.any(|encoding| !encoding.as_bytes().eq_ignore_ascii_case(plain))
+        };
+        if has_other(CONTENT_ENCODING, b"identity") || has_other(TRANSFER_ENCODING, b"chunked") {
             return Err(GuardedError::Encoded);
         }
         Ok(GuardedResponse::new(Response(response), read))

@@ -174,12 +174,14 @@ class Fetching(UpstreamCase):
         repository = self.proxy(mock.url)
         before = repository.objects()
         chunked = {"Content-Length": None, "Transfer-Encoding": "chunked"}
+        compressed = {**chunked, "Transfer-Encoding": "gzip, chunked"}
         for behavior, words in [
             (UNFINISHED, "connection was lost"),
             (reply(body=b"2\r\nok\r\n", headers=chunked), "connection was lost"),
             (reply(headers={"Content-Length": "many"}), "HTTP"),
             (lambda handler: handler.wfile.write(b"hello\r\n\r\n"), "HTTP"),
             (reply(body=b"x", headers={"Content-Encoding": "gzip"}), "content encoding"),
+            (reply(body=b"1\r\nx\r\n0\r\n\r\n", headers=compressed), "content encoding"),
             (redirect("/again"), "more than 5 redirects"),
             (redirect(mock.url.replace("http", "ftp")), "redirect was rejected"),
         ]:
