@@ -46,9 +46,10 @@ pub(crate) fn reset_store_key(
 ) -> Result<(), Failure> {
     if !yes {
         return Err(Failure::usage(
-            "this deletes all users, access keys, share links and encryption keys, even if the old \
-             key is found later; buckets, unencrypted objects, groups and policies are kept. Add \
-             --yes if the store key is permanently lost",
+            "this deletes all users, access keys, share links and encryption keys, and the upstream \
+             secrets, approvals and follow settings of repositories, even if the old key is found \
+             later; buckets, unencrypted objects, groups and policies are kept. Add --yes if the \
+             store key is permanently lost",
         ));
     }
     settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;

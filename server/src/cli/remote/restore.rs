@@ -149,8 +149,9 @@ fn ask_for_key(was_given: bool, is_in_backup: bool) -> Failure {
     let or = if is_in_backup { ", or the backup's passphrase with --passphrase-file" } else { "" };
     Failure::usage(format!(
         "{what}: pass your copy of store.key with --store-key-file{or}. If it is lost, \
-         --without-store-key restores everything except users, access keys and share links, and \
-         leaves objects encrypted with SSE-S3 or SSE-KMS unreadable. Nothing was changed"
+         --without-store-key restores everything except users, access keys, share links and the \
+         upstream settings of repositories, and leaves objects encrypted with SSE-S3 or SSE-KMS \
+         unreadable. Nothing was changed"
     ))
 }
 
@@ -192,8 +193,9 @@ fn describe_restore(
     if !has_secrets {
         list(
             "The store has a new store key, and gets a new root key at its first start. Share \
-             links were not restored, and objects encrypted with SSE-S3 or SSE-KMS cannot be read. \
-             Create these again:",
+             links were not restored, nor were the upstream secrets, approvals and follow settings \
+             of repositories. Objects encrypted with SSE-S3 or SSE-KMS cannot be read. Create these \
+             again:",
             false,
         );
     }
