@@ -143,6 +143,7 @@ walk("A26: a package is found, with its versions, variants, labels and tags", as
   await press(page, "Details: 1.0.0 cortex-m4");
   const details = page.getByRole("dialog", { name: "1.0.0 cortex-m4" });
   const command = await region(details, "Download").locator("pre").textContent();
+  assert.match(command, /-o \.\/devices-thermostat-1\.0\.0-cortex-m4 /);
   const download = await client("GET", command.split("/r/")[1]);
   await details.getByText(digest(await download.text())).waitFor();
   await press(details, "Close");

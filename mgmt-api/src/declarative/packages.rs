@@ -32,6 +32,8 @@ pub struct Artifacts {
     pub more: bool,
     /// Its tags, by name.
     pub tags: Vec<ArtifactTag>,
+    /// Whether later tags are left out.
+    pub more_tags: bool,
     /// The policy that narrows an access key to reading and publishing this package.
     pub policy: String,
 }

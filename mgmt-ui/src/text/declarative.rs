@@ -4,7 +4,7 @@ texts! {
     declarative = "Your own format (declarative)";
     schema_file_optional = "Schema file (optional)";
     schema_file_help = "Without a file, the default schema is used. You can edit it later.";
-    no_declarative_packages = "No packages yet. Publish a file, or load a few samples to explore.";
+    no_declarative_packages = "No packages to show. Publish a file, or load samples. A schema without a packages section lists nothing.";
     load_samples = "Load samples";
 
     // Packages.
@@ -14,6 +14,7 @@ texts! {
     latest_version = "Latest version";
     published_by = "Published by";
     more_versions = "Lower versions are not shown.";
+    more_tags = "Not all tags are shown.";
     tag_set = "Set tag";
     tag_set_help = "An existing tag is moved here, if the schema allows that.";
     tag_delete_title(tag) = "Delete the tag {tag}?";
@@ -26,7 +27,7 @@ texts! {
     publish_description = "Description (optional)";
     publish_file = "File";
     publish_no_file = "choose a file";
-    publish_no_route = "This repository's schema has no publish route.";
+    publish_no_route = "To publish here, name the upload route in the schema's packages.routes.publish.";
     publish_hashing = "Computing the digest…";
     publish_done = "Published.";
     publish_done_before = "This file is already published.";

@@ -14,7 +14,7 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for GetArtifacts {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let repository = asked.declarative(api)?;
-        let PackageContents { name, description, latest, artifacts, more, tags } =
+        let PackageContents { name, description, latest, artifacts, more, tags, more_tags } =
             repository.contents(&asked.what.name).await?;
         if artifacts.is_empty() && tags.is_empty() {
             let detail = format!("there is no package {name} in this repository");
@@ -30,6 +30,7 @@ impl Handled for GetArtifacts {
             artifacts: artifacts.into_iter().map(|info| artifact(info, &url)).collect(),
             more,
             tags: tags.into_iter().map(tag).collect(),
+            more_tags,
         }))
     }
 }

@@ -47,6 +47,8 @@ pub struct PackageContents {
     pub more: bool,
     /// Its tags.
     pub tags: Vec<TagInfo>,
+    /// Whether later tags are left out.
+    pub more_tags: bool,
 }
 
 /// One variant of one version. Texts that the schema does not record are empty.
@@ -97,8 +99,18 @@ impl DeclarativeRepository {
                 break;
             }
         }
-        let tags = packages::tags(view, &package.name).await?.into_iter().take(TAGS_MAX);
-        let tags = tags.map(|it| tag(&package, it)).collect();
+        // A schema need not record sizes, nor a valid digest.
+        for it in artifacts.iter_mut().filter(|it| it.size == 0) {
+            for store in &loaded.schema.blob_stores {
+                if let Ok(Some(blob)) = view.find_blob(store, &it.digest).await {
+                    it.size = blob.size;
+                    break;
+                }
+            }
+        }
+        let tags = packages::tags(view, &package.name).await?;
+        let more_tags = tags.len() > TAGS_MAX;
+        let tags = tags.into_iter().take(TAGS_MAX).map(|it| tag(&package, it)).collect();
         let summary = reader.summary(&package.name).await?.unwrap_or_default();
         Ok(PackageContents {
             name: package.name,
@@ -107,6 +119,7 @@ impl DeclarativeRepository {
             artifacts,
             more: after.is_some(),
             tags,
+            more_tags,
         })
     }
 

@@ -5,8 +5,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use coffer_repo_schema::Value;
 use coffer_repo_schema::value::Fields;
+use coffer_repo_schema::{OpKind, Value};
 use futures::{Stream, StreamExt, TryStreamExt};
 use http_body_util::combinators::UnsyncBoxBody;
 use hyper::http::request::Parts;
@@ -89,6 +89,15 @@ impl DeclarativeRepository {
             let (unknown, known) = (quoted(unknown), route.path_fields.join(", "));
             return Err(Failure::invalid(format!(
                 "unknown field {unknown}: the fields are {known}"
+            )));
+        }
+        if artifact.query.iter().any(|(name, _)| name != "digest")
+            && !route.steps.iter().any(|step| step.op.kind() == OpKind::ParseQuery)
+        {
+            return Err(Failure::invalid(format!(
+                "the route {} has no `parse.query`, so it cannot store a description or labels: \
+                 leave them out",
+                route.id
             )));
         }
         let values = artifact.fields.iter().map(|(name, it)| (name.clone(), Value::from(&**it)));

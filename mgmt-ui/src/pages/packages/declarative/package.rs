@@ -102,7 +102,7 @@ impl Package {
             </dl>
         };
         let details = parts::card("", text::this_package(), key.into_any(), facts.into_any());
-        vec![details, self.versions(all), self.tags(&all.tags)].into_any()
+        vec![details, self.versions(all), self.tags(all)].into_any()
     }
 
     fn versions(&self, all: &Artifacts) -> AnyView {
@@ -144,7 +144,7 @@ impl Package {
         ])
     }
 
-    fn tags(&self, tags: &[ArtifactTag]) -> AnyView {
+    fn tags(&self, Artifacts { tags, more_tags, .. }: &Artifacts) -> AnyView {
         let row = |ArtifactTag { tag, version, variant }| {
             let delete = self.page.session.may::<DeleteArtifactTag>().then(|| {
                 let spoken = text::does_to(text::delete(), &tag);
@@ -164,7 +164,9 @@ impl Package {
         } else {
             parts::table(columns, tags.iter().cloned().map(row).collect())
         };
-        parts::card("", text::tags(), ().into_any(), inside)
+        let mut inside = vec![inside];
+        inside.extend(more_tags.then(|| parts::nothing(text::more_tags())));
+        parts::card("", text::tags(), ().into_any(), inside.into_any())
     }
 
     fn open(&self, form: Form, secret: keys::Secret) -> AnyView {
@@ -176,7 +178,7 @@ impl Package {
             Form::Key { policy } => {
                 secret.sheet(versions::key_description(&self.at, &name), policy, Rc::new(close))
             }
-            Form::Details(artifact) => parts::dialog(details(artifact), move |_| close()),
+            Form::Details(artifact) => parts::dialog(details(&name, artifact), move |_| close()),
             Form::Tag(artifact) => self.tag_form(name, artifact),
             Form::DeleteTag(tag) => {
                 let title = text::tag_delete_title(format::name(&tag));
@@ -234,7 +236,7 @@ impl Package {
     }
 }
 
-fn details(it: Artifact) -> Dialog {
+fn details(package: &str, it: Artifact) -> Dialog {
     let mut facts = vec![
         (text::description(), it.description.clone()),
         (text::labels(), labels(&it).collect::<Vec<_>>().join("\n")),
@@ -246,8 +248,11 @@ fn details(it: Artifact) -> Dialog {
     facts.retain(|(_, value)| !value.is_empty());
     let mut inside = vec![parts::facts(facts)];
     if !it.url.is_empty() {
-        let url = format::shell(&it.url);
-        let curl = format!("curl -fLO -u \"$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY\" {url}");
+        // With `-O`, every download of the default schema would be saved as `blob`.
+        let file = format!("{package}-{}-{}", it.version, it.variant).replace('/', "-");
+        let (file, url) = (format::shell(file.trim_end_matches('-')), format::shell(&it.url));
+        let curl =
+            format!("curl -fL -o ./{file} -u \"$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY\" {url}");
         inside.push(parts::lines(text::download(), curl));
     }
     Dialog { title: title(&it.version, &it.variant), inside: inside.into_any(), does: None }

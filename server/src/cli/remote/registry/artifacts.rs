@@ -163,7 +163,9 @@ fn shown(package: &Artifacts) -> String {
     let Artifacts { name, latest, description, .. } = package;
     let heading = one_line(&format!("{name} {latest}  {description}"));
     let more = if package.more { "Lower versions are not shown.\n" } else { "" };
-    format!("{}\n\n{}{more}", heading.trim_end(), table(header, package.artifacts.iter().map(row)))
+    let more_tags = if package.more_tags { "Not all tags are shown.\n" } else { "" };
+    let rows = table(header, package.artifacts.iter().map(row));
+    format!("{}\n\n{rows}{more}{more_tags}", heading.trim_end())
 }
 
 fn unique(all: &[Assignment], flag: &str) -> Result<BTreeMap<String, String>, Failure> {

@@ -7,7 +7,7 @@ use coffer_mgmt_api::{
     PurgeRepository, ReindexRepository, Repository, VerifyRepository,
 };
 use coffer_types::RepositoryName;
-use coffer_types::package::Checked;
+use coffer_types::package::{Checked, PackageFormat};
 
 use super::{RegistryArgs, RepositoryOptions, STEP_TIMEOUT, one_line};
 use crate::cli::progress::ProgressLine;
@@ -149,12 +149,17 @@ fn readers(repository: &Repository) -> &'static str {
 /// As comments of a shell, so that all can be pasted.
 fn facts(it: &Repository) -> String {
     let Repository { name, format, url, bucket, prefix, .. } = it;
-    let replace = if it.replace { "can be overwritten" } else { "are immutable" };
+    let has_schema = *format == PackageFormat::Declarative;
+    let replace = match (it.replace, has_schema) {
+        (true, true) => "can be overwritten if the schema allows it",
+        (true, false) => "can be overwritten",
+        (false, _) => "are immutable",
+    };
     let mut text = format!("# {name}: {format}, {}, at {url}\n", readers(it));
     for host in &it.hosts {
         let _ = writeln!(text, "# also at the root of {host}");
     }
-    let largest = bytes(it.largest_file);
+    let largest = bytes(it.largest_file) + if has_schema { " or the schema's limit" } else { "" };
     let _ = writeln!(
         text,
         "# objects in s3://{bucket}/{prefix}; versions {replace}; files up to {largest}"
