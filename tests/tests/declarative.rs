@@ -12,8 +12,23 @@ fn admin() {
 }
 
 #[test]
+fn authoring() {
+    package_script("declarative_authoring.py").passes(11, LIMIT);
+}
+
+#[test]
 fn caches() {
     package_script("declarative_caches.py").passes(14, LIMIT);
+}
+
+#[test]
+fn clients() {
+    package_script("declarative_clients.py").passes(8, LIMIT);
+}
+
+#[test]
+fn compatibility() {
+    package_script("declarative_compatibility.py").passes(3, LIMIT);
 }
 
 #[test]
@@ -24,6 +39,21 @@ fn data() {
 #[test]
 fn docs() {
     package_script("declarative_docs.py").passes(4, LIMIT);
+}
+
+#[test]
+fn enforcement() {
+    package_script("declarative_enforcement.py").passes(14, LIMIT);
+}
+
+#[test]
+fn examples() {
+    package_script("declarative_examples.py").passes(6, LIMIT);
+}
+
+#[test]
+fn guards() {
+    package_script("declarative_guards.py").passes(4, LIMIT);
 }
 
 #[test]
@@ -47,6 +77,11 @@ fn property() {
 }
 
 #[test]
+fn recovery() {
+    package_script("declarative_recovery.py").passes(11, LIMIT);
+}
+
+#[test]
 fn replication() {
     package_script("declarative_replication.py").passes(20, LIMIT);
 }
@@ -64,6 +99,21 @@ fn retention() {
 #[test]
 fn routes() {
     package_script("declarative_routes.py").passes(19, LIMIT);
+}
+
+#[test]
+fn scale() {
+    package_script("declarative_scale.py").passes(2, LIMIT);
+}
+
+#[test]
+fn settings() {
+    package_script("declarative_settings.py").passes(5, LIMIT);
+}
+
+#[test]
+fn streaming() {
+    package_script("declarative_streaming.py").passes(1, LIMIT);
 }
 
 #[test]

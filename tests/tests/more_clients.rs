@@ -146,7 +146,7 @@ fn yarn() {
 
 #[test]
 fn declarative_lists() {
-    package_script("declarative_slow_lists.py").passes(1, 2 * LIMIT);
+    package_script("declarative_slow_lists.py").passes(2, 2 * LIMIT);
 }
 
 #[test]
