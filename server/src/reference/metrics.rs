@@ -28,7 +28,8 @@ appear once the store is open.
 | `code` | The error code of a registry or a share link. |
 | `slot` | The number of a drive, as `coffer drive list` shows it. |
 | `level` | Redundancy at the last background count: `full`, `reduced`, `last_copy` or `unreadable`. |
-| `kind` | What a lifecycle rule removed: `current`, `noncurrent`, `delete_marker` or `upload`. |
+| `kind` | What a lifecycle rule removed: `current`, `noncurrent`, `delete_marker` or `upload`. What a sweep deleted: `version` or `blob`. |
+| `result` | How a transaction, cache lookup or sweep ended: `committed`, `conflict`, `hit`, `miss`, `completed` or `failed`. |
 | `reason` | Why encryption failed: `key_unavailable`, `wrong_customer_key` or `authentication`. |
 | `le` | The upper bound of a histogram bucket, in seconds. |
 
