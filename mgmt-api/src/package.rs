@@ -1,6 +1,6 @@
 //! Repositories, and the packages in them. Package tools have their own protocols, on the S3 port.
 
-use coffer_types::package::{PackageLine, Setup};
+use coffer_package_types::{PackageLine, Setup};
 use coffer_types::{BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 

@@ -2,8 +2,8 @@
 //! in [`crate::format`], above it.
 
 use coffer_access::Repository;
+use coffer_package_types::Setup;
 use coffer_types::PackageFormat;
-use coffer_types::package::Setup;
 
 use crate::failure::Failure;
 use crate::record::{Record, Summary, Version};

@@ -13,7 +13,7 @@ pub mod markdown;
 mod name;
 mod nearest;
 mod network;
-pub mod package;
+mod package;
 pub mod printable;
 pub mod quantity;
 mod rand;

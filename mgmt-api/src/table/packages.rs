@@ -1,7 +1,7 @@
 //! The endpoints for package repositories.
 
+use coffer_package_types::{Checked, Package};
 use coffer_types::RepositoryName;
-use coffer_types::package::{Checked, Package};
 
 use crate::{
     ChangeRepository, CreateRepository, DeletePackage, DeleteRepository, GetPackage, ListPackages,

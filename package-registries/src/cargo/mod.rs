@@ -7,7 +7,7 @@ mod index;
 mod publish;
 
 use coffer_access::action;
-use coffer_types::package::Setup;
+use coffer_package_types::Setup;
 use futures::future::BoxFuture;
 use hyper::StatusCode;
 use serde::Deserialize;

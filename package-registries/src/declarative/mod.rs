@@ -20,7 +20,7 @@ pub(crate) mod upstream;
 
 use std::sync::Arc;
 
-use coffer_types::package::Setup;
+use coffer_package_types::Setup;
 use futures::future::BoxFuture;
 use hyper::http::Extensions;
 use serde_json::json;

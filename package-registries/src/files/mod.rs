@@ -11,8 +11,8 @@ mod order;
 mod put;
 
 use coffer_access::action;
+use coffer_package_types::Setup;
 use coffer_types::ChecksumAlgorithm;
-use coffer_types::package::Setup;
 use futures::future::BoxFuture;
 use hyper::StatusCode;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! Verifying a repository, rendering it again and purging it, in steps that each take a moment.
 
 use coffer_access::action::AdministerRepository;
-use coffer_types::package::Checked;
+use coffer_package_types::Checked;
 use coffer_types::{PackageFormat, RepositoryName};
 
 use super::Caller;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use coffer_access::action::{self, ChangesPackages};
-use coffer_types::package::{Package, PackageFile, PackageLine, PackageVersion};
+use coffer_package_types::{Package, PackageFile, PackageLine, PackageVersion};
 use coffer_types::{PackageFormat, RepositoryName, Timestamp};
 
 use super::{Caller, readme};

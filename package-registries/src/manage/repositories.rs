@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use coffer_access::action::{self, AdministerRepository};
 use coffer_access::{Denied, NewBucket, Repository, RepositoryTerms, RulesError};
+use coffer_package_types::Setup;
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ReadCondition, ReadOptions};
-use coffer_types::package::Setup;
 use coffer_types::{BucketName, ObjectKey, PackageFormat, RepositoryName};
 use serde::{Deserialize, Serialize};
 

@@ -13,7 +13,7 @@ mod upgrade;
 
 use std::sync::Arc;
 
-use coffer_types::package::Setup;
+use coffer_package_types::Setup;
 use futures::future::BoxFuture;
 use hyper::StatusCode;
 use hyper::http::Extensions;

@@ -1,7 +1,7 @@
 //! Verifying the objects of images, and writing again what follows from manifests and from the
 //! histories of tags. Both go object by object.
 
-use coffer_types::package::Checked;
+use coffer_package_types::Checked;
 
 use super::manifest::Manifest;
 use super::tag::History;

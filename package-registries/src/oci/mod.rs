@@ -18,7 +18,7 @@ mod tag;
 mod upload;
 
 use coffer_access::{Denied, Principal, Sent, action};
-use coffer_types::package::Setup;
+use coffer_package_types::Setup;
 use futures::future::BoxFuture;
 use hyper::{StatusCode, header};
 use serde_json::json;

@@ -1,8 +1,8 @@
 //! Tags. The history of a tag is its record: the copy of the manifest that clients read follows from
 //! it.
 
+use coffer_package_types::{PackageFile, PackageVersion};
 use coffer_types::Timestamp;
-use coffer_types::package::{PackageFile, PackageVersion};
 use serde::{Deserialize, Serialize};
 
 use super::Image;

@@ -8,7 +8,7 @@ mod upload;
 use std::str::FromStr;
 
 use coffer_access::action;
-use coffer_types::package::Setup;
+use coffer_package_types::Setup;
 use futures::future::BoxFuture;
 use hyper::{StatusCode, header};
 

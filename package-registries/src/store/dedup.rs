@@ -4,9 +4,9 @@
 //! a hint: bytes are hashed again before they are shared, so that a new file never inherits damage.
 
 use bytes::Bytes;
+use coffer_package_types::Checked;
 use coffer_storage_engine::object::{ETag, ObjectError, ReadCondition, VersionInfo};
 use coffer_types::ObjectKey;
-use coffer_types::package::Checked;
 use futures::TryStreamExt;
 
 use super::{Commit, Reader, Stored, Wanted, Writer, noted};

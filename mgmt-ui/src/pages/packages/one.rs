@@ -1,8 +1,8 @@
 //! One package: how it is installed, its versions, its README, and an access key for it alone.
 
 use coffer_mgmt_api::{CreateAccessKey, GetPackage};
+use coffer_package_types::Package;
 use coffer_types::PackageFormat;
-use coffer_types::package::Package;
 use leptos::prelude::*;
 
 use super::versions::{self, Form, Page, Subject};

@@ -6,7 +6,7 @@ use coffer_mgmt_api::{
     ChangeRepository, CreateAccessKey, CreateRepository, ListRepositories, Reach, Repositories,
     Repository,
 };
-use coffer_types::package::Setup;
+use coffer_package_types::Setup;
 use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 

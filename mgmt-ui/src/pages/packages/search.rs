@@ -1,8 +1,8 @@
 //! The list of packages, with a search field whose text is kept in the URL.
 
 use coffer_mgmt_api::{ListPackages, Packages};
+use coffer_package_types::PackageLine;
 use coffer_types::RepositoryName;
-use coffer_types::package::PackageLine;
 use leptos::prelude::*;
 
 use super::paths;

@@ -4,8 +4,8 @@
 use std::rc::Rc;
 
 use coffer_mgmt_api::{DeletePackage, RestorePackage, YankPackage};
+use coffer_package_types::{PackageFile, PackageVersion};
 use coffer_types::RepositoryName;
-use coffer_types::package::{PackageFile, PackageVersion};
 use leptos::prelude::*;
 
 use crate::api::Question;

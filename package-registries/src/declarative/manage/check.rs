@@ -3,8 +3,8 @@
 //! Index rows are written by pipelines and do not follow from the documents, so they cannot be
 //! rebuilt. The package summaries, the head and the locators can.
 
+use coffer_package_types::Checked;
 use coffer_repo_schema::{Document, Schema, Value};
-use coffer_types::package::Checked;
 
 use crate::declarative::data::{self, View, packages, repair};
 use crate::declarative::loaded::Loaded;

@@ -13,7 +13,7 @@ use super::{is_punct, split, string};
 use crate::tidy::source::{Repository, Source};
 
 const ENDPOINTS: &str = "mgmt-api/src/endpoint.rs";
-const SHARED: [&str; 3] = ["mgmt-api/src/", "types/src/", "server/src/"];
+const SHARED: [&str; 4] = ["mgmt-api/src/", "package-types/src/", "types/src/", "server/src/"];
 
 /// A document that is not the body of an endpoint.
 struct Document {

@@ -1,7 +1,7 @@
 //! The commands about packages.
 
 use coffer_mgmt_api::{DeletePackage, GetPackage, ListPackages, RestorePackage, YankPackage};
-use coffer_types::package::{Package, PackageLine};
+use coffer_package_types::{Package, PackageLine};
 use coffer_types::{PackageFormat, RepositoryName};
 
 use super::{RegistryArgs, VersionArgs, one_line};

@@ -6,8 +6,9 @@ use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, DeleteRepository, Endpoint, LeftObjects, ListRepositories,
     PurgeRepository, ReindexRepository, Repository, VerifyRepository,
 };
+use coffer_package_types::Checked;
+use coffer_types::PackageFormat;
 use coffer_types::RepositoryName;
-use coffer_types::package::{Checked, PackageFormat};
 
 use super::{RegistryArgs, RepositoryOptions, STEP_TIMEOUT, one_line};
 use crate::cli::progress::ProgressLine;

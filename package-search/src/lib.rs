@@ -1,0 +1,1 @@
+//! An in-memory full-text index of packages, and its query language.

@@ -1,0 +1,1 @@
+//! Zig packages: the manifest, the package hash and signatures.
