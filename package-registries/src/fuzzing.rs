@@ -8,9 +8,9 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 use crate::archive::{Keep, Packing, Rules, Source};
-use crate::manage::readme;
 use crate::npm::Splitter;
 use crate::oci::Manifest;
+use crate::readme;
 
 /// Reads bytes as one of these, chosen by `kind`; none may panic.
 pub fn published(kind: u8, bytes: &[u8]) {

@@ -32,6 +32,7 @@ mod npm;
 mod oci;
 mod package;
 mod pypi;
+mod readme;
 mod record;
 mod registries;
 mod service;

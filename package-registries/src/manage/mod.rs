@@ -4,7 +4,6 @@
 mod check;
 mod declarative;
 mod packages;
-pub(crate) mod readme;
 mod repositories;
 mod upkeep;
 
@@ -15,6 +14,7 @@ pub use self::check::Check;
 pub use self::packages::{PackageQuery, VersionRef};
 pub use self::repositories::{NewRepository, NewTerms};
 use crate::failure::Failure;
+use crate::readme;
 use crate::registries::Registries;
 use crate::store::Asker;
 
