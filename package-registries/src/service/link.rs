@@ -1,0 +1,89 @@
+//! Expiring download URLs, for clients that cannot send credentials.
+//!
+//! A token is `MAC.EXPIRY.ACCESS-KEY`, signed with that key's secret for one version of one package.
+//! It only identifies the key: permissions are checked at each download, and revoking the key
+//! revokes its URLs. Nothing is stored. The access log omits the values of query parameters.
+
+use std::time::Duration;
+
+use aws_lc_rs::hmac;
+use coffer_access::{AccessKey, Principal, Repository};
+use subtle::ConstantTimeEq;
+
+use super::Call;
+use crate::failure::{Failure, Kind};
+use crate::store::Asker;
+use crate::text::hex;
+
+pub(crate) const LINK_LIFETIME: Duration = Duration::from_hours(1);
+/// What precedes the token in a URL.
+pub(crate) const LINK_MARKER: &str = "?token=";
+
+/// The query that makes a version's download URLs work without credentials. It is empty if the
+/// caller has no access key.
+pub(crate) fn signed_query(
+    caller: &Asker,
+    package: &str,
+    version: &str,
+    lifetime: Duration,
+) -> String {
+    let Principal::Holder(key) = &caller.principal else { return String::new() };
+    let expires = caller.sent.time.plus(lifetime).as_secs();
+    let token = Claim { repository: &caller.repository, package, version, expires }.sign(key);
+    std::iter::once(LINK_MARKER).chain(form_urlencoded::byte_serialize(token.as_bytes())).collect()
+}
+
+/// The caller who requested this download URL; `None` if the request does not depend on a token.
+pub(crate) fn link_issuer(
+    call: &Call<'_>,
+    package: &str,
+    version: &str,
+) -> Result<Option<Asker>, Failure> {
+    let caller = &call.asker;
+    let (Principal::Anonymous, Some(token)) = (&caller.principal, call.parameter("token")) else {
+        return Ok(None);
+    };
+    let mut fields = token.splitn(3, '.').skip(1);
+    let expires = fields.next().and_then(|seconds| seconds.parse().ok()).unwrap_or(0);
+    let key_id = fields.next().unwrap_or_default();
+    let claim = Claim { repository: &caller.repository, package, version, expires };
+    let access = &caller.shared.access;
+    let is_valid = caller.sent.time.as_secs() < expires
+        && access
+            .key(key_id)
+            .is_some_and(|key| claim.sign(&key).as_bytes().ct_eq(token.as_bytes()).into());
+    if is_valid && let Some(principal) = access.principal(key_id, caller.sent.time) {
+        return Ok(Some(Asker { principal, ..caller.clone() }));
+    }
+    // Manifests keep the URLs from when the repository was private.
+    if caller.repository.terms.is_public {
+        return Ok(None);
+    }
+    access.count_failed_authentication(&caller.sent, key_id, "the download URL is not valid");
+    let message =
+        "this download URL has expired or is not valid: request the release again for a new one";
+    Err(Failure::new(Kind::Unauthenticated, message))
+}
+
+/// What a token is valid for.
+struct Claim<'a> {
+    repository: &'a Repository,
+    package: &'a str,
+    version: &'a str,
+    /// In seconds since the Unix epoch.
+    expires: u64,
+}
+
+impl Claim<'_> {
+    fn sign(&self, key: &AccessKey) -> String {
+        let Self { repository, package, version, expires } = self;
+        // The creation time distinguishes it from a later repository of the same name.
+        let created = repository.created.as_millis();
+        let message = format!(
+            "download {} {created} {package} {version} {expires} {}",
+            repository.name, key.id
+        );
+        let secret = hmac::Key::new(hmac::HMAC_SHA256, key.secret.expose().as_bytes());
+        format!("{}.{expires}.{}", hex(hmac::sign(&secret, message.as_bytes()).as_ref()), key.id)
+    }
+}

@@ -1,0 +1,162 @@
+//! The metadata of one package and its releases.
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::discovery::{PackageList, short_list};
+use super::endpoint::Resource;
+use super::lookup::{Drafts, LATEST, find_version, visible_record};
+use super::paging::Page;
+use super::response;
+use crate::failure::Failure;
+use crate::record::{Record, Version, no_package, no_version};
+use crate::service::{Answer, Call};
+use crate::text::iso;
+use crate::zig::name::{PackageName, parse_version};
+use crate::zig::release::{self, Dependency, Release};
+use crate::zig::setup::zon_entry;
+use crate::zig::view::{PackageDetail, ReleaseContext, Urls, numeric_id, optional, zion};
+use crate::zig::{client, versions};
+use crate::{search, usage};
+
+const DAYS_DEFAULT: usize = 30;
+
+pub(super) async fn serve(
+    call: &Call<'_>,
+    name: &PackageName,
+    resource: Resource<'_>,
+) -> Result<Answer, Failure> {
+    let caller = &call.asker;
+    let package = name.as_str();
+    // Neither these lists nor Zion can tell a draft from a release.
+    let hides_drafts =
+        matches!(resource, Resource::Tags | Resource::Changelog) || client::is_any_zion(call);
+    let drafts = if hides_drafts { Drafts::Hidden } else { Drafts::ForPublishers };
+    let record = &visible_record(caller, package, drafts).await?;
+    let urls = Urls::as_requested(call)?;
+    let parameter = call.parameter("version");
+    let find =
+        |tag: Option<&str>| find_version(record, tag.or(parameter.as_deref()).unwrap_or(LATEST));
+    match resource {
+        Resource::Detail => detail(call, &urls, record).await,
+        Resource::Releases => {
+            let context = ReleaseContext::load(caller, urls, record).await?;
+            version_list(call, record, |version| context.view(version)).await
+        }
+        Resource::Release(tag) => {
+            let version = find_release(record, tag)?;
+            let context = ReleaseContext::load(caller, urls, record).await?;
+            response::json(call, &context.view(version)).await
+        }
+        Resource::Tags => version_list(call, record, |version| tag(&urls, package, version)).await,
+        Resource::Changelog => version_list(call, record, changelog_entry).await,
+        Resource::Readme => readme(call, record).await,
+        Resource::Zon(tag) => {
+            let version = find(tag)?;
+            let url = urls.downloads(package, version).tarball();
+            response::text(call, zon_entry(&Release::of(version), &url) + "\n").await
+        }
+        Resource::Hash(tag) => response::text(call, Release::of(find(tag)?).zig_hash).await,
+        Resource::Url(tag) => {
+            response::text(call, urls.downloads(package, find(tag)?).tarball()).await
+        }
+        Resource::Dependencies(tag) => {
+            let view = if client::is_zion(call) { zion::dependency } else { dependency };
+            let list: Vec<_> = Release::of(find(tag)?).dependencies.iter().map(view).collect();
+            response::json(call, &json!({"dependencies": list})).await
+        }
+        Resource::Dependents => dependents(call, package, parameter.as_deref()).await,
+        Resource::Graph => {
+            response::json(call, &search::dependency_graph(caller, package).await?).await
+        }
+        Resource::Related => {
+            let hits = search::related(caller, package, Page::short_list_size(call)?).await?;
+            short_list(call, &hits).await
+        }
+        Resource::Downloads => {
+            let days =
+                u32::try_from(call.count("days")?.unwrap_or(DAYS_DEFAULT)).unwrap_or(u32::MAX);
+            response::json(call, &usage::package_downloads(caller, package, days).await?).await
+        }
+    }
+}
+
+async fn detail(call: &Call<'_>, urls: &Urls<'_>, record: &Record) -> Result<Answer, Failure> {
+    let latest = find_version(record, LATEST)?;
+    let hits = search::lookup(&call.asker, std::slice::from_ref(&record.name)).await?;
+    let hit = hits.first().ok_or_else(|| no_package(&record.name))?;
+    response::json(call, &PackageDetail::new(call, urls, hit, record, latest)).await
+}
+
+/// GitHub has a release's id where Zepplin has its tag.
+fn find_release<'r>(record: &'r Record, tag: &str) -> Result<&'r Version, Failure> {
+    let Ok(id) = tag.parse::<u64>() else { return find_version(record, tag) };
+    let found = record.versions.iter().find(|it| numeric_id(&[&record.name, &it.version]) == id);
+    found.ok_or_else(|| no_version(&record.name, tag))
+}
+
+async fn version_list<'r, T: Serialize + Sync>(
+    call: &Call<'_>,
+    record: &'r Record,
+    view: impl Fn(&'r Version) -> T,
+) -> Result<Answer, Failure> {
+    let page = Page::or_everything(call)?;
+    let entries: Vec<_> = versions::descending(record)
+        .into_iter()
+        .skip(page.offset())
+        .take(page.size)
+        .map(view)
+        .collect();
+    page.respond(call, &entries, record.versions.len()).await
+}
+
+fn tag(urls: &Urls<'_>, package: &str, version: &Version) -> Value {
+    let name = Release::of(version).tag;
+    let downloads = urls.downloads(package, version);
+    // There are no commits here; the archive's digest identifies the content instead.
+    let sha = release::tarball(version).map(|file| &file.sha256);
+    json!({
+        "name": name,
+        "tarball_url": downloads.tarball(),
+        "zipball_url": downloads.zipball(),
+        "commit": {"sha": sha, "url": urls.release(package, &name)},
+    })
+}
+
+fn changelog_entry(version: &Version) -> Value {
+    let release = Release::of(version);
+    json!({
+        "version": version.version,
+        "name": optional(release.title).unwrap_or(release.tag),
+        "body": release.notes,
+        "published_at": iso(version.published, false),
+        "deprecated": version.yanked.is_some(),
+    })
+}
+
+fn dependency(dependency: &Dependency) -> Value {
+    json!({
+        "name": dependency.name,
+        "full_name": dependency.package,
+        "version": optional(dependency.version.clone()),
+        "optional": dependency.lazy,
+        "url": dependency.url,
+        "hash": optional(dependency.hash.clone()),
+    })
+}
+
+async fn readme(call: &Call<'_>, record: &Record) -> Result<Answer, Failure> {
+    if record.readme.is_empty() {
+        return Err(Failure::not_found(format!("{} has no README", record.name)));
+    }
+    response::text(call, record.readme.clone()).await
+}
+
+async fn dependents(call: &Call<'_>, package: &str, tag: Option<&str>) -> Result<Answer, Failure> {
+    let page = Page::of(call)?;
+    let version = tag.map(parse_version).transpose()?.map(|version| version.to_string());
+    let results =
+        search::dependents(&call.asker, package, version.as_deref(), page.offset(), page.size)
+            .await?;
+    page.respond(call, &PackageList::new(call, &results.hits, results.total), results.total).await
+}
