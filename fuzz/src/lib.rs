@@ -22,6 +22,7 @@ pub mod query;
 pub mod range;
 pub mod small_files;
 pub mod xml;
+pub mod zig;
 
 /// Takes the first byte off; it chooses between `modes` uses of the rest.
 fn split_mode(data: &[u8], modes: u8) -> Option<(u8, &[u8])> {
