@@ -80,15 +80,21 @@ pub(crate) fn only_reads(method: &Method) -> Result<(), Failure> {
     if matches!(*method, Method::GET | Method::HEAD) { Ok(()) } else { Err(Failure::no_path()) }
 }
 
+/// The content security policy of a page that Coffer itself renders. It is an extension of the
+/// response, not a header, so that a pipeline or an upstream server cannot supply one.
+#[derive(Clone)]
+pub(crate) struct PagePolicy(pub(crate) HeaderValue);
+
 /// Adds what every answer has. Whatever was published, a browser does not run it.
 pub(crate) fn guard(answer: &mut Answer, mount: &Mount) {
     let is_public = mount.repository.as_ref().is_some_and(|it| it.terms.is_public);
+    let page_policy = answer.extensions_mut().remove::<PagePolicy>().map(|policy| policy.0);
     let (headers, value) = (answer.headers_mut(), HeaderValue::from_static);
     let caching = if is_public { "no-cache" } else { "private, no-cache" };
     headers.entry(header::CACHE_CONTROL).or_insert(value(caching));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, value("nosniff"));
     let policy = "default-src 'none'; frame-ancestors 'none'; sandbox allow-forms";
-    headers.insert(header::CONTENT_SECURITY_POLICY, value(policy));
+    headers.insert(header::CONTENT_SECURITY_POLICY, page_policy.unwrap_or_else(|| value(policy)));
     if mount.is_for_images() {
         headers.insert("docker-distribution-api-version", value("registry/2.0"));
     }

@@ -1,0 +1,60 @@
+//! The shell commands that pages show, for the address that the visitor used.
+
+use coffer_package_types::Setup;
+use coffer_types::PackageFormat;
+
+use crate::conventions::{self, KEY, Place, SECRET};
+use crate::service::Call;
+
+pub(super) fn place<'a>(call: &'a Call<'_>) -> Place<'a> {
+    Place { repository: &call.asker.repository, origin: call.origin }
+}
+
+/// Adapts a format's command to a repository's own host, where its name is not part of the path.
+pub(super) fn for_host(call: &Call<'_>, command: &str) -> String {
+    if !call.has_own_host {
+        return command.to_owned();
+    }
+    let place = place(call);
+    let (_, host) = place.split();
+    let mount = if place.repository.format == PackageFormat::Oci { "" } else { "/r" };
+    command.replace(&format!("{host}{mount}/{}", place.name()), host)
+}
+
+pub(super) fn install(call: &Call<'_>, name: &str, version: &str) -> String {
+    for_host(call, &call.asker.format().install(&place(call), name, version))
+}
+
+/// Downloads one file, by its escaped path below the repository.
+pub(super) fn download(call: &Call<'_>, path: &str) -> String {
+    let is_public = call.asker.repository.terms.is_public;
+    let credentials = if is_public { String::new() } else { format!(r#" -u "{KEY}:{SECRET}""#) };
+    let url = format!("{}/{path}", call.url()).replace('\'', "%27");
+    format!("curl -fLO{credentials} '{url}'")
+}
+
+/// How to set up clients for reading without an access key. Empty if the install command is enough.
+pub(super) fn anonymous_setup(call: &Call<'_>) -> Vec<Setup> {
+    let place = place(call);
+    let url = call.url();
+    let name = place.name();
+    let one = |client, line| conventions::setup(client, &[line]);
+    match place.repository.format {
+        PackageFormat::Cargo => {
+            let variable = format!("CARGO_REGISTRIES_{}_INDEX", place.variable());
+            vec![one("cargo", format!("export {variable}=sparse+{url}/index/"))]
+        }
+        PackageFormat::Npm => vec![one("npm", format!("npm config set @{name}:registry {url}/"))],
+        PackageFormat::Pypi => {
+            let warning = "# pip prefers a public project with the same name and a higher version.";
+            vec![
+                one("uv", format!("export UV_INDEX={name}={url}/simple/")),
+                one("pip", format!("export PIP_EXTRA_INDEX_URL={url}/simple/\n{warning}")),
+            ]
+        }
+        PackageFormat::Files
+        | PackageFormat::Oci
+        | PackageFormat::Declarative
+        | PackageFormat::Zig => Vec::new(),
+    }
+}

@@ -1,0 +1,83 @@
+//! The public pages of a repository, rendered on the server for every format.
+//!
+//! ```text
+//! /-/web/                   home
+//! /-/web/search             list and search
+//! /-/web/suggest            suggestions for the search field, as JSON
+//! /-/web/setup              client setup
+//! /-/web/packages/NAME      a package; for Zig also at /packages/OWNER/REPO
+//! ```
+//!
+//! No format has a package named `-`, so these paths hide nothing. Pages only read, with the
+//! caller's permissions. They set no cookies and contain no secrets.
+
+mod chart;
+mod commands;
+mod components;
+mod display;
+mod document;
+mod error;
+mod hits;
+mod home;
+mod layout;
+mod package;
+mod paging;
+mod results;
+mod setup;
+mod urls;
+
+use coffer_access::action::ReadPackage;
+use coffer_types::PackageFormat;
+use hyper::Method;
+use hyper::http::request::Parts;
+
+pub(crate) use self::error::error_page;
+use self::urls::Urls;
+use crate::failure::Failure;
+use crate::service::{self, Answer, Call, Mount};
+
+/// Whether a request is for the site instead of the repository's protocol.
+pub(crate) fn is_page(mount: &Mount, head: &Parts) -> bool {
+    // The raw path, so that one which fails to decode still gets an error page.
+    let mut segments = head.uri.path().split('/').skip(if mount.has_own_host { 1 } else { 3 });
+    match (segments.next(), segments.next()) {
+        (Some("-"), Some("web")) => !mount.is_for_images(),
+        (Some("packages"), Some(_)) => {
+            mount.format() == Some(PackageFormat::Zig)
+                && matches!(head.method, Method::GET | Method::HEAD)
+                && segments.filter(|segment| !segment.is_empty()).count() == 1
+        }
+        _ => false,
+    }
+}
+
+/// Serves a request for which [`is_page`] is true.
+pub(crate) async fn serve(call: &Call<'_>) -> Result<Answer, Failure> {
+    let repository = &call.is("SitePage").asker.repository;
+    if !repository.terms.settings.website {
+        return Err(Failure::not_found("the pages of this repository are turned off"));
+    }
+    if call.method() != "GET" {
+        return Err(Failure::wrong_method("GET, HEAD"));
+    }
+    let _ = call.asker.authorize(ReadPackage, None)?;
+    let urls = Urls::new(repository, call.has_own_host);
+    let segments = call.segments();
+    let route = segments.strip_prefix(&["-", "web"]).unwrap_or(&segments);
+    let page = match route.strip_suffix(&[""]).unwrap_or(route) {
+        [] => home::page(call, &urls).await?,
+        ["search" | "packages"] => results::page(call, &urls).await?,
+        ["suggest"] => return results::suggestions(call, &urls).await,
+        ["setup"] => setup::page(call),
+        ["packages", name @ ..] => Box::pin(package::page(call, &urls, &name.join("/"))).await?,
+        _ => return Err(Failure::not_found("there is no page at this address")),
+    };
+    let html = page.render(repository, &urls);
+    let mut response = if page.status.is_success() {
+        call.listing(document::CONTENT_TYPE, html.into_bytes()).await?
+    } else {
+        service::full(page.status, html.into())
+    };
+    document::add_headers(&mut response);
+    Ok(response)
+}

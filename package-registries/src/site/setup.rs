@@ -1,0 +1,57 @@
+//! The page that explains how to point package tools at the repository.
+
+use coffer_package_types::Setup;
+use maud::{Markup, html};
+
+use super::commands;
+use super::components::snippet;
+use super::layout::Page;
+use crate::service::Call;
+
+const KEY_VARIABLES: &str =
+    "export AWS_ACCESS_KEY_ID=YOUR_ACCESS_KEY\nexport AWS_SECRET_ACCESS_KEY=YOUR_SECRET";
+
+pub(super) fn page(call: &Call<'_>) -> Page {
+    let is_public = call.asker.repository.terms.is_public;
+    let anonymous = commands::anonymous_setup(call);
+    let authenticated = call.asker.format().setup(&commands::place(call));
+    let content = html! {
+        .wrap.narrow.content.stack {
+            h1 { "Set up your tools" }
+            @if is_public {
+                section.card.padded.tight {
+                    h2 { "Install packages" }
+                    p {
+                        "This repository is public, so you need no access key. "
+                        @if anonymous.is_empty() {
+                            "Run the command on a package's page."
+                        } @else {
+                            "Set up your tool, and then run the command on a package's page."
+                        }
+                    }
+                    (clients(call, &anonymous))
+                }
+            }
+            section.card.padded.tight {
+                h2 { @if is_public { "Publish packages" } @else { "Install and publish packages" } }
+                p {
+                    "Create an access key in the Coffer console, or ask an administrator for one. "
+                    "The commands below read it from these variables:"
+                }
+                (snippet("key variables", KEY_VARIABLES))
+                (clients(call, &authenticated))
+                p.sub { "Lines that start with " code { "#" } " are notes, or examples to adapt." }
+            }
+        }
+    };
+    Page { title: Some("Set up".into()), content, ..Page::default() }
+}
+
+fn clients(call: &Call<'_>, setups: &[Setup]) -> Markup {
+    html! {
+        @for Setup { client, lines } in setups {
+            h3.client { (client) }
+            (snippet(&format!("commands for {client}"), &commands::for_host(call, lines)))
+        }
+    }
+}

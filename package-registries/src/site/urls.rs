@@ -1,0 +1,65 @@
+//! The URLs of a repository's pages. They have no host, so they work under any of its names.
+//!
+//! Package names may contain slashes, so the version and the tab are query parameters.
+
+use coffer_access::Repository;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+/// What is escaped in a path. The remaining characters are also safe in a shell word.
+const ESCAPED: &AsciiSet =
+    &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'@');
+
+pub(super) struct Urls {
+    /// The path of the repository, without a trailing slash.
+    root: String,
+}
+
+impl Urls {
+    pub(super) fn new(repository: &Repository, has_own_host: bool) -> Self {
+        Self { root: if has_own_host { String::new() } else { format!("/r/{}", repository.name) } }
+    }
+
+    /// A page by its path below the site; the home page has the empty path.
+    pub(super) fn page(&self, path: &str) -> String {
+        format!("{}/-/web/{path}", self.root)
+    }
+
+    pub(super) fn search(&self, parameters: &[(&str, &str)]) -> String {
+        with_query(self.page("search"), parameters)
+    }
+
+    pub(super) fn package(&self, name: &str, parameters: &[(&str, &str)]) -> String {
+        with_query(self.page(&format!("packages/{}", escape_path(name))), parameters)
+    }
+
+    /// A download, by its escaped path below the repository.
+    pub(super) fn download(&self, path: &str) -> String {
+        format!("{}/{path}", self.root)
+    }
+}
+
+pub(super) fn escape_path(path: &str) -> String {
+    utf8_percent_encode(path, ESCAPED).to_string()
+}
+
+/// Parameters with an empty value are left out.
+fn with_query(path: String, parameters: &[(&str, &str)]) -> String {
+    let present = parameters.iter().filter(|(_, value)| !value.is_empty());
+    let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(present).finish();
+    if query.is_empty() { path } else { format!("{path}?{query}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_and_parameters_are_escaped() {
+        let urls = Urls { root: "/r/js".into() };
+        assert_eq!(
+            urls.package("@team/it's #1?", &[("version", "1.0.0+a&b"), ("tab", "")]),
+            "/r/js/-/web/packages/@team/it%27s%20%231%3F?version=1.0.0%2Ba%26b"
+        );
+        assert_eq!(urls.search(&[("q", "")]), "/r/js/-/web/search");
+    }
+}
