@@ -41,18 +41,7 @@ pub(crate) trait Run {
 impl<C: clap::Subcommand + Run> CommandGroup<C> {
     /// Runs the command.
     pub(crate) fn run(self) -> Result<(), Failure> {
-        let client = self.server.client()?;
-        // The worker transfers data while the command reads and writes files.
-        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
-        let runtime = runtime.map_err(|error| Failure::from_error(&error))?;
-        let interrupt = Interrupt::default();
-        let session = Session { client, runtime, interrupt, json: self.json, server: self.server };
-        let result = self.command.run(&session);
-        if let (Err(failure), Some(code)) = (&result, session.interrupt.exit_code()) {
-            note(&format!("coffer: {failure}"));
-            std::process::exit(code);
-        }
-        result
+        Session::run(self.server, self.json, |session| self.command.run(session))
     }
 }
 
@@ -74,6 +63,26 @@ pub(crate) struct Session {
 }
 
 impl Session {
+    /// Connects, and runs a command.
+    pub(super) fn run(
+        server: RemoteArgs,
+        json: bool,
+        command: impl FnOnce(&Self) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        let client = server.client()?;
+        // The worker transfers data while the command reads and writes files.
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
+        let runtime = runtime.map_err(|error| Failure::from_error(&error))?;
+        let interrupt = Interrupt::default();
+        let session = Session { client, runtime, interrupt, server, json };
+        let result = command(&session);
+        if let (Err(failure), Some(code)) = (&result, session.interrupt.exit_code()) {
+            note(&format!("coffer: {failure}"));
+            std::process::exit(code);
+        }
+        result
+    }
+
     pub(super) fn call<E: Endpoint>(
         &self,
         at: &E::At,

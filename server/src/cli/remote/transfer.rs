@@ -166,10 +166,14 @@ impl Transfer {
         Ok(())
     }
 
+    pub(super) fn totals(&self) -> Totals {
+        self.lock().totals
+    }
+
     /// Erases the progress line and returns the totals. If the work was cut short, the error says
     /// how far it got.
     pub(super) fn finish(self, result: Result<(), Failure>) -> Result<Totals, Failure> {
-        let totals = self.lock().totals;
+        let totals = self.totals();
         match result {
             Ok(()) => Ok(totals),
             Err(failure) if totals.is_empty() => Err(failure),

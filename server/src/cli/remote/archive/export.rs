@@ -1,7 +1,8 @@
 //! `coffer bucket export`. It either writes every object that it lists, or fails and leaves no file.
 
+use std::fs::File;
 use std::io::{BufWriter, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use coffer_mgmt_api::{
@@ -60,30 +61,13 @@ impl ExportArgs {
             prefix: self.source.key.clone(),
             versioning_enabled: bucket.versioning == Versioning::Enabled,
             exported_at: now(),
+            repository: None,
         };
-        let extension = self.file.extension().unwrap_or_default();
-        if COMPRESSED_EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known)) {
-            warn(&format!(
-                "{} will be an uncompressed tar file; to compress it, export to - and use a pipe",
-                self.file.display()
-            ));
-        }
-        let stream = open_stream(&self.file)?;
-        let exported = match &stream {
-            Some(stream) => export(session, &self.source, &s3, &header, stream)?,
-            None => {
-                session.clean_up_on_interrupt()?;
-                let file = NewFile::create(&follow_link(&self.file)?, self.overwrite)?;
-                let exported = export(session, &self.source, &s3, &header, file.as_file())?;
-                file.commit()?;
-                exported
-            }
-        };
+        let output = Output::open(&self.file, self.overwrite)?;
+        let exported =
+            output.write(session, |file| export(session, &self.source, &s3, &header, file))?;
 
-        if exported.decrypted > 0 {
-            let objects = count(exported.decrypted, "object");
-            warn(&format!("the archive is not encrypted, but {objects} in it were: protect it"));
-        }
+        warn_if_decrypted(exported.decrypted);
         let not_included = not_included(session, &bucket, &exported);
         let Manifest { objects, bytes: size, sha256 } = &exported.manifest;
         let text = format!(
@@ -95,12 +79,63 @@ impl ExportArgs {
         );
         let report =
             ExportReport { bucket: &bucket.name, manifest: exported.manifest, not_included };
-        if stream.is_none() {
-            return session.print(&report, || text);
+        output.report(session, &report, text)
+    }
+}
+
+/// Where an archive goes: a stream, or a file that appears only when it is complete.
+pub(super) struct Output<'a> {
+    path: &'a Path,
+    overwrite: bool,
+    stream: Option<File>,
+}
+
+impl<'a> Output<'a> {
+    pub(super) fn open(path: &'a Path, overwrite: bool) -> Result<Self, Failure> {
+        let extension = path.extension().unwrap_or_default();
+        if COMPRESSED_EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known)) {
+            warn(&format!(
+                "{} will be an uncompressed tar file; to compress it, export to - and use a pipe",
+                path.display()
+            ));
+        }
+        Ok(Self { path, overwrite, stream: open_stream(path)? })
+    }
+
+    pub(super) fn write<T>(
+        &self,
+        session: &Session,
+        export: impl FnOnce(&File) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        if let Some(stream) = &self.stream {
+            return export(stream);
+        }
+        session.clean_up_on_interrupt()?;
+        let file = NewFile::create(&follow_link(self.path)?, self.overwrite)?;
+        let exported = export(file.as_file())?;
+        file.commit()?;
+        Ok(exported)
+    }
+
+    pub(super) fn report(
+        &self,
+        session: &Session,
+        report: &impl Serialize,
+        text: String,
+    ) -> Result<(), Failure> {
+        if self.stream.is_none() {
+            return session.print(report, || text);
         }
         // The stream may be standard output under any name.
-        if session.json { json(&report) } else { text }.lines().for_each(note);
+        if session.json { json(report) } else { text }.lines().for_each(note);
         Ok(())
+    }
+}
+
+pub(super) fn warn_if_decrypted(objects: u64) {
+    if objects > 0 {
+        let objects = count(objects, "object");
+        warn(&format!("the archive is not encrypted, but {objects} in it were: protect it"));
     }
 }
 
@@ -158,7 +193,7 @@ fn export(
 }
 
 /// The record and the data of one and the same version.
-fn open_object<'a>(
+pub(super) fn open_object<'a>(
     s3: &'a S3Client,
     bucket: &BucketName,
     key: &ObjectKey,
@@ -172,7 +207,8 @@ fn open_object<'a>(
             Some(Vec::new())
         };
         let Some(parts) = parts else { continue };
-        let record = ObjectRecord { key: key.clone(), attributes, parts, tags: Vec::new() };
+        let record =
+            ObjectRecord { key: key.clone(), attributes, parts, tags: Vec::new(), deleted: false };
         if !record.has_consistent_parts() {
             return Err(S3Error::Malformed("the parts do not add up to the object"));
         }

@@ -4,7 +4,7 @@
 use std::fs::File;
 use std::io::{self, BufReader, IsTerminal, Read, Seek};
 use std::os::fd::AsFd;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use coffer_mgmt_api::{CreateBucket, GetBucket, SetVersioning};
@@ -56,33 +56,24 @@ impl From<ArchiveError> for NotTransferred {
 
 impl ImportArgs {
     pub(crate) fn run(&self, session: &Session) -> Result<(), Failure> {
-        let mut input = self.open()?;
+        let mut input = open_input(&self.file)?;
         if self.dry_run {
-            let manifest = verify(&input)?;
-            let Manifest { objects, bytes: size, sha256 } = &manifest;
-            let (objects, size) = (count(*objects, "object"), bytes(*size));
-            return session.print(&manifest, || {
-                format!(
-                    "The archive is valid: {objects} ({size}).\nSHA-256 of the contents: {sha256}\n"
-                )
-            });
+            return report_validity(session, &input);
         }
         let s3 = session.s3(&self.s3)?;
-        if input.metadata().is_ok_and(|metadata| metadata.is_file()) {
-            verify(&input)
-                .map_err(|failure| Failure::failed(format!("{failure}; nothing was imported")))?;
-            input.rewind().map_err(ArchiveError::from)?;
-        }
+        verify_if_file(&mut input)?;
         let (mut reader, header) = ArchiveReader::open(BufReader::new(input))?;
-        self.create_bucket_if_missing(session, &header)?;
+        if header.repository.is_some() {
+            return Err(Failure::usage(
+                "this archive holds a repository: use `coffer registry import`",
+            ));
+        }
+        create_bucket_if_missing(session, &self.bucket, &header)?;
         warn_if_suspended(session, &self.bucket, &header.prefix);
 
         session.clean_up_on_interrupt()?;
         let transfer = Transfer::new("Imported", self.conflicts);
-        let has_default_encryption =
-            session.bucket(&self.bucket).is_ok_and(|bucket| bucket.encryption.is_some());
-        let importer =
-            Importer { s3: &s3, bucket: &self.bucket, has_default_encryption, transfer: &transfer };
+        let importer = Importer::new(session, &s3, &self.bucket, &transfer);
         let result = importer.import_all(&mut reader);
         let totals = transfer.finish(result)?;
         let sha256 = reader.manifest().sha256;
@@ -90,36 +81,58 @@ impl ImportArgs {
         session.print(&ImportReport { bucket: &self.bucket, totals, sha256 }, || text)?;
         totals.check()
     }
+}
 
-    fn open(&self) -> Result<File, Failure> {
-        let opened = if is_standard_stream(&self.file) {
-            io::stdin().as_fd().try_clone_to_owned().map(File::from)
-        } else {
-            File::open(&self.file)
-        };
-        let name = input_name(&self.file);
-        let file =
-            opened.map_err(|error| Failure::usage(format!("cannot read {name}: {error}")))?;
-        if file.is_terminal() {
-            return Err(Failure::usage("cannot read an archive from a terminal: name a file"));
-        }
-        Ok(file)
+pub(super) fn open_input(path: &Path) -> Result<File, Failure> {
+    let opened = if is_standard_stream(path) {
+        io::stdin().as_fd().try_clone_to_owned().map(File::from)
+    } else {
+        File::open(path)
+    };
+    let name = input_name(path);
+    let file = opened.map_err(|error| Failure::usage(format!("cannot read {name}: {error}")))?;
+    if file.is_terminal() {
+        return Err(Failure::usage("cannot read an archive from a terminal: name a file"));
     }
+    Ok(file)
+}
 
-    fn create_bucket_if_missing(&self, session: &Session, header: &Header) -> Result<(), Failure> {
-        // A user who may not describe the bucket may still write to it.
-        match session.call(&self.bucket, &GetBucket {}) {
-            Err(error) if error.no_bucket() => {}
-            _ => return Ok(()),
-        }
-        session.call(&(), &CreateBucket::new(self.bucket.clone()))?;
-        if header.versioning_enabled
-            && let Err(error) = session.call(&self.bucket, &SetVersioning { enabled: true })
-        {
-            warn(&format!("cannot enable versioning, which the exported bucket had: {error}"));
-        }
-        Ok(())
+pub(super) fn create_bucket_if_missing(
+    session: &Session,
+    bucket: &BucketName,
+    header: &Header,
+) -> Result<(), Failure> {
+    // A user who may not describe the bucket may still write to it.
+    match session.call(bucket, &GetBucket {}) {
+        Err(error) if error.no_bucket() => {}
+        _ => return Ok(()),
     }
+    session.call(&(), &CreateBucket::new(bucket.clone()))?;
+    if header.versioning_enabled
+        && let Err(error) = session.call(bucket, &SetVersioning { enabled: true })
+    {
+        warn(&format!("cannot enable versioning, which the exported bucket had: {error}"));
+    }
+    Ok(())
+}
+
+pub(super) fn report_validity(session: &Session, input: &File) -> Result<(), Failure> {
+    let manifest = verify(input)?;
+    let Manifest { objects, bytes: size, sha256 } = &manifest;
+    let (objects, size) = (count(*objects, "object"), bytes(*size));
+    session.print(&manifest, || {
+        format!("The archive is valid: {objects} ({size}).\nSHA-256 of the contents: {sha256}\n")
+    })
+}
+
+/// Verifies and rewinds an input that can be read twice.
+pub(super) fn verify_if_file(input: &mut File) -> Result<(), Failure> {
+    if input.metadata().is_ok_and(|metadata| metadata.is_file()) {
+        verify(input)
+            .map_err(|failure| Failure::failed(format!("{failure}; nothing was imported")))?;
+        input.rewind().map_err(ArchiveError::from)?;
+    }
+    Ok(())
 }
 
 fn verify(input: &File) -> Result<Manifest, Failure> {
@@ -134,7 +147,7 @@ fn verify(input: &File) -> Result<Manifest, Failure> {
     Ok(reader.manifest())
 }
 
-struct Importer<'a> {
+pub(super) struct Importer<'a> {
     s3: &'a S3Client,
     bucket: &'a BucketName,
     /// If so, it replaces the encryption that objects had, whose keys may not exist here.
@@ -142,17 +155,35 @@ struct Importer<'a> {
     transfer: &'a Transfer,
 }
 
-impl Importer<'_> {
+impl<'a> Importer<'a> {
+    pub(super) fn new(
+        session: &Session,
+        s3: &'a S3Client,
+        bucket: &'a BucketName,
+        transfer: &'a Transfer,
+    ) -> Self {
+        let has_default_encryption = session.bucket(bucket).is_ok_and(|it| it.encryption.is_some());
+        Self { s3, bucket, has_default_encryption, transfer }
+    }
+
     fn import_all(&self, reader: &mut ArchiveReader<impl Read>) -> Result<(), Failure> {
         while let Some(record) = reader.next_object()? {
-            let result = self.import(&record, reader);
-            if !matches!(result, Err(NotTransferred::Fatal(_))) {
-                // A corrupt archive is the better explanation for a rejected upload.
-                reader.skip_data()?;
-            }
-            self.transfer.record(record.key.as_str(), result)?;
+            self.import_and_count(&record, reader)?;
         }
         Ok(())
+    }
+
+    pub(super) fn import_and_count(
+        &self,
+        record: &ObjectRecord,
+        reader: &mut ArchiveReader<impl Read>,
+    ) -> Result<(), Failure> {
+        let result = self.import(record, reader);
+        if !matches!(result, Err(NotTransferred::Fatal(_))) {
+            // A corrupt archive is the better explanation for a rejected upload.
+            reader.skip_data()?;
+        }
+        self.transfer.record(record.key.as_str(), result)
     }
 
     fn import(
@@ -160,7 +191,7 @@ impl Importer<'_> {
         record: &ObjectRecord,
         reader: &mut ArchiveReader<impl Read>,
     ) -> Result<u64, NotTransferred> {
-        let ObjectRecord { key, attributes, parts, tags } = record;
+        let ObjectRecord { key, attributes, parts, tags, .. } = record;
         let overwrite = self.transfer.overwrites();
         self.check_destination(record)?;
 

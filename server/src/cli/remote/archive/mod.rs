@@ -17,6 +17,7 @@
 mod export;
 mod import;
 mod reader;
+mod repository;
 #[cfg(test)]
 mod tests;
 mod writer;
@@ -28,6 +29,8 @@ use serde::{Deserialize, Serialize};
 
 pub(super) use self::export::ExportArgs;
 pub(super) use self::import::ImportArgs;
+use self::repository::RepositoryHeader;
+pub(super) use self::repository::{RepositoryExportArgs, RepositoryImportArgs};
 use super::s3::{Attributes, Part};
 
 const FORMAT_VERSION: u32 = 1;
@@ -45,6 +48,9 @@ struct Header {
     prefix: String,
     versioning_enabled: bool,
     exported_at: Timestamp,
+    /// Set by `coffer registry export`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    repository: Option<RepositoryHeader>,
 }
 
 /// The contents of an object's `.json` entry.
@@ -57,9 +63,17 @@ struct ObjectRecord {
     parts: Vec<Part>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     tags: Vec<Tag>,
+    /// Whether it removes an earlier object of a repository's archive.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    deleted: bool,
 }
 
 impl ObjectRecord {
+    fn deletion(key: ObjectKey) -> Self {
+        let attributes = Attributes::default();
+        Self { key, attributes, parts: Vec::new(), tags: Vec::new(), deleted: true }
+    }
+
     /// Whether the parts match the ETag, have valid numbers, and add up to the object.
     fn has_consistent_parts(&self) -> bool {
         let Some((_, part_count)) = self.attributes.etag.split_once('-') else {

@@ -25,7 +25,8 @@ pub(super) const CHUNK_MAX: u64 = 1 << 20;
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ArchiveError {
     #[error(
-        "this is not an archive from `coffer bucket export`; if it is compressed, decompress it"
+        "this is not an archive from `coffer bucket export` or `coffer registry export`; if it is \
+         compressed, decompress it"
     )]
     NotAnExport,
     #[error("the archive has format version {0}, which needs a newer version of Coffer")]

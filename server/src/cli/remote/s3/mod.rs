@@ -25,7 +25,7 @@ use tokio::task::JoinHandle;
 
 pub(super) use self::error::S3Error;
 pub(super) use self::multipart::{Checksums, Part};
-pub(super) use self::objects::Attributes;
+pub(super) use self::objects::{Attributes, Listed, Revision};
 pub(super) use self::request::S3Request;
 use super::interrupt::Interrupt;
 

@@ -58,7 +58,9 @@ impl Checksums {
     /// Headers that make the server verify a body before it stores it.
     pub(crate) fn headers(&self) -> Result<HeaderMap, S3Error> {
         let pair = |(name, value): (_, &str)| Some((header_name(name), value.parse().ok()?));
-        self.iter().map(pair).collect::<Option<_>>().ok_or(S3Error::Unsendable)
+        // A request can have only one. Packages have several, and their registries read SHA-256.
+        let chosen = self.iter().min_by_key(|(name, _)| *name != "SHA256");
+        chosen.into_iter().map(pair).collect::<Option<_>>().ok_or(S3Error::Unsendable)
     }
 }
 

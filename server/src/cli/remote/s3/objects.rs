@@ -20,7 +20,7 @@ const HEADER_ESCAPES: &AsciiSet = &CONTROLS.add(b'%');
 const HEADER_BYTES_MAX: usize = 64 << 10;
 
 /// What a GET or HEAD says about an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Attributes {
     pub(crate) size: u64,
@@ -121,14 +121,34 @@ struct ListBucketResult {
 #[serde(rename_all = "PascalCase")]
 struct Contents {
     key: String,
+    #[serde(rename = "ETag")]
+    etag: String,
+    last_modified: String,
+}
+
+/// An object in a listing.
+pub(crate) struct Listed {
+    pub(crate) key: ObjectKey,
+    pub(crate) revision: Revision,
+}
+
+/// Differs between two listings if the object was rewritten.
+#[derive(PartialEq, Eq)]
+pub(crate) struct Revision {
+    etag: String,
+    last_modified: String,
 }
 
 impl Contents {
-    fn decode(self) -> Result<ObjectKey, S3Error> {
+    fn decode(self) -> Result<Listed, S3Error> {
         let encoded = self.key.replace('+', " ");
         let key = percent_decode_str(&encoded).decode_utf8().ok();
         let key = key.and_then(|key| ObjectKey::parse(&*key).ok());
-        key.ok_or(S3Error::Malformed("it lists an invalid key"))
+        let key = key.ok_or(S3Error::Malformed("it lists an invalid key"))?;
+        Ok(Listed {
+            key,
+            revision: Revision { etag: self.etag, last_modified: self.last_modified },
+        })
     }
 }
 
@@ -140,6 +160,15 @@ impl S3Client {
         bucket: &BucketName,
         prefix: &str,
     ) -> impl Iterator<Item = Result<ObjectKey, S3Error>> + Send {
+        self.list_revisions(bucket, prefix).map(|listed| Ok(listed?.key))
+    }
+
+    /// Like [`Self::list`], with the revision of each object.
+    pub(crate) fn list_revisions(
+        &self,
+        bucket: &BucketName,
+        prefix: &str,
+    ) -> impl Iterator<Item = Result<Listed, S3Error>> + Send {
         let first = S3Request::bucket(Method::GET, bucket)
             .query("list-type", "2")
             .query("encoding-type", "url")
