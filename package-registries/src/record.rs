@@ -40,9 +40,18 @@ pub(crate) struct Record {
     /// drops this field when it changes the package, which is then right.
     #[serde(default, skip_serializing_if = "crate::json::is_default")]
     pub(crate) rendered_by: u32,
+    /// Who else may publish and deprecate. Empty if it has no owners.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) collaborators: Vec<Owner>,
+    /// The user against whose package limit it counts while it has versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) creator: Option<String>,
+    /// A copy of the number of its stars, for lists and search.
+    #[serde(default, skip_serializing_if = "crate::json::is_default")]
+    pub(crate) stars: u64,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Owner {
     /// As it was when they became one. Somebody else may have it by now.
     pub(crate) name: String,
@@ -107,6 +116,10 @@ impl Record {
         self.owners.iter().map(|owner| owner.name.clone()).collect()
     }
 
+    pub(crate) fn collaborator_names(&self) -> Vec<String> {
+        self.collaborators.iter().map(|user| user.name.clone()).collect()
+    }
+
     pub(crate) fn version(&self, version: &str) -> Option<&Version> {
         self.versions.iter().find(|it| it.version == version)
     }
@@ -157,5 +170,11 @@ mod tests {
         let record: Record = serde_json::from_str(&golden).expect("read");
         assert_eq!(serde_json::to_string(&record).expect("written"), golden);
         assert_eq!(record.deleted[0].path(0), ".coffer/deleted/i/0");
+
+        let added =
+            r#""collaborators":[{"name":"root","user":null}],"creator":"anonymous","stars":2"#;
+        let golden = format!("{},{added}}}", &golden[..golden.len() - 1]);
+        let record: Record = serde_json::from_str(&golden).expect("read");
+        assert_eq!(serde_json::to_string(&record).expect("written"), golden);
     }
 }

@@ -41,12 +41,31 @@ pub struct Package {
     pub readme: String,
     /// Who alone may change it; if nobody is named, policies decide.
     pub owners: Vec<String>,
+    /// Who else may publish and deprecate its versions.
+    #[serde(default)]
+    pub collaborators: Vec<String>,
     /// Its versions, or the tags of an image; the newest first.
     pub versions: Vec<PackageVersion>,
     /// How many older ones are left out.
     pub more: usize,
     /// The policy that narrows an access key to reading and publishing this package.
     pub policy: String,
+    /// Hashes, the signer and the like of its latest version.
+    #[serde(default)]
+    pub details: Vec<PackageDetail>,
+    /// What to paste into a manifest to depend on it. The label is the manifest's file name.
+    #[serde(default)]
+    pub snippet: Option<PackageDetail>,
+}
+
+/// A value with a label.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct PackageDetail {
+    /// What it is.
+    pub label: String,
+    /// Plain text.
+    pub value: String,
 }
 
 /// A version of a package, or a tag of an image.
@@ -66,6 +85,13 @@ pub struct PackageVersion {
     pub kept_until: Option<Timestamp>,
     /// Its files. Of a tag: the manifests that it has named, the newest first.
     pub files: Vec<PackageFile>,
+    /// Its release notes, as HTML in which nothing runs or is loaded. Only the 20 newest versions
+    /// have them.
+    #[serde(default)]
+    pub notes: String,
+    /// Whether it is a draft, which only the package's publishers see.
+    #[serde(default)]
+    pub draft: bool,
 }
 
 /// A file of a version, or a manifest that a tag has named.

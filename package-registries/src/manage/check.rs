@@ -197,7 +197,8 @@ async fn is_rendered(writer: &Writer, package: &str, record: &Record) -> Result<
             return Ok(false);
         }
     }
-    Ok(writer.summary(package).await?.is_some() == has_versions)
+    // A package with only drafts has versions, but no summary.
+    Ok(writer.summary(package).await?.is_some() == format.summary(record).is_some())
 }
 
 async fn reindex(writer: &Writer, package: &str, done: &mut Checked) -> Result<(), Failure> {

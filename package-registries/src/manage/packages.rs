@@ -3,15 +3,17 @@
 use std::sync::Arc;
 
 use coffer_access::action::{self, ChangesPackages};
-use coffer_package_types::{Package, PackageFile, PackageLine, PackageVersion};
+use coffer_package_types::{Package, PackageFile, PackageLine, PackageOwners, PackageVersion};
 use coffer_types::{PackageFormat, RepositoryName, Timestamp};
 
-use super::{Caller, readme};
+use super::{Caller, release_details};
 use crate::conventions::{KEY, Place, SECRET};
 use crate::declarative::manage::{DeclarativeRepository, PackageContents};
 use crate::failure::Failure;
 use crate::oci::Image;
-use crate::record::{Summary, Version, no_package};
+use crate::package::may_publish;
+use crate::readme;
+use crate::record::{Record, Summary, Version, no_package};
 use crate::registries::Registries;
 use crate::store::{Asker, Writer};
 
@@ -93,31 +95,39 @@ impl Registries {
         }
         let package = asker.format().package(name)?;
         let reader = asker.read(Some(&package))?;
-        let record = reader.record(&package).await?.map(|(it, _)| it).unwrap_or_default();
+        let mut record = reader.record(&package).await?.map(|(it, _)| it).unwrap_or_default();
         let summary = asker.current_summary(&reader, &package).await?.unwrap_or_default();
         let (mut versions, more) = if asker.repository.format == PackageFormat::Oci {
             Image(&package).versions(&reader).await?
         } else {
-            let deleted = record.deleted.iter().map(|it| shown(&it.version, Some(it.until)));
-            (deleted.chain(record.versions.iter().map(|it| shown(it, None))).rev().collect(), 0)
+            (visible_versions(&asker, &package, &record), 0)
         };
-        if versions.is_empty() && summary.name.is_empty() && !may_be_new {
-            return Err(no_package(name));
+        if versions.is_empty() && summary.name.is_empty() {
+            if !may_be_new {
+                return Err(no_package(name));
+            }
+            // It may have drafts, which this caller must not learn about.
+            record = Record::default();
         }
         let more = more + keep_newest(&mut versions);
-        let owners = record.owner_names();
-        let name = if record.name.is_empty() { package.clone() } else { record.name };
+        let PackageOwners { owners, collaborators } = record.roles();
+        let name = if record.name.is_empty() { package.clone() } else { record.name.clone() };
         let place = Place { repository: &asker.repository, origin };
-        Ok(Package {
+        let mut shown = Package {
             install: asker.format().install(&place, &name, &summary.latest),
             name,
             description: summary.description,
             readme: readme::html(&record.readme),
             owners,
+            collaborators,
             versions,
             more,
             policy: Self::publish_policy(repository, &package),
-        })
+            details: Vec::new(),
+            snippet: None,
+        };
+        release_details::add(&mut shown, &record, asker.format(), &place, &reader).await?;
+        Ok(shown)
     }
 
     /// Yanks a version for a reason, or undoes that.
@@ -135,7 +145,7 @@ impl Registries {
             PackageFormat::Declarative => Err(Failure::invalid(
                 "a declarative repository cannot yank: delete the version, or publish a higher one",
             )),
-            _ => writer.yank((&package, version), reason).await,
+            format => writer.yank((&package, stored_version(format, version)), reason).await,
         }
     }
 
@@ -152,7 +162,7 @@ impl Registries {
         let (writer, package) = self.writer(caller, action::DeletePackage, repository, name)?;
         match writer.repository().format {
             PackageFormat::Oci => Image(&package).delete(&writer, version).await,
-            _ => writer.delete_version(&package, version).await,
+            format => writer.delete_version(&package, stored_version(format, version)).await,
         }
     }
 
@@ -169,7 +179,9 @@ impl Registries {
             PackageFormat::Declarative => Err(Failure::invalid(
                 "deletions from a declarative repository are permanent: publish the version again",
             )),
-            _ => writer.restore_version(&package, version, digest).await,
+            format => {
+                writer.restore_version(&package, stored_version(format, version), digest).await
+            }
         }
     }
 
@@ -213,6 +225,8 @@ fn declarative_package(place: &Place<'_>, contents: PackageContents) -> Package 
             by: variants[0].by.clone(),
             yanked: None,
             kept_until: None,
+            notes: String::new(),
+            draft: false,
             files,
         }
     });
@@ -223,13 +237,35 @@ fn declarative_package(place: &Place<'_>, contents: PackageContents) -> Package 
         description,
         readme: String::new(),
         owners: Vec::new(),
+        collaborators: Vec::new(),
         versions: versions.collect(),
         // Counting them would take a scan, so this is a lower bound.
         more: usize::from(more),
+        details: Vec::new(),
+        snippet: None,
     }
 }
 
-fn shown(version: &Version, kept_until: Option<Timestamp>) -> PackageVersion {
+/// A version as records spell it: the tags of Zig releases may start with `v`.
+pub(super) fn stored_version(format: PackageFormat, version: &str) -> &str {
+    version.strip_prefix(['v', 'V']).filter(|_| format == PackageFormat::Zig).unwrap_or(version)
+}
+
+/// The live and the deleted versions. Only the package's publishers see drafts.
+fn visible_versions(caller: &Asker, package: &str, record: &Record) -> Vec<PackageVersion> {
+    // Only Zig has drafts, and the details of other formats are costly to parse.
+    let is_draft = |version: &Version| {
+        caller.repository.format == PackageFormat::Zig
+            && caller.format().version_facts(version).is_hidden
+    };
+    let deleted =
+        record.deleted.iter().map(|it| shown(&it.version, Some(it.until), is_draft(&it.version)));
+    let live = record.versions.iter().map(|it| shown(it, None, is_draft(it)));
+    let sees_drafts = may_publish(caller, package, record);
+    deleted.chain(live).rev().filter(|version| sees_drafts || !version.draft).collect()
+}
+
+fn shown(version: &Version, kept_until: Option<Timestamp>, draft: bool) -> PackageVersion {
     let files = version.files.iter().map(|file| PackageFile {
         path: file.path.clone(),
         size: file.size,
@@ -242,6 +278,8 @@ fn shown(version: &Version, kept_until: Option<Timestamp>) -> PackageVersion {
         by: version.by.clone(),
         yanked: version.yanked.clone(),
         kept_until,
+        notes: String::new(),
+        draft,
         files: files.collect(),
     }
 }

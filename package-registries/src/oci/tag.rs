@@ -142,6 +142,8 @@ impl Image<'_> {
             let (version, published, by) = (tag.clone(), last.time, last.by.clone());
             let files = files.collect();
             versions.push(PackageVersion {
+                notes: String::new(),
+                draft: false,
                 version,
                 published,
                 by,

@@ -1,10 +1,12 @@
 //! One change of a package: wait for its turn, read its record, change it, and commit it with all that
 //! follows from it.
 
-use coffer_access::action;
+use coffer_package_types::PackageRole;
 use coffer_storage_engine::object::{ETag, VersionInfo};
 use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit};
 
+use super::document::{COMMENTS, STARS};
+use super::roles::{MEMBERS_MAX, not_an_owner, role_of};
 use crate::conventions::{Conventions, Rendering};
 use crate::failure::{Failure, Kind, quoted};
 use crate::json::{self, MARK};
@@ -12,8 +14,7 @@ use crate::record::{LAYOUT, Owner, RECORDS, Record, Version, no_package, no_vers
 use crate::store::{Asker, Commit, Expect, Stored, WHOLE_MAX, Writer, noted};
 use crate::text::cut;
 
-/// The most owners of a package, and the most bytes of a reason to yank.
-const OWNERS_MAX: usize = 100;
+/// The most bytes of a reason to yank.
 const REASON_MAX: usize = 1_024;
 /// The user metadata by which a reader knows, without the record, that a rendering is up to date.
 const REVISION: &str = "revision";
@@ -27,6 +28,11 @@ pub(crate) struct Edit<'w> {
     pub(crate) package: String,
     pub(crate) record: Record,
     pub(crate) commit: Commit<'w>,
+    /// The version that this change releases. The owners get mail about it.
+    pub(crate) released: Option<String>,
+    /// The caller's role before the change.
+    pub(super) role: Option<PackageRole>,
+    pub(super) had_versions: bool,
     /// The entity tag and the size of the record as it was read.
     seen: Option<(ETag, u64)>,
     _turn: (OwnedMutexGuard<()>, OwnedSemaphorePermit),
@@ -35,24 +41,36 @@ pub(crate) struct Edit<'w> {
 impl Writer {
     /// Begins to change a package, which need not exist.
     pub(crate) async fn edit(&self, package: &str) -> Result<Edit<'_>, Failure> {
+        let edit = self.edit_without_role(package).await?;
+        if edit.role.is_none() {
+            return Err(not_an_owner("change", package, &edit.record));
+        }
+        Ok(edit)
+    }
+
+    /// Like [`Self::edit`], for changes that need no role in the package, such as a star.
+    pub(crate) async fn edit_without_role(&self, package: &str) -> Result<Edit<'_>, Failure> {
         let turn = self.shared.turn(self.repository(), package).await;
         let size = self.head(&[RECORDS, package].concat()).await?.map_or(0, |info| info.size);
         let room = self.shared.room_for_record(size).await;
         let (record, tag) = self.record(package).await?.unzip();
         let record = record.unwrap_or_default();
-        if let Some(asker) = self.asker.as_ref().filter(|_| !record.owners.is_empty())
-            && !record.owners.iter().any(|owner| owner.user.as_ref() == asker.user_id())
-            && !asker.may(action::AdministerRepository, None)
-        {
-            let owners = record.owner_names().join(", ");
-            let message = format!("only its owners may change {package}: ask one of {owners}");
-            return Err(Failure::new(Kind::Denied, message));
-        }
+        let role = self.asker.as_ref().map_or(Some(PackageRole::Owner), |it| role_of(it, &record));
+        let had_versions = !record.versions.is_empty();
         let (package, seen) = (package.to_owned(), tag.map(|tag| (tag, size)));
-        Ok(Edit { package, record, commit: self.begin(), seen, _turn: (turn, room) })
+        Ok(Edit {
+            package,
+            record,
+            commit: self.begin(),
+            released: None,
+            role,
+            had_versions,
+            seen,
+            _turn: (turn, room),
+        })
     }
 
-    /// The same for one that has versions.
+    /// Begins to change a package that has versions.
     pub(crate) async fn edit_existing(&self, package: &str) -> Result<Edit<'_>, Failure> {
         let edit = self.edit(package).await?;
         if edit.record.versions.is_empty() { Err(no_package(package)) } else { Ok(edit) }
@@ -85,6 +103,11 @@ impl<'w> Edit<'w> {
         self.writer().shared.conventions(self.writer().repository().format)
     }
 
+    /// Whether the package had no record.
+    pub(super) fn is_new(&self) -> bool {
+        self.seen.is_none()
+    }
+
     pub(crate) fn version(&mut self, version: &str) -> Result<&mut Version, Failure> {
         let found = self.record.versions.iter_mut().find(|it| it.version == version);
         found.ok_or_else(|| no_version(&self.package, version))
@@ -93,6 +116,7 @@ impl<'w> Edit<'w> {
     /// Replaces the owners. Whoever names the first ones is among them, so as not to lock themselves
     /// out.
     pub(crate) fn set_owners(&mut self, mut names: Vec<String>) -> Result<(), Failure> {
+        self.require_owner("assign roles in")?;
         let (writer, old) = (self.writer(), &self.record.owners);
         let (own, account) = (writer.author(), writer.repository().owner);
         if old.is_empty() && !names.is_empty() {
@@ -100,8 +124,8 @@ impl<'w> Edit<'w> {
         }
         names.sort_unstable();
         names.dedup();
-        if names.len() > OWNERS_MAX {
-            return Err(Failure::invalid(format!("a package has at most {OWNERS_MAX} owners")));
+        if names.len() > MEMBERS_MAX {
+            return Err(Failure::invalid(format!("a package has at most {MEMBERS_MAX} owners")));
         }
         let owner = |name: String| {
             let user = match old.iter().find(|owner| owner.name == name) {
@@ -114,13 +138,17 @@ impl<'w> Edit<'w> {
             Ok(Owner { name, user })
         };
         self.record.owners = names.into_iter().map(owner).collect::<Result<_, Failure>>()?;
+        let Record { owners, collaborators, .. } = &mut self.record;
+        collaborators.retain(|user| !owners.is_empty() && !owners.contains(user));
         Ok(())
     }
 
     /// Commits the record and its renderings. `told` goes into the audit, unless it is empty.
-    pub(crate) async fn finish(self, told: &[(&str, &str)]) -> Result<(), Failure> {
+    pub(crate) async fn finish(mut self, told: &[(&str, &str)]) -> Result<(), Failure> {
         let (format, now) = (self.format(), self.writer().shared.now());
-        let Self { package, mut record, mut commit, seen, _turn: turn } = self;
+        let writer = self.writer();
+        let _creation_turn = self.track_creation().await?;
+        let Self { package, mut record, mut commit, released, seen, _turn: turn, .. } = self;
         (record.layout, record.rendered_by) = (LAYOUT, format.revision());
         // Without an entry of the audit, nothing has changed that a client would notice.
         if !told.is_empty() {
@@ -130,6 +158,12 @@ impl<'w> Edit<'w> {
         let (path, expect) = ([RECORDS, &package].concat(), Expect::seen(tag));
         if record.versions.is_empty() && record.deleted.is_empty() {
             commit.delete_if(&path, expect)?;
+            // A later package of the same name must not inherit these.
+            for path in [COMMENTS, STARS].map(|prefix| [prefix, &package].concat()) {
+                if writer.has(&path).await? {
+                    commit.delete(&path)?;
+                }
+            }
         } else {
             let bytes = json::bytes(&record);
             check_size(bytes.len() as u64, size.unwrap_or(0), told)?;
@@ -154,6 +188,13 @@ impl<'w> Edit<'w> {
         let summary = format.summary(&record);
         let finished = commit.finish_with((&package, summary), told).await;
         drop(turn);
+        if finished.is_ok()
+            && let Some(version) = released.and_then(|version| record.version(&version))
+            && !format.version_facts(version).is_hidden
+        {
+            let owners: Vec<_> = record.owners.iter().filter_map(|it| it.user.clone()).collect();
+            crate::mail::published(writer, &package, &version.version, &owners);
+        }
         finished
     }
 }

@@ -3,9 +3,19 @@
 //! The record holds what is true. What clients read is rendered from it, in the same commit as the
 //! record and the artifacts.
 
+mod creation;
+mod document;
 mod edit;
+pub(crate) mod namespace;
 mod publish;
+mod roles;
 mod trash;
 
+#[cfg(test)]
+pub(crate) use self::document::assert_golden;
+pub(crate) use self::document::{COMMENTS, Document, STARS};
 pub(crate) use self::edit::{Edit, is_current};
-pub(crate) use self::publish::{DESCRIPTION_MAX, Publication, Published, README_MAX, exists};
+pub(crate) use self::publish::{
+    DESCRIPTION_MAX, NewFile, Publication, Published, README_MAX, exists,
+};
+pub(crate) use self::roles::{is_administrator, is_among, may_publish, member_id, set_role};

@@ -22,7 +22,7 @@ pub(crate) const README_MAX: usize = 64 << 10;
 
 /// A file that was received.
 pub(crate) struct NewFile {
-    path: String,
+    pub(crate) path: String,
     content_type: String,
     body: Staged,
     pub(crate) digest: Digest,
@@ -82,6 +82,7 @@ impl Edit<'_> {
         }
         let (by, now) = (writer.author(), writer.shared.now());
         if old.is_none() {
+            self.released = Some(version.clone());
             let (version, files) = (version.clone(), Vec::new());
             let new = Version { version, published: now, by, yanked: None, details: None, files };
             self.record.versions.push(new);

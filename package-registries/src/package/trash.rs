@@ -14,6 +14,7 @@ impl Edit<'_> {
         version: &str,
         which: impl Fn(&File) -> bool,
     ) -> Result<(), Failure> {
+        self.require_owner("delete versions of")?;
         let (writer, live) = (self.writer(), self.version(version)?);
         let (doomed, kept): (Vec<_>, _) =
             std::mem::take(&mut live.files).into_iter().partition(which);
@@ -48,6 +49,7 @@ impl Edit<'_> {
 
     /// Brings back what was last deleted of a version, of those with a file of this digest.
     async fn restore(&mut self, version: &str, digest: Option<&str>) -> Result<(), Failure> {
+        self.require_owner("restore versions of")?;
         let is_meant = |file: &File| digest.is_none_or(|it| it == file.digest().to_string());
         let mut deleted = self.record.deleted.iter().map(|it| &it.version);
         let at = deleted.rposition(|it| it.version == version && it.files.iter().any(is_meant));
@@ -97,6 +99,17 @@ impl Writer {
         let mut edit = self.edit_existing(package).await?;
         edit.delete(version, |_| true).await?;
         edit.finish(&[("deleted", version)]).await
+    }
+
+    /// Deletes all versions in one commit, and returns them.
+    pub(crate) async fn delete_package(&self, package: &str) -> Result<Vec<String>, Failure> {
+        let mut edit = self.edit_existing(package).await?;
+        let versions: Vec<_> = edit.record.versions.iter().map(|it| it.version.clone()).collect();
+        for version in &versions {
+            edit.delete(version, |_| true).await?;
+        }
+        edit.finish(&[("deleted", "all versions")]).await?;
+        Ok(versions)
     }
 
     pub(crate) async fn restore_version(

@@ -1,34 +1,17 @@
 //! The commands about packages.
 
-use coffer_mgmt_api::{DeletePackage, GetPackage, ListPackages, RestorePackage, YankPackage};
-use coffer_package_types::{Package, PackageLine};
+use coffer_mgmt_api::{DeletePackage, GetPackage, ListDependents, RestorePackage, YankPackage};
+use coffer_package_types::Package;
 use coffer_types::{PackageFormat, RepositoryName};
 
 use super::{RegistryArgs, VersionArgs, one_line};
-use crate::cli::table::table;
+use crate::cli::output;
+use crate::cli::table::{joined, table};
 use crate::failure::Failure;
 
 use crate::units::{bytes, date_time};
 
 impl RegistryArgs {
-    pub(super) fn search(
-        &self,
-        text: &str,
-        repository: Option<RepositoryName>,
-    ) -> Result<(), Failure> {
-        let found = self.call(&(), &ListPackages { text: text.to_owned(), repository })?;
-        let row = |PackageLine { repository, name, latest, description }: &PackageLine| {
-            [repository.as_str(), name, latest, description].map(one_line)
-        };
-        let header = ["REPOSITORY", "NAME", "LATEST", "DESCRIPTION"];
-        let end = match (found.more, found.packages.is_empty()) {
-            (true, _) => "More packages match: narrow the search.\n",
-            (false, true) => "No packages found.\n",
-            (false, false) => "",
-        };
-        self.print(&found, || table(header, found.packages.iter().map(row)) + end)
-    }
-
     pub(super) fn package(&self, repository: &RepositoryName, name: &str) -> Result<(), Failure> {
         if self.is_declarative(repository) {
             return self.show_artifacts(repository, name);
@@ -46,7 +29,17 @@ impl RegistryArgs {
 
     pub(super) fn remove(&self, args: &VersionArgs) -> Result<(), Failure> {
         let (name, version) = (args.package.clone(), args.version.clone());
+        let request = ListDependents { name: name.clone(), version: Some(version.clone()) };
+        // A caller who may delete but not read gets no warning.
+        let dependents = self.call(&args.name, &request).ok().filter(|found| found.total > 0);
         self.call(&args.name, &DeletePackage { name, version })?;
+        if let Some(found) = dependents {
+            let names = joined(found.hits.iter().map(|hit| &hit.name));
+            let total = found.total;
+            output::warn(&format!(
+                "other packages may need this version ({total} in all): {names}"
+            ));
+        }
         if self.is_declarative(&args.name) {
             return self.is(args, "deleted permanently");
         }
@@ -79,10 +72,15 @@ fn shown(package: &Package) -> String {
     if !package.owners.is_empty() {
         lines.push(format!("owners: {}", package.owners.join(", ")));
     }
+    if !package.collaborators.is_empty() {
+        lines.push(format!("collaborators: {}", package.collaborators.join(", ")));
+    }
+    lines.extend(package.details.iter().map(|it| format!("{}: {}", it.label, it.value)));
     for version in &package.versions {
         let state = match (version.kept_until, &version.yanked) {
             (Some(until), _) => format!("  deleted, kept until {}", date_time(until)),
             (None, Some(reason)) => format!("  yanked {reason}"),
+            (None, None) if version.draft => "  draft".to_owned(),
             (None, None) => String::new(),
         };
         let (published, by) = (date_time(version.published), &version.by);

@@ -1,0 +1,47 @@
+//! Adds what a format knows about its releases to a package of the management API.
+
+use coffer_package_types::{Package, PackageDetail};
+use coffer_types::PackageFormat;
+
+use crate::community::Keyring;
+use crate::conventions::{Conventions, Place};
+use crate::facts::Detail;
+use crate::failure::Failure;
+use crate::readme;
+use crate::record::Record;
+use crate::store::Reader;
+use crate::zig::release::Release;
+
+/// Notes can be long, so only this many versions get them.
+const NOTES_MAX: usize = 20;
+
+/// Fills in the notes of the newest versions, and the details and snippet of the latest.
+pub(super) async fn add(
+    package: &mut Package,
+    record: &Record,
+    format: &dyn Conventions,
+    place: &Place<'_>,
+    reader: &Reader,
+) -> Result<(), Failure> {
+    for shown in package.versions.iter_mut().filter(|it| it.kept_until.is_none()).take(NOTES_MAX) {
+        if let Some(version) = record.version(&shown.version) {
+            shown.notes = readme::html(&format.version_facts(version).notes);
+        }
+    }
+    let Some(latest) = format.latest(record) else { return Ok(()) };
+    let mut details = format.version_facts(latest).details;
+    if place.repository.format == PackageFormat::Zig
+        && let Some(signer) = Release::of(latest).signer
+    {
+        let value = match Keyring::load(reader).await?.get(&signer.fingerprint) {
+            None => "Unknown key".to_owned(),
+            Some(key) if key.label.is_empty() => "Trusted key".to_owned(),
+            Some(key) => format!("Trusted key: {}", key.label),
+        };
+        details.push(Detail { label: "Trust", value });
+    }
+    let view = |Detail { label, value }| PackageDetail { label: label.to_owned(), value };
+    package.details = details.into_iter().map(view).collect();
+    package.snippet = format.snippet(place, record, latest).map(view);
+    Ok(())
+}

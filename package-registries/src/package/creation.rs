@@ -1,0 +1,56 @@
+//! What happens when a Zig package gets its first version or loses its last: its first owners, and
+//! the package limit.
+//!
+//! Each user's counter changes in the same commit as the record, so the limit is exact. It is kept
+//! without a limit too, because one can be set later.
+
+use coffer_types::PackageFormat;
+use tokio::sync::MutexGuard;
+
+use super::roles::{ACCOUNT, ANONYMOUS, member_id};
+use super::{Document, Edit, namespace};
+use crate::failure::{Failure, Kind};
+
+const COUNTERS: &str = ".coffer/community/package-counts/";
+
+impl<'w> Edit<'w> {
+    /// Adds these changes to the commit. The returned turn must be held until it is done.
+    pub(super) async fn track_creation(&mut self) -> Result<Option<MutexGuard<'w, ()>>, Failure> {
+        let writer = self.writer();
+        let has_versions = !self.record.versions.is_empty();
+        if writer.repository().format != PackageFormat::Zig || has_versions == self.had_versions {
+            return Ok(None);
+        }
+        let namespace = self.package.split('/').next().unwrap_or_default();
+        let creator = writer.asker.as_ref().filter(|_| self.is_new());
+        if let Some(caller) = creator {
+            let id = member_id(caller).unwrap_or(ANONYMOUS);
+            self.record.creator = (id != ACCOUNT).then(|| id.to_owned());
+        }
+        let mut turn = None;
+        if self.record.creator.is_some() || !namespace::is_claimed(writer, namespace).await? {
+            turn = Some(writer.shared.creation_turn(writer.repository()).await);
+        }
+        if let Some(caller) = creator {
+            self.record.owners = namespace::admit(caller, &mut self.commit, namespace).await?;
+        }
+        self.count_package(has_versions).await?;
+        Ok(turn)
+    }
+
+    async fn count_package(&mut self, is_added: bool) -> Result<(), Failure> {
+        let writer = self.writer();
+        let Some(creator) = &self.record.creator else { return Ok(()) };
+        let mut count = Document::<u64>::load(writer, [COUNTERS, creator].concat()).await?;
+        let limit = u64::from(writer.repository().terms.settings.package_limit);
+        if is_added && limit > 0 && count.data >= limit {
+            let message = format!(
+                "the limit of {limit} packages per user is reached: delete a package, or ask an \
+                 administrator to raise --package-limit"
+            );
+            return Err(Failure::new(Kind::Denied, message));
+        }
+        count.data = count.data.saturating_add_signed(if is_added { 1 } else { -1 });
+        count.save(&mut self.commit).await
+    }
+}

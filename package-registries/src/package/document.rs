@@ -1,0 +1,62 @@
+//! Small JSON objects beside the records, which change only if they are still as they were read.
+//!
+//! Each is `{"layout": 1, "data": ...}`. A missing object reads as the default value, and the
+//! default value is stored by deleting the object.
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::failure::Failure;
+use crate::json;
+use crate::store::{Commit, Expect, Reader, Stored, foreign};
+
+/// Followed by the name of a package. These documents are deleted with its record.
+pub(crate) const COMMENTS: &str = ".coffer/community/comments/";
+pub(crate) const STARS: &str = ".coffer/community/stars/";
+const LAYOUT: u32 = 1;
+
+#[derive(Serialize, Deserialize)]
+struct Envelope<T> {
+    layout: u32,
+    data: T,
+}
+
+pub(crate) struct Document<T> {
+    pub(crate) data: T,
+    path: String,
+    expect: Expect,
+}
+
+impl<T: Default + PartialEq + Serialize + DeserializeOwned> Document<T> {
+    pub(crate) async fn load(reader: &Reader, path: String) -> Result<Self, Failure> {
+        match reader.json::<Envelope<T>>(&path).await? {
+            Some((stored, _)) if stored.layout > LAYOUT => Err(foreign(&path)),
+            Some((stored, etag)) => Ok(Self { data: stored.data, path, expect: Expect::Tag(etag) }),
+            None => Ok(Self { data: T::default(), path, expect: Expect::Nothing }),
+        }
+    }
+
+    pub(crate) async fn save(&self, commit: &mut Commit<'_>) -> Result<(), Failure> {
+        if !json::is_default(&self.data) {
+            let bytes = json::bytes(&Envelope { layout: LAYOUT, data: &self.data });
+            commit.put_bytes(Stored::json(&self.path).expecting(self.expect.clone()), bytes).await
+        } else if matches!(self.expect, Expect::Nothing) {
+            self.require_unchanged(commit)
+        } else {
+            commit.delete_if(&self.path, self.expect.clone())
+        }
+    }
+
+    /// For a commit whose permission depends on this document.
+    pub(crate) fn require_unchanged(&self, commit: &mut Commit<'_>) -> Result<(), Failure> {
+        commit.require(&self.path, self.expect.clone())
+    }
+}
+
+/// Asserts that stored data is read, and written back the same.
+#[cfg(test)]
+pub(crate) fn assert_golden<T: Serialize + DeserializeOwned>(data: &str) {
+    let golden = format!(r#"{{"layout":1,"data":{data}}}"#);
+    let stored: Envelope<T> = serde_json::from_str(&golden).expect("readable");
+    assert_eq!(serde_json::to_string(&stored).expect("writable"), golden);
+}

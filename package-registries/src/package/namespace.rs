@@ -1,0 +1,122 @@
+//! Namespaces: who may create Zig packages under the `owner` of `owner/repo`.
+//!
+//! The first package claims a namespace, for the user of that name if there is one. The claim
+//! outlives its packages and users, so that nobody else can publish under a known name.
+
+use coffer_access::action;
+use coffer_package_types::Namespace;
+
+use super::Document;
+use super::roles::{ANONYMOUS, add_user, is_administrator, is_among, member_id, remove_user};
+use crate::failure::{Failure, Kind, quoted};
+use crate::record::Owner;
+use crate::store::{Asker, Commit, Reader};
+
+const NAMESPACES: &str = ".coffer/community/namespaces/";
+
+struct Claim<'a> {
+    name: &'a str,
+    members: Document<Vec<Owner>>,
+    is_stored: bool,
+}
+
+impl<'a> Claim<'a> {
+    async fn load(caller: &Asker, reader: &Reader, name: &'a str) -> Result<Self, Failure> {
+        let mut members = Document::<Vec<Owner>>::load(reader, [NAMESPACES, name].concat()).await?;
+        let is_stored = !members.data.is_empty();
+        if !is_stored {
+            members.data.extend(Owner::find(caller, name));
+        }
+        Ok(Self { name, members, is_stored })
+    }
+
+    fn require_member(&self, caller: &Asker) -> Result<(), Failure> {
+        if is_among(caller, &self.members.data) || is_administrator(caller) {
+            return Ok(());
+        }
+        let message = format!(
+            "you are not a member of the namespace {}: use your own name, or ask a member or an \
+             administrator to add you",
+            self.name
+        );
+        Err(Failure::new(Kind::Denied, message))
+    }
+
+    fn view(&self) -> Namespace {
+        let members = self.members.data.iter().map(|member| member.name.clone()).collect();
+        Namespace { name: self.name.to_owned(), members }
+    }
+}
+
+pub(super) async fn is_claimed(reader: &Reader, name: &str) -> Result<bool, Failure> {
+    reader.has(&[NAMESPACES, name].concat()).await
+}
+
+/// Checks that the caller may create a package in a namespace, and claims it if it is free. Returns
+/// the first owners of the package.
+pub(super) async fn admit(
+    caller: &Asker,
+    commit: &mut Commit<'_>,
+    name: &str,
+) -> Result<Vec<Owner>, Failure> {
+    let mut claim = Claim::load(caller, commit.writer, name).await?;
+    let mut owners: Vec<_> = member_id(caller).map(|_| Owner::of(caller)).into_iter().collect();
+    if claim.members.data.is_empty() {
+        // An anonymous caller cannot be recognized again, and so claims nothing.
+        if owners.is_empty() || name == ANONYMOUS {
+            claim.members.require_unchanged(commit)?;
+            return Ok(owners);
+        }
+        if !caller.is_guest() {
+            claim.members.data.push(Owner::of(caller));
+        }
+    }
+    claim.require_member(caller)?;
+    if claim.is_stored {
+        claim.members.require_unchanged(commit)?;
+    } else {
+        claim.members.save(commit).await?;
+    }
+    // A user also owns what others create under their name.
+    let namesake = claim.members.data.into_iter().find(|it| it.name.eq_ignore_ascii_case(name));
+    owners.extend(namesake.filter(|it| it.user.as_ref() != caller.user_id()));
+    owners.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(owners)
+}
+
+/// The members of a namespace. `name` must be canonical.
+pub(crate) async fn get(caller: &Asker, name: &str) -> Result<Namespace, Failure> {
+    // The response shows which users exist, which a public repository does not reveal.
+    caller.require_owner_account()?;
+    let reader = caller.read(Some(&format!("{name}/*")))?;
+    Ok(Claim::load(caller, &reader, name).await?.view())
+}
+
+/// Adds or removes a member. `name` must be canonical.
+pub(crate) async fn set_member(
+    caller: &Asker,
+    name: &str,
+    user: &str,
+    is_member: bool,
+) -> Result<Namespace, Failure> {
+    // A token for one package must not hand out the whole namespace.
+    let writer = caller.write(action::PublishPackage, Some(&format!("{name}/*")))?;
+    let _turn = caller.shared.creation_turn(&caller.repository).await;
+    let mut claim = Claim::load(caller, &writer, name).await?;
+    claim.require_member(caller)?;
+    let members = &mut claim.members.data;
+    if is_member {
+        add_user(caller, members, user)?;
+    } else if !remove_user(members, user) {
+        return Err(Failure::not_found(format!("{} is not a member of {name}", quoted(user))));
+    }
+    if members.is_empty() && (!is_administrator(caller) || Owner::find(caller, name).is_some()) {
+        let message = format!("the namespace {name} would have no member: add another one first");
+        return Err(Failure::new(Kind::Conflict, message));
+    }
+    let mut commit = writer.begin();
+    claim.members.save(&mut commit).await?;
+    let change = if is_member { "added" } else { "removed" };
+    commit.finish(&[("namespace", name), (change, user)]).await?;
+    Ok(claim.view())
+}

@@ -1,0 +1,100 @@
+//! `coffer registry comment` and `star`.
+
+use clap::Subcommand;
+use coffer_mgmt_api::{DeleteComment, EditComment, GetStars, ListComments, PostComment, SetStar};
+
+use super::{PackageArgs, RegistryArgs, one_line};
+use crate::cli::table::{details, optional, table, yes_or_no};
+use crate::failure::Failure;
+use crate::units::date_time;
+
+#[derive(Subcommand)]
+pub(super) enum CommentCommand {
+    /// List the comments on a package
+    List(PackageArgs),
+    /// Post a comment
+    Add {
+        #[command(flatten)]
+        target: PackageArgs,
+        /// Plain text of up to 2,000 characters
+        text: String,
+        /// Comment to reply to
+        #[arg(long, value_name = "ID")]
+        reply_to: Option<u64>,
+    },
+    /// Edit one of your comments
+    Edit {
+        #[command(flatten)]
+        target: PackageArgs,
+        /// Comment number
+        id: u64,
+        /// New text
+        text: String,
+    },
+    /// Delete a comment
+    Delete {
+        #[command(flatten)]
+        target: PackageArgs,
+        /// Comment number
+        id: u64,
+    },
+}
+
+#[derive(Subcommand)]
+pub(super) enum StarCommand {
+    /// Show the stars of a package
+    Show(PackageArgs),
+    /// Star a package
+    Add(PackageArgs),
+    /// Remove your star
+    Remove(PackageArgs),
+}
+
+impl RegistryArgs {
+    pub(super) fn comment(&self, command: &CommentCommand) -> Result<(), Failure> {
+        match command {
+            CommentCommand::List(PackageArgs { name, package }) => {
+                let all = self.call(name, &ListComments { name: package.clone() })?;
+                let rows = all.comments.iter().map(|comment| {
+                    [
+                        comment.id.to_string(),
+                        optional(comment.parent),
+                        date_time(comment.created),
+                        one_line(&comment.author),
+                        one_line(&comment.text),
+                    ]
+                });
+                self.print(&all, || table(["ID", "REPLY TO", "POSTED", "AUTHOR", "TEXT"], rows))
+            }
+            CommentCommand::Add { target: PackageArgs { name, package }, text, reply_to } => {
+                let request =
+                    PostComment { name: package.clone(), text: text.clone(), parent: *reply_to };
+                let comment = self.call(name, &request)?;
+                self.print(&comment, || format!("Posted comment {}.\n", comment.id))
+            }
+            CommentCommand::Edit { target: PackageArgs { name, package }, id, text } => {
+                let request = EditComment { name: package.clone(), id: *id, text: text.clone() };
+                self.print(&self.call(name, &request)?, || format!("Edited comment {id}.\n"))
+            }
+            CommentCommand::Delete { target: PackageArgs { name, package }, id } => {
+                self.call(name, &DeleteComment { name: package.clone(), id: *id })?;
+                self.done(&format!("Deleted comment {id}."))
+            }
+        }
+    }
+
+    pub(super) fn star(&self, command: &StarCommand) -> Result<(), Failure> {
+        let set = |PackageArgs { name, package }: &PackageArgs, starred| {
+            self.call(name, &SetStar { name: package.clone(), starred })
+        };
+        let stars = match command {
+            StarCommand::Show(PackageArgs { name, package }) => {
+                self.call(name, &GetStars { name: package.clone() })?
+            }
+            StarCommand::Add(package) => set(package, true)?,
+            StarCommand::Remove(package) => set(package, false)?,
+        };
+        let fields = [("Stars", stars.count.to_string()), ("Starred", yes_or_no(stars.starred))];
+        self.print(&stars, || details(fields))
+    }
+}
