@@ -12,6 +12,7 @@ mod explain;
 mod extras;
 mod facts;
 mod grants;
+mod guests;
 mod headers;
 mod key_values;
 mod missing;
@@ -374,6 +375,9 @@ impl Access {
             None if own.is_err() || principal.is_account() => return own,
             Some(rules) if own.is_err() && !rules.reaches_outsiders() => return own,
             _ => {}
+        }
+        if rules.is_some() {
+            guests::confine(directory, principal, action, resource, facts)?;
         }
         let decision = Decision::new(directory, principal, resource, rules);
         match decision.verdict(action, resource, facts) {

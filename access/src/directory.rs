@@ -23,7 +23,9 @@ use crate::cors::Cors;
 use crate::deployment::Deployment;
 use crate::documents::DocumentStore;
 use crate::grant::{self, Grant};
-use crate::identity::{Group, NamedPolicy, Session, UnusedLink, User, Who};
+use crate::identity::{
+    EmailStatus, Group, NamedPolicy, Registration, Session, UnusedLink, User, Who,
+};
 use crate::lookup::Lookup;
 use crate::record::{
     self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, CONNECTIONS, DELETED_DEFAULT, GROUP, LINK, OWNERSHIP,
@@ -290,8 +292,36 @@ impl Directory {
     /// Finds out again what counts for each user. Every change of a user, a group or a policy needs
     /// it.
     pub(crate) fn grant(&mut self) {
-        let of = |(id, user): (&UserId, &Arc<User>)| (id.clone(), self.grants_of(user));
-        self.grants = Arc::new(self.users.iter().map(of).collect());
+        let mut by_repository = BTreeMap::new();
+        let mut all = BTreeMap::new();
+        for (id, user) in &*self.users {
+            let mut grants = self.grants_of(user);
+            if let Some(Repository { name, .. }) = self.registered_at(user) {
+                let implicit =
+                    by_repository.entry(name).or_insert_with(|| Grant::of_registration(name));
+                grants = grants.iter().chain([&*implicit]).cloned().collect();
+            }
+            all.insert(id.clone(), grants);
+        }
+        self.grants = Arc::new(all);
+    }
+
+    /// The repository at which a user has completed a registration, if it still exists.
+    fn registered_at(&self, user: &User) -> Option<&Repository> {
+        let registration = user.registration.as_ref()?;
+        let repository = self.repositories.by_name.get(registration.repository.as_str())?;
+        (registration.status != EmailStatus::Pending && registration.is_at(repository))
+            .then_some(&**repository)
+    }
+
+    /// The registration of the caller's user.
+    pub(crate) fn registration_of(&self, principal: &Principal) -> Option<&Registration> {
+        let id = match principal {
+            Principal::Anonymous => return None,
+            Principal::User(user) => &user.id,
+            Principal::Holder(key) => key.user.as_ref()?,
+        };
+        self.users.get(id)?.registration.as_ref()
     }
 
     /// The policies that count for a user.

@@ -3,7 +3,7 @@
 use std::borrow::Borrow;
 use std::sync::{Arc, LazyLock};
 
-use coffer_types::{GroupName, PolicyName};
+use coffer_types::{GroupName, PolicyName, RepositoryName};
 
 use crate::policy::{Policy, WrittenPolicy, ready};
 
@@ -18,6 +18,13 @@ pub struct Grant {
 }
 
 impl Grant {
+    /// What users get by registering at a repository. The owners of each package narrow it.
+    pub(crate) fn of_registration(repository: &RepositoryName) -> Self {
+        let policy = PolicyName::parse(&format!("registered-at-{repository}"))
+            .expect("policy names allow more than repository names");
+        Self { policy, group: None, written: publisher_policy(repository) }
+    }
+
     /// The policy document.
     pub fn text(&self) -> &str {
         self.written.text()
@@ -46,6 +53,22 @@ pub(crate) static LOST: LazyLock<Arc<WrittenPolicy>> = LazyLock::new(|| {
         {"Sid": "ThisPolicyWasLost", "Effect": "Deny", "Action": "*", "Resource": "*"}}"#;
     Arc::new(WrittenPolicy::parse(text).expect("it is valid"))
 });
+
+/// Allows everything with the packages of a repository, but not its administration.
+pub fn publisher_policy(repository: &RepositoryName) -> Arc<WrittenPolicy> {
+    let actions = [
+        "coffer:ReadPackage",
+        "coffer:PublishPackage",
+        "coffer:DeletePackage",
+        "coffer:DiscussPackage",
+    ];
+    let text = serde_json::json!({"Version": "2012-10-17", "Statement": [{
+        "Effect": "Allow",
+        "Action": actions,
+        "Resource": format!("arn:aws:coffer:::{repository}/*"),
+    }]});
+    Arc::new(WrittenPolicy::parse(&format!("{text:#}")).expect("names need no escaping"))
+}
 
 /// The ready policy of this name.
 pub(crate) fn ready(name: &PolicyName) -> Option<&'static Arc<WrittenPolicy>> {

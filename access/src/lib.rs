@@ -45,6 +45,7 @@ mod policy_warnings;
 mod principal;
 mod record;
 mod repository;
+mod repository_settings;
 mod resource;
 mod rules;
 mod secret;
@@ -71,23 +72,25 @@ pub use directory::Access;
 pub use documents::DocumentStore;
 pub use ensure::{BootstrapAccount, EnsuredKey, KeyChange, ROOT_NAME};
 pub use entry::{Actor, Entry, Properties};
-pub use grant::Grant;
+pub use grant::{Grant, publisher_policy};
 pub use identity::{
-    Attached, Group, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf, PolicyOf,
-    PolicyVersion, Server, SessionOf, User, UserOf,
+    Attached, EmailStatus, Group, GroupOf, KeyOf, ListKeys, ListUsers, NewKey, NewUser, PeopleOf,
+    PolicyOf, PolicyVersion, Registration, Server, SessionOf, User, UserOf,
 };
 pub use lookup::Lookup;
 pub use lost_key::{Forgotten, forget_secrets};
 pub use new_bucket::NewBucket;
 pub use pace::one_by_one;
 pub use people::{
-    BucketAccess, CreatedUser, Export, KeyInfo, KeyPermissions, Link, Missing, People, PeopleError,
-    PolicyInfo, RefusedPassword, RepositoryError, Rotation, RulesError, SeenPolicy, SessionInfo,
-    SignInError, SignedIn, UserChange, UserInfo, Visit,
+    Applicant, BucketAccess, CreatedUser, Export, IssuedCode, KeyInfo, KeyPermissions, Link,
+    Missing, People, PeopleError, PolicyInfo, RefusedPassword, Registered, RegistrationError,
+    RepositoryError, Rotation, RulesError, SeenPolicy, SessionInfo, SignInError, SignedIn,
+    UserChange, UserInfo, Visit, network,
 };
 pub use principal::Principal;
 pub use record::RecordError;
 pub use repository::{PackageOf, Repository, RepositoryTerms};
+pub use repository_settings::{RateLimits, RepositorySettings, Signatures};
 pub use resource::{Details, Identity, ObjectsOf, Requested, Resource, Subject};
 pub use rules::{BucketPolicy, BucketRules, PublicAccessBlock};
 pub use secret::Secret;

@@ -8,6 +8,7 @@ use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timesta
 use serde::{Deserialize, Serialize};
 
 use crate::entry::{Properties, properties};
+use crate::repository_settings::RepositorySettings;
 
 /// A repository. The order of its fields is on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,6 +40,8 @@ pub struct RepositoryTerms {
     pub largest_file: u64,
     /// Host names at whose root it answers, in lower case.
     pub hosts: Vec<String>,
+    /// Its presentation, publishing rules and limits.
+    pub settings: RepositorySettings,
 }
 
 /// A package, or a repository as a whole.
@@ -51,6 +54,12 @@ pub struct PackageOf {
 }
 
 impl Repository {
+    /// The name to show to visitors.
+    pub fn title(&self) -> &str {
+        let title = &self.terms.settings.title;
+        if title.is_empty() { self.name.as_str() } else { title }
+    }
+
     /// Whether some keys with this prefix would be among its own.
     pub(crate) fn overlaps(&self, bucket: &BucketName, prefix: &str) -> bool {
         self.bucket == *bucket
@@ -64,14 +73,16 @@ impl Repository {
 
     /// What the audit says about it.
     pub(crate) fn properties(&self) -> Properties {
-        properties([
+        let mut all = properties([
             ("format", self.format.to_string()),
             ("objects", format!("{}/{}", self.bucket, self.prefix)),
             ("public", self.terms.is_public.to_string()),
             ("replace", self.terms.may_replace.to_string()),
             ("largest file", self.terms.largest_file.to_string()),
             ("hosts", self.terms.hosts.join(", ")),
-        ])
+        ]);
+        all.extend(self.terms.settings.changed_properties(self.format));
+        all
     }
 }
 

@@ -95,6 +95,8 @@ actions! {
     // Also needed to yank and to restore a version, and to change tags and owners.
     PublishPackage(Package): "coffer:PublishPackage";
     DeletePackage(Package): "coffer:DeletePackage";
+    // Comments, stars, proposals and votes.
+    DiscussPackage(Package): "coffer:DiscussPackage";
     AdministerRepository(Package): "coffer:AdministerRepository";
     // Reads the state of the server as a whole.
     GetOverview(Service): "coffer:GetOverview";
@@ -167,10 +169,11 @@ actions! {
 }
 
 /// The names of the actions on a [`Package`].
-pub const ON_PACKAGES: [&str; 4] = [
+pub const ON_PACKAGES: [&str; 5] = [
     "coffer:ReadPackage",
     "coffer:PublishPackage",
     "coffer:DeletePackage",
+    "coffer:DiscussPackage",
     "coffer:AdministerRepository",
 ];
 
@@ -179,6 +182,7 @@ pub trait ChangesPackages: Action<Of = Package> {}
 
 impl ChangesPackages for PublishPackage {}
 impl ChangesPackages for DeletePackage {}
+impl ChangesPackages for DiscussPackage {}
 impl ChangesPackages for AdministerRepository {}
 
 #[cfg(test)]

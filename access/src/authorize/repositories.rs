@@ -13,7 +13,7 @@ use crate::action::{self, Action};
 use crate::client::Sent;
 use crate::directory::{Access, Directory};
 use crate::identity::{KeyOf, Who};
-use crate::policy::{Extent, Verdict};
+use crate::policy::Verdict;
 use crate::principal::Principal;
 use crate::repository::{PackageOf, Repository};
 use crate::resource::{Details, Resource, Subject};
@@ -96,12 +96,16 @@ impl Access {
         (sent, headers): (&Sent, &dyn Headers),
         repository: &Repository,
     ) -> bool {
+        self.may_on_every_package(principal, (sent, headers), action::ReadPackage, repository)
+    }
+
+    /// Whether the repository is public and no policy can keep the caller from one of its packages.
+    pub fn is_fully_public_for(&self, principal: &Principal, repository: &Repository) -> bool {
         let (directory, resource) = (self.glance(), Resource::Package(repository, None));
         let decision = Decision::new(&directory, principal, resource, None);
-        let (read, facts) =
-            (action::ReadPackage.name(), Facts::new(sent, headers, Details::default()));
-        of_owner(principal, resource).is_ok()
-            && decision.allows_packages(read, repository, Extent::Every, &facts)
+        repository.terms.is_public
+            && directory.is_open(repository.owner)
+            && !decision.may_deny(&[action::ReadPackage.name()])
     }
 
     /// Refuses a put whose key has come to belong to a repository since it was allowed.
@@ -177,6 +181,7 @@ impl Access {
         (sent, headers): (&Sent, &dyn Headers),
     ) -> Result<(), Denied> {
         let who = match principal {
+            Principal::Anonymous if self.accepts_anonymous(action, of) => return Ok(()),
             Principal::Anonymous => return Err(Denied::Anonymous),
             Principal::Holder(key) => Who::Key(key.id),
             Principal::User(user) => Who::User(user.id.clone()),

@@ -49,6 +49,7 @@ fn anna(access: &Access, account: Arc<Account>) -> Arc<User> {
         groups: Vec::new(),
         password: None,
         used: crate::account::LastUse::default(),
+        registration: None,
     });
     access.change(|directory| {
         let accounts = Arc::make_mut(&mut directory.accounts);

@@ -7,6 +7,7 @@ mod group;
 mod inputs;
 mod link;
 mod policy;
+mod registration;
 mod session;
 mod user;
 
@@ -18,5 +19,7 @@ pub use self::inputs::{
 pub(crate) use self::link::UnusedLink;
 pub(crate) use self::policy::NamedPolicy;
 pub use self::policy::PolicyVersion;
+pub(crate) use self::registration::{CodePurpose, MailedCode};
+pub use self::registration::{EmailStatus, Registration};
 pub(crate) use self::session::{STAY, Session, Who};
 pub use self::user::User;

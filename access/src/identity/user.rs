@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use coffer_types::{GroupName, PolicyName, Timestamp, UserId, UserName};
 
+use super::Registration;
 use crate::account::{Account, LastUse};
 use crate::secret::Secret;
 
@@ -30,9 +31,16 @@ pub struct User {
     pub(crate) password: Option<Secret>,
     /// When the user last signed in or used a session.
     pub(crate) used: LastUse,
+    /// `None` if an administrator created the user.
+    pub(crate) registration: Option<Registration>,
 }
 
 impl User {
+    /// Whether an administrator has given the user a policy or a group.
+    pub(crate) fn has_attachments(&self) -> bool {
+        !self.policies.is_empty() || !self.groups.is_empty()
+    }
+
     /// Whether there is a password.
     pub fn has_password(&self) -> bool {
         self.password.is_some()

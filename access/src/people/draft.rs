@@ -47,6 +47,11 @@ impl Draft {
         self.puts.push(documents::remove(USER, id));
         Arc::make_mut(&mut self.directory.users).remove(id);
         self.grants = true;
+        self.revoke_credentials(id);
+    }
+
+    /// Removes all keys, sessions and links of a user.
+    pub(super) fn revoke_credentials(&mut self, id: &UserId) {
         self.end_sessions(&Who::User(id.clone()), None);
         let keys = self.directory.keys.values().filter(|key| key.user.as_ref() == Some(id));
         for key in keys.cloned().collect::<Vec<_>>() {

@@ -136,6 +136,23 @@ pub enum PeopleError {
     Store(#[from] DocumentError),
 }
 
+/// Why a visitor was not registered, or a mailed code was not accepted.
+#[derive(Debug, thiserror::Error)]
+pub enum RegistrationError {
+    /// The repository does not offer registration.
+    #[error("registration is turned off: ask an administrator for a user")]
+    Closed,
+    /// The name is in use. Visitors do not learn by what.
+    #[error("this username is not available")]
+    NameTaken,
+    /// The code is unknown, used or expired.
+    #[error("the code is wrong, was already used or has expired")]
+    WrongCode,
+    /// The user could not be stored.
+    #[error(transparent)]
+    People(#[from] PeopleError),
+}
+
 /// What an account does not have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Missing {

@@ -76,6 +76,13 @@ impl<S: DocumentStore> People<S> {
         self.0.access.snapshot().user_in(account, &name).map(|user| user.id.clone())
     }
 
+    /// The exact name and the id of the account's user who has this name in any case.
+    pub fn user_ignoring_case(&self, account: AccountId, name: &str) -> Option<(UserName, UserId)> {
+        let directory = self.0.access.snapshot();
+        let user = directory.user_named(name).filter(|user| user.account.id == account)?;
+        Some((user.name.clone(), user.id.clone()))
+    }
+
     /// The user of this name, or the holder of the key with this id, to find out what they may do.
     pub fn principal_named(
         &self,

@@ -119,6 +119,8 @@ impl<S: DocumentStore> Inner<S> {
             directory.repositories = all;
             if is_deleted {
                 Arc::make_mut(&mut directory.connections).remove(name.as_str());
+                // Its self-registered users lose their permissions.
+                directory.grant();
             }
         });
         Ok(())

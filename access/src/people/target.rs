@@ -40,6 +40,15 @@ impl Target<'_> {
                     ("policies", listed(&user.policies)),
                     ("groups", listed(&user.groups)),
                     ("keys", listed(keys.map(|key| key.id))),
+                    ("registeredAt", listed(user.registration.iter().map(|it| &it.repository))),
+                    (
+                        "email",
+                        listed(
+                            user.registration
+                                .iter()
+                                .map(|it| format!("{} ({:?})", it.email, it.status)),
+                        ),
+                    ),
                     ("bucketAccess", listed(generated.map(|policy| policy.written.text()))),
                 ])
             }

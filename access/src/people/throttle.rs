@@ -105,7 +105,7 @@ fn make_room(counts: &mut HashMap<Attempt, Count>, now: Duration) {
 }
 
 /// Whoever has one address of IPv6 has at least the 2^64 with the same first half.
-pub(crate) fn network(address: IpAddr) -> IpAddr {
+pub fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(address) => address.into(),
         IpAddr::V6(address) => {

@@ -18,7 +18,7 @@ use crate::policy::Principal;
 use crate::{AccessKey, Account, Authorized, DocumentStore, KeyTerms, Secret, Subject, action};
 
 /// Users that an account may have.
-const USERS_MAX: usize = 10_000;
+pub(super) const USERS_MAX: usize = 10_000;
 /// Policies that a user or a group may have, and groups that a user may be in.
 pub(super) const ATTACHED_MAX: usize = 20;
 
@@ -165,6 +165,7 @@ impl<S: DocumentStore> Inner<S> {
             groups: attached.groups,
             password,
             used: LastUse::default(),
+            registration: None,
         });
         let key = with_key.then(|| {
             self.add_key(&mut draft, named.account, Some(user.id.clone()), KeyTerms::default())
@@ -282,7 +283,7 @@ impl<S: DocumentStore> Inner<S> {
 }
 
 /// Policies of buckets know users by name. A newcomer must not inherit what a deleted namesake could do.
-fn check_no_heir(
+pub(super) fn check_no_heir(
     directory: &Directory,
     account: &Account,
     name: &UserName,

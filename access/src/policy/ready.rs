@@ -38,7 +38,9 @@ pub const READWRITE: Ready = Ready {
   }, {
     "Sid": "Packages",
     "Effect": "Allow",
-    "Action": ["coffer:ReadPackage", "coffer:PublishPackage", "coffer:DeletePackage"],
+    "Action": [
+      "coffer:ReadPackage", "coffer:PublishPackage", "coffer:DeletePackage", "coffer:DiscussPackage"
+    ],
     "Resource": "arn:aws:coffer:::*"
   }]
 }"#,

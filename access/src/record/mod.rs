@@ -8,13 +8,13 @@
 //! |---|---|---|
 //! | `account`, its canonical id | 1 | no |
 //! | `access_key`, its id | 3 | yes |
-//! | `user`, its id | 3 | yes |
+//! | `user`, its id | 4 | yes |
 //! | `group`, the canonical id of its account, `/` and its name | 1 | no |
 //! | `policy`, the canonical id of its account, `/` and its name | 1 | no |
 //! | `policy_history`, named like its policy | 1 | no |
 //! | `session`, half of the SHA-256 of the cookie's secret | 1 | no |
 //! | `bucket_rules`, the bucket's id | 2 | no |
-//! | `repository`, its name | 1 | no |
+//! | `repository`, its name | 2 | no |
 //! | `repository_connections`, the repository's name | 1 | yes |
 //! | `signin_link`, half of the SHA-256 of the link's secret | 1 | no |
 //! | `share`, the first 8 bytes of the SHA-256 of the link's secret | 1 | yes |

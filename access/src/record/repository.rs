@@ -1,43 +1,102 @@
 //! `repository`, version 1: name: text · owner: 32 bytes · format: enum · bucket: text · prefix: text
 //! · created: milliseconds since 1970 · public: bool · replace: bool · largest file: bytes · hosts:
 //! list of texts.
+//!
+//! Version 2 adds: title, description: text · website, statistics: bool · signatures: enum ·
+//! anonymous publish, registration: bool · package limit · four rate limits · bandwidth · notify:
+//! list of texts.
 
+use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
+use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::RecordError;
-use crate::repository::Repository;
+use crate::repository::{Repository, RepositoryTerms};
+use crate::repository_settings::RepositorySettings;
+
+#[derive(Deserialize)]
+struct RepositoryV1 {
+    name: RepositoryName,
+    owner: AccountId,
+    format: PackageFormat,
+    bucket: BucketName,
+    prefix: String,
+    created: Timestamp,
+    is_public: bool,
+    may_replace: bool,
+    largest_file: u64,
+    hosts: Vec<String>,
+}
 
 /// Encodes a repository.
 pub(crate) fn encode_repository(repository: &Repository) -> Zeroizing<Vec<u8>> {
-    super::encode(1, repository)
+    super::encode(2, repository)
 }
 
 /// Decodes a repository.
 pub(crate) fn decode_repository(bytes: &[u8]) -> Result<Repository, RecordError> {
-    super::decode(bytes)
+    let old: RepositoryV1 = match super::versioned(bytes, 2)? {
+        (1, record) => super::parse(record)?,
+        (_, record) => return super::parse(record),
+    };
+    let RepositoryV1 { name, owner, format, bucket, prefix, created, .. } = old;
+    let terms = RepositoryTerms {
+        is_public: old.is_public,
+        may_replace: old.may_replace,
+        largest_file: old.largest_file,
+        hosts: old.hosts,
+        settings: RepositorySettings::initial(format),
+    };
+    Ok(Repository { name, owner, format, bucket, prefix, created, terms })
 }
 
 #[cfg(test)]
 mod tests {
-    use coffer_types::{AccountId, BucketName, PackageFormat, RepositoryName, Timestamp};
-
     use super::*;
-    use crate::repository::RepositoryTerms;
+    use crate::repository_settings::{RateLimits, Signatures};
 
     #[test]
     fn golden_bytes() {
         let hosts = vec!["h".to_owned()];
-        let repository = Repository {
+        let mut repository = Repository {
             name: RepositoryName::parse("js").expect("valid"),
             owner: AccountId::from_bytes([7; 32]),
             format: PackageFormat::Npm,
             bucket: BucketName::parse("pkg").expect("valid"),
             prefix: "p/".to_owned(),
             created: Timestamp::from_millis(300),
-            terms: RepositoryTerms { is_public: true, may_replace: false, largest_file: 9, hosts },
+            terms: RepositoryTerms {
+                is_public: true,
+                may_replace: false,
+                largest_file: 9,
+                hosts,
+                settings: RepositorySettings::initial(PackageFormat::Npm),
+            },
         };
         let rest = b"\x02\x03pkg\x02p/\xac\x02\x01\x00\x09\x01\x01h";
         let golden = [&b"\x01\x02js"[..], &[7; 32], rest].concat();
+        assert_eq!(decode_repository(&golden).expect("version 1"), repository);
+
+        repository.terms.settings = RepositorySettings {
+            title: "t".to_owned(),
+            description: "d".to_owned(),
+            website: true,
+            statistics: false,
+            signatures: Signatures::Trusted,
+            anonymous_publish: false,
+            registration: true,
+            package_limit: 4,
+            rate_limits: RateLimits {
+                anonymous_per_hour: 5,
+                user_per_hour: 6,
+                uploads_per_day: 7,
+                searches_per_minute: 8,
+            },
+            bandwidth: 9,
+            notify: vec!["n".to_owned()],
+        };
+        let settings = b"\x01t\x01d\x01\x00\x03\x00\x01\x04\x05\x06\x07\x08\x09\x01\x01n";
+        let golden = [b"\x02", &golden[1..], settings].concat();
         assert_eq!(*encode_repository(&repository), golden);
         assert_eq!(decode_repository(&golden).expect("decodes"), repository);
     }

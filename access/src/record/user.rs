@@ -2,6 +2,9 @@
 //! parameters (`$argon2id$v=19$m=19456,t=2,p=1$SALT$HASH`), empty for none · created: milliseconds
 //! since 1970. Version 2 adds: changed: milliseconds since 1970 · active: bool · policies: list of
 //! texts · groups: list of texts. Version 3 adds: used: day since 1970, 0 for never.
+//! Version 4 is written only for self-registered users, and adds: repository: text · its creation:
+//! milliseconds since 1970 · email: text · status: enum · code: optional (purpose: enum · digest:
+//! text · issued: milliseconds since 1970).
 //!
 //! A user of version 1 is an administrator.
 
@@ -13,7 +16,7 @@ use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 use super::RecordError;
 use crate::account::{Account, LastUse};
-use crate::identity::User;
+use crate::identity::{Registration, User};
 use crate::policy::ready;
 use crate::secret::Secret;
 
@@ -43,6 +46,15 @@ struct UserV2 {
 pub(crate) struct UserV3 {
     second: UserV2,
     used: u32,
+    /// Taken from version 4.
+    #[serde(skip)]
+    registration: Option<Registration>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct UserV4 {
+    third: UserV3,
+    registration: Registration,
 }
 
 /// Encodes a user.
@@ -56,21 +68,29 @@ pub(crate) fn encode_user(user: &User) -> Zeroizing<Vec<u8>> {
     let (policies, groups) = (user.policies.clone(), user.groups.clone());
     let (changed, active) = (user.changed, user.active);
     let second = UserV2 { first, changed, active, policies, groups };
-    super::encode(3, &UserV3 { second, used: user.used.day() })
+    let third = UserV3 { second, used: user.used.day(), registration: None };
+    match user.registration.clone() {
+        Some(registration) => super::encode(4, &UserV4 { third, registration }),
+        None => super::encode(3, &third),
+    }
 }
 
 /// Decodes a user.
 pub(crate) fn decode_user(bytes: &[u8]) -> Result<UserV3, RecordError> {
-    let second = match super::versioned(bytes, 3)? {
+    let second = match super::versioned(bytes, 4)? {
         (1, record) => {
             let first: UserV1 = super::parse(record)?;
             let policies = vec![PolicyName::parse(ready::ADMINISTRATOR.name)?];
             UserV2 { changed: first.created, first, active: true, policies, groups: vec![] }
         }
         (2, record) => super::parse(record)?,
-        (_, record) => return super::parse(record),
+        (3, record) => return super::parse(record),
+        (_, record) => {
+            let UserV4 { third, registration } = super::parse(record)?;
+            return Ok(UserV3 { registration: Some(registration), ..third });
+        }
     };
-    Ok(UserV3 { second, used: 0 })
+    Ok(UserV3 { second, used: 0, registration: None })
 }
 
 impl UserV3 {
@@ -94,15 +114,17 @@ impl UserV3 {
             groups,
             password: password.map(Secret::new),
             used: LastUse::stored(self.used),
+            registration: self.registration,
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use coffer_types::AccountName;
+    use coffer_types::{AccountName, RepositoryName, SessionId};
 
     use super::*;
+    use crate::identity::{CodePurpose, EmailStatus, MailedCode};
 
     fn user() -> User {
         let name = AccountName::parse("ada").expect("valid");
@@ -117,6 +139,7 @@ mod tests {
             groups: vec![GroupName::parse("devs").expect("valid")],
             password: Some(Secret::new("$argon2id$")),
             used: LastUse::stored(5),
+            registration: None,
         }
     }
 
@@ -135,6 +158,30 @@ mod tests {
         let program = User { password: None, ..user() };
         let decoded = decode_user(&encode_user(&program)).expect("decodes");
         assert_eq!(decoded.of(user().id, user().account), program);
+    }
+
+    #[test]
+    fn golden_bytes_of_a_self_registered_user() {
+        let code = MailedCode {
+            purpose: CodePurpose::Reset,
+            digest: SessionId::parse(&"a".repeat(32)).expect("valid"),
+            issued: Timestamp::from_millis(9),
+        };
+        let registration = Registration {
+            repository: RepositoryName::parse("zig").expect("valid"),
+            repository_created: Timestamp::from_millis(8),
+            email: "a@b".to_owned(),
+            status: EmailStatus::Verified,
+            code: Some(code),
+        };
+        let registered = User { registration: Some(registration), ..user() };
+        let added = b"\x03zig\x08\x03a@b\x02\x01\x01\x20";
+        let golden = [b"\x04", &encode_user(&user())[1..], added, &[b'a'; 32], b"\x09"].concat();
+        assert_eq!(*encode_user(&registered), golden);
+        assert_eq!(
+            decode_user(&golden).expect("decodes").of(user().id, user().account),
+            registered
+        );
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 mod changes;
 mod policies;
+mod registration;
 mod rules;
 mod sign_in;
 pub(crate) mod world;

@@ -96,7 +96,7 @@ actions! {
         UpdateJobStatus UpdateStorageLensGroup;
     "coffer" on Bucket: EmptyBucket ListBucketSweeps;
     "coffer" on Object: BypassRepository;
-    "coffer" on Other: AdministerRepository DeletePackage PublishPackage ReadPackage;
+    "coffer" on Other: AdministerRepository DeletePackage DiscussPackage PublishPackage ReadPackage;
     // CreateShare is here because an Allow of it opens nothing in a bucket.
     "coffer" on Other: CancelJob CreateShare ListJobs ListShares RevokeShare;
     "coffer" on Other: AddDrive BeginScrub CancelBackupJob CancelDrain CancelScrub CreateBackup
