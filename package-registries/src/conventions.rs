@@ -5,6 +5,7 @@ use coffer_access::Repository;
 use coffer_package_types::Setup;
 use coffer_types::PackageFormat;
 
+use crate::facts::{Detail, Download, PackageFacts, VersionFacts};
 use crate::failure::Failure;
 use crate::record::{Record, Summary, Version};
 
@@ -50,6 +51,22 @@ pub(crate) trait Conventions: Sync {
             revision: self.revision(),
             details: None,
         })
+    }
+
+    /// The metadata that search and pages use.
+    fn facts(&self, _record: &Record) -> PackageFacts {
+        PackageFacts::default()
+    }
+
+    /// The same for one version.
+    fn version_facts(&self, version: &Version) -> VersionFacts {
+        let downloads = version.files.iter().map(Download::from).collect();
+        VersionFacts { downloads, ..VersionFacts::default() }
+    }
+
+    /// What to paste into a manifest to depend on a version. The label is the manifest's file name.
+    fn snippet(&self, _place: &Place<'_>, _record: &Record, _version: &Version) -> Option<Detail> {
+        None
     }
 
     /// The command that installs a package.

@@ -1,4 +1,5 @@
-//! The names of packages that a search has read, kept in memory for the next one.
+//! The names of packages that a search has read, kept in memory for the next one. Changes to them
+//! are passed on to the full-text indexes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,19 +8,24 @@ use std::time::Duration;
 use coffer_access::Repository;
 use coffer_types::{RepositoryName, Timestamp};
 
+use crate::changes::Watchers;
+
 /// How long a list is believed: objects may have been restored from a backup meanwhile.
 const KEPT: Duration = Duration::from_mins(5);
 
 /// The lists of the repositories that were searched lately.
 #[derive(Default)]
-pub(crate) struct Names(Mutex<BTreeMap<RepositoryName, (Timestamp, Arc<List>)>>);
+pub(crate) struct Names {
+    lists: Mutex<BTreeMap<RepositoryName, (Timestamp, Arc<List>)>>,
+    pub(crate) watchers: Watchers,
+}
 
 /// `None` until it is read.
 pub(crate) type List = tokio::sync::Mutex<Option<BTreeSet<Box<str>>>>;
 
 impl Names {
     fn all(&self) -> std::sync::MutexGuard<'_, BTreeMap<RepositoryName, (Timestamp, Arc<List>)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.lists.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn of(&self, repository: &Repository, now: Timestamp) -> Arc<List> {
@@ -34,9 +40,15 @@ impl Names {
 
     pub(crate) fn forget(&self, repository: &Repository) {
         self.all().remove(&repository.name);
+        if let Some(changes) = self.watchers.of(repository) {
+            changes.invalidate();
+        }
     }
 
     pub(crate) async fn note(&self, repository: &Repository, package: &str, exists: bool) {
+        if let Some(changes) = self.watchers.of(repository) {
+            changes.changed(package);
+        }
         let list = self.all().get(&repository.name).map(|(_, list)| Arc::clone(list));
         if let Some(list) = list
             && let Some(names) = &mut *list.lock().await

@@ -3,26 +3,40 @@
 //! Names that differ by case, or by `-` and `_`, are one package, which keeps the spelling of its
 //! first version.
 
+mod facts;
 mod index;
 mod publish;
 
 use coffer_access::action;
-use coffer_package_types::Setup;
+use coffer_package_types::{SearchResults, Setup};
 use futures::future::BoxFuture;
 use hyper::StatusCode;
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
+use crate::facts::{Detail, PackageFacts, VersionFacts};
 use crate::failure::{Failure, quoted};
 use crate::format::{ErrorReport, Format};
 use crate::json;
-use crate::record::{Record, no_package};
+use crate::record::{Record, Version, no_package};
+use crate::search::SearchRequest;
 use crate::service::{self, Answer, Call, Inbound};
+use crate::throttle::RequestClass;
+use crate::usage;
 
 pub(crate) struct Cargo;
 
 impl Format for Cargo {
+    fn request_class(&self, call: &Call<'_>) -> RequestClass {
+        match (call.method(), call.segments().as_slice()) {
+            ("GET", ["crates", ..]) => RequestClass::Exempt,
+            ("GET", ["api", "v1", "crates"]) => RequestClass::Search,
+            ("PUT", ["api", "v1", "crates", "new"]) => RequestClass::Upload,
+            _ => RequestClass::Api,
+        }
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -56,6 +70,19 @@ impl Conventions for Cargo {
     fn render(&self, record: &Record) -> Vec<Rendering> {
         let (path, bytes) = (index::path(&record.name), index::render(record));
         vec![Rendering { path, content_type: "text/plain", bytes, is_marked: false }]
+    }
+
+    fn facts(&self, record: &Record) -> PackageFacts {
+        self.latest(record).map(facts::of_package).unwrap_or_default()
+    }
+
+    fn version_facts(&self, version: &Version) -> VersionFacts {
+        facts::of_version(self, version)
+    }
+
+    fn snippet(&self, place: &Place<'_>, record: &Record, version: &Version) -> Option<Detail> {
+        let source = format!(r#"version = "{}", registry = "{}""#, version.version, place.name());
+        Some(Detail { label: "Cargo.toml", value: format!("{} = {{ {source} }}", record.name) })
     }
 
     fn install(&self, place: &Place<'_>, name: &str, latest: &str) -> String {
@@ -118,10 +145,13 @@ async fn read(call: &Call<'_>, name: &str, segments: &[&str]) -> Result<Answer, 
     let package = Cargo.package(name).map_err(Failure::into_not_found)?;
     let reader = call.asker.read(Some(&package))?;
     let (path, missing) = (segments.join("/"), || no_package(name));
-    match segments {
-        ["index", ..] => call.index(&reader, &path).await?.ok_or_else(missing),
-        _ => call.download(&reader, &path, missing).await,
-    }
+    let ["crates", _, file] = segments else {
+        return call.index(&reader, &path).await?.ok_or_else(missing);
+    };
+    let mut response = call.download(&reader, &path, missing).await?;
+    let version = file.get(name.len() + 1..).and_then(|rest| rest.strip_suffix(".crate"));
+    usage::count_download(call, &mut response, &package, version.unwrap_or_default());
+    Ok(response)
 }
 
 fn login_page(call: &Call<'_>) -> Answer {
@@ -137,8 +167,9 @@ fn login_page(call: &Call<'_>) -> Answer {
 async fn search(call: &Call<'_>) -> Result<Answer, Failure> {
     let most = call.count("per_page")?.unwrap_or(10).min(100);
     let text = call.parameter("q").unwrap_or_default();
-    let (lines, total) = call.asker.search(&text, (0, most)).await?;
-    let crates = lines.iter().map(|line| {
+    let request = SearchRequest { query: text, limit: most, ..SearchRequest::default() };
+    let SearchResults { hits, total } = crate::search::search(&call.asker, &request).await?;
+    let crates = hits.iter().map(|line| {
         json!({"name": line.name, "max_version": line.latest, "description": line.description})
     });
     let found = json!({"crates": crates.collect::<Vec<_>>(), "meta": {"total": total}});

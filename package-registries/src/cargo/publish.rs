@@ -47,10 +47,11 @@ pub(super) async fn publish(call: &Call<'_>, body: &mut Inbound) -> Result<Answe
     let keep = |path: &str| Keep::whole_if(path.eq_ignore_ascii_case(MANIFEST));
     let rules = Rules { packing: Packing::Tarball, is_lenient: false, keep };
     let (staged, contents) = archive::inspect(&writer.shared, staged, rules).await?;
-    compare(&sent, &contents)?;
+    let facts = super::facts::of_manifest(&compare(&sent, &contents)?);
     let (name, version) = (sent.name.clone(), sent.vers.clone());
     let path = format!("crates/{name}/{name}-{version}.crate");
-    let files = vec![writer.new_file(path, "application/gzip", staged).await];
+    let mut files = vec![writer.new_file(path, "application/gzip", staged).await];
+    files[0].details = (!json::is_default(&facts)).then(|| json::raw(&facts));
     let edit = writer.edit(&package).await?;
     check_against(&edit.record, &sent)?;
     let description = sent.description.take().unwrap_or_default();
@@ -106,8 +107,8 @@ fn check_against(record: &Record, sent: &Sent) -> Result<(), Failure> {
 }
 
 /// The index is made from the description, the build from the manifest. They have to agree, or
-/// somebody could hide a dependency from those who look at only one.
-fn compare(sent: &Sent, contents: &Contents) -> Result<(), Failure> {
+/// somebody could hide a dependency from those who look at only one. Returns the manifest.
+fn compare(sent: &Sent, contents: &Contents) -> Result<Table, Failure> {
     let folder = format!("{}-{}", sent.name, sent.vers);
     if contents.folder != folder {
         return Err(refused(&format!("its entries are not below {folder}/")));
@@ -141,7 +142,7 @@ fn compare(sent: &Sent, contents: &Contents) -> Result<(), Failure> {
     if claimed.collect::<BTreeSet<_>>() != dependencies(&manifest) {
         return Err(refused("the dependencies in its Cargo.toml are not those that were sent"));
     }
-    Ok(())
+    Ok(manifest)
 }
 
 /// A requirement in one spelling.

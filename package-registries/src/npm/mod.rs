@@ -3,6 +3,7 @@
 mod account;
 mod attachment;
 mod change;
+mod facts;
 mod hosted;
 mod normalize;
 mod packed;
@@ -24,6 +25,7 @@ pub(crate) use self::attachment::Splitter;
 use self::upgrade::Upgrades;
 pub(crate) use self::upgrade::upgrade;
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
+use crate::facts::{PackageFacts, VersionFacts};
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{ErrorReport, Format};
 use crate::json;
@@ -31,6 +33,8 @@ use crate::package::{DESCRIPTION_MAX, is_current};
 use crate::record::{Record, Summary, Version, no_package, no_version};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::text::cut;
+use crate::throttle::RequestClass;
+use crate::usage;
 
 const LATEST: &str = "latest";
 
@@ -44,6 +48,15 @@ pub(crate) struct State {
 }
 
 impl Format for Npm {
+    fn request_class(&self, call: &Call<'_>) -> RequestClass {
+        match (call.method(), call.segments().as_slice()) {
+            ("GET", ["-", "v1", "search", ..]) => RequestClass::Search,
+            ("GET", ["-", "ping"] | [_, "-", _, ..] | [_, _, "-", _, ..]) => RequestClass::Exempt,
+            ("PUT", [_] | [_, _] | [_, _, ""]) => RequestClass::Upload,
+            _ => RequestClass::Api,
+        }
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -114,6 +127,16 @@ impl Conventions for Npm {
     fn latest<'r>(&self, record: &'r Record) -> Option<&'r Version> {
         let tagged = record.tags.get(LATEST).and_then(|version| record.version(version));
         tagged.or_else(|| crate::cargo::Cargo.latest(record))
+    }
+
+    fn facts(&self, record: &Record) -> PackageFacts {
+        self.latest(record)
+            .map(|latest| facts::of_package(&record.name, latest))
+            .unwrap_or_default()
+    }
+
+    fn version_facts(&self, version: &Version) -> VersionFacts {
+        facts::of_version(self, version)
     }
 
     fn install(&self, place: &Place<'_>, name: &str, latest: &str) -> String {
@@ -210,7 +233,11 @@ async fn serve_package(
         ("GET", ["-", file] | ["-", _, file]) => {
             let reader = call.is("NpmTarball").asker.read(Some(package))?;
             let missing = || Failure::not_found(format!("{package} has no file {}", quoted(file)));
-            call.download(&reader, &tarball(package, file), missing).await
+            let mut response = call.download(&reader, &tarball(package, file), missing).await?;
+            let unscoped = package.rsplit('/').next().unwrap_or_default();
+            let version = file.get(unscoped.len() + 1..).and_then(|rest| rest.strip_suffix(".tgz"));
+            usage::count_download(call, &mut response, package, version.unwrap_or_default());
+            Ok(response)
         }
         ("PUT", []) => publish::put(call, body, package).await,
         ("PUT", ["-rev", revision]) => {

@@ -1,6 +1,6 @@
-//! `GET /-/v1/search`, with the fields that npm's registry API documents. Packages are found by name.
+//! `GET /-/v1/search`, with the fields that npm's registry API documents.
 
-use coffer_access::action;
+use coffer_package_types::SearchResults;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -9,6 +9,7 @@ use super::normalize::normalize;
 use crate::failure::Failure;
 use crate::json;
 use crate::record::{Record, Summary, Version};
+use crate::search::SearchRequest;
 use crate::service::{Answer, Call};
 use crate::text::{cut, iso};
 
@@ -101,17 +102,25 @@ impl Details {
 }
 
 pub(super) async fn search(call: &Call<'_>) -> Result<Answer, Failure> {
-    call.asker.authorize(action::ReadPackage, None)?;
-    let page = (call.count("from")?.unwrap_or(0), call.count("size")?.unwrap_or(20).min(250));
-    let text = call.parameter("text").unwrap_or_default();
-    let (summaries, total) = call.asker.search(&text, page).await?;
+    let reader = call.asker.read(None)?;
+    let request = SearchRequest {
+        query: call.parameter("text").unwrap_or_default(),
+        offset: call.count("from")?.unwrap_or(0),
+        limit: call.count("size")?.unwrap_or(20).min(250),
+        ..SearchRequest::default()
+    };
+    let SearchResults { hits, total } = crate::search::search(&call.asker, &request).await?;
     let url = call.url();
-    let objects: Vec<_> = summaries.iter().map(|it| hit(it, text.trim(), &url)).collect();
+    let mut objects = Vec::new();
+    for found in hits {
+        let summary = call.asker.current_summary(&reader, &found.package).await?;
+        objects.extend(summary.map(|summary| hit(&summary, found.score, &url)));
+    }
     let time = iso(call.asker.sent.time, true);
     call.json_listing(&json!({"objects": objects, "total": total, "time": time})).await
 }
 
-fn hit(summary: &Summary, text: &str, url: &str) -> Value {
+fn hit(summary: &Summary, score: u32, url: &str) -> Value {
     let Summary { name, latest, description, details, .. } = summary;
     let details = details.as_deref().and_then(|it| serde_json::from_str(it.get()).ok());
     let mut details: Details = details.unwrap_or_default();
@@ -122,12 +131,8 @@ fn hit(summary: &Summary, text: &str, url: &str) -> Value {
     package["scope"] = json!(scope.unwrap_or("unscoped"));
     package["version"] = json!(latest);
     package["description"] = json!(description);
-    // The three ranks by which hits are ordered.
-    let score = match name.to_lowercase().strip_prefix(&text.to_lowercase()) {
-        Some("") => 1.0,
-        Some(_) => 0.5,
-        None => 0.25,
-    };
+    // npm's scores are between 0 and 1.
+    let score = f64::from(score) / (f64::from(score) + 500.0);
     // Clients require these members. Coffer does not rate packages, so all rate the same.
     let detail = json!({"quality": 1, "popularity": 1, "maintenance": 1});
     json!({"package": package, "score": {"final": score, "detail": detail}, "searchScore": score})

@@ -1,6 +1,7 @@
 //! Python packages: the "Simple repository API" of the packaging specifications, and the upload that
 //! twine and uv speak.
 
+mod facts;
 mod file_name;
 mod pages;
 mod upload;
@@ -13,15 +14,26 @@ use futures::future::BoxFuture;
 use hyper::{StatusCode, header};
 
 use crate::conventions::{self, Conventions, KEY, Place, Rendering, SECRET};
+use crate::facts::{PackageFacts, VersionFacts};
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{ErrorReport, Format, plain_text};
 use crate::record::{Record, Version, no_package};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::store::Reader;
+use crate::throttle::RequestClass;
+use crate::usage;
 
 pub(crate) struct Pypi;
 
 impl Format for Pypi {
+    fn request_class(&self, call: &Call<'_>) -> RequestClass {
+        match (call.method(), call.segments().as_slice()) {
+            ("GET", ["packages", ..]) => RequestClass::Exempt,
+            ("POST", _) => RequestClass::Upload,
+            _ => RequestClass::Api,
+        }
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -64,6 +76,14 @@ impl Conventions for Pypi {
         })
     }
 
+    fn facts(&self, record: &Record) -> PackageFacts {
+        self.latest(record).map(|latest| facts::StoredFacts::of(latest).package).unwrap_or_default()
+    }
+
+    fn version_facts(&self, version: &Version) -> VersionFacts {
+        facts::of_version(self, version)
+    }
+
     fn install(&self, _: &Place<'_>, name: &str, latest: &str) -> String {
         format!("pip install {name}=={latest}")
     }
@@ -103,6 +123,18 @@ impl Conventions for Pypi {
     }
 }
 
+async fn download(call: &Call<'_>, package: &str, file: &str) -> Result<Answer, Failure> {
+    let reader = call.asker.read(Some(package))?;
+    let missing = || Failure::not_found(format!("there is no file {}", quoted(file)));
+    let mut response = call.download(&reader, &call.path.join("/"), missing).await?;
+    // The `.metadata` file of a wheel has no readings: resolvers fetch it without installing.
+    let readings = file_name::FileName::parse(file).map(|name| name.readings).unwrap_or_default();
+    if let Some(release) = readings.iter().find(|it| it.package == package) {
+        usage::count_download(call, &mut response, package, &release.version.to_string());
+    }
+    Ok(response)
+}
+
 async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
     let segments = call.segments();
     let package = |name| Pypi.package(name).map_err(Failure::into_not_found);
@@ -111,9 +143,7 @@ async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
             return upload::upload(call.is("PypiUpload"), body).await;
         }
         ("GET", ["packages", name, file]) => {
-            let reader = call.is("PypiDownload").asker.read(Some(&package(name)?))?;
-            let missing = || Failure::not_found(format!("there is no file {}", quoted(file)));
-            return call.download(&reader, &segments.join("/"), missing).await;
+            return download(call.is("PypiDownload"), &package(name)?, file).await;
         }
         ("GET", ["simple"]) => moved(call.is("PypiProjects"), ""),
         ("GET", ["simple", ""]) => pages::all(call.is("PypiProjects")).await?,

@@ -7,15 +7,15 @@ use std::str::FromStr;
 use blake2::Blake2b;
 use blake2::digest::Digest;
 use blake2::digest::consts::U32;
-use bytes::Bytes;
 use coffer_access::action;
 use coffer_storage_engine::changes::Staged;
 use coffer_types::ChecksumAlgorithm;
 use futures::{Stream, TryStreamExt, stream};
 use hyper::{StatusCode, header};
 use pep440_rs::Version;
-use s3s_multipart::{Boundary, Multipart, Part, parse_content_disposition};
+use s3s_multipart::{Boundary, Multipart, Part};
 
+use super::facts::StoredFacts;
 use super::file_name::{self, FileName, Release, selection_tags};
 use super::pages::Details;
 use crate::archive::{self, Contents, Keep, Rules, refused};
@@ -23,6 +23,7 @@ use crate::digest::checksum;
 use crate::failure::{Failure, Kind};
 use crate::json;
 use crate::package::{Publication, exists};
+use crate::service::form::{Piece, disposition, malformed};
 use crate::service::{self, Answer, Call, Inbound};
 use crate::store::Wanted;
 use crate::text::{cut, hex};
@@ -44,15 +45,6 @@ struct Received {
     file: FileName,
     staged: Staged,
     blake2: Option<String>,
-}
-
-fn malformed(error: s3s_multipart::Error) -> Failure {
-    match error {
-        s3s_multipart::Error::StreamReadFailed(cause) if cause.is::<Failure>() => {
-            *cause.downcast().expect("it is one")
-        }
-        other => Failure::invalid(format!("the body is not a form: {other}")),
-    }
 }
 
 pub(super) async fn upload(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
@@ -104,24 +96,6 @@ fn check_others(bytes: usize) -> Result<(), Failure> {
         return Ok(());
     }
     Err(Failure::new(Kind::TooLarge, format!("the fields have at most {OTHERS_MAX} bytes")))
-}
-
-type Piece = Result<Bytes, s3s_multipart::Error>;
-
-/// The name of a part, and that of its file.
-async fn disposition(
-    part: &mut Part<'_, impl Stream<Item = Piece> + Send + Unpin>,
-) -> Result<(String, String), Failure> {
-    let mut names = Default::default();
-    while let Some(header) = part.next_header().await.map_err(malformed)? {
-        let is_it = header.name.eq_ignore_ascii_case("content-disposition");
-        if let Some(found) = parse_content_disposition(header.value).filter(|_| is_it) {
-            let text =
-                |it: Option<&[u8]>| String::from_utf8_lossy(it.unwrap_or_default()).into_owned();
-            names = (text(found.name), text(found.file_name));
-        }
-    }
-    Ok(names)
 }
 
 async fn receive(
@@ -216,6 +190,7 @@ struct Metadata {
     summary: String,
     requires_python: Option<String>,
     readme: String,
+    facts: StoredFacts,
 }
 
 impl Metadata {
@@ -235,6 +210,7 @@ impl Metadata {
             summary: field("Summary").unwrap_or_default(),
             requires_python: field("Requires-Python").map(|it| cut(&it, 500).to_owned()),
             readme: readme.to_owned(),
+            facts: StoredFacts::parse(head),
         }
     }
 }
@@ -261,7 +237,7 @@ async fn publish(call: &Call<'_>, fields: &Fields, received: Received) -> Result
     let raw = core_metadata(&file, contents)?;
     let metadata = raw.as_deref().map(Metadata::parse);
     let Release { package, version } = release(&file, fields, metadata.as_ref())?;
-    let Metadata { name, summary, requires_python, readme, .. } =
+    let Metadata { name, summary, requires_python, readme, facts, .. } =
         metadata.unwrap_or_else(|| Metadata { name: package.clone(), ..Metadata::default() });
     let writer = call.asker.write(action::PublishPackage, Some(package))?;
     let path = format!("packages/{package}/{}", file.text);
@@ -282,6 +258,8 @@ async fn publish(call: &Call<'_>, fields: &Fields, received: Received) -> Result
     if let Some(other) = others.find(|it| selection_tags(it.name()) == selection_tags(&file.text)) {
         return Err(exists(&name, &version, other.name()));
     }
-    let new = Publication { name, version, description: summary, readme, details: None, files };
+    let facts = facts.or(edit.record.version(&version).map(StoredFacts::of).unwrap_or_default());
+    let details = (!json::is_default(&facts)).then(|| json::raw(&facts));
+    let new = Publication { name, version, description: summary, readme, details, files };
     edit.publish(new).await.map(drop)
 }

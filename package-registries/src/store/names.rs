@@ -4,7 +4,7 @@
 //! for a few minutes. That list may have names too many, never too few: a name is added before and
 //! after its commit, and a hit counts only if its summary can be read.
 
-use coffer_access::action;
+use coffer_access::{Headers, action};
 use coffer_types::PackageFormat;
 
 use super::{Asker, Commit, Page, Reader, Stored};
@@ -37,9 +37,16 @@ impl Commit<'_> {
         summary: Option<&Summary>,
     ) -> Result<(), Failure> {
         let path = [PREFIX, package].concat();
-        let Some(summary) = summary else { return self.delete(&path) };
-        self.put_bytes(Stored::json(&path), json::bytes(summary)).await?;
-        self.writer.shared.names.note(self.writer.repository(), package, true).await;
+        let shared = &self.writer.shared;
+        if let Some(summary) = summary {
+            self.put_bytes(Stored::json(&path), json::bytes(summary)).await?;
+            shared.names.note(self.writer.repository(), package, true).await;
+        } else {
+            self.delete(&path)?;
+        }
+        if let Some(changes) = shared.names.watchers.of(self.writer.repository()) {
+            changes.committing(package, shared.now());
+        }
         Ok(())
     }
 }
@@ -51,6 +58,18 @@ impl Reader {
 }
 
 impl Asker {
+    pub(crate) fn can_read(&self, package: &str) -> bool {
+        self.may(action::ReadPackage, Some(package))
+    }
+
+    /// True only if [`Self::can_read`] holds for every name, which spares asking for each.
+    pub(crate) fn can_read_all(&self) -> bool {
+        let access = &self.shared.access;
+        let from = (&self.sent, &self.headers as &dyn Headers);
+        access.is_fully_public_for(&self.principal, &self.repository)
+            || access.may_read_every_package(&self.principal, from, &self.repository)
+    }
+
     /// A page of the packages that the sender may read.
     pub(crate) async fn packages(&self, after: Option<&str>) -> Result<Page, Failure> {
         let (reader, mut after) = (self.read(None)?, after.map(str::to_owned));

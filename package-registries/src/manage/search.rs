@@ -1,0 +1,114 @@
+//! Search, discovery and curation for the management API.
+
+use coffer_package_types::{Discovery, PackageRelations, SearchResults, SearchSort};
+use coffer_types::RepositoryName;
+
+use super::Caller;
+use crate::failure::Failure;
+use crate::registries::Registries;
+use crate::search::{self, CategoryChange, SearchRequest};
+use crate::store::Asker;
+
+/// The length of the lists of trending, recent and related packages.
+const LIST_LENGTH: usize = 10;
+const DEPENDENTS_MAX: usize = 100;
+
+/// A full-text search.
+#[derive(Clone, Copy, Debug)]
+pub struct PackageSearch<'a> {
+    /// Words and filters.
+    pub query: &'a str,
+    /// Only in this repository.
+    pub repository: Option<&'a RepositoryName>,
+    /// Only packages that the caller maintains.
+    pub mine: bool,
+    /// The order.
+    pub sort: SearchSort,
+    /// How many results to skip.
+    pub offset: usize,
+    /// How many to return.
+    pub limit: usize,
+}
+
+impl Registries {
+    /// Searches one repository, or all that the caller can access.
+    pub async fn search_packages(
+        &self,
+        caller: &Caller,
+        PackageSearch { query, repository, mine, sort, offset, limit }: PackageSearch<'_>,
+    ) -> Result<SearchResults, Failure> {
+        let enter = |repository| Asker::new(&self.shared, repository, caller.sender());
+        let mut callers = match repository {
+            Some(name) => vec![self.asker(caller, name)?],
+            None => self.repositories(caller).into_iter().map(enter).collect(),
+        };
+        // In another account, the same user name is somebody else.
+        callers.retain(|caller| !mine || caller.require_owner_account().is_ok());
+        let maintainer = callers.first().filter(|_| mine).map(Asker::name);
+        let request = SearchRequest {
+            query: query.to_owned(),
+            maintainer,
+            sort,
+            offset,
+            limit,
+            ..SearchRequest::default()
+        };
+        search::search_across(&callers, &request).await
+    }
+
+    /// The featured, trending and recently updated packages, and the categories.
+    pub async fn discovery(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+    ) -> Result<Discovery, Failure> {
+        search::discovery(&self.asker(caller, repository)?, LIST_LENGTH).await
+    }
+
+    /// The dependency graph of a package, its dependents, and similar packages.
+    pub async fn package_relations(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        name: &str,
+    ) -> Result<PackageRelations, Failure> {
+        let caller = &self.asker(caller, repository)?;
+        let package = &caller.format().package(name)?;
+        Ok(PackageRelations {
+            graph: search::dependency_graph(caller, package).await?,
+            dependents: search::dependents(caller, package, None, 0, DEPENDENTS_MAX).await?,
+            related: search::related(caller, package, LIST_LENGTH).await?,
+        })
+    }
+
+    /// Adds a package to the featured ones, or removes it.
+    pub async fn set_featured(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        name: &str,
+        is_featured: bool,
+    ) -> Result<(), Failure> {
+        search::set_featured(&self.asker(caller, repository)?, name, is_featured).await
+    }
+
+    /// Defines or updates a category.
+    pub async fn put_category(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        change: CategoryChange<'_>,
+    ) -> Result<(), Failure> {
+        search::put_category(&self.asker(caller, repository)?, change).await
+    }
+
+    /// Deletes the definition of a category.
+    pub async fn delete_category(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        slug: &str,
+    ) -> Result<(), Failure> {
+        search::delete_category(&self.asker(caller, repository)?, slug).await
+    }
+}

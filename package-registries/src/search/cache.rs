@@ -1,0 +1,118 @@
+//! The catalogs in memory: opening one for a request, checking them, and dropping unused ones.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use coffer_access::Repository;
+use hyper::http::Extensions;
+use tokio::sync::{OwnedRwLockReadGuard, RwLock};
+
+use super::catalog::{Catalog, Sources, list_stamps};
+use super::curation::Curation;
+use crate::changes::{Changes, RepositoryKey};
+use crate::failure::Failure;
+use crate::shared::Shared;
+use crate::store::{Asker, Reader, Writer};
+use crate::usage;
+
+/// How often indexes are compared with the store, to find what bypassed this node's registries.
+const CHECK_INTERVAL: Duration = Duration::from_mins(5);
+/// An index is dropped after so many checks without a query: four days, to outlast a weekend.
+const IDLE_CHECKS_MAX: u64 = 4 * 24 * 12;
+
+#[derive(Default)]
+struct Slots(Mutex<BTreeMap<RepositoryKey, Arc<Slot>>>);
+
+#[derive(Default)]
+struct Slot {
+    catalog: Arc<RwLock<Catalog>>,
+    changes: Arc<Changes>,
+    idle_checks: AtomicU64,
+    /// Copies for metrics, which must not wait for a build.
+    packages: AtomicU64,
+    bytes: AtomicU64,
+}
+
+/// The size of all indexes together.
+pub(crate) struct IndexSize {
+    pub(crate) packages: u64,
+    /// An estimate.
+    pub(crate) bytes: u64,
+}
+
+pub(crate) fn add_state(states: &mut Extensions) {
+    states.insert(Arc::<Slots>::default());
+}
+
+fn slots(shared: &Shared) -> MutexGuard<'_, BTreeMap<RepositoryKey, Arc<Slot>>> {
+    shared.state::<Slots>().0.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+pub(crate) fn index_size(shared: &Shared) -> IndexSize {
+    let slots = slots(shared);
+    IndexSize {
+        packages: slots.values().map(|slot| slot.packages.load(Ordering::Relaxed)).sum(),
+        bytes: slots.values().map(|slot| slot.bytes.load(Ordering::Relaxed)).sum(),
+    }
+}
+
+/// The current catalog of the caller's repository. Do not wait for anything while holding it:
+/// it blocks updates, and so all other searches.
+pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>, Failure> {
+    let Asker { shared, repository, .. } = caller;
+    let reader = caller.read(None)?;
+    let new =
+        || Arc::new(Slot { changes: shared.names.watchers.watch(repository), ..Slot::default() });
+    let slot = Arc::clone(slots(shared).entry(RepositoryKey::of(repository)).or_insert_with(new));
+    slot.idle_checks.store(0, Ordering::Relaxed);
+    let downloads = usage::totals(caller).await?;
+    let curation_etag = Curation::stored_etag(&reader).await?;
+    let sources = Sources { caller, reader, changes: &slot.changes, downloads, curation_etag };
+
+    let catalog = Arc::clone(&slot.catalog).read_owned().await;
+    if catalog.is_current(&sources) {
+        return Ok(catalog);
+    }
+    drop(catalog);
+    let mut catalog = Arc::clone(&slot.catalog).write_owned().await;
+    Box::pin(catalog.update(&sources)).await?;
+    slot.packages.store(catalog.index.packages() as u64, Ordering::Relaxed);
+    slot.bytes.store(catalog.bytes() as u64, Ordering::Relaxed);
+    Ok(catalog.downgrade())
+}
+
+/// Checks the indexes until it is dropped.
+pub(crate) async fn keep_up(shared: &Arc<Shared>) {
+    loop {
+        shared.config.world.runtime.sleep(CHECK_INTERVAL).await;
+        let repositories = shared.access.repositories().into_iter();
+        let repositories: BTreeMap<_, _> =
+            repositories.map(|repository| (RepositoryKey::of(&repository), repository)).collect();
+        let all = slots(shared).clone();
+        for (key, slot) in all {
+            let idle_checks = slot.idle_checks.fetch_add(1, Ordering::Relaxed);
+            match repositories.get(&key).filter(|_| idle_checks < IDLE_CHECKS_MAX) {
+                None => drop(slots(shared).remove(&key)),
+                Some(repository) => {
+                    // Otherwise the next query does the check, and reports the error if there is one.
+                    if idle_checks > 0 || check(shared, repository, &slot).await.is_err() {
+                        slot.changes.invalidate();
+                    }
+                }
+            }
+        }
+    }
+}
+
+async fn check(
+    shared: &Arc<Shared>,
+    repository: &Arc<Repository>,
+    slot: &Slot,
+) -> Result<(), Failure> {
+    let reader: &Reader = &Writer::new(shared, shared.store.tidy_repository(repository)?, None);
+    let stored = list_stamps(reader).await?;
+    slot.catalog.read().await.mark_differences(&stored, &slot.changes);
+    Ok(())
+}

@@ -1,0 +1,221 @@
+//! The index of one repository, and bringing it up to date.
+//!
+//! Every step leaves the catalog consistent, so if a request is cancelled during the first build,
+//! the next one continues it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use coffer_package_search::{Downloads, Hit, Index, View};
+use coffer_package_types::SearchHit;
+use coffer_storage_engine::object::ETag;
+use coffer_types::Timestamp;
+
+use super::curation::Curation;
+use super::document::{self, Loaded, Stamp};
+use crate::changes::Changes;
+use crate::failure::Failure;
+use crate::record::RECORDS;
+use crate::store::{Asker, Reader};
+use crate::usage::{Counts, Totals};
+
+/// Copying download counts takes a pass over all packages. So they may be a second old for every
+/// so many packages, and smaller repositories are always current.
+const PACKAGES_PER_SECOND_OF_DELAY: usize = 10_000;
+/// An estimate for an entry of `stamps`.
+const STAMP_BYTES: usize = 72;
+
+pub(super) type Stamps = BTreeMap<Box<str>, Stamp>;
+
+#[derive(Default)]
+pub(super) struct Catalog {
+    pub(super) index: Index,
+    pub(super) curation: Curation,
+    /// The objects that the index was made from.
+    stamps: Stamps,
+    /// The [epoch](Changes::epoch) in which all objects were last listed.
+    listed_in: Option<u64>,
+    downloads_generation: u64,
+    downloads_copied: Timestamp,
+}
+
+/// What a catalog is compared with.
+pub(super) struct Sources<'a> {
+    pub(super) caller: &'a Asker,
+    pub(super) reader: Reader,
+    pub(super) changes: &'a Changes,
+    pub(super) downloads: Totals,
+    pub(super) curation_etag: Option<ETag>,
+}
+
+impl Catalog {
+    pub(super) fn bytes(&self) -> usize {
+        self.index.bytes() + self.stamps.len() * STAMP_BYTES
+    }
+
+    /// Runs a query on the packages that the caller can read.
+    pub(super) fn query<T>(&self, caller: &Asker, run: impl FnOnce(View<'_>) -> T) -> T {
+        let can_read: &dyn Fn(&str) -> bool = &|package| caller.can_read(package);
+        run(self.index.view((!caller.can_read_all()).then_some(can_read)))
+    }
+
+    /// Like [`Self::query`], for a list of packages.
+    pub(super) fn list(
+        &self,
+        caller: &Asker,
+        run: impl FnOnce(View<'_>) -> Vec<Hit>,
+    ) -> Vec<SearchHit> {
+        self.query(caller, run).into_iter().map(|hit| self.describe(caller, hit)).collect()
+    }
+
+    pub(super) fn describe(
+        &self,
+        caller: &Asker,
+        Hit { listing, metrics, score, .. }: Hit,
+    ) -> SearchHit {
+        SearchHit {
+            repository: caller.repository.name.clone(),
+            format: caller.repository.format,
+            featured: self.curation.featured.contains(&listing.package),
+            package: listing.package,
+            name: listing.name,
+            latest: listing.latest,
+            description: listing.description,
+            keywords: listing.keywords,
+            categories: listing.categories,
+            license: Some(listing.license).filter(|license| !license.is_empty()),
+            deprecated: metrics.is_deprecated,
+            downloads: metrics.downloads.total,
+            recent_downloads: metrics.downloads.recent,
+            stars: metrics.stars,
+            created_at: Timestamp::from_millis(metrics.created),
+            updated_at: Timestamp::from_millis(metrics.updated),
+            score,
+        }
+    }
+
+    pub(super) fn is_current(&self, sources: &Sources<'_>) -> bool {
+        self.listed_in == Some(sources.changes.epoch())
+            && self.curation.etag == sources.curation_etag
+            && sources.changes.is_empty()
+            && !self.needs_downloads(sources)
+    }
+
+    fn needs_downloads(&self, sources: &Sources<'_>) -> bool {
+        let delay =
+            Duration::from_secs((self.index.packages() / PACKAGES_PER_SECOND_OF_DELAY) as u64);
+        let fresh = self.downloads_copied..self.downloads_copied.plus(delay);
+        let known = self.downloads_generation;
+        !fresh.contains(&sources.caller.shared.now())
+            && sources.downloads.for_each_changed(known, |_, _| {}) != known
+    }
+
+    /// Applies everything that was committed before this call.
+    pub(super) async fn update(&mut self, sources: &Sources<'_>) -> Result<(), Failure> {
+        let Sources { caller, reader, changes, .. } = sources;
+        let now = caller.shared.now();
+        let epoch = changes.epoch();
+        if self.listed_in != Some(epoch) {
+            self.mark_differences(&list_stamps(reader).await?, changes);
+            self.listed_in = Some(epoch);
+        }
+        if self.curation.etag != sources.curation_etag {
+            self.update_curation(sources).await?;
+        }
+        let pending = changes.pending();
+        let mut upcoming =
+            pending.keys().filter(|package| !self.stamps.contains_key(*package)).count();
+        for (position, (package, mark)) in pending.into_iter().enumerate() {
+            upcoming -= usize::from(!self.stamps.contains_key(&package));
+            self.update_package(sources, &package, upcoming).await?;
+            changes.acknowledge(&package, mark, now);
+            if position % 8 == 7 {
+                coffer_http_common::yield_now().await;
+            }
+        }
+        if self.needs_downloads(sources) {
+            let copy = |package: &str, counts| self.index.set_downloads(package, downloads(counts));
+            self.downloads_generation =
+                sources.downloads.for_each_changed(self.downloads_generation, copy);
+            self.downloads_copied = now;
+        }
+        Ok(())
+    }
+
+    /// Marks the packages whose objects are not those that the index was made from.
+    pub(super) fn mark_differences(&self, stored: &Stamps, changes: &Changes) {
+        let differing =
+            stored.iter().filter(|(package, stamp)| self.stamps.get(*package) != Some(stamp));
+        let removed = self.stamps.iter().filter(|(package, _)| !stored.contains_key(*package));
+        for (package, _) in differing.chain(removed) {
+            changes.changed(package);
+        }
+    }
+
+    async fn update_curation(&mut self, sources: &Sources<'_>) -> Result<(), Failure> {
+        let curation = Curation::read(&sources.reader).await?;
+        // Assigned categories are part of the documents.
+        for assignment in self.curation.assignments().symmetric_difference(&curation.assignments())
+        {
+            if let Some(stamp) = self.stamps.get_mut(assignment.package) {
+                *stamp = Stamp::STALE;
+                sources.changes.changed(assignment.package);
+            }
+        }
+        self.curation = curation;
+        Ok(())
+    }
+
+    async fn update_package(
+        &mut self,
+        sources: &Sources<'_>,
+        package: &str,
+        upcoming: usize,
+    ) -> Result<(), Failure> {
+        let reader = &sources.reader;
+        // A record can be large, and is unchanged while its commit is still under way.
+        if let Some(stamp) = self.stamps.get(package)
+            && let Some(info) = reader.head(&[RECORDS, package].concat()).await?
+            && Stamp::of(&info.etag) == *stamp
+        {
+            return Ok(());
+        }
+        let loaded = document::load(reader, sources.caller.format(), package).await?;
+        self.index.remove(package);
+        let Some(Loaded { stamp, document }) = loaded else {
+            self.stamps.remove(package);
+            return Ok(());
+        };
+        self.stamps.insert(package.into(), stamp);
+        if let Some(mut document) = document {
+            let categories = &mut document.listing.categories;
+            categories.extend(self.curation.categories_of(package).cloned());
+            categories.sort_unstable();
+            categories.dedup();
+            document.metrics.downloads = downloads(sources.downloads.get(package));
+            self.index.insert(&document, upcoming);
+        }
+        Ok(())
+    }
+}
+
+fn downloads(counts: Counts) -> Downloads {
+    Downloads { total: counts.total, recent: counts.recent }
+}
+
+/// The stamps of all stored packages.
+pub(super) async fn list_stamps(reader: &Reader) -> Result<Stamps, Failure> {
+    let mut stamps = Stamps::new();
+    let mut after = None;
+    loop {
+        let page = reader.entries((document::prefix(reader), ""), after.as_deref(), 1_000).await?;
+        stamps.extend(
+            page.entries.into_iter().map(|entry| (entry.path.into(), Stamp::of(&entry.etag))),
+        );
+        after = page.next;
+        if after.is_none() {
+            return Ok(stamps);
+        }
+        coffer_http_common::yield_now().await;
+    }
+}

@@ -1,0 +1,127 @@
+//! Lists that need no query: trending, recent, featured, categories, related and dependents.
+
+use std::cmp::Reverse;
+
+use coffer_package_search::{Field, Order, Page, Query, Totals, View, check_text};
+use coffer_package_types::{Category, Discovery, SearchHit, SearchResults};
+
+use super::cache::open;
+use super::curation::Curation;
+use super::document::pin;
+use super::find::run;
+use crate::failure::Failure;
+use crate::store::Asker;
+
+/// Publishers can name any number of categories. Only the largest are listed.
+const UNMANAGED_CATEGORIES_MAX: usize = 200;
+
+/// The packages with the most recent downloads, of those that have any.
+pub(crate) async fn trending(
+    caller: &Asker,
+    category: Option<&str>,
+    limit: usize,
+) -> Result<Vec<SearchHit>, Failure> {
+    check_text(category.unwrap_or_default())?;
+    let mut query = Query::default();
+    query.require(Field::Category, category.as_slice());
+    let page = Page { order: Order::Trending, limit, ..Page::default() };
+    let mut hits = run(caller, &query, page).await?.hits;
+    hits.retain(|hit| hit.recent_downloads > 0);
+    Ok(hits)
+}
+
+/// The packages with the newest releases.
+pub(crate) async fn recent(caller: &Asker, limit: usize) -> Result<Vec<SearchHit>, Failure> {
+    Ok(by_update(caller, limit).await?.hits)
+}
+
+async fn by_update(caller: &Asker, limit: usize) -> Result<SearchResults, Failure> {
+    run(caller, &Query::default(), Page { order: Order::Updated, limit, ..Page::default() }).await
+}
+
+pub(crate) async fn featured(caller: &Asker) -> Result<Vec<SearchHit>, Failure> {
+    let packages = open(caller).await?.curation.featured.clone();
+    lookup(caller, &packages).await
+}
+
+/// Those of the packages that exist and are readable.
+pub(crate) async fn lookup(caller: &Asker, packages: &[String]) -> Result<Vec<SearchHit>, Failure> {
+    let catalog = open(caller).await?;
+    Ok(catalog
+        .list(caller, |view| packages.iter().filter_map(|package| view.get(package)).collect()))
+}
+
+pub(crate) async fn related(
+    caller: &Asker,
+    package: &str,
+    limit: usize,
+) -> Result<Vec<SearchHit>, Failure> {
+    Ok(open(caller).await?.list(caller, |view| view.related(package, limit)))
+}
+
+/// The packages whose latest version depends on this one. With a version: those that require
+/// exactly it (in Zig, also by an older release) or a range, which is not evaluated.
+pub(crate) async fn dependents(
+    caller: &Asker,
+    package: &str,
+    version: Option<&str>,
+    offset: usize,
+    limit: usize,
+) -> Result<SearchResults, Failure> {
+    let mut query = Query::default();
+    if version.is_some() {
+        query.require(Field::LocalDependency, &[&pin(package, version), &pin(package, None)]);
+    } else {
+        query.require(Field::LocalDependency, &[package]);
+    }
+    run(caller, &query, Page { order: Order::Downloads, reverse: false, offset, limit }).await
+}
+
+pub(crate) async fn totals(caller: &Asker) -> Result<Totals, Failure> {
+    Ok(open(caller).await?.query(caller, |view| view.totals()))
+}
+
+/// The largest categories first.
+pub(crate) async fn categories(caller: &Asker) -> Result<Vec<Category>, Failure> {
+    let catalog = open(caller).await?;
+    Ok(catalog.query(caller, |view| list_categories(view, &catalog.curation)))
+}
+
+fn list_categories(view: View<'_>, curation: &Curation) -> Vec<Category> {
+    let counts = view.categories();
+    let is_managed = |slug: &str| curation.categories.contains_key(slug);
+    let mut slugs: Vec<_> = counts.keys().copied().filter(|slug| !is_managed(slug)).collect();
+    let count = |slug: &str| counts.get(slug).copied().unwrap_or(0);
+    slugs.sort_by_cached_key(|slug| Reverse(count(slug)));
+    slugs.truncate(UNMANAGED_CATEGORIES_MAX);
+    slugs.extend(curation.categories.keys().map(String::as_str));
+    slugs.sort_by_cached_key(|slug| (Reverse(count(slug)), *slug));
+    let describe = |slug: &str| {
+        let managed = curation.categories.get(slug).cloned().unwrap_or_default();
+        Category {
+            slug: slug.to_owned(),
+            title: if managed.title.is_empty() { slug.to_owned() } else { managed.title },
+            description: managed.description,
+            count: count(slug),
+            managed: is_managed(slug),
+            assigned: managed
+                .packages
+                .into_iter()
+                .filter(|package| view.contains(package))
+                .collect(),
+        }
+    };
+    slugs.into_iter().map(describe).collect()
+}
+
+/// The lists of a home page, with up to `limit` trending and recent packages.
+pub(crate) async fn discovery(caller: &Asker, limit: usize) -> Result<Discovery, Failure> {
+    let recent = by_update(caller, limit).await?;
+    Ok(Discovery {
+        packages: recent.total,
+        featured: featured(caller).await?,
+        trending: trending(caller, None, limit).await?,
+        recent: recent.hits,
+        categories: categories(caller).await?,
+    })
+}

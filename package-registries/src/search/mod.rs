@@ -1,0 +1,23 @@
+//! Search and discovery for every format.
+//!
+//! Each repository has an index in memory, built from the package records at its first search and
+//! brought up to date before every later one. Only the curation (featured packages and categories)
+//! is stored. Results and counts include only packages that the caller can read.
+
+mod cache;
+mod catalog;
+mod curate;
+mod curation;
+mod discover;
+mod document;
+mod find;
+mod graph;
+
+pub(crate) use self::cache::{add_state, index_size, keep_up};
+pub use self::curate::CategoryChange;
+pub(crate) use self::curate::{delete_category, put_category, set_featured};
+pub(crate) use self::discover::{
+    categories, dependents, discovery, featured, lookup, recent, related, totals, trending,
+};
+pub(crate) use self::find::{SearchRequest, search, search_across, suggest};
+pub(crate) use self::graph::dependency_graph;
