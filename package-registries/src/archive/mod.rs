@@ -7,6 +7,7 @@
 mod links;
 mod padded;
 mod tarball;
+mod visit;
 mod zip;
 
 use std::borrow::Cow;
@@ -26,6 +27,8 @@ use sha2::{Digest, Sha256};
 
 use self::links::Links;
 use self::padded::Padded;
+use self::visit::Visitor;
+pub(crate) use self::visit::{Structure, VisitedFile};
 use crate::failure::{Failure, quoted};
 use crate::shared::Shared;
 use crate::store::Reader;
@@ -104,9 +107,18 @@ pub(crate) async fn inspect(
     staged: Staged,
     rules: Rules,
 ) -> Result<(Staged, Contents), Failure> {
+    read_staged(shared, staged, move |source| source.walk(rules)).await
+}
+
+/// Runs `work` on a thread. Its errors are reported as faults of the archive.
+pub(crate) async fn read_staged<T: Send + 'static>(
+    shared: &Shared,
+    staged: Staged,
+    work: impl FnOnce(&Source<'_>) -> io::Result<T> + Send + 'static,
+) -> Result<(Staged, T), Failure> {
     let look = move || {
         let read = async |offset| staged.read(offset, WINDOW).await?.try_collect().await;
-        let contents = walk_blocking(staged.size(), rules, read)?;
+        let contents = walk_blocking(staged.size(), work, read)?;
         Ok((staged, contents))
     };
     shared.blocking(look).await?
@@ -127,15 +139,15 @@ pub(crate) async fn inspect_stored(
         let range = Some(ByteRange::Between(offset, offset + WINDOW - 1));
         reader.0.get(&path, range, ReadCondition::default()).await?.body.try_collect().await
     };
-    shared.blocking(move || walk_blocking(size, rules, read)).await?
+    shared.blocking(move || walk_blocking(size, |source| source.walk(rules), read)).await?
 }
 
 /// Walks an archive whose bytes `read` returns, a window at a time.
-fn walk_blocking(
+fn walk_blocking<T>(
     size: u64,
-    rules: Rules,
+    work: impl FnOnce(&Source<'_>) -> io::Result<T>,
     read: impl AsyncFn(u64) -> Result<Vec<Bytes>, ObjectError>,
-) -> Result<Contents, Failure> {
+) -> Result<T, Failure> {
     // Set if the store has failed, so that the archive is not blamed.
     let failed = OnceLock::<Failure>::new();
     let window = |offset| {
@@ -144,7 +156,7 @@ fn walk_blocking(
             io::ErrorKind::Other.into()
         })
     };
-    let walked = Source { window: &window, size }.walk(rules);
+    let walked = work(&Source { window: &window, size });
     match failed.into_inner() {
         Some(failure) => Err(failure),
         None => walked.map_err(|why| refused(&why.to_string())),
@@ -160,27 +172,35 @@ pub(crate) struct Source<'s> {
 
 impl Source<'_> {
     pub(crate) fn walk(&self, rules: Rules) -> io::Result<Contents> {
-        let left = UNPACKED_MAX.0.max(UNPACKED_MAX.1 * self.size);
-        let mut walk = Walk::new(rules, left);
+        let mut walk = Walk::new(rules, self.unpacked_max());
+        self.run(&mut walk)?;
+        Ok(walk.contents)
+    }
+
+    fn unpacked_max(&self) -> u64 {
+        UNPACKED_MAX.0.max(UNPACKED_MAX.1 * self.size)
+    }
+
+    fn run(&self, walk: &mut Walk<'_>) -> io::Result<()> {
         let packed = || BufReader::new(RangeReader::new(zip::Cached::new(self), 0..self.size));
-        match rules.packing {
+        match walk.rules.packing {
             Packing::Tarball => {
-                let unpacked = Padded::new(packed(), GzDecoder::new, GzDecoder::into_inner);
-                tarball::walk(unpacked, &mut walk)?;
+                let mut unpacked = Padded::new(packed(), GzDecoder::new, GzDecoder::into_inner);
+                tarball::walk(&mut unpacked, walk)?;
+                walk.is_irregular |= unpacked.has_several_streams;
             }
             Packing::Bzip2Tarball => {
                 let unpacked = Padded::new(packed(), BzDecoder::new, BzDecoder::into_inner);
-                tarball::walk(unpacked, &mut walk)?;
+                tarball::walk(unpacked, walk)?;
             }
-            Packing::Zip | Packing::ZippedFolder => zip::walk(self, &mut walk)?,
+            Packing::Zip | Packing::ZippedFolder => zip::walk(self, walk)?,
         }
-        walk.links.check_targets()?;
-        Ok(walk.contents)
+        walk.links.check_targets()
     }
 }
 
 /// The state of a walk over the entries.
-struct Walk {
+struct Walk<'v> {
     rules: Rules,
     links: Links,
     contents: Contents,
@@ -190,6 +210,10 @@ struct Walk {
     /// Bytes that may still be unpacked.
     left: u64,
     kept: u64,
+    /// With a visitor, paths keep their top-level directory and need not have one.
+    visitor: Option<Visitor<'v>>,
+    /// See [`Structure`].
+    is_irregular: bool,
 }
 
 /// A reader that hashes what passes.
@@ -220,10 +244,20 @@ fn short(digest: &[u8]) -> [u8; 16] {
     *digest.first_chunk().expect("it has 32 bytes")
 }
 
-impl Walk {
+impl Walk<'_> {
     fn new(rules: Rules, left: u64) -> Self {
         let (links, contents, entries, seen, kept) = Default::default();
-        Self { rules, links, contents, entries, seen, left, kept }
+        Self {
+            rules,
+            links,
+            contents,
+            entries,
+            seen,
+            left,
+            kept,
+            visitor: None,
+            is_irregular: false,
+        }
     }
 
     /// Checks and counts an entry. Returns its path inside the package; `None` if it has none.
@@ -244,6 +278,15 @@ impl Walk {
             return Err(wrong(format!("it has more than {ENTRIES_MAX} entries")));
         }
         let path = match &parts[..] {
+            all if self.visitor.is_some() => {
+                let path = all.join("/");
+                self.is_irregular |= raw.strip_suffix(b"/").unwrap_or(raw) != path.as_bytes()
+                    || !all.first().is_some_and(|top| self.is_folder(top));
+                if is_dir {
+                    return Ok(None);
+                }
+                path
+            }
             all if self.rules.packing == Packing::Zip => all.join("/"),
             [] if is_dir => return Ok(None),
             // The tar of macOS stores the folder's extended attributes beside it.
@@ -285,7 +328,7 @@ impl Walk {
     }
 
     /// Reads a file that claims to have `size` bytes.
-    fn file(&mut self, path: &str, size: u64, bytes: impl Read) -> io::Result<()> {
+    fn file(&mut self, path: &str, size: u64, mode: u32, bytes: impl Read) -> io::Result<()> {
         self.spend(size)?;
         let mut bytes = Hashed(bytes.take(size + 1), Sha256::new());
         let wanted = match (self.rules.keep)(path) {
@@ -303,12 +346,20 @@ impl Walk {
             kept.clear();
             read = bytes.by_ref().take(wanted).read_to_end(kept)? as u64;
         }
+        if let Some(visitor) = &mut self.visitor {
+            let mut content = bytes.by_ref().take(size);
+            let is_executable = mode & 0o100 != 0;
+            visitor(VisitedFile { path, size, is_executable, content: &mut content })?;
+            read += size - content.limit();
+        }
         if read + io::copy(&mut bytes, &mut io::sink())? != size {
             return Err(wrong(format!("{} has another size than it claims", quoted(path))));
         }
         if self.remember(path, short(&bytes.1.finalize()))? {
             self.contents.file_count += 1;
             self.contents.unpacked_size += size;
+        } else {
+            self.is_irregular = true;
         }
         Ok(())
     }

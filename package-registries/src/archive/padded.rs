@@ -11,12 +11,13 @@ pub(super) struct Padded<R, D> {
     decoder: Option<D>,
     open: fn(R) -> D,
     close: fn(D) -> R,
+    pub(super) has_several_streams: bool,
 }
 
 impl<R: BufRead, D: Read> Padded<R, D> {
     /// `open` makes a decoder for one stream, and `close` returns the input that follows it.
     pub(super) fn new(packed: R, open: fn(R) -> D, close: fn(D) -> R) -> Self {
-        Self { decoder: Some(open(packed)), open, close }
+        Self { decoder: Some(open(packed)), open, close, has_several_streams: false }
     }
 }
 
@@ -30,6 +31,7 @@ impl<R: BufRead, D: Read> Read for Padded<R, D> {
             let mut rest = (self.close)(self.decoder.take().expect("it was just read"));
             if rest.fill_buf()?.first().is_some_and(|byte| *byte != 0) {
                 self.decoder = Some((self.open)(rest));
+                self.has_several_streams = true;
             } else if rest.bytes().find(|byte| !matches!(byte, Ok(0))).transpose()?.is_some() {
                 return Err(wrong("something follows its end".into()));
             }

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 
 use tar::EntryType;
 
-use super::{Walk, wrong};
+use super::{Walk, visit, wrong};
 use crate::failure::quoted;
 
 /// The most bytes between two entries. The library reads long names into memory.
@@ -84,12 +84,14 @@ fn take(mut entry: tar::Entry<'_, impl Read>, walk: &mut Walk) -> io::Result<()>
     if kind == EntryType::XGlobalHeader {
         return Ok(());
     }
+    walk.is_irregular |= walk.visitor.is_some() && visit::is_ambiguous(&mut entry)?;
+    let mode = entry.header().mode().unwrap_or(0);
     // Before POSIX, only the slash at the end of its name marked a directory.
     let kind = if kind.is_file() && raw.ends_with(b"/") { EntryType::Directory } else { kind };
     let path = walk.entry(&raw, kind.is_dir())?;
     let target = entry.link_name_bytes().unwrap_or_default().into_owned();
     match (kind, path) {
-        (EntryType::Regular, Some(path)) => walk.file(&path, size, entry),
+        (EntryType::Regular, Some(path)) => walk.file(&path, size, mode, entry),
         (EntryType::Regular, None) => walk.skip(size, entry),
         // Unpackers disagree on whether data follows these, so they must claim none.
         (EntryType::Directory, _) if size == 0 => Ok(()),

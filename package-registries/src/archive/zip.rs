@@ -69,7 +69,7 @@ pub(super) fn walk(source: &Source<'_>, walk: &mut Walk) -> io::Result<()> {
                 bytes.take(LINK_MAX as u64 + 1).read_to_end(&mut target)?;
                 walk.symbolic_link(&path, &target)?;
             }
-            Some(path) => walk.file(&path, size, bytes)?,
+            Some(path) => walk.file(&path, size, listed.mode().permissions(), bytes)?,
             None if listed.mode().is_symlink() => {
                 return Err(wrong(format!("{} is a link outside the package", name())));
             }

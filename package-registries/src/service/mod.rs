@@ -2,7 +2,9 @@
 
 mod address;
 mod answer;
+pub(crate) mod form;
 mod inbound;
+mod link;
 mod metadata;
 mod negotiate;
 mod signature;
@@ -20,10 +22,11 @@ use hyper::http::request::Parts;
 pub use self::address::{Mount, is_registry_path, redacted_path};
 pub use self::answer::Answer;
 pub(crate) use self::answer::{
-    Lifetime, describe_range, empty, full, guard, json, only_reads, set, streamed, with_reason,
-    with_type,
+    Lifetime, PagePolicy, describe_range, empty, full, guard, json, only_reads, set, streamed,
+    with_reason, with_type,
 };
 pub(crate) use self::inbound::Inbound;
+pub(crate) use self::link::{LINK_LIFETIME, LINK_MARKER, link_issuer, signed_query};
 pub(crate) use self::metadata::vary;
 pub(crate) use self::upload::{claimed_digests, require_whole_file};
 pub(crate) use self::who::{Credentials, identify, pass};

@@ -56,9 +56,18 @@ impl Writer {
         wanted: Wanted,
     ) -> Result<Staged, Failure> {
         self.admit(wanted.length.unwrap_or(0))?;
+        self.stage_up_to(self.repository().terms.largest_file, source, wanted).await
+    }
+
+    /// Like [`Self::stage`] with another size limit, for a file that is derived from an upload.
+    pub(crate) async fn stage_up_to(
+        &self,
+        most: u64,
+        source: impl Stream<Item = Result<Bytes, Failure>> + Send,
+        wanted: Wanted,
+    ) -> Result<Staged, Failure> {
         let (budget, length) = (&*self.shared.config.budget, wanted.length);
-        let (budget, most) =
-            (Some((budget, budget.recall())), self.repository().terms.largest_file);
+        let budget = Some((budget, budget.recall()));
         let feed = Feed { source: pin!(source), wanted, budget, received: 0, most, next: None };
         Ok(self.objects.stage(length, pin!(feed)).await?)
     }
@@ -82,7 +91,7 @@ impl Writer {
     }
 }
 
-fn too_large(most: u64) -> Failure {
+pub(crate) fn too_large(most: u64) -> Failure {
     let message = format!(
         "a file of this repository has at most {most} bytes: `coffer registry set --largest-file` \
          changes that"

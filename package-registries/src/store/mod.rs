@@ -4,6 +4,7 @@ mod asker;
 mod commit;
 mod dedup;
 mod feed;
+mod guests;
 mod names;
 mod records;
 
@@ -17,12 +18,12 @@ use serde::de::DeserializeOwned;
 pub(crate) use self::asker::{Asker, Writer};
 pub(crate) use self::commit::{Commit, Due, Expect, Stored};
 pub(crate) use self::dedup::Twin;
-pub(crate) use self::feed::Wanted;
+pub(crate) use self::feed::{Wanted, too_large};
 pub(crate) use self::names::PREFIX as SUMMARIES;
 use crate::failure::{Failure, Kind};
 
 /// Says that the objects around it are a repository, and of which format. Every commit requires it.
-pub(crate) const MARKER: &str = ".coffer/repository";
+pub const MARKER: &str = ".coffer/repository";
 /// The most bytes of an object that is read as a whole.
 pub(crate) const WHOLE_MAX: u64 = 32 << 20;
 

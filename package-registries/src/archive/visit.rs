@@ -1,0 +1,67 @@
+//! Passes every file of an archive to a caller, whatever the layout of its directories. Links are
+//! rejected, and the other checks and limits are those of an inspection.
+
+use std::io::{self, Read};
+
+use super::{Keep, Packing, Rules, Source, Walk};
+
+/// A regular file. A path can be visited twice; the walk then fails unless the contents are equal.
+pub(crate) struct VisitedFile<'a> {
+    /// Relative to the archive's root, without `.` parts.
+    pub(crate) path: &'a str,
+    pub(crate) size: u64,
+    pub(crate) is_executable: bool,
+    /// It need not be read to its end.
+    pub(crate) content: &'a mut dyn Read,
+}
+
+pub(crate) type Visitor<'v> = &'v mut dyn FnMut(VisitedFile<'_>) -> io::Result<()>;
+
+/// Whether simple unpackers find the files that were visited.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Structure {
+    /// One compressed stream with one top-level entry, in which each path appears once, in its
+    /// shortest form, and has an unambiguous header.
+    Plain,
+    Irregular,
+}
+
+impl Source<'_> {
+    /// Recognizes gzip and zip by their first bytes.
+    pub(crate) fn packing(&self) -> io::Result<Option<Packing>> {
+        if self.size == 0 {
+            return Ok(None);
+        }
+        Ok(match (self.window)(0)?[..] {
+            [0x1f, 0x8b, ..] => Some(Packing::Tarball),
+            [b'P', b'K', ..] => Some(Packing::Zip),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn visit(&self, packing: Packing, visitor: Visitor<'_>) -> io::Result<Structure> {
+        let rules = Rules { packing, is_lenient: false, keep: |_| Keep::Nothing };
+        let mut walk = Walk::new(rules, self.unpacked_max());
+        walk.visitor = Some(visitor);
+        self.run(&mut walk)?;
+        Ok(if walk.is_irregular { Structure::Irregular } else { Structure::Plain })
+    }
+}
+
+/// Whether unpackers can disagree about the path of a tar entry, or fail to read its header.
+pub(super) fn is_ambiguous(entry: &mut tar::Entry<'_, impl Read>) -> io::Result<bool> {
+    /// GNU tar can store times where POSIX has the start of the path.
+    const PREFIX_OFFSET: usize = 345;
+    let header = entry.header();
+    let has_false_prefix = header.as_ustar().is_none() && header.as_bytes()[PREFIX_OFFSET] != 0;
+    let is_old_directory = header.entry_type().is_file() && entry.path_bytes().ends_with(b"/");
+    if has_false_prefix || is_old_directory || header.mode().is_err() {
+        return Ok(true);
+    }
+    let has_long_name = header.path_bytes() != entry.path_bytes();
+    let Some(records) = entry.pax_extensions()? else { return Ok(false) };
+    let Ok(records) = records.collect::<io::Result<Vec<_>>>() else { return Ok(true) };
+    // Zig forgets a GNU long name when a pax header follows it, and ignores a pax size of 0.
+    let has = |key: &[u8]| records.iter().any(|record| record.key_bytes() == key);
+    Ok(has_long_name && !has(b"path") || has(b"size"))
+}
