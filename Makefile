@@ -213,7 +213,8 @@ pictures: test-console
 # Clients that take too long to install to be tested in every run.
 test-more-clients: tools build-tests $(TOOLS)/more/.installed $(TOOLS)/go/litestream \
                    $(TOOLS)/java/.installed $(TOOLS)/yarn/.installed $(TOOLS)/oci/.installed \
-                   $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed
+                   $(TOOLS)/npm12/.installed $(TOOLS)/rust/.installed \
+                   $(patsubst %,$(TOOLS)/zig-%/.installed,0.14.1 0.16.0 0.17.1)
 	$(CARGO_TEST) --test more_clients $(SUMMARY)
 
 # Records anew what package tools send, and what they are answered.
@@ -255,7 +256,8 @@ test-all: check test $(SLOW_TESTS)
 
 # The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
 tools: $(VENV)/.installed $(TOOLS)/js/.installed $(TOOLS)/console/.installed \
-       $(TOOLS)/bin/rclone $(TOOLS)/bin/mc $(TOOLS)/pypi/.installed $(TOOLS)/npm/.installed
+       $(TOOLS)/bin/rclone $(TOOLS)/bin/mc $(TOOLS)/pypi/.installed $(TOOLS)/npm/.installed \
+       $(TOOLS)/zig-0.15.2/.installed
 
 ifdef MICROMAMBA
 $(TOOLS)/bin/rclone:
@@ -282,6 +284,12 @@ $(TOOLS)/more/.installed $(TOOLS)/deploy/.installed $(TOOLS)/pypi/.installed:
 	rm -rf $(@D)
 	$(PYTHON) -m venv $(@D)
 	$(@D)/bin/python -m pip install --quiet --disable-pip-version-check $(^:%=--requirement %)
+	touch $@
+
+$(TOOLS)/zig-%/.installed: | $(VENV)/.installed
+	rm -rf $(@D)
+	$(VENV)/bin/python -m pip install --quiet --disable-pip-version-check --no-compile \
+	  --target $(@D) ziglang==$*
 	touch $@
 
 $(TOOLS)/rust/.installed: $(wildcard tests/clients/rust/Cargo.* tests/clients/rust/src/*) | toolchain

@@ -138,10 +138,23 @@ fn npm_12() {
 }
 
 #[test]
+fn older_and_newer_zig() {
+    for version in ["0.14.1", "0.16.0", "0.17.1"] {
+        let zig = installed(&format!("zig-{version}/ziglang"));
+        package_script("with_zig.py").env("CLIENT", &zig).passes(3, 2 * LIMIT);
+    }
+}
+
+#[test]
 fn yarn() {
     let Some(modules) = client_if_any("npm-packages", "yarn/node_modules") else { return };
     let script = package_script("with_yarn.py").env("CLIENT", &modules);
     script.env("NPM", &installed("npm/node_modules/.bin")).passes(YARN_TESTS, LIMIT);
+}
+
+#[test]
+fn periodic_flush_of_statistics() {
+    package_script("usage_slow.py").passes(1, LIMIT);
 }
 
 #[test]

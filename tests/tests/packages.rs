@@ -29,6 +29,21 @@ fn pip_twine_and_uv() {
 }
 
 #[test]
+fn zig_fetch_and_build() {
+    package_script("with_zig.py").env("CLIENT", &installed("zig-0.15.2/ziglang")).passes(3, LIMIT);
+}
+
+#[test]
+fn zig_uploads() {
+    package_script("zig_uploads.py").passes(14, LIMIT);
+}
+
+#[test]
+fn zig_rejected_uploads() {
+    package_script("zig_rejections.py").passes(9, LIMIT);
+}
+
+#[test]
 fn skopeo() {
     let Some(skopeo) = client_if_any("skopeo", "skopeo") else { return };
     package_script("with_skopeo.py").env("CLIENT", &skopeo).passes(2, LIMIT);
@@ -42,6 +57,16 @@ fn recorded_traffic() {
 #[test]
 fn repositories() {
     package_script("repositories.py").passes(15, LIMIT);
+}
+
+#[test]
+fn repository_settings() {
+    package_script("repository_settings.py").passes(13, LIMIT);
+}
+
+#[test]
+fn zig_accounts() {
+    package_script("zig_accounts.py").passes(9, LIMIT);
 }
 
 #[test]
@@ -80,6 +105,57 @@ fn crashes() {
 }
 
 #[test]
+fn community() {
+    package_script("community.py").passes(19, LIMIT);
+}
+
+#[test]
 fn rights() {
     package_script("rights.py").passes(4, LIMIT);
+}
+
+#[test]
+fn export_and_import() {
+    package_script("transfer.py").passes(10, LIMIT);
+}
+
+#[test]
+fn search() {
+    package_script("search.py").passes(13, LIMIT);
+}
+
+#[test]
+fn usage_statistics() {
+    package_script("usage.py").passes(9, LIMIT);
+}
+
+#[test]
+fn zig_publishing_commands() {
+    package_script("zig_cli.py").passes(7, LIMIT);
+}
+
+#[test]
+fn zepplin_configuration() {
+    package_script("zig_config.py").passes(4, LIMIT);
+}
+
+#[test]
+fn zig_api() {
+    package_script("zig_api.py").passes(13, LIMIT);
+}
+
+#[test]
+fn zig_downloads() {
+    package_script("zig_downloads.py").passes(7, LIMIT);
+}
+
+#[test]
+fn zion() {
+    let zig = installed("zig-0.15.2/ziglang");
+    package_script("with_zion.py").env("CLIENT", &zig).passes(5, LIMIT);
+}
+
+#[test]
+fn site_pages() {
+    package_script("site_pages.py").passes(15, LIMIT);
 }

@@ -1,0 +1,88 @@
+//! Rewrites an upload as a plain tarball with one top directory, which Zion strips. The Zig hash
+//! stays the same. Equal uploads give equal tarballs, so that those are stored once.
+
+use std::collections::BTreeSet;
+use std::io::{self, BufWriter, Write};
+
+use bytes::Bytes;
+use coffer_storage_engine::changes::Staged;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use futures::{StreamExt, future, stream};
+use tokio::sync::mpsc;
+
+use super::contents::{Contents, Layout};
+use crate::archive::{self, Source};
+use crate::failure::Failure;
+use crate::store::{Wanted, Writer};
+
+const CHUNK_LEN: usize = 256 << 10;
+/// 2000-01-01. Some tools warn about files from 1970.
+const MODIFIED: u64 = 946_684_800;
+
+pub(super) struct Repacked {
+    pub(super) original: Staged,
+    pub(super) tarball: Staged,
+}
+
+pub(super) async fn repack(
+    writer: &Writer,
+    original: Staged,
+    contents: &Contents,
+) -> Result<Repacked, Failure> {
+    let layout = contents.layout.clone();
+    let directory = format!("{}-{}", contents.manifest.name, contents.manifest.version);
+    let (sender, mut receiver) = mpsc::channel(2);
+    let pack = archive::read_staged(&writer.shared, original, move |source| {
+        let output = BufWriter::with_capacity(CHUNK_LEN, ChannelWriter(sender));
+        write_tarball(source, &layout, &directory, output)
+    });
+    // The size limit is for the upload, which may be better compressed.
+    let limit = writer.repository().terms.largest_file.saturating_mul(2).max(1 << 20);
+    let chunks = stream::poll_fn(move |cx| receiver.poll_recv(cx)).map(Ok);
+    let stage = writer.stage_up_to(limit, chunks, Wanted::artifact(None));
+    let (packed, staged) = future::join(pack, stage).await;
+    // If staging fails, packing fails as a consequence.
+    let tarball = staged?;
+    let (original, ()) = packed?;
+    Ok(Repacked { original, tarball })
+}
+
+fn write_tarball(
+    source: &Source<'_>,
+    layout: &Layout,
+    directory: &str,
+    output: impl Write,
+) -> io::Result<()> {
+    let mut tarball = tar::Builder::new(GzEncoder::new(output, Compression::default()));
+    let mut written = BTreeSet::new();
+    layout.visit(source, |file| {
+        // Zig fails on a file that appears twice.
+        if !written.insert(file.path.to_owned()) {
+            return Ok(());
+        }
+        let mut header = tar::Header::new_gnu();
+        header.set_entry_type(tar::EntryType::Regular);
+        header.set_size(file.size);
+        header.set_mode(if file.is_executable { 0o755 } else { 0o644 });
+        header.set_mtime(MODIFIED);
+        header.set_uid(0);
+        header.set_gid(0);
+        tarball.append_data(&mut header, format!("{directory}/{}", file.path), file.content)
+    })?;
+    tarball.into_inner()?.finish()?.flush()
+}
+
+/// Passes bytes from the packing thread to the request's task.
+struct ChannelWriter(mpsc::Sender<Bytes>);
+
+impl Write for ChannelWriter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let sent = futures_executor::block_on(self.0.send(Bytes::copy_from_slice(bytes)));
+        sent.map(|()| bytes.len()).map_err(|_| io::ErrorKind::BrokenPipe.into())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
