@@ -1,12 +1,16 @@
 //! The endpoints for package repositories.
 
-use coffer_package_types::{Checked, Package};
+use coffer_package_types::{
+    Checked, Discovery, Package, PackageDownloads, PackageRelations, RepositoryUsage, SearchResults,
+};
 use coffer_types::RepositoryName;
 
 use crate::{
-    ChangeRepository, CreateRepository, DeletePackage, DeleteRepository, GetPackage, ListPackages,
-    ListRepositories, Needs, Packages, PurgeRepository, ReindexRepository, Repositories,
-    Repository, RestorePackage, VerifyRepository, YankPackage,
+    ChangeRepository, CreateRepository, DeleteCategory, DeletePackage, DeleteRepository,
+    FeaturePackage, GetDiscovery, GetPackage, GetPackageDownloads, GetPackageRelations,
+    GetRepositoryUsage, ListPackages, ListRepositories, Needs, Packages, PurgeRepository,
+    PutCategory, ReindexRepository, Repositories, Repository, RestorePackage, SearchPackages,
+    VerifyRepository, YankPackage,
 };
 
 endpoints! {
@@ -25,9 +29,25 @@ endpoints! {
     PurgeRepository: Post "/api/v1/repositories/{repository}/purge", RepositoryName => 200 Checked,
         Needs::Action("coffer:AdministerRepository"), "Purge the next batch of deleted data";
     ListPackages: Get "/api/v1/packages", () => 200 Packages,
+        Needs::Sender, "Find packages by a substring of their name";
+    SearchPackages: Get "/api/v1/packages/search", () => 200 SearchResults,
         Needs::Sender, "Search the packages that the caller can read";
+    GetDiscovery: Get "/api/v1/repositories/{repository}/discovery", RepositoryName => 200 Discovery,
+        Needs::Action("coffer:ReadPackage"), "Get featured, trending and recent packages, and categories";
+    GetPackageRelations: Get "/api/v1/repositories/{repository}/relations", RepositoryName => 200 PackageRelations,
+        Needs::Action("coffer:ReadPackage"), "Get a package's dependency graph, dependents and related packages";
+    FeaturePackage: Put "/api/v1/repositories/{repository}/featured", RepositoryName => 204 (),
+        Needs::Action("coffer:AdministerRepository"), "Feature a package, or stop featuring it";
+    PutCategory: Put "/api/v1/repositories/{repository}/category", RepositoryName => 204 (),
+        Needs::Action("coffer:AdministerRepository"), "Define or update a category";
+    DeleteCategory: Delete "/api/v1/repositories/{repository}/category", RepositoryName => 204 (),
+        Needs::Action("coffer:AdministerRepository"), "Delete the definition of a category";
     GetPackage: Get "/api/v1/repositories/{repository}/package", RepositoryName => 200 Package,
         Needs::Action("coffer:ReadPackage"), "Get a package and its versions";
+    GetPackageDownloads: Get "/api/v1/repositories/{repository}/downloads", RepositoryName => 200 PackageDownloads,
+        Needs::Action("coffer:ReadPackage"), "Get the downloads of a package";
+    GetRepositoryUsage: Get "/api/v1/repositories/{repository}/usage", RepositoryName => 200 RepositoryUsage,
+        Needs::Action("coffer:AdministerRepository"), "Get the downloads and searches of a repository";
     YankPackage: Post "/api/v1/repositories/{repository}/yank", RepositoryName => 204 (),
         Needs::Action("coffer:PublishPackage"), "Yank or unyank a version";
     DeletePackage: Post "/api/v1/repositories/{repository}/delete", RepositoryName => 204 (),

@@ -23,12 +23,22 @@ use crate::format::Format;
 use crate::record::{Record, Version, no_version};
 use crate::service::{self, Answer, Call, Inbound, Lifetime};
 use crate::text::{hex, iso};
+use crate::throttle::RequestClass;
+use crate::usage;
 
 const LATEST: &str = "latest";
 
 pub(crate) struct Files;
 
 impl Format for Files {
+    fn request_class(&self, call: &Call<'_>) -> RequestClass {
+        match (call.method(), call.segments().as_slice()) {
+            ("GET", [_, _, .., file]) if !file.is_empty() => RequestClass::Exempt,
+            ("PUT", _) => RequestClass::Upload,
+            _ => RequestClass::Api,
+        }
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -160,6 +170,7 @@ async fn get(
     };
     let found = call.artifact(&reader, &format!("{package}/{version}/{file}"), lifetime).await?;
     let (mut answer, info) = found.ok_or_else(|| no_file((package, &version), &file))?;
+    usage::count_download(call, &mut answer, package, &version);
     service::set(&mut answer, "x-package-version", version);
     for sum in &info.checksums {
         if sum.algorithm() == ChecksumAlgorithm::Sha256 {

@@ -7,11 +7,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_access::Repository;
+use futures::FutureExt;
 
 use crate::failure::Failure;
 use crate::oci::Image;
 use crate::registries::Registries;
 use crate::store::{Due, Writer};
+use crate::{search, usage};
 
 /// The least and the most time between two rounds.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_mins(1));
@@ -19,7 +21,13 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_
 impl Registries {
     /// Does the background work of all repositories. It can be dropped at any moment.
     pub async fn keep_up(self) {
-        futures::future::join(self.expire(), declarative::supervise(&self.shared)).await;
+        futures::future::join_all([
+            self.expire().boxed(),
+            declarative::supervise(&self.shared).boxed(),
+            search::keep_up(&self.shared).boxed(),
+            usage::flush_periodically(&self.shared).boxed(),
+        ])
+        .await;
     }
 
     /// Removes what is due, again and again.
@@ -67,7 +75,10 @@ pub(super) async fn carry_out(writer: &Writer, name: &str, is_purge: bool) -> Re
     let note = &[Due::PREFIX, name].concat();
     let Some((due, _)) = writer.json(note).await? else { return Ok(()) };
     match &due {
-        Due::Version { package, id } => writer.expire_version((package, id), note).await,
+        Due::Version { package, id } => {
+            writer.expire_version((package, id), note).await?;
+            usage::remove_if_purged(writer, package).await
+        }
         Due::Manifest { image, digest } => {
             Image(image).expire_manifest(writer, digest, (note, is_purge)).await
         }

@@ -15,13 +15,10 @@ use crate::text::cut;
 
 pub(super) const MANIFEST_MAX: usize = 4 << 20;
 pub(super) const INDEX: &str = "application/vnd.oci.image.index.v1+json";
+pub(super) const DOCKER_INDEX: &str = "application/vnd.docker.distribution.manifest.list.v2+json";
 const IMAGE: &str = "application/vnd.oci.image.manifest.v1+json";
-const MANIFEST_TYPES: [&str; 4] = [
-    IMAGE,
-    INDEX,
-    "application/vnd.docker.distribution.manifest.v2+json",
-    "application/vnd.docker.distribution.manifest.list.v2+json",
-];
+const MANIFEST_TYPES: [&str; 4] =
+    [IMAGE, INDEX, "application/vnd.docker.distribution.manifest.v2+json", DOCKER_INDEX];
 /// The most layers or manifests that one names: one commit has to hold them all.
 const PARTS_MAX: usize = 400;
 const DESCRIPTION: &str = "org.opencontainers.image.description";

@@ -32,8 +32,10 @@ use crate::digest::Digest;
 use crate::failure::{Failure, Kind, quoted};
 use crate::format::{ErrorReport, Format};
 use crate::service::{self, Answer, Call, Credentials, Inbound, Lifetime};
-use crate::store::noted;
+use crate::store::{content_type, noted};
 use crate::text::iso;
+use crate::throttle::RequestClass;
+use crate::usage;
 
 /// The most tags that one push sets.
 const TAGS_MAX: usize = 20;
@@ -41,6 +43,16 @@ const TAGS_MAX: usize = 20;
 pub(crate) struct Oci;
 
 impl Format for Oci {
+    fn request_class(&self, call: &Call<'_>) -> RequestClass {
+        match (call.method(), call.segments().as_slice()) {
+            ("PUT", [.., "manifests", _]) => RequestClass::Upload,
+            // An image has any number of layers, so only its manifest counts.
+            ("GET", [.., "blobs", _])
+            | (_, [.., "blobs", "uploads"] | [.., "blobs", "uploads", _]) => RequestClass::Exempt,
+            _ => RequestClass::Api,
+        }
+    }
+
     fn serve<'a>(
         &self,
         call: &'a Call<'a>,
@@ -219,6 +231,10 @@ async fn get_manifest(
     let found = call.artifact(&reader, &image.manifest(reference), lifetime).await?;
     let (mut answer, info) = found.ok_or_else(|| image.no_manifest(reference))?;
     service::set(&mut answer, "docker-content-digest", noted(&info, "digest").unwrap_or(reference));
+    // A client that gets an index goes on to one of its manifests, which is the same pull.
+    if !matches!(content_type(&info), manifest::INDEX | manifest::DOCKER_INDEX) {
+        usage::count_download(call, &mut answer, image.0, reference);
+    }
     Ok(answer)
 }
 

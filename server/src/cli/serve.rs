@@ -234,7 +234,8 @@ async fn serve(
     let files = DriveFiles { engine: own, endpoints: endpoints.clone(), root_key, is_configured };
     let remove_files = files.keep()?;
     stop.enable_graceful_stop();
-    let expiry = tokio::spawn(gateway.registries.clone().keep_up());
+    let registries = gateway.registries.clone();
+    let expiry = tokio::spawn(registries.clone().keep_up());
     s3_handler.open(gateway);
     lifecycle.serving(vitals); // last: clients send requests as soon as it is ready
     let out = print_banner(&StartupInfo {
@@ -263,6 +264,7 @@ async fn serve(
     jobs.stop().await;
     drain(s3, limits.shutdown_grace).await;
     drop(s3_handler);
+    registries.flush_statistics().await;
     maintenance.finish().await;
     // While the drives are still locked: later, they could be the files of the next server.
     remove_files.await;

@@ -25,7 +25,7 @@ use std::time::{Duration, Instant};
 
 use coffer_access::job::JobStats;
 use coffer_mgmt_api::Drives;
-use coffer_package_registries::DeclarativeStats;
+use coffer_package_registries::{DeclarativeStats, RegistryMetrics};
 use coffer_storage_engine::StartReport;
 use coffer_storage_engine::engine::{EngineFailure, EngineStatus};
 use coffer_storage_engine::keys::EncryptionCounters;
@@ -59,6 +59,8 @@ pub(crate) struct Vitals {
     pub(crate) jobs: Box<dyn Fn() -> JobStats + Send + Sync>,
     /// What bucket settings have done.
     pub(crate) bucket_activity: Box<dyn Fn() -> BucketActivity + Send + Sync>,
+    /// The activity of all repositories.
+    pub(crate) registries: Box<dyn Fn() -> RegistryMetrics + Send + Sync>,
     /// What declarative repositories have done.
     pub(crate) declarative: Box<dyn Fn() -> DeclarativeStats + Send + Sync>,
     /// What the start found.
@@ -289,6 +291,11 @@ impl Lifecycle {
         self.vitals.get().map(|vitals| (vitals.bucket_activity)())
     }
 
+    /// The activity of all repositories, once the engine is open.
+    pub(crate) fn registries(&self) -> Option<RegistryMetrics> {
+        self.vitals.get().map(|vitals| (vitals.registries)())
+    }
+
     /// What declarative repositories have done, once the engine is open.
     pub(crate) fn declarative(&self) -> Option<DeclarativeStats> {
         self.vitals.get().map(|vitals| (vitals.declarative)())
@@ -423,6 +430,7 @@ pub(crate) mod tests {
             backup: Box::new(BackupHealth::default),
             jobs: Box::new(JobStats::default),
             bucket_activity: Box::new(BucketActivity::default),
+            registries: Box::new(RegistryMetrics::default),
             declarative: Box::new(DeclarativeStats::default),
             report: StartReport { replayed_commands: 42, damage, ..StartReport::default() },
             start_took: Duration::from_millis(7),

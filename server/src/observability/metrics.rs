@@ -2,6 +2,7 @@
 
 mod buckets;
 mod declarative;
+mod registries;
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
@@ -194,6 +195,9 @@ impl Collector for EngineCollector {
         if let Some(activity) = self.0.bucket_activity() {
             writer.lifecycle(&activity.lifecycle)?;
             writer.encryption(&activity.encryption)?;
+        }
+        if let Some(values) = self.0.registries() {
+            writer.registries(&values)?;
         }
         if let Some(stats) = self.0.declarative() {
             writer.declarative(&stats)?;

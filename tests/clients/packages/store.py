@@ -25,6 +25,7 @@ from botocore.credentials import Credentials
 
 COFFER = os.environ["COFFER"]
 BUCKET = "packages"
+USAGE = "/.coffer/usage/"
 PATIENCE = 120
 
 
@@ -237,7 +238,11 @@ class Store:
         """The keys below a prefix of the bucket of packages, with their ETags."""
         self.lister = getattr(self, "lister", None) or self.s3().get_paginator("list_objects_v2")
         pages = self.lister.paginate(Bucket=BUCKET, Prefix=prefix)
-        return {row["Key"]: row["ETag"] for page in pages for row in page.get("Contents", [])}
+        rows = [row for page in pages for row in page.get("Contents", [])]
+        # A timer writes statistics, so they would make comparisons fail at random.
+        if USAGE not in prefix:
+            rows = [row for row in rows if USAGE not in row["Key"]]
+        return {row["Key"]: row["ETag"] for row in rows}
 
     def live_bytes(self):
         """The stored bytes that are in use, those of running uploads included."""

@@ -41,6 +41,7 @@ use super::upstream;
 use crate::failure::{Failure, Kind, quoted};
 use crate::service::{Answer, Call, Inbound};
 use crate::store::{Asker, Reader, Writer};
+use crate::usage;
 
 /// A request for a route that does not come over the repository's own HTTP interface.
 pub(crate) struct RouteRequest<'r> {
@@ -182,12 +183,27 @@ impl Routed<'_> {
             trigger: Trigger::Request(&request),
         };
         body.check_length(schema.limits.max_request_body_bytes)?;
+        let version = fetched_version(schema, route, &self.fields).filter(|_| !self.is_head);
         let variables = Variables::new(&context, self.fields);
         let reply = executor::execute(&context, variables, Some(body)).await?;
         let reply = reply.expect("the last step of a route responds");
         let is_read = matches!(route.method, Method::Get | Method::Head);
-        Delivery { context: &context, headers, is_read, is_head: self.is_head }.send(reply).await
+        let delivery = Delivery { context: &context, headers, is_read, is_head: self.is_head };
+        let mut response = delivery.send(reply).await?;
+        if let (Some(package), Some(version)) = (request.grant.package(), version) {
+            usage::count_download_by(asker, &mut response, package, &version);
+        }
+        Ok(response)
     }
+}
+
+/// The version in the path, if this is the route that downloads versions.
+fn fetched_version(schema: &Schema, route: &Route, fields: &Fields) -> Option<String> {
+    let packages = schema.packages.as_ref()?;
+    if schema[packages.fetch_route?].id != route.id {
+        return None;
+    }
+    fields.get(&packages.versions.version_field)?.to_text().map(String::from)
 }
 
 fn require_get(call: &Call<'_>) -> Result<(), Failure> {

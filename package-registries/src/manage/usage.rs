@@ -1,0 +1,91 @@
+//! Statistics for the management API, and the figures behind the server's metrics.
+
+use std::sync::atomic::Ordering;
+
+use coffer_package_types::{PackageDownloads, RepositoryUsage};
+use coffer_types::{PackageFormat, RepositoryName};
+
+use super::Caller;
+use crate::failure::Failure;
+use crate::record::{RECORDS, no_package};
+use crate::registries::Registries;
+use crate::{search, usage};
+
+const DEFAULT_DAYS: u32 = 30;
+
+/// The activity of all repositories since startup.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RegistryMetrics {
+    /// Complete downloads.
+    pub downloads: u64,
+    /// Searches with a query.
+    pub searches: u64,
+    /// Failed attempts to store a repository's statistics.
+    pub flush_failures: u64,
+    /// Requests that a rate limit rejected.
+    pub throttled: u64,
+    /// Messages that the mail server accepted.
+    pub mail_sent: u64,
+    /// Messages that were dropped or not accepted.
+    pub mail_failed: u64,
+    /// Packages in the search indexes that are in memory.
+    pub indexed_packages: u64,
+    /// The estimated size of those indexes.
+    pub index_bytes: u64,
+}
+
+impl Registries {
+    /// The downloads and searches of a repository.
+    pub async fn statistics(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        days: Option<u32>,
+    ) -> Result<RepositoryUsage, Failure> {
+        let caller = self.asker(caller, repository)?;
+        usage::repository_statistics(&caller, days.unwrap_or(DEFAULT_DAYS)).await
+    }
+
+    /// The downloads of a package, also while it has only deleted versions.
+    pub async fn downloads(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        name: &str,
+        days: Option<u32>,
+    ) -> Result<PackageDownloads, Failure> {
+        let caller = self.asker(caller, repository)?;
+        let package = caller.format().package(name)?;
+        let days = days.unwrap_or(DEFAULT_DAYS);
+        let downloads = usage::package_downloads(&caller, &package, days).await?;
+        let reader = caller.read(Some(&package))?;
+        // Images have no record, and no summary without a tag, so only other formats can tell.
+        let has_records =
+            !matches!(caller.repository.format, PackageFormat::Oci | PackageFormat::Declarative);
+        if has_records && !reader.has(&[RECORDS, &package].concat()).await? {
+            return Err(no_package(&package));
+        }
+        Ok(downloads)
+    }
+
+    /// Stores the counts that are still in memory. Call it after the last request.
+    pub async fn flush_statistics(self) {
+        usage::flush(&self.shared).await;
+    }
+
+    /// The current values of the metrics.
+    pub fn metrics(&self) -> RegistryMetrics {
+        let counters = usage::counters(&self.shared);
+        let index = search::index_size(&self.shared);
+        RegistryMetrics {
+            downloads: counters.downloads.load(Ordering::Relaxed),
+            searches: counters.searches.load(Ordering::Relaxed),
+            flush_failures: counters.flush_failures.load(Ordering::Relaxed),
+            throttled: counters.throttled.load(Ordering::Relaxed),
+            mail_sent: counters.mail_sent.load(Ordering::Relaxed),
+            mail_failed: counters.mail_failed.load(Ordering::Relaxed),
+            indexed_packages: index.packages,
+            index_bytes: index.bytes,
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Moves counts from memory to objects, many packages per commit.
+//!
+//! Counts that cannot be committed return to memory for the next flush.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use super::day::{Day, HISTORY_DAYS};
+use super::memory::{State, Usage, counters};
+use super::objects::{Loaded, QUERIES, package_path, queries_path, shard_of, shard_path};
+use super::tally::{PackageTally, QueryTally, Shard};
+use crate::failure::Failure;
+use crate::record::RECORDS;
+use crate::shared::Shared;
+use crate::store::{Expect, Writer};
+
+const INTERVAL: Duration = Duration::from_mins(1);
+const PACKAGES_PER_COMMIT: usize = 100;
+const EXPIRED_DAYS_PER_COMMIT: usize = 100;
+
+/// The unflushed downloads of one package.
+struct Delta {
+    package: String,
+    shard: u8,
+    tally: PackageTally,
+}
+
+/// Flushes until it is dropped.
+pub(crate) async fn flush_periodically(shared: &Arc<Shared>) {
+    loop {
+        shared.config.world.runtime.sleep(INTERVAL).await;
+        flush(shared).await;
+    }
+}
+
+/// Flushes all repositories. The work has its own task, because cancelling it during a commit
+/// would leave it unknown whether those counts are stored.
+pub(crate) async fn flush(shared: &Arc<Shared>) {
+    let (sender, finished) = tokio::sync::oneshot::channel::<()>();
+    let owned = Arc::clone(shared);
+    let task = async move {
+        let _flushing = owned.state::<State>().flushing.lock().await;
+        for usage in Usage::all(&owned) {
+            if let Err(error) = flush_repository(&owned, &usage).await {
+                counters(&owned).flush_failures.fetch_add(1, Ordering::Relaxed);
+                let repository = usage.repository.name.as_str();
+                tracing::info!(repository, %error, "cannot store the latest statistics");
+            }
+        }
+        drop(sender);
+    };
+    shared.config.world.runtime.spawn("usage-flush", Box::pin(task));
+    let _ = finished.await;
+}
+
+/// Continues after a batch that fails, and returns the last failure.
+async fn flush_repository(shared: &Arc<Shared>, usage: &Usage) -> Result<(), Failure> {
+    let mut packages: Vec<_> = usage.memory().downloads.keys().cloned().collect();
+    let days: Vec<_> = usage.memory().queries.keys().copied().collect();
+    if packages.is_empty() && days.is_empty() {
+        return Ok(());
+    }
+    let writer = Writer::new(shared, shared.store.maintain_repository(&usage.repository)?, None);
+    packages.sort_by_cached_key(|package| shard_of(package));
+    let mut result = Ok(());
+    for batch in packages.chunks(PACKAGES_PER_COMMIT) {
+        result = flush_downloads(&writer, usage, batch).await.and(result);
+    }
+    for day in days {
+        result = flush_queries(&writer, usage, day).await.and(result);
+    }
+    result
+}
+
+async fn flush_downloads(writer: &Writer, usage: &Usage, batch: &[String]) -> Result<(), Failure> {
+    let _transfer = usage.transfer.write().await;
+    let take = |package: &String| {
+        let (package, tally) = usage.memory().downloads.remove_entry(package)?;
+        Some(Delta { shard: shard_of(&package), package, tally })
+    };
+    let deltas: Vec<_> = batch.iter().filter_map(take).collect();
+    let result = commit_downloads(writer, &deltas).await;
+    if result.is_err() {
+        for delta in deltas {
+            usage.memory().downloads.entry(delta.package).or_default().merge(&delta.tally);
+        }
+    }
+    result
+}
+
+/// `deltas` must be sorted by shard.
+async fn commit_downloads(writer: &Writer, deltas: &[Delta]) -> Result<(), Failure> {
+    let today = Day::of(writer.shared.now());
+    let groups: Vec<_> = deltas.chunk_by(|a, b| a.shard == b.shard).collect();
+    let mut commit = writer.begin();
+    for group in groups {
+        let mut shard = Loaded::<Shard>::read(writer, shard_path(group[0].shard)).await?;
+        for delta in group {
+            shard.counts.merge(&delta.package, &delta.tally);
+            let path = package_path(&delta.package);
+            // A schema can allow names that are too long for this key. They have only totals.
+            if writer.key(&path).is_ok() {
+                let mut package = Loaded::<PackageTally>::read(writer, path).await?;
+                package.counts.merge(&delta.tally);
+                package.counts.trim(today);
+                package.write(&mut commit).await?;
+            }
+        }
+        shard.counts.trim(today);
+        shard.write(&mut commit).await?;
+    }
+    commit.finish(&[]).await
+}
+
+async fn flush_queries(writer: &Writer, usage: &Usage, day: Day) -> Result<(), Failure> {
+    let _transfer = usage.transfer.write().await;
+    let delta = usage.memory().queries.remove(&day).unwrap_or_default();
+    let result = commit_queries(writer, day, &delta).await;
+    if result.is_err() {
+        usage.memory().queries.entry(day).or_default().merge(&delta);
+    }
+    result
+}
+
+async fn commit_queries(writer: &Writer, day: Day, delta: &QueryTally) -> Result<(), Failure> {
+    let mut stored = Loaded::<QueryTally>::read(writer, queries_path(day)).await?;
+    stored.counts.merge(delta);
+    stored.counts.trim();
+    let mut commit = writer.begin();
+    stored.write(&mut commit).await?;
+    let expired = day.minus(HISTORY_DAYS).date();
+    for date in writer.first(QUERIES, EXPIRED_DAYS_PER_COMMIT).await? {
+        if date <= expired {
+            commit.delete(&[QUERIES, &date].concat())?;
+        }
+    }
+    commit.finish(&[]).await
+}
+
+/// Removes the counts of a package whose record is gone, so that a new package with its name does
+/// not inherit them.
+pub(crate) async fn remove_if_purged(writer: &Writer, package: &str) -> Result<(), Failure> {
+    let record = [RECORDS, package].concat();
+    if writer.has(&record).await? {
+        return Ok(());
+    }
+    let usage = Usage::of(&writer.shared, writer.objects.repository());
+    let _transfer = usage.transfer.write().await;
+    let mut shard = Loaded::<Shard>::read(writer, shard_path(shard_of(package))).await?;
+    let unflushed = usage.memory().downloads.remove(package);
+    if let Some(tally) = unflushed {
+        shard.counts.merge(package, &tally);
+    }
+    if shard.counts.packages.remove(package).is_none() {
+        return Ok(());
+    }
+    usage.memory().cache.loaded = None;
+    let mut commit = writer.begin();
+    commit.require(&record, Expect::Nothing)?;
+    commit.delete(&package_path(package))?;
+    shard.write(&mut commit).await?;
+    commit.try_finish(&[]).await.map(drop)
+}
