@@ -88,20 +88,25 @@ impl PasswordArgs {
     /// The password from the file, or else from the terminal.
     pub(crate) fn required(&self) -> Result<Hidden, Failure> {
         let Some(file) = &self.password_file else { return prompt_for_password() };
-        let text = read_input(file)?;
-        let name = input_name(file);
-        let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-        match (lines.next(), lines.next()) {
-            (None, _) => Err(Failure::usage(format!("{name} contains no password"))),
-            (_, Some(_)) => Err(Failure::usage(format!(
-                "{name} has several lines: it must contain only the password"
-            ))),
-            // It cannot be known whether the spaces belong to the password.
-            (Some(password), None) if password.trim() != password => Err(Failure::usage(format!(
-                "the password in {name} starts or ends with white space: remove it"
-            ))),
-            (Some(password), None) => Ok(Hidden::new(password)),
-        }
+        read_secret(file, "password")
+    }
+}
+
+/// The only line of a file, or of standard input for `-`. Messages call it `kind`.
+pub(crate) fn read_secret(file: &Path, kind: &str) -> Result<Hidden, Failure> {
+    let text = read_input(file)?;
+    let name = input_name(file);
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    match (lines.next(), lines.next()) {
+        (None, _) => Err(Failure::usage(format!("{name} contains no {kind}"))),
+        (_, Some(_)) => Err(Failure::usage(format!(
+            "{name} has several lines: it must contain only the {kind}"
+        ))),
+        // It cannot be known whether the spaces belong to the secret.
+        (Some(secret), None) if secret.trim() != secret => Err(Failure::usage(format!(
+            "the {kind} in {name} starts or ends with white space: remove it"
+        ))),
+        (Some(secret), None) => Ok(Hidden::new(secret)),
     }
 }
 

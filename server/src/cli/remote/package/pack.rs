@@ -1,0 +1,139 @@
+//! Packs the files that `.paths` selects into a tarball with one top directory.
+//!
+//! The same files give the same bytes: entries are sorted, and have no times or owners.
+
+use std::fs::Metadata;
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use coffer_zig_package::{MANIFEST_FILE, Manifest, ManifestError, PackageHasher};
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use walkdir::{DirEntry, WalkDir};
+
+use crate::text_file::read_bytes;
+
+/// Never packed, although `.paths = .{""}` covers them in a working tree.
+const IGNORED: [&str; 8] =
+    [".git", ".hg", ".jj", ".svn", ".zig-cache", "zig-cache", "zig-out", "zig-pkg"];
+/// Ed25519 signs a whole message, so the archive is held in memory.
+const BYTES_MAX: u64 = 512 << 20;
+const FILES_MAX: usize = 100_000;
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum PackError {
+    #[error("cannot read {}: {error}", path.display())]
+    Read { path: PathBuf, error: io::Error },
+    #[error(transparent)]
+    Walk(#[from] walkdir::Error),
+    #[error(transparent)]
+    Manifest(#[from] ManifestError),
+    #[error("{0:?} is a link or a special file: replace it with a copy, or leave it out of .paths")]
+    NotRegular(String),
+    #[error("the file name {0:?} is not UTF-8: rename it, or leave it out of .paths")]
+    NotUtf8(String),
+    #[error("{0:?} holds your signing key or token: move it, or leave it out of .paths")]
+    Secret(String),
+    #[error("the package has more than {FILES_MAX} files or 512 MiB: narrow .paths")]
+    TooLarge,
+    #[error("cannot build the archive: {0}")]
+    Archive(#[from] io::Error),
+}
+
+pub(super) struct Packed {
+    pub(super) manifest: Manifest,
+    pub(super) files: Vec<String>,
+    pub(super) zig_hash: String,
+    pub(super) archive: Vec<u8>,
+}
+
+pub(super) struct Project<'a> {
+    pub(super) directory: &'a Path,
+    /// Files that must not be published.
+    pub(super) secrets: Vec<PathBuf>,
+    /// Files that this command writes. An earlier run may have left them in the project.
+    pub(super) outputs: Vec<PathBuf>,
+}
+
+struct Source {
+    path: String,
+    is_executable: bool,
+}
+
+impl Project<'_> {
+    pub(super) fn pack(&self) -> Result<Packed, PackError> {
+        let path = self.directory.join(MANIFEST_FILE);
+        let text = read_bytes(&path).map_err(|error| PackError::Read { path, error })?;
+        let manifest = Manifest::parse(&text)?;
+        let sources = self.sources(&manifest)?;
+        let mut tarball = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));
+        let mut hasher = PackageHasher::default();
+        for source in &sources {
+            let path = self.directory.join(&source.path);
+            let bytes = std::fs::read(&path).map_err(|error| PackError::Read { path, error })?;
+            hasher.add_file(&source.path, &bytes[..])?;
+            let mut header = tar::Header::new_gnu();
+            header.set_entry_type(tar::EntryType::Regular);
+            header.set_size(bytes.len() as u64);
+            header.set_mode(if source.is_executable { 0o755 } else { 0o644 });
+            header.set_uid(0);
+            header.set_gid(0);
+            let name = format!("{}-{}/{}", manifest.name, manifest.version, source.path);
+            tarball.append_data(&mut header, name, &bytes[..])?;
+        }
+        Ok(Packed {
+            zig_hash: hasher.finish(&manifest),
+            manifest,
+            files: sources.into_iter().map(|source| source.path).collect(),
+            archive: tarball.into_inner()?.finish()?,
+        })
+    }
+
+    fn sources(&self, manifest: &Manifest) -> Result<Vec<Source>, PackError> {
+        let is_selected = |entry: &DirEntry| {
+            let path = self.relative(entry).to_string_lossy();
+            let may_have_children = !entry.file_type().is_file();
+            !IGNORED.iter().any(|name| entry.file_name() == *name)
+                && (manifest.paths.includes(&path)
+                    || may_have_children && manifest.paths.may_include_below(&path))
+        };
+        let secrets = existing(&self.secrets);
+        let outputs = existing(&self.outputs);
+        let walk = WalkDir::new(self.directory).min_depth(1).sort_by_file_name();
+        let mut sources = Vec::new();
+        let mut bytes = 0;
+        for entry in walk.into_iter().filter_entry(is_selected) {
+            let entry = entry?;
+            let metadata = entry.metadata()?;
+            let is_same = |it: &Metadata| it.dev() == metadata.dev() && it.ino() == metadata.ino();
+            if metadata.is_dir() || outputs.iter().any(is_same) {
+                continue;
+            }
+            let path = self.relative(&entry).to_string_lossy().into_owned();
+            if self.relative(&entry).to_str().is_none() {
+                return Err(PackError::NotUtf8(path));
+            }
+            if !metadata.is_file() {
+                return Err(PackError::NotRegular(path));
+            }
+            if secrets.iter().any(is_same) {
+                return Err(PackError::Secret(path));
+            }
+            bytes += metadata.len();
+            if bytes > BYTES_MAX || sources.len() == FILES_MAX {
+                return Err(PackError::TooLarge);
+            }
+            sources.push(Source { path, is_executable: metadata.mode() & 0o100 != 0 });
+        }
+        Ok(sources)
+    }
+
+    fn relative<'e>(&self, entry: &'e DirEntry) -> &'e Path {
+        entry.path().strip_prefix(self.directory).expect("the walk starts there")
+    }
+}
+
+fn existing(paths: &[PathBuf]) -> Vec<Metadata> {
+    paths.iter().filter_map(|path| path.metadata().ok()).collect()
+}
