@@ -1,5 +1,6 @@
 //! The metadata of one package and its releases.
 
+use coffer_package_types::SearchHit;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -9,7 +10,7 @@ use super::lookup::{Drafts, LATEST, find_version, visible_record};
 use super::paging::Page;
 use super::response;
 use crate::failure::Failure;
-use crate::record::{Record, Version, no_package, no_version};
+use crate::record::{Record, Version, no_version};
 use crate::service::{Answer, Call};
 use crate::text::iso;
 use crate::zig::name::{PackageName, parse_version};
@@ -28,9 +29,9 @@ pub(super) async fn serve(
 ) -> Result<Answer, Failure> {
     let caller = &call.asker;
     let package = name.as_str();
-    // Neither these lists nor Zion can tell a draft from a release.
-    let hides_drafts =
-        matches!(resource, Resource::Tags | Resource::Changelog) || client::is_any_zion(call);
+    // Neither these responses nor Zion can tell a draft from a release.
+    let hides_drafts = matches!(resource, Resource::Detail | Resource::Tags | Resource::Changelog)
+        || client::is_any_zion(call);
     let drafts = if hides_drafts { Drafts::Hidden } else { Drafts::ForPublishers };
     let record = &visible_record(caller, package, drafts).await?;
     let urls = Urls::as_requested(call)?;
@@ -81,11 +82,34 @@ pub(super) async fn serve(
     }
 }
 
+/// Does not use the search index, because an install must not wait for it to be built.
 async fn detail(call: &Call<'_>, urls: &Urls<'_>, record: &Record) -> Result<Answer, Failure> {
+    let caller = &call.asker;
     let latest = find_version(record, LATEST)?;
-    let hits = search::lookup(&call.asker, std::slice::from_ref(&record.name)).await?;
-    let hit = hits.first().ok_or_else(|| no_package(&record.name))?;
-    response::json(call, &PackageDetail::new(call, urls, hit, record, latest)).await
+    let facts = caller.format().facts(record);
+    let downloads = usage::totals(caller).await?.get(&record.name);
+    let times = record.versions.iter().map(|version| version.published);
+    let summary = SearchHit {
+        repository: caller.repository.name.clone(),
+        format: caller.repository.format,
+        package: record.name.clone(),
+        name: record.name.clone(),
+        latest: latest.version.clone(),
+        description: record.description.clone(),
+        keywords: facts.keywords,
+        categories: facts.categories,
+        license: facts.license,
+        deprecated: latest.yanked.is_some(),
+        downloads: downloads.total,
+        recent_downloads: downloads.recent,
+        stars: record.stars,
+        created_at: times.clone().fold(latest.published, Ord::min),
+        updated_at: times.fold(latest.published, Ord::max),
+        // The response has neither of these.
+        featured: false,
+        score: 0,
+    };
+    response::json(call, &PackageDetail::new(call, urls, &summary, latest)).await
 }
 
 /// GitHub has a release's id where Zepplin has its tag.

@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Urls, numeric_id, optional};
-use crate::record::{Record, Version};
+use crate::record::Version;
 use crate::service::Call;
 use crate::text::iso;
 use crate::zig::client;
@@ -111,17 +111,13 @@ impl<'a> PackageDetail<'a> {
         call: &Call<'_>,
         urls: &Urls<'_>,
         hit: &'a SearchHit,
-        record: &'a Record,
+
         latest: &'a Version,
     ) -> Self {
         let release = Release::of(latest);
         let source = optional(release.source);
         Self {
-            item: PackageItem {
-                description: &record.description,
-                latest_version: &latest.version,
-                ..PackageItem::new(call, urls, hit)
-            },
+            item: PackageItem::new(call, urls, hit),
             homepage: optional(release.homepage),
             github_url: source.clone().filter(|url| url.starts_with("https://github.com/")),
             repository_url: source,
