@@ -43,9 +43,9 @@ fn is_v2(path: &str) -> bool {
 }
 
 /// A path as it may appear in a log. npm puts a token there when it logs out, and polls with a secret
-/// while it logs in.
+/// while it logs in. A download token gets there if a client percent-encodes the whole URL.
 pub fn redacted_path(path: &str) -> Cow<'_, str> {
-    let secret = ["/-/user/token/", "/-/v1/done/", "/tokens/token/"];
+    let secret = ["/-/user/token/", "/-/v1/done/", "/tokens/token/", "%3Ftoken", "%3ftoken"];
     let end = secret.iter().find_map(|before| Some(path.find(before)? + before.len()));
     end.map_or(path.into(), |end| format!("{}…", &path[..end]).into())
 }
