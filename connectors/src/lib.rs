@@ -1,4 +1,4 @@
-//! Clients for other servers: HTTP, a guarded client for URLs that users supply, and S3 as a
+//! Clients for other servers: HTTP, a guarded client for URLs that users supply, SMTP, and S3 as a
 //! backup target.
 //!
 //! Errors are typed and say what happened. What to do about it depends on the caller's flags and
@@ -7,5 +7,6 @@
 pub mod endpoint;
 pub mod guarded;
 pub mod http;
+pub mod mail;
 pub mod s3;
 pub mod tls;

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_access::{Access, People, Repository, Store};
+use coffer_connectors::mail::Mailer;
 use coffer_http_common::budget::Budget;
 use coffer_storage_engine::ports::World;
 use coffer_types::{PackageFormat, Timestamp};
 use hyper::http::Extensions;
-use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Mutex, MutexGuard, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
 
 use crate::conventions::Conventions;
 use crate::failure::{Failure, Kind};
@@ -48,6 +49,8 @@ pub struct RegistriesConfig {
     pub cache_bytes: u64,
     /// Reads an environment variable of the server, for the secrets of upstreams.
     pub environment: fn(&str) -> Option<String>,
+    /// `None` if no SMTP relay is configured.
+    pub mailer: Option<Arc<Mailer>>,
 }
 
 /// What the formats supply to the code below them.
@@ -66,6 +69,7 @@ pub(crate) struct Shared {
     pub(crate) gzip_cache: GzipCache,
     formats: Formats,
     queues: Box<[Arc<Mutex<()>>]>,
+    creation_queues: [Mutex<()>; 32],
     records: Arc<Semaphore>,
     inspections: Arc<Semaphore>,
     compressions: Arc<Semaphore>,
@@ -88,6 +92,7 @@ impl Shared {
             gzip_cache: GzipCache::new(gzip_cache::CAPACITY),
             formats,
             queues: (0..QUEUES).map(|_| Arc::default()).collect(),
+            creation_queues: Default::default(),
             records: Arc::new(Semaphore::new(RECORD_BYTES as usize)),
             inspections: Arc::new(Semaphore::new(INSPECTIONS)),
             compressions: Arc::new(Semaphore::new(COMPRESSIONS)),
@@ -121,6 +126,13 @@ impl Shared {
         (&repository.name, package).hash(&mut hasher);
         let at = usize::try_from(hasher.finish() % QUEUES as u64).expect("a small number");
         Arc::clone(&self.queues[at]).lock_owned().await
+    }
+
+    /// Like [`Self::turn`], for the namespaces and package counts of a repository. These are
+    /// separate queues, so this turn may be taken while holding that of a package.
+    pub(crate) async fn creation_turn(&self, repository: &Repository) -> MutexGuard<'_, ()> {
+        let hash: usize = repository.name.as_str().bytes().map(usize::from).sum();
+        self.creation_queues[hash % self.creation_queues.len()].lock().await
     }
 
     /// Waits for room for a record of this size.

@@ -12,6 +12,7 @@ use coffer_access::job::Jobs;
 use coffer_access::share::Shares;
 use coffer_access::{Access, Audit, Credentials, Forgotten, KeyChange, People};
 use coffer_connectors::endpoint::Endpoint;
+use coffer_connectors::mail::{Login, Mailer};
 use coffer_http_common::budget::Budget;
 use coffer_mgmt_api::{Place, ServerDefaults, Setting};
 use coffer_mgmt_server::{Api, BrowserState, ManagementApi};
@@ -25,7 +26,7 @@ use hyper::{Request, Response};
 use serde::Serialize;
 
 use crate::backup::Backups;
-use crate::config::{PackageSettings, Settings};
+use crate::config::{MailLogin, MailSettings, PackageSettings, Settings};
 use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
 use crate::host::{credentials, memory, open_files};
@@ -37,6 +38,7 @@ use crate::observability::process::{Maintenance, ServerProcess};
 use crate::observability::traffic::Counters;
 use crate::routes::s3::{Backend, Protocol};
 use crate::routes::shares::ShareSite;
+use crate::text_file::read_text;
 
 /// A store that serves.
 pub(crate) struct OpenStore {
@@ -88,7 +90,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     people.set_default_ownership(settings.buckets.object_ownership);
     let root = access.root().expect("`accounts` ensures that there is one").id;
     let config = gateway_config(settings)?;
-    let of_registries = registries_config(settings, &config);
+    let of_registries = registries_config(settings, &config)?;
     let registries =
         Registries::new(of_registries, store.clone(), Arc::clone(&access), people.clone());
     let shares = Shares::new(engine.clone(), Arc::clone(&access), people.clone(), system_world());
@@ -260,7 +262,27 @@ fn gateway_config(settings: &Settings) -> Result<GatewayConfig, Failure> {
     Ok(config)
 }
 
-fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> RegistriesConfig {
+fn mailer(settings: &MailSettings) -> Result<Arc<Mailer>, Failure> {
+    let mailer = match &settings.login {
+        None => Mailer::new(&settings.relay, None),
+        Some(MailLogin { user, password_file }) => {
+            let text = read_text(password_file).map_err(|error| {
+                Failure::usage(format!("mail.password_file: {}", error.describe(password_file)))
+            })?;
+            let password = text.trim_end_matches('\n');
+            if password.is_empty() || password.contains(char::is_control) {
+                return Err(Failure::usage("mail.password_file must hold one line: the password"));
+            }
+            Mailer::new(&settings.relay, Some(Login { user, password }))
+        }
+    };
+    mailer.map(Arc::new).map_err(|error| Failure::from_error(&error))
+}
+
+fn registries_config(
+    settings: &Settings,
+    gateway: &GatewayConfig,
+) -> Result<RegistriesConfig, Failure> {
     let PackageSettings { mut names, keep_deleted, keep_unused, cache_size } =
         settings.packages.clone();
     // Without names of their own, registries fall back on the whole URL.
@@ -269,7 +291,7 @@ fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> Registries
     }
     let (budget, url) = (Arc::clone(&gateway.budget), gateway.url.clone());
     let (world, domains) = (system_world(), settings.bucket_domains());
-    RegistriesConfig {
+    Ok(RegistriesConfig {
         budget,
         world,
         names,
@@ -279,7 +301,8 @@ fn registries_config(settings: &Settings, gateway: &GatewayConfig) -> Registries
         keep_unused,
         cache_bytes: cache_size as u64,
         environment: |name| std::env::var(name).ok(),
-    }
+        mailer: settings.mail.as_ref().map(mailer).transpose()?,
+    })
 }
 
 /// The protocols behind the S3 port.
@@ -369,8 +392,10 @@ impl OpenStore {
         let (engine, failing) = (self.engine.clone(), self.engine.clone());
         let (backups, jobs) = (self.backups.clone(), self.jobs.clone());
         let (counting, registries) = (self.engine.clone(), self.gateway.registries.clone());
+        let declarative = registries.clone();
         Vitals {
-            declarative: Box::new(move || registries.declarative_stats()),
+            registries: Box::new(move || registries.metrics()),
+            declarative: Box::new(move || declarative.declarative_stats()),
             bucket_activity: Box::new(move || BucketActivity {
                 lifecycle: counting.lifecycle_counters(),
                 encryption: counting.encryption_counters(),

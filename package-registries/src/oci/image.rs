@@ -11,11 +11,14 @@ use super::tag::History;
 use super::{Image, digest, lists};
 use crate::digest::Digest;
 use crate::failure::{Failure, Kind, quoted};
+use crate::mail;
 use crate::record::Summary;
 use crate::store::{Commit, Due, Expect, Reader, Stored, Writer, noted};
 
 /// How many tags are deleted in one commit.
 const TAGS_AT_ONCE: usize = 100;
+/// How the audit log names a push.
+const PUBLISHED: &str = "published";
 
 impl Image<'_> {
     /// Stores a manifest, and lets these tags name it.
@@ -26,7 +29,7 @@ impl Image<'_> {
         tags: &[String],
     ) -> Result<(), Failure> {
         let _turn = writer.shared.turn(writer.repository(), self.0).await;
-        self.put(writer, manifest, tags, "published").await
+        self.put(writer, manifest, tags, PUBLISHED).await
     }
 
     /// The same during the turn. `verb` goes into the audit if anything is new.
@@ -60,7 +63,12 @@ impl Image<'_> {
         }
         let named = if tags.is_empty() { digest.clone() } else { tags.join(", ") };
         let told = [(verb, &*named), ("digest", &digest)];
-        commit.finish_with((self.0, Some(summary)), if is_new { &told } else { &[] }).await
+        commit.finish_with((self.0, Some(summary)), if is_new { &told } else { &[] }).await?;
+        // The untagged manifests of a multi-platform image are not releases.
+        if is_new && verb == PUBLISHED && !tags.is_empty() {
+            mail::published(writer, self.0, &named, &[]);
+        }
+        Ok(())
     }
 
     async fn hold_part(

@@ -13,6 +13,7 @@ mod env;
 mod error;
 mod file;
 mod layers;
+mod mail;
 mod settings;
 mod shown;
 mod table;
@@ -29,6 +30,7 @@ pub(crate) use access_key::parse_credentials;
 pub(crate) use backup::{BackupSettings, Location};
 pub(crate) use error::ValueError;
 pub(crate) use layers::{Origin, Problem};
+pub(crate) use mail::{MailLogin, MailSettings};
 pub(crate) use settings::{
     BodyLimits, ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles,
 };
@@ -40,7 +42,7 @@ pub(crate) use table::{
 pub(crate) use table::{
     BOOTSTRAP_ACCOUNT, BOOTSTRAP_KEYS, OTHER_VARIABLES, REMOTE_VARIABLES, SETTINGS,
 };
-pub(crate) use value::{is_host_name, size, url};
+pub(crate) use value::{is_host_name, rate, size, url};
 
 use layers::Layers;
 use table::{CONFIG_VARIABLE, Setting};

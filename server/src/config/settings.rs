@@ -12,6 +12,7 @@ use zeroize::Zeroizing;
 
 use super::BackupSettings;
 use super::buckets::BucketSettings;
+use super::mail::MailSettings;
 
 /// Certificate and key of the listeners.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -121,6 +122,8 @@ pub(crate) struct Settings {
     pub(crate) management_names: Vec<String>,
     /// The package registries.
     pub(crate) packages: PackageSettings,
+    /// The SMTP relay, if there is one.
+    pub(crate) mail: Option<MailSettings>,
     /// Proxies that are trusted to say which client sent a request.
     pub(crate) trusted_proxies: Vec<Network>,
     /// TLS, on both ports.

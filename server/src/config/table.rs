@@ -239,6 +239,24 @@ pub(crate) const SETTINGS: &[Setting] = &[
     one("packages.cache_size", None, "64 MiB")
         .about("Memory for the caches of all declarative repositories")
         .details("Each schema also limits its own caches."),
+    one("mail.host", None, "")
+        .about("SMTP relay for the mail of package registries")
+        .details("Without it, no mail is sent."),
+    one("mail.port", None, "")
+        .about("Port of the SMTP relay")
+        .details("By default 587 for `starttls`, 465 for `tls` and 25 for `none`."),
+    one("mail.security", None, "starttls")
+        .about("Encryption of the connection to the SMTP relay")
+        .details("`starttls`, `tls` or `none`. `SSL_CERT_FILE` names a private authority."),
+    one("mail.from", None, "")
+        .about("Sender of all mail")
+        .details("Required with `mail.host`, as in `Packages <packages@example.com>`."),
+    one("mail.user", None, "")
+        .about("Username at the SMTP relay")
+        .details("It needs `mail.password_file` and an encrypted connection."),
+    one("mail.password_file", None, "")
+        .about("File with the password for the SMTP relay")
+        .details("One line. It is read at startup."),
     one("limits.connections", None, "4096")
         .about("Maximum concurrent connections to the S3 port")
         .details(

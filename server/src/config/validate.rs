@@ -22,7 +22,7 @@ use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
 use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
-use super::{BackupSettings, parse_credentials, shown, value};
+use super::{BackupSettings, MailSettings, parse_credentials, shown, value};
 use crate::failure::unreadable;
 use crate::text_file::{read_bytes, read_text};
 
@@ -72,6 +72,7 @@ pub(super) fn settings(
             keep_unused: layers.value("packages.keep_unused", positive_span),
             cache_size: layers.value("packages.cache_size", value::size),
         },
+        mail: MailSettings::parse(&mut layers),
         management_url,
         trusted_proxies: trusted_proxies(&mut layers, &mut warnings),
         tls: tls(&mut layers),

@@ -20,6 +20,7 @@ use super::transaction::{Transaction, too_large};
 use super::view::View;
 use crate::declarative::{cache, loaded};
 use crate::failure::{Failure, Kind};
+use crate::mail;
 use crate::store::{Commit, Expect, Stored, Writer};
 use crate::text::cut;
 
@@ -79,6 +80,13 @@ struct Prepared {
     touched: BTreeSet<Option<String>>,
     /// For each rewritten summary, whether the package still exists.
     summaries: BTreeMap<String, bool>,
+    releases: Vec<Release>,
+}
+
+/// A new version, or a new variant of one, to be announced by mail.
+struct Release {
+    package: String,
+    version: String,
 }
 
 impl Transaction<'_> {
@@ -151,6 +159,7 @@ impl Transaction<'_> {
         let mut prepared = Prepared {
             audit: self.audit_entry(&changes),
             touched: self.touched(&changes),
+            releases: changes.iter().filter_map(|change| self.release(change)).collect(),
             ..Prepared::default()
         };
         for name in prepared.touched.iter().flatten() {
@@ -244,6 +253,16 @@ impl Transaction<'_> {
         Ok(referenced)
     }
 
+    /// What a change publishes. Imports and replication only repeat what was published elsewhere.
+    fn release(&self, change: &DocumentChange<'_>) -> Option<Release> {
+        let packages = self.schema().packages.as_ref()?;
+        let is_version = change.document.name == self.schema()[packages.versions.document].name;
+        let is_new = change.old.is_none() && self.replay.is_none();
+        let document = change.new.as_ref().filter(|_| is_version && is_new)?;
+        let version = documents::text_of(document, &packages.versions.version_field);
+        Some(Release { package: packages.name_of(document)?, version })
+    }
+
     fn touched(&self, changes: &[DocumentChange<'_>]) -> BTreeSet<Option<String>> {
         let values = changes.iter().flat_map(|change| change.old.iter().chain(&change.new));
         values
@@ -284,7 +303,7 @@ async fn submit(writer: Writer, prepared: Prepared, turn: Turn) -> Result<bool, 
     let (sender, receiver) = oneshot::channel();
     let runtime = Arc::clone(&writer.shared.config.world.runtime);
     let task = async move {
-        let Prepared { changes, audit, touched, summaries } = prepared;
+        let Prepared { changes, audit, touched, summaries, releases } = prepared;
         let audit: Vec<_> = audit.iter().map(|(name, text)| (*name, text.as_str())).collect();
         let result = writer.try_commit(changes, &audit).await;
         // Also after a failure, whose outcome is unknown.
@@ -292,6 +311,9 @@ async fn submit(writer: Writer, prepared: Prepared, turn: Turn) -> Result<bool, 
             cache::invalidate(&writer.shared, writer.repository(), package.as_deref());
         }
         if matches!(result, Ok(true)) {
+            for Release { package, version } in &releases {
+                mail::published(&writer, package, version, &[]);
+            }
             for (package, exists) in &summaries {
                 writer.shared.names.note(writer.repository(), package, *exists).await;
             }
