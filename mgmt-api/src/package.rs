@@ -1,6 +1,6 @@
 //! Repositories, and the packages in them. Package tools have their own protocols, on the S3 port.
 
-use coffer_package_types::{PackageLine, Setup};
+use coffer_package_types::{PackageLine, RepositorySettings, SettingsChange, Setup};
 use coffer_types::{BucketName, PackageFormat, RepositoryName, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -48,6 +48,12 @@ pub struct Repository {
     /// The policy that narrows an access key to reading all packages of this repository.
     #[serde(default)]
     pub read_policy: String,
+    /// Its presentation, publishing rules and limits.
+    #[serde(default)]
+    pub settings: RepositorySettings,
+    /// The URL of its web pages, unless they are turned off.
+    #[serde(default)]
+    pub website_url: Option<String>,
 }
 
 /// Creates a repository.
@@ -94,6 +100,9 @@ pub struct ChangeRepository {
     /// administrator of the store can turn it on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_private_upstream: Option<bool>,
+    /// Changes to its presentation, publishing rules and limits.
+    #[serde(skip_serializing_if = "SettingsChange::is_empty")]
+    pub settings: SettingsChange,
 }
 
 /// Deletes a repository.

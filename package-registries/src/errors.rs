@@ -43,7 +43,9 @@ impl FailedRequest<'_> {
         }
         let mut response = match self.format {
             Some(format) => {
-                format.error_response(&ErrorReport { kind, status, code, message: &message })
+                let repository_url = &self.mount.url(self.origin).unwrap_or_default();
+                let report = ErrorReport { kind, status, code, message: &message, repository_url };
+                format.error_response(&report)
             }
             None => refusal(status, &message),
         };

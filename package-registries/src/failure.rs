@@ -4,7 +4,9 @@
 use std::borrow::Cow;
 use std::error::Error;
 
-use coffer_access::{Denied, PeopleError, RepositoryError, RulesError, SignInError, WriteError};
+use coffer_access::{
+    Denied, PeopleError, RegistrationError, RepositoryError, RulesError, SignInError, WriteError,
+};
 use coffer_storage_engine::bucket::BucketError;
 use coffer_storage_engine::changes::CommitError;
 use coffer_storage_engine::documents::DocumentError;
@@ -44,7 +46,7 @@ pub enum Kind {
     Unprocessable,
     /// An upstream server has failed.
     BadGateway,
-    /// Too many wrong passwords.
+    /// Too many requests or wrong passwords.
     TooMany,
     /// An operator has to act.
     Internal,
@@ -295,9 +297,23 @@ impl From<PeopleError> for Failure {
             PeopleError::Store(error) => error.into(),
             PeopleError::Denied(denied) => denied.cause.into(),
             PeopleError::NeedsAllow(_) => Self::new(Kind::Denied, error.to_string()),
+            PeopleError::Password(_) => Self::invalid(error.to_string()),
+            PeopleError::Busy => Self::new(Kind::Unavailable, error.to_string()),
             PeopleError::Missing(_) => Self::not_found(error.to_string()),
             other => Self::new(Kind::Conflict, other.to_string()),
         }
+    }
+}
+
+impl From<RegistrationError> for Failure {
+    fn from(error: RegistrationError) -> Self {
+        let kind = match error {
+            RegistrationError::People(error) => return error.into(),
+            RegistrationError::Closed => Kind::Denied,
+            RegistrationError::NameTaken => Kind::Conflict,
+            RegistrationError::WrongCode => Kind::Invalid,
+        };
+        Self::new(kind, error.to_string())
     }
 }
 

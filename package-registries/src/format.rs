@@ -8,6 +8,7 @@ use hyper::http::Extensions;
 use crate::conventions::Conventions;
 use crate::failure::{Failure, Kind};
 use crate::service::{self, Answer, Call, Inbound};
+use crate::throttle::RequestClass;
 
 /// The routes and error responses of a format.
 pub(crate) trait Format: Conventions {
@@ -17,6 +18,11 @@ pub(crate) trait Format: Conventions {
         call: &'a Call<'a>,
         body: &'a mut Inbound,
     ) -> BoxFuture<'a, Result<Answer, Failure>>;
+
+    /// Which of the repository's rate limits a request counts against.
+    fn request_class(&self, _call: &Call<'_>) -> RequestClass {
+        RequestClass::Exempt
+    }
 
     /// The code of an error, in responses and logs.
     fn error_code(&self, failure: &Failure) -> &'static str {
@@ -45,6 +51,8 @@ pub(crate) struct ErrorReport<'a> {
     pub(crate) status: StatusCode,
     pub(crate) code: &'static str,
     pub(crate) message: &'a str,
+    /// Empty if the path names no repository.
+    pub(crate) repository_url: &'a str,
 }
 
 pub(crate) fn plain_text(status: StatusCode, message: &str) -> Answer {

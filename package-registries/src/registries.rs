@@ -4,7 +4,9 @@
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use coffer_access::{Access, Actor, ApiHeaders, Client, People, Repository, Sent, Store};
+use coffer_access::{
+    Access, Actor, ApiHeaders, Client, People, RateLimits, Repository, Sent, Store,
+};
 use coffer_types::{PackageFormat, RequestId};
 use http_body_util::BodyExt;
 use hyper::Request;
@@ -19,7 +21,7 @@ use crate::format::Format;
 use crate::service::{self, Answer, BoxError, Call, Exchange, Inbound, Mount};
 use crate::shared::{Formats, RegistriesConfig, Shared};
 use crate::store::Asker;
-use crate::{cargo, declarative, files, npm, oci, pypi};
+use crate::{cargo, declarative, files, mail, npm, oci, pypi, site, throttle};
 
 /// What an answer belongs to. It is in its extensions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,6 +47,10 @@ impl Registries {
         people: People,
     ) -> Self {
         let mut states = Extensions::new();
+        crate::search::add_state(&mut states);
+        mail::add_state(&mut states);
+        throttle::add_state(&mut states);
+        crate::usage::add_state(&mut states);
         for format in PackageFormat::ALL {
             format_of(format).add_state(&mut states);
         }
@@ -87,7 +93,11 @@ impl Registries {
                 let format = mount.format().map(format_of);
                 let request =
                     FailedRequest { format, mount: &mount, origin: &origin, id, operation };
-                let (answer, code) = request.respond(failure);
+                let page_message = site::is_page(&mount, &head).then(|| failure.message.clone());
+                let (mut answer, code) = request.respond(failure);
+                if let Some(message) = page_message {
+                    answer = site::error_page(&mount, &message, &answer);
+                }
                 (answer, Some(code))
             }
         };
@@ -96,7 +106,8 @@ impl Registries {
         }
         service::guard(&mut answer, &mount);
         answer.extensions_mut().insert(Outcome { operation, code });
-        answer.extensions_mut().insert(actor);
+        // A download with a token has already named the key that signed it.
+        answer.extensions_mut().get_or_insert(actor);
         answer
     }
 
@@ -127,7 +138,12 @@ impl Registries {
             let page = oci::catalog::serve(exchange, &credentials, askers, mount.has_own_host);
             return Box::pin(page).await;
         }
-        let repository = repository(mount, head)?;
+        let is_page = site::is_page(mount, head);
+        let repository = match &mount.repository {
+            // Image repositories have their pages below `/r/` too.
+            Some(found) if is_page => Arc::clone(found),
+            _ => repository(mount, head)?,
+        };
         let (format, asker) = (repository.format, Asker::new(&self.shared, repository, sender));
         let call = Call {
             asker,
@@ -137,7 +153,10 @@ impl Registries {
             origin,
             operation,
         };
-        format_of(format).serve(&call, body).await
+        if is_page {
+            return Box::pin(site::serve(&call)).await;
+        }
+        serve_within_limits(format_of(format), &call, body).await
     }
 
     /// The image repositories that are served on the host of a request.
@@ -149,6 +168,25 @@ impl Registries {
         all.retain(|it| it.format == PackageFormat::Oci);
         all
     }
+}
+
+/// Serves a request of a package tool under the repository's rate and bandwidth limits.
+async fn serve_within_limits(
+    format: &dyn Format,
+    call: &Call<'_>,
+    body: &mut Inbound,
+) -> Result<Answer, Failure> {
+    let repository = &call.asker.repository;
+    let balance = if repository.terms.settings.rate_limits == RateLimits::default() {
+        None
+    } else {
+        throttle::admit(&call.asker, format.request_class(call))?
+    };
+    let mut result = format.serve(call, body).await;
+    if let Some(balance) = balance {
+        balance.report(&mut result);
+    }
+    result.map(|response| throttle::limit_bandwidth(call.shared, repository, response))
 }
 
 /// The headers that policies may ask for. A byte that is not ASCII must not make one count as absent.
@@ -189,5 +227,6 @@ pub(crate) fn format_of(format: PackageFormat) -> &'static dyn Format {
         PackageFormat::Pypi => &pypi::Pypi,
         PackageFormat::Oci => &oci::Oci,
         PackageFormat::Declarative => &declarative::Declarative,
+        PackageFormat::Zig => &crate::zig::Zig,
     }
 }

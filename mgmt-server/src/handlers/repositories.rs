@@ -1,10 +1,12 @@
 //! `/api/v1/repositories`. The registries authorize each call themselves.
 
+use std::sync::Arc;
+
 use coffer_mgmt_api::{
     ChangeRepository, CreateRepository, DeleteRepository, LeftObjects, ListRepositories,
     PurgeRepository, ReindexRepository, Repositories, Repository, VerifyRepository,
 };
-use coffer_package_registries::{Check, NewRepository, NewTerms, Registries};
+use coffer_package_registries::{Caller, Check, NewRepository, NewTerms, Registries};
 
 use crate::api::Api;
 use crate::failure::Failure;
@@ -12,8 +14,10 @@ use crate::route::{Asked, Handled, Reply};
 
 impl Handled for ListRepositories {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
-        let all = api.registries.repositories(&asked.caller());
-        let repositories = all.iter().map(|repository| describe(api, repository)).collect();
+        let caller = asked.caller();
+        let all = api.registries.repositories(&caller);
+        let repositories =
+            all.iter().map(|repository| describe(api, &caller, repository)).collect();
         Ok(Reply::new(Repositories { repositories }))
     }
 }
@@ -32,7 +36,7 @@ impl Handled for CreateRepository {
             schema,
         };
         let created = api.registries.create(&caller, new).await?;
-        Ok(Reply::new(describe(api, &created)))
+        Ok(Reply::new(describe(api, &caller, &created)))
     }
 }
 
@@ -40,7 +44,7 @@ impl Handled for ChangeRepository {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Self::Answer>, Failure> {
         let caller = asked.caller();
         let changed = api.registries.change(&caller, &asked.at, new_terms(asked.what)).await?;
-        Ok(Reply::new(describe(api, &changed)))
+        Ok(Reply::new(describe(api, &caller, &changed)))
     }
 }
 
@@ -73,10 +77,10 @@ impl Handled for PurgeRepository {
     }
 }
 
-fn describe(api: &Api, repository: &coffer_access::Repository) -> Repository {
+fn describe(api: &Api, caller: &Caller, repository: &Arc<coffer_access::Repository>) -> Repository {
     let (url, setup) = Registries::setup(repository, &api.place.s3);
     let coffer_access::Repository { name, format, bucket, prefix, created, terms, .. } =
-        repository.clone();
+        (**repository).clone();
     Repository {
         name,
         format,
@@ -90,16 +94,20 @@ fn describe(api: &Api, repository: &coffer_access::Repository) -> Repository {
         url,
         setup,
         read_policy: Registries::read_policy(repository),
+        settings: api.registries.settings(caller, repository),
+        website_url: Registries::website_url(repository, &api.place.s3),
     }
 }
 
 fn new_terms(change: ChangeRepository) -> NewTerms {
-    let ChangeRepository { public, replace, largest_file, hosts, allow_private_upstream } = change;
+    let ChangeRepository { public, replace, largest_file, hosts, allow_private_upstream, settings } =
+        change;
     NewTerms {
         is_public: public,
         may_replace: replace,
         largest_file,
         hosts,
         allow_private_upstream,
+        settings,
     }
 }

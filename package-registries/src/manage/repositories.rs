@@ -4,8 +4,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use coffer_access::action::{self, AdministerRepository};
-use coffer_access::{Denied, NewBucket, Repository, RepositoryTerms, RulesError};
-use coffer_package_types::Setup;
+use coffer_access::{
+    Denied, NewBucket, Repository, RepositorySettings, RepositoryTerms, RulesError,
+};
+use coffer_package_types::{SettingsChange, Setup};
 use coffer_storage_engine::bucket::{BucketError, BucketRef, CreateBucket};
 use coffer_storage_engine::object::get::GetObject;
 use coffer_storage_engine::object::{ReadCondition, ReadOptions};
@@ -17,11 +19,12 @@ use crate::conventions::Place;
 use crate::declarative::manage::{self as declarative, Creation};
 use crate::declarative::upstream::settings;
 use crate::failure::{Failure, Kind, quoted};
-use crate::json;
 use crate::registries::{Registries, format_of};
 use crate::store::{Asker, MARKER, Stored, Writer};
+use crate::{json, usage};
 
-const BUCKET: &str = "packages";
+/// The bucket of a repository that names none.
+pub const DEFAULT_BUCKET: &str = "packages";
 /// The longest paths of images still fit behind it.
 const PREFIX_MAX: usize = 200;
 const HOSTS_MAX: usize = 16;
@@ -56,6 +59,7 @@ pub struct NewTerms {
     pub hosts: Option<Vec<String>>,
     /// Whether a declarative repository may connect to private addresses.
     pub allow_private_upstream: Option<bool>,
+    pub settings: SettingsChange,
 }
 
 /// What is at [`MARKER`].
@@ -74,8 +78,19 @@ impl Marker {
 impl NewTerms {
     /// Whether any of the [`RepositoryTerms`] is given.
     fn has_terms(&self) -> bool {
-        let Self { is_public, may_replace, largest_file, hosts, allow_private_upstream: _ } = self;
-        is_public.is_some() || may_replace.is_some() || largest_file.is_some() || hosts.is_some()
+        let Self {
+            is_public,
+            may_replace,
+            largest_file,
+            hosts,
+            allow_private_upstream: _,
+            settings,
+        } = self;
+        is_public.is_some()
+            || may_replace.is_some()
+            || largest_file.is_some()
+            || hosts.is_some()
+            || !settings.is_empty()
     }
 }
 
@@ -131,21 +146,28 @@ impl Registries {
         require_declarative(format, schema.is_some(), "a schema")?;
         require_declarative(format, allows_private.is_some(), PRIVATE_UPSTREAMS)?;
         let owner = caller.principal.account().ok_or(Denied::Anonymous)?.id;
-        let bucket = bucket.unwrap_or_else(|| BucketName::parse(BUCKET).expect("a valid name"));
+        let bucket =
+            bucket.unwrap_or_else(|| BucketName::parse(DEFAULT_BUCKET).expect("a valid name"));
         let prefix = check_prefix(prefix.as_deref().unwrap_or(name.as_str()))?;
         let is_images = format == PackageFormat::Oci;
-        let largest_file = if is_images { 100 << 30 } else { 5 << 30 };
+        let largest_file = match format {
+            PackageFormat::Oci => 100 << 30,
+            PackageFormat::Zig => 50 << 20,
+            _ => 5 << 30,
+        };
         let usual = RepositoryTerms {
             is_public: false,
             may_replace: is_images,
             largest_file,
             hosts: Vec::new(),
+            settings: RepositorySettings::initial(format),
         };
         let (terms, created) = (self.terms(caller, &usual, terms)?, self.shared.now());
         let repository =
             Arc::new(Repository { name, owner, format, bucket, prefix, created, terms });
         let asker = Asker::new(&self.shared, Arc::clone(&repository), caller.sender());
         let create = asker.authorize(AdministerRepository, None)?;
+        super::settings::check(&asker, &usual.settings, &repository.terms)?;
         let mut creation = None;
         if format == PackageFormat::Declarative {
             creation = Some(Creation::begin(&asker, schema, allows_private == Some(true)).await?);
@@ -187,6 +209,7 @@ impl Registries {
         let change = asker.authorize(AdministerRepository, None)?;
         require_declarative(format, private.is_some(), PRIVATE_UPSTREAMS)?;
         let terms = self.terms(caller, &asker.repository.terms, new)?;
+        super::settings::check(&asker, &asker.repository.terms.settings, &terms)?;
         if let Some(is_allowed) = private {
             settings::set_private(&asker, is_allowed).await?;
         }
@@ -248,6 +271,7 @@ impl Registries {
             may_replace: new.may_replace.unwrap_or(old.may_replace),
             largest_file: new.largest_file.unwrap_or(old.largest_file),
             hosts,
+            settings: super::settings::apply(old.settings.clone(), new.settings),
         })
     }
 
@@ -303,15 +327,30 @@ fn require_declarative(format: PackageFormat, is_given: bool, what: &str) -> Res
 
 /// Whether a repository's keys hold nothing that was published.
 async fn is_empty(writer: &Writer) -> Result<bool, Failure> {
-    if writer.first("", 2).await?.iter().all(|path| path == MARKER) {
+    if has_only_bookkeeping(writer).await? {
         return Ok(true);
     }
     Ok(writer.repository().format == PackageFormat::Declarative
         && declarative::is_empty(writer).await?)
 }
 
+/// Whether there is nothing but the marker and statistics, which a mere search leaves behind.
+async fn has_only_bookkeeping(writer: &Writer) -> Result<bool, Failure> {
+    let mut after = None;
+    loop {
+        let page = writer.list(("", ""), after.as_deref(), 100).await?;
+        if page.paths.iter().any(|path| path != MARKER && !path.starts_with(usage::PREFIX)) {
+            return Ok(false);
+        }
+        after = page.next;
+        if after.is_none() {
+            return Ok(true);
+        }
+    }
+}
+
 /// The prefix with a slash at its end.
-fn check_prefix(prefix: &str) -> Result<String, Failure> {
+pub fn check_prefix(prefix: &str) -> Result<String, Failure> {
     let folders = prefix.strip_suffix('/').unwrap_or(prefix);
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     let is_folder = |it: &str| !it.is_empty() && !it.starts_with('.') && it.chars().all(is_plain);

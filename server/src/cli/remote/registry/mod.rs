@@ -1,14 +1,21 @@
 //! `coffer registry`: the repositories of a running server, and their packages.
 
+mod aliases;
 mod artifacts;
+mod comments;
 mod connections;
 mod description;
 mod events;
 mod packages;
+mod publishers;
 mod repositories;
 mod schema;
+mod search;
+mod settings;
+mod statistics;
 mod storage;
 mod token;
+mod zepplin;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,12 +25,19 @@ use coffer_mgmt_api::{CreateRepository, Endpoint};
 use coffer_types::{BucketName, InvalidText, PackageFormat, RepositoryName};
 use serde::Serialize;
 
+use self::aliases::AliasCommand;
 use self::artifacts::ArtifactCommand;
+use self::comments::{CommentCommand, StarCommand};
 use self::connections::ConnectionCommand;
 use self::events::EventsCommand;
+use self::publishers::{NamespaceCommand, OwnerCommand, TrustCommand};
 use self::schema::SchemaCommand;
+use self::search::SearchCommand;
+use self::settings::SettingsOptions;
 use self::storage::StorageCommand;
 use self::token::TokenArgs;
+use super::archive::{RepositoryExportArgs, RepositoryImportArgs};
+use super::session::Session;
 use super::{RemoteArgs, runtime};
 use crate::cli::output;
 use crate::cli::terminal::one_line;
@@ -50,9 +64,13 @@ enum Command {
         /// Repository name
         #[arg(value_parser = repository)]
         name: RepositoryName,
-        /// Package format: files, cargo, npm, pypi, oci or declarative
-        #[arg(long)]
-        format: PackageFormat,
+        /// Package format: files, cargo, npm, pypi, oci, zig or declarative
+        #[arg(long, required_unless_present = "from")]
+        format: Option<PackageFormat>,
+        /// Create a Zig repository from Zepplin's configuration file and environment variables
+        #[arg(long, value_name = "FILE")]
+        #[expect(clippy::option_option, reason = "clap's form of a flag with an optional value")]
+        from: Option<Option<PathBuf>>,
         /// Bucket that stores the packages; created if missing [default: packages]
         #[arg(long, value_parser = |name: &str| BucketName::parse(name))]
         bucket: Option<BucketName>,
@@ -79,7 +97,7 @@ enum Command {
         #[arg(long)]
         client: Option<String>,
     },
-    /// Change the visibility and limits of a repository
+    /// Change the visibility, settings and limits of a repository
     Set {
         /// Repository name
         #[arg(value_parser = repository)]
@@ -96,6 +114,10 @@ enum Command {
         #[arg(long, value_parser = ["keep", "delete"])]
         objects: Option<String>,
     },
+    /// Write a repository of any format to a tar file, while it stays in use
+    Export(RepositoryExportArgs),
+    /// Create a repository from an exported one
+    Import(RepositoryImportArgs),
     /// Verify the checksums of all artifacts; exit code 3 if problems are found
     Verify {
         /// Repository name
@@ -117,15 +139,8 @@ enum Command {
         #[arg(long, required = true)]
         yes: bool,
     },
-    /// Search packages by name
-    Search {
-        /// Substring of a package name; omit it to list all packages
-        #[arg(default_value = "")]
-        text: String,
-        /// Search only this repository
-        #[arg(long, value_parser = repository)]
-        repository: Option<RepositoryName>,
-    },
+    #[command(flatten)]
+    Search(SearchCommand),
     /// Show a package with its versions, or an image with its tags
     Package {
         /// Repository name
@@ -156,8 +171,28 @@ enum Command {
         #[arg(long)]
         digest: Option<String>,
     },
+    /// Show downloads per day, the top packages, and the top and empty search queries
+    Usage(statistics::UsageArgs),
     /// Create a token (a scoped access key) that publishes one package or reads a repository
     Token(TokenArgs),
+    /// Manage the owners and collaborators of a package
+    #[command(subcommand)]
+    Owner(OwnerCommand),
+    /// Manage who may create Zig packages under an owner name
+    #[command(subcommand)]
+    Namespace(NamespaceCommand),
+    /// Manage the trusted signing keys of a Zig repository
+    #[command(subcommand)]
+    Trust(TrustCommand),
+    /// Manage short names for Zig packages, and proposals for them
+    #[command(subcommand)]
+    Alias(AliasCommand),
+    /// List, post, edit and delete comments on a package
+    #[command(subcommand)]
+    Comment(CommentCommand),
+    /// Star a package, or show its stars
+    #[command(subcommand)]
+    Star(StarCommand),
     /// Check, load, export and extend the schemas of declarative repositories
     #[command(subcommand)]
     Schema(SchemaCommand),
@@ -180,7 +215,7 @@ struct RepositoryOptions {
     /// Allow overwriting versions and moving tags [initially: true for oci, else false]
     #[arg(long)]
     replace: Option<bool>,
-    /// Maximum size of a file or layer [initially: 5 GiB; 100 GiB for oci]
+    /// Maximum size of a file or layer [initially: 5 GiB; 100 GiB for oci; 50 MiB for zig]
     #[arg(long, value_name = "SIZE", value_parser = crate::config::size)]
     largest_file: Option<usize>,
     /// Also serve the repository at the root of this host name; repeatable; "" clears the list
@@ -190,6 +225,8 @@ struct RepositoryOptions {
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "true")]
     allow_private_upstream: Option<bool>,
+    #[command(flatten)]
+    settings: SettingsOptions,
 }
 
 #[derive(Args)]
@@ -197,6 +234,15 @@ struct RepositoryArg {
     /// Repository name
     #[arg(value_parser = repository)]
     name: RepositoryName,
+}
+
+#[derive(Args)]
+struct PackageArgs {
+    /// Repository name
+    #[arg(value_parser = repository)]
+    name: RepositoryName,
+    /// Package or image name
+    package: String,
 }
 
 #[derive(Args)]
@@ -218,37 +264,57 @@ impl RegistryArgs {
     /// Runs the command.
     pub(crate) fn run(&self) -> Result<(), Failure> {
         match &self.command {
-            Command::Create { name, format, bucket, prefix, take_over, schema, terms } => self
-                .create(&CreateRepository {
+            Command::Create { name, format, from, bucket, prefix, take_over, schema, terms } => {
+                let request = CreateRepository {
                     name: name.clone(),
-                    format: *format,
+                    format: format.unwrap_or(PackageFormat::Zig),
                     bucket: bucket.clone(),
                     prefix: prefix.clone(),
                     take_over: *take_over,
                     terms: terms.change(),
                     schema: schema.as_deref().map(|file| self.valid_schema(file)).transpose()?,
-                }),
+                };
+                match from {
+                    Some(file) => self.create_from_zepplin(request, file.as_deref()),
+                    None => self.create(&request),
+                }
+            }
             Command::List => self.list(),
             Command::Show { name, client } => self.show(name, client.as_deref()),
             Command::Set { name, terms } => self.set(name, terms),
             Command::Delete { name, objects } => self.delete(name, objects.as_deref()),
+            Command::Export(export) => {
+                self.in_session(|session| export.run(session, self.find(&export.name)?))
+            }
+            Command::Import(import) => self.in_session(|session| import.run(session)),
             Command::Verify { name } => self.verify(name),
             Command::Reindex { name } => self.reindex(name),
             Command::Purge { name, .. } => self.purge(name),
-            Command::Search { text, repository } => self.search(text, repository.clone()),
+            Command::Search(command) => self.search(command),
             Command::Package { name, package } => self.package(name, package),
             Command::Yank { version, reason, undo } => {
                 self.yank(version, (!undo).then(|| reason.clone()))
             }
             Command::Remove(version) => self.remove(version),
             Command::Restore { version, digest } => self.restore(version, digest.clone()),
+            Command::Usage(args) => self.show_usage(args),
             Command::Token(token) => self.token(token),
+            Command::Owner(command) => self.owner(command),
+            Command::Namespace(command) => self.namespace(command),
+            Command::Trust(command) => self.trust(command),
+            Command::Alias(command) => self.alias(command),
+            Command::Comment(command) => self.comment(command),
+            Command::Star(command) => self.star(command),
             Command::Schema(command) => self.schema(command),
             Command::Artifacts(command) => self.artifacts(command),
             Command::Connections(command) => self.connections(command),
             Command::Events(command) => self.events(command),
             Command::Storage(command) => self.storage(command),
         }
+    }
+
+    fn in_session(&self, run: impl FnOnce(&Session) -> Result<(), Failure>) -> Result<(), Failure> {
+        Session::run(self.server.clone(), self.json, run)
     }
 
     fn call<E: Endpoint>(&self, at: &E::At, request: &E) -> Result<E::Answer, Failure> {

@@ -10,7 +10,7 @@ use coffer_package_types::Checked;
 use coffer_types::PackageFormat;
 use coffer_types::RepositoryName;
 
-use super::{RegistryArgs, RepositoryOptions, STEP_TIMEOUT, one_line};
+use super::{RegistryArgs, RepositoryOptions, STEP_TIMEOUT, one_line, settings};
 use crate::cli::progress::ProgressLine;
 use crate::cli::remote::runtime;
 use crate::cli::table::table;
@@ -26,6 +26,7 @@ impl RepositoryOptions {
             largest_file: self.largest_file.map(|bytes| bytes as u64),
             hosts: self.host.as_ref().map(named),
             allow_private_upstream: self.allow_private_upstream,
+            settings: self.settings.change(),
         }
     }
 }
@@ -165,10 +166,10 @@ fn facts(it: &Repository) -> String {
         text,
         "# objects in s3://{bucket}/{prefix}; versions {replace}; files up to {largest}"
     );
-    text
+    text + &settings::comments(it)
 }
 
-fn with_setup(repository: &Repository) -> String {
+pub(super) fn with_setup(repository: &Repository) -> String {
     let mut text = facts(repository);
     text += "# These commands read your access key from the environment; to set it, run: eval \"$(coffer env)\"\n";
     for setup in &repository.setup {
