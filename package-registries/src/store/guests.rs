@@ -1,0 +1,49 @@
+//! Callers whom no administrator has chosen: anonymous publishers and self-registered users.
+
+use std::sync::Arc;
+
+use coffer_access::{EmailStatus, PackageOf, Principal, Registration, action};
+
+use super::{Asker, Writer};
+use crate::failure::{Failure, Kind};
+
+impl Asker {
+    /// `None` unless the caller is a self-registered user.
+    pub(crate) fn registration(&self) -> Option<Registration> {
+        self.shared.access.registration(self.user_id()?)
+    }
+
+    /// Whether the caller is anonymous or self-registered.
+    pub(crate) fn is_guest(&self) -> bool {
+        self.principal == Principal::Anonymous || self.registration().is_some()
+    }
+
+    /// Like [`Self::admit_publisher`], but obeys the setting for anonymous publishing.
+    pub(crate) fn admit_uploader(&self) -> Result<(), Failure> {
+        if self.principal == Principal::Anonymous
+            && self.repository.terms.settings.anonymous_publish
+        {
+            return Ok(());
+        }
+        let registration = self.registration().filter(|it| it.repository == self.repository.name);
+        if registration.is_some_and(|it| it.status == EmailStatus::Pending) {
+            let message = "verify your mail address first, with the code that was sent to it";
+            return Err(Failure::new(Kind::Denied, message));
+        }
+        self.admit_publisher()
+    }
+
+    /// Opens a package to add a version, which is the only change that may be anonymous.
+    pub(crate) fn write_for_upload(&self, package: &str) -> Result<Writer, Failure> {
+        if self.principal != Principal::Anonymous {
+            return self.write(action::PublishPackage, Some(package));
+        }
+        let target = PackageOf {
+            repository: Arc::clone(&self.repository),
+            package: Some(package.to_owned()),
+        };
+        let proof = self.shared.access.authorize_anonymous_upload(&self.sent, target)?;
+        let objects = self.shared.store.write_repository(&proof)?;
+        Ok(Writer::new(&self.shared, objects, Some(self.clone())))
+    }
+}
