@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::{Builder, PATH, path_parameter, response_headers};
 use crate::{
-    DOWNLOAD_PATH, FIELD_PARAMETER, JSON_TYPE, LABEL_PARAMETER, Method, PublishArtifact,
-    PublishedArtifact, RepositoryBlob,
+    DOWNLOAD_PATH, FIELD_PARAMETER, JSON_TYPE, LABEL_PARAMETER, Method, PUBLISH_RELEASE,
+    PublishArtifact, PublishedArtifact, PublishedRelease, RepositoryBlob,
 };
 
 pub(super) fn describe(builder: &mut Builder) {
@@ -43,6 +43,24 @@ pub(super) fn describe(builder: &mut Builder) {
 
     describe_publishing(builder);
     describe_blobs(builder);
+    describe_release(builder);
+}
+
+fn describe_release(builder: &mut Builder) {
+    let (line, response) = (PUBLISH_RELEASE, builder.reference::<PublishedRelease>());
+    let mut operation = builder.operation(line, None, Some(response));
+    let file = json!({ "type": "string", "format": "binary" });
+    let form = json!({
+        "type": "object",
+        "description": "The form of a Zig repository's `POST api/v1/packages`.",
+        "required": ["package"],
+        "properties": { "package": file, "signature": file },
+        "additionalProperties": { "type": "string" },
+    });
+    operation["requestBody"] =
+        json!({ "required": true, "content": { "multipart/form-data": { "schema": form } } });
+    operation["tags"] = json!(["Packages"]);
+    builder.insert(line.method, line.path, operation);
 }
 
 fn describe_publishing(builder: &mut Builder) {

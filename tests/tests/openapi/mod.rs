@@ -43,6 +43,7 @@ fn the_document_lists_every_endpoint_and_its_references_resolve() {
             ("get", PATH),
             ("get", "/api/v1/downloads/{download}"),
             ("put", "/api/v1/repositories/{repository}/publish"),
+            ("put", "/api/v1/repositories/{repository}/release"),
             ("get", "/api/v1/repositories/{repository}/blob"),
             ("put", "/api/v1/repositories/{repository}/blob"),
         ] {

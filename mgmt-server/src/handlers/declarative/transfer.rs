@@ -1,7 +1,6 @@
 //! The requests that stream a file: publishing, and the blobs of exported events.
 //!
-//! They authenticate like JSON endpoints, except that a signed body is checked as it arrives. No
-//! response has headers or a content type that a schema chose.
+//! No response has headers or a content type that a schema chose.
 
 use std::sync::Arc;
 
@@ -9,22 +8,18 @@ use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::response::Response;
-use coffer_access::{Actor, Sent};
+use coffer_access::Sent;
 use coffer_mgmt_api::{
-    At, JSON_TYPE, Line, NO_SUCH_BLOB, PublishArtifact, PublishedArtifact, RepositoryBlob,
+    JSON_TYPE, Line, NO_SUCH_BLOB, PublishArtifact, PublishedArtifact, RepositoryBlob,
 };
-use coffer_package_registries::{
-    Caller, DeclarativeRepository, NewArtifact, Published, StreamedRequest,
-};
-use coffer_types::RepositoryName;
-use http_body_util::BodyExt;
+use coffer_package_registries::{DeclarativeRepository, NewArtifact, Published, StreamedRequest};
 use hyper::StatusCode;
 use hyper::header::{self, HeaderValue};
 
 use crate::api::Api;
-use crate::auth::{self, StreamSender};
 use crate::failure::Failure;
-use crate::{answer, body, route};
+use crate::handlers::streamed::{self, Streamed};
+use crate::{answer, body};
 
 /// An authenticated request to a declarative repository.
 struct Transfer {
@@ -63,48 +58,14 @@ async fn run<F: Future<Output = Result<Response, Failure>>>(
     request: Request,
     handle: fn(Transfer) -> F,
 ) -> Response {
-    let (id, mut actor) = (sent.id, Actor::default());
-    let result = match Transfer::open(api, line, sent, request, &mut actor) {
-        Ok(transfer) => Box::pin(handle(transfer)).await,
-        Err(failure) => Err(failure),
+    let open = |Streamed { caller, repository, request }| async move {
+        let repository = api.registries.declarative(&caller, &repository)?;
+        handle(Transfer { repository, request }).await
     };
-    let mut response = match result {
-        Ok(response) => answer::finished(response, id),
-        Err(failure) => failure.answer(id),
-    };
-    // For the access log.
-    response.extensions_mut().insert(line);
-    response.extensions_mut().insert(actor);
-    response
+    streamed::run(api, line, sent, request, open).await
 }
 
 impl Transfer {
-    /// Sets `actor` once the caller is authenticated, so that failures name the caller too.
-    fn open(
-        api: &Api,
-        line: Line,
-        mut sent: Sent,
-        request: Request,
-        actor: &mut Actor,
-    ) -> Result<Self, Failure> {
-        let (head, body) = request.into_parts();
-        let cookies = route::text_of(&head.headers, &header::COOKIE);
-        let StreamSender { principal, session, body_hash } =
-            auth::identify_stream(api, line.needs, &head, &cookies, &sent)?;
-        *actor = api.people.actor(&principal);
-        let name = head.uri.path().rsplit('/').nth(1).unwrap_or_default();
-        let name = RepositoryName::from_path(name);
-        let name = name.map_err(|why| Failure::path(RepositoryName::INVALID, why))?;
-        let headers = route::policy_headers(&head.headers, session.is_some());
-        sent.session = session;
-        let caller = Caller { principal, sent, headers };
-        let body = body.map_err(Into::into).boxed_unsync();
-        Ok(Self {
-            repository: api.registries.declarative(&caller, &name)?,
-            request: StreamedRequest { head, body, signed_sha256: body_hash },
-        })
-    }
-
     fn query(&self) -> &str {
         self.request.head.uri.query().unwrap_or_default()
     }
