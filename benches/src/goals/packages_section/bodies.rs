@@ -20,8 +20,13 @@ pub(super) fn noise(seed: usize, len: usize) -> Vec<u8> {
 }
 
 fn tarball(folder: &str, (manifest, text): (&str, &str)) -> Vec<u8> {
+    pack(folder, &[(manifest, text.as_bytes()), ("data", &noise(0, 10 << 10))])
+}
+
+/// A tarball of these names and contents.
+pub(super) fn pack(folder: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
     let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
-    for (name, bytes) in [(manifest, text.as_bytes()), ("data", &noise(0, 10 << 10))] {
+    for &(name, bytes) in files {
         let mut header = tar::Header::new_gnu();
         header.set_size(bytes.len() as u64);
         header.set_mode(0o644);

@@ -4,8 +4,10 @@
 #![expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
 
 mod bodies;
+mod corpus;
 mod declarative;
 mod tools;
+mod zig;
 
 use std::time::{Duration, Instant};
 
@@ -36,6 +38,11 @@ pub(super) const NAMES: &[&str] = &[
     "declarative-fetch",
     "declarative-publish",
     "declarative-many",
+    "zig-mixed",
+    "search-autocomplete",
+    "search-ranked",
+    "search-start",
+    "search-memory",
 ];
 
 const ROUNDS: usize = 5;
@@ -47,13 +54,15 @@ type Figures = Vec<(f64, String)>;
 
 pub(super) fn measure(bench: &Bench, report: &mut Report) -> anyhow::Result<()> {
     type Part = fn(&Bench) -> anyhow::Result<Figures>;
-    let parts: [(_, Part); 6] = [
+    let parts: [(_, Part); 8] = [
         (0..4, reads),
         (4..6, layers),
         (6..9, publishes),
         (9..15, many),
         (15..18, declarative::beside_files),
         (18..19, declarative::many_versions),
+        (19..20, zig::mixed_load),
+        (20..24, zig::large_repository),
     ];
     for (names, part) in parts.map(|(range, part)| (&NAMES[range], part)) {
         if bench.wants_any(names) {
