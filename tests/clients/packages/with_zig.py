@@ -71,7 +71,8 @@ class WithZig(Walk):
         # Zig ignores no_proxy, and has no public registry to turn to.
         variables = developer.environment.items()
         developer.environment = {k: v for k, v in variables if not k.lower().endswith("_proxy")}
-        # Newer versions compile parts of `zig fetch` on first use.
+        # Zig 0.17 compiles `zig fetch` on first use, which takes minutes with optimization.
+        developer.environment["ZIG_DEBUG_CMD"] = "1"
         developer.environment["ZIG_GLOBAL_CACHE_DIR"] = f"{self.store.folder}/zig-cache"
         developer.write("app/build.zig", APP_BUILD)
         developer.write("app/build.zig.zon", manifest("app", "0.1.0"))
