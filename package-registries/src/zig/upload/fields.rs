@@ -34,10 +34,13 @@ impl Fields {
             "repository_url" => "repository",
             other => other,
         };
-        if !value.is_null() && *self.0.entry(name.into()).or_insert_with(|| value.clone()) != value
-        {
+        if value.is_null() {
+            return Ok(());
+        }
+        if self.0.get(name).is_some_and(|earlier| *earlier != value) {
             return Err(Failure::invalid(format!("the field {} has two values", quoted(name))));
         }
+        self.0.insert(name.to_owned(), value);
         Ok(())
     }
 
