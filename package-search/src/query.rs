@@ -176,7 +176,7 @@ fn tokens(text: &str) -> Result<Vec<String>, QueryError> {
             // Inside a word it is an apostrophe.
             (None, '\'') if token.is_empty() || token.ends_with(':') => open_quote = Some(c),
             (None, _) if c.is_whitespace() || c == '\u{feff}' => {
-                tokens.push(std::mem::take(&mut token))
+                tokens.push(std::mem::take(&mut token));
             }
             _ => token.push(c),
         }

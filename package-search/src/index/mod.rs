@@ -146,7 +146,7 @@ impl Index {
         let name = fold_name(entry.listing.package());
         let start = self.names.len();
         let base = start + name.rfind('/').map_or(0, |slash| slash + 1);
-        self.names.extend(name.bytes().chain([b'\n']));
+        self.names.extend(name.bytes().chain(*b"\n"));
         self.rows.push(Row {
             name: start..start + name.len(),
             base,
