@@ -93,7 +93,7 @@ impl Delivery {
         for delay in RETRY_DELAYS {
             match self.attempt().await {
                 Err(error) if error.is_transient() => {
-                    tracing::info!(%error, "a mail will be retried")
+                    tracing::info!(%error, "a mail will be retried");
                 }
                 result => return result,
             }
