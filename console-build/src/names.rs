@@ -11,12 +11,13 @@ use anyhow::{Context, Result, ensure};
 use sha2::{Digest, Sha256};
 
 /// The parts of the stylesheet. The first declares the order of the cascade layers.
-const STYLE_FILES: [&str; 6] = [
+const STYLE_FILES: [&str; 7] = [
     "style/console.css",
     "style/access.css",
     "style/browser.css",
     "style/bucket.css",
     "style/declarative.css",
+    "style/packages.css",
     "style/shares.css",
 ];
 const INDEX_FILE: &str = "static/index.html";

@@ -168,6 +168,11 @@ fn escaped(text: &str, needs_escape: &dyn Fn(usize, char) -> bool) -> String {
     shown
 }
 
+/// The items of a comma-separated list, without blank ones.
+pub(crate) fn list_items(text: &str) -> Vec<String> {
+    text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(str::to_owned).collect()
+}
+
 /// A word of a line for a shell, in quotes if it needs them.
 pub(crate) fn shell(word: &str) -> String {
     let plain = |c: char| c.is_alphanumeric() || "-_./:,+=@%".contains(c);

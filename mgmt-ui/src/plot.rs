@@ -72,6 +72,17 @@ pub(crate) fn round_up(highest: u64) -> u64 {
     tops.find(|top| *top >= highest).unwrap_or(highest)
 }
 
+/// The horizontal lines of a chart and their labels, as SVG. `label` must not return markup.
+pub(crate) fn grid(top: u64, label: &dyn Fn(u64) -> String) -> String {
+    let mut svg = String::new();
+    for (y, value) in [(0, top), (50, top / 2), (100, 0)] {
+        let label = label(value);
+        let _ = write!(svg, r#"<line x2="100%" y1="{y}%" y2="{y}%"/>"#);
+        let _ = write!(svg, r#"<text class="e" x="-6" y="{y}%" dy="4">{label}</text>"#);
+    }
+    svg
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

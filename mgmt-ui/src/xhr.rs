@@ -29,7 +29,7 @@ impl Put {
         Ok(Self(request))
     }
 
-    /// Sends an array of bytes or a file, and returns the response body. `progress` receives the
+    /// Sends bytes, a file or a form, and returns the response body. `progress` receives the
     /// number of bytes sent so far.
     pub(crate) async fn send(
         &self,

@@ -121,12 +121,7 @@ impl Chart {
     fn drawing(&self, axis: Axis, periods: &[Period]) -> String {
         let highest = |series| periods.iter().filter_map(|period| self.value(series, period)).max();
         let top = self.unit.top(self.series.iter().filter_map(highest).max().unwrap_or(0));
-        let mut svg = String::new();
-        for (y, value) in [(0, top), (50, top / 2), (100, 0)] {
-            let label = self.unit.label(value);
-            let _ = write!(svg, r#"<line x2="100%" y1="{y}%" y2="{y}%"/>"#);
-            let _ = write!(svg, r#"<text class="e" x="-6" y="{y}%" dy="4">{label}</text>"#);
-        }
+        let mut svg = plot::grid(top, &|value| self.unit.label(value));
         for (x, class) in [(0, ""), (SIDE, "e")] {
             let (time, x) = (browser::local(axis.time(x)), percent(x));
             let _ =

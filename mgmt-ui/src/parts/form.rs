@@ -22,7 +22,12 @@ pub(crate) struct Field {
 impl Field {
     /// An empty one.
     pub(crate) fn new() -> Self {
-        Self { value: RwSignal::new(String::new()), wrong: RwSignal::new(None) }
+        Self::with("")
+    }
+
+    /// One that starts with a text.
+    pub(crate) fn with(text: &str) -> Self {
+        Self { value: RwSignal::new(text.to_owned()), wrong: RwSignal::new(None) }
     }
 
     /// The text without the spaces that come with pasting.
@@ -88,6 +93,16 @@ impl Input {
         let (help, among) = Default::default();
         Self { id: id.to_owned(), label, help, fill: "off", first: false, optional: false, among }
     }
+
+    /// One that may stay empty.
+    pub(crate) fn optional(id: &str, label: String) -> Self {
+        Self { optional: true, ..Self::new(id, label) }
+    }
+
+    /// Adds a line of help.
+    pub(crate) fn help(self, help: String) -> Self {
+        Self { help, ..self }
+    }
 }
 
 /// A field with its label above, and below it help or what is wrong.
@@ -117,6 +132,19 @@ pub(crate) fn field(field: Field, input: Input) -> AnyView {
                 data-server=move || is_wrong().then_some("")>
                 {move || field.wrong.get().unwrap_or_else(|| help.clone())}
             </p>
+        </div>
+    }
+    .into_any()
+}
+
+/// A field for several lines of prose. It shows neither help nor errors.
+pub(crate) fn text_area(field: Field, input: Input) -> AnyView {
+    let Input { id, label, optional, .. } = input;
+    let required = !optional;
+    view! {
+        <div class="field">
+            <label for=id.clone()>{label}</label>
+            <textarea class="prose" id=id rows="4" required=required bind:value=field.value></textarea>
         </div>
     }
     .into_any()

@@ -39,7 +39,9 @@ pub(crate) use document::{Document, rule_list};
 pub(crate) use draft::{Draft, actions, warnings};
 pub(crate) use editor::{Editor, check_while_typing};
 pub(crate) use filter::{filter, filter_among};
-pub(crate) use form::{Field, Input, checkbox, field, file_field, known_name, submit, tell};
+pub(crate) use form::{
+    Field, Input, checkbox, field, file_field, known_name, submit, tell, text_area,
+};
 pub(crate) use grants::{BucketNames, GrantsForm};
 pub(crate) use loaded::{age, coming, gone, kept, loaded};
 pub(crate) use markdown::{markdown, markdown_with_links};

@@ -35,10 +35,9 @@ texts! {
     unknown = "Not available.";
 
     // Packages.
-    packages_why = "Packages published with cargo, npm, pip, docker and curl.";
+    packages_why = "Packages published with cargo, npm, pip, zig, docker and curl.";
     find_package = "Search packages";
     no_packages = "No packages yet. Set up a client for a repository, then publish.";
-    more_packages = "More packages match. Refine your search.";
     description = "Description";
     repositories = "Repositories";
     repository = "Repository";

@@ -1,12 +1,25 @@
 //! Packages: one search over all repositories, and the repositories themselves.
 
+mod cells;
+mod comments;
+mod curation;
 mod declarative;
+mod download_chart;
 pub(crate) mod one;
+mod owners;
 mod paths;
+mod release;
 mod repositories;
 pub(crate) mod repository;
+mod scope;
 mod search;
+mod section;
+mod settings;
+mod statistics;
+mod upload_form;
+mod usage;
 mod versions;
+mod zig;
 
 use coffer_mgmt_api::{CreateRepository, ListRepositories};
 use leptos::prelude::*;
@@ -31,7 +44,7 @@ pub(crate) fn page() -> AnyView {
         parts::head(text::packages(), text::packages_why(), beside.into_any()),
         secret.view(),
         parts::card("", text::repositories(), ().into_any(), listed),
-        search::card(None, || parts::nothing(text::no_packages())),
+        search::card(None, Box::new(|| parts::nothing(text::no_packages()))),
         parts::anew(move || creates.get().then(|| repositories::create(creates, page))),
         parts::anew(move || page.form.get().map(|form| repositories::open(form, page, secret))),
     ]

@@ -1,15 +1,17 @@
-//! One package: how it is installed, its versions, its README, and an access key for it alone.
+//! One package: how it is installed, its versions, README, owners and comments.
 
-use coffer_mgmt_api::{CreateAccessKey, GetPackage};
+use coffer_mgmt_api::{CreateAccessKey, GetPackage, PUBLISH_RELEASE};
 use coffer_package_types::Package;
 use coffer_types::PackageFormat;
 use leptos::prelude::*;
 
+use super::scope::Scope;
 use super::versions::{self, Form, Page, Subject};
-use super::{declarative, paths, repositories};
+use super::{comments, declarative, owners, paths, release, repositories, usage};
 use crate::address::Address;
+use crate::live::Live;
 use crate::pages::{keys, not_found};
-use crate::{live, parts, text};
+use crate::{parts, text};
 
 /// The page.
 pub(crate) fn page() -> AnyView {
@@ -17,64 +19,170 @@ pub(crate) fn page() -> AnyView {
     parts::anew(move || {
         let Some((at, name)) = paths::package_in(&path.get()) else { return not_found::page() };
         repositories::with(at.clone(), move |repository| {
+            let format = repository.as_ref().map(|repository| repository.format);
+            let website = repository.and_then(|repository| repository.website_url);
             let (at, name) = (at.clone(), name.clone());
-            match repository.map(|repository| repository.format) {
-                Some(PackageFormat::Declarative) => declarative::package::page(at, name),
-                // For an unknown repository, the server's error says what is wrong.
-                format => follow(Subject {
-                    repository: at,
-                    name,
-                    is_image: format == Some(PackageFormat::Oci),
-                }),
+            if format == Some(PackageFormat::Declarative) {
+                return declarative::package::page(at, name);
             }
+            // For an unknown repository, the server's error says what is wrong.
+            let is_image = format == Some(PackageFormat::Oci);
+            let is_zig = format == Some(PackageFormat::Zig);
+            follow(Subject { repository: at, name, is_image, is_zig }, website)
         })
     })
 }
 
-fn follow(subject: Subject) -> AnyView {
-    let (page, secret) = (Page::new(), keys::Secret::new());
-    let request = GetPackage { name: subject.name.clone(), new: false };
-    let question = (subject.repository.clone(), request);
-    let live = live::follow(move || question.clone());
-    let head = move || {
-        live.value.with(|package| {
-            let Package { name, description, .. } = package.as_ref()?;
-            Some(parts::head(name.clone(), description.clone(), parts::age(live)))
+/// What the parts of the page share.
+#[derive(Clone, Copy)]
+struct Context {
+    scope: Scope,
+    page: Page,
+    subject: StoredValue<Subject>,
+    package: Live<Package>,
+    /// False if every version is deleted or a draft. Most other requests then find no package.
+    has_versions: Memo<bool>,
+}
+
+fn follow(subject: Subject, website: Option<String>) -> AnyView {
+    let (scope, page, secret) =
+        (Scope::new(subject.repository.clone()), Page::new(), keys::Secret::new());
+    let package = scope.follow(GetPackage { name: subject.name.clone(), new: false });
+    let has_versions = Memo::new(move |_| {
+        package.value.with(|package| {
+            package
+                .iter()
+                .flat_map(|package| &package.versions)
+                .any(|version| version.kept_until.is_none() && !version.draft)
         })
+    });
+    let context =
+        Context { scope, page, subject: StoredValue::new(subject), package, has_versions };
+    let content = move || {
+        let columns = [context.main_column(), context.side_column()]
+            .map(|cards| parts::within("column", cards.into_any()));
+        parts::within("split package", Vec::from(columns).into_any())
+    };
+    let head = move || {
+        package.value.with(|package| Some(context.head(package.as_ref()?, website.as_deref())))
     };
     vec![
         parts::data("", parts::anew(head)),
         parts::alert(page.sending.failed),
         secret.view(),
-        parts::loaded(live, move |package| cards(&subject, package, page)),
-        parts::anew(move || page.form.get().map(|form| versions::open(form, page, secret))),
+        scope.view(vec![parts::kept(package, content)]),
+        parts::anew(move || {
+            page.form.get().map(|form| untrack(|| versions::open(form, page, scope, secret)))
+        }),
     ]
     .into_any()
 }
 
-fn cards(of: &Subject, package: Package, page: Page) -> AnyView {
-    let Package { name, install, readme, owners, versions, more, policy, .. } = package;
-    let at = &of.repository;
-    let key = if page.session.may::<CreateAccessKey>() {
-        let form = Form::Key(versions::key_description(at, &name), policy);
-        page.opener(text::package_key(), text::package_key(), form)
-    } else {
-        ().into_any()
-    };
-    let mut facts = vec![(text::repository(), at.to_string())];
-    if !owners.is_empty() {
-        facts.push((text::owners(), owners.join(", ")));
+impl Context {
+    /// A part that is drawn again when the package changes.
+    fn with_package(self, draw: fn(Self, Package) -> AnyView) -> AnyView {
+        parts::anew(move || self.package.value.get().map(|package| draw(self, package)))
     }
-    let about = vec![parts::lines(text::install(), install), parts::facts(facts)];
-    let subject = Subject { name, ..of.clone() };
-    let mut cards = vec![
-        parts::card("", text::this_package(), key, parts::within("in parts", about.into_any())),
-        versions::card(&subject, versions, more, page),
-    ];
-    if !readme.is_empty() {
-        // The server has taken out all that runs or loads. The page's policy forbids it, too.
-        let readme = view! { <div class="in readme" data-server="" inner_html=readme></div> };
-        cards.push(parts::card("", text::readme(), ().into_any(), readme.into_any()));
+
+    /// A part that loads its own data, as long as the package has a version.
+    fn while_published(self, draw: fn(Scope, Subject) -> AnyView) -> AnyView {
+        parts::anew(move || {
+            self.has_versions.get().then(|| untrack(|| draw(self.scope, self.subject.get_value())))
+        })
     }
-    cards.into_any()
+
+    fn head(self, package: &Package, website: Option<&str>) -> AnyView {
+        let Subject { repository, is_zig, .. } = self.subject.get_value();
+        let mut beside = vec![
+            parts::age(self.package),
+            self.while_published(|scope, subject| comments::stars(scope, subject.name)),
+        ];
+        beside.extend(website.map(|website| {
+            parts::link_button(
+                "btn",
+                text::view_website(),
+                paths::on_website(website, &package.name),
+            )
+        }));
+        if is_zig && self.page.session.meets(PUBLISH_RELEASE.needs) {
+            beside.push(parts::link_button(
+                "btn main",
+                text::publish(),
+                paths::of_publishing(&repository, &package.name),
+            ));
+        }
+        parts::head(
+            package.name.clone(),
+            package.description.clone(),
+            parts::within("row", beside.into_any()),
+        )
+    }
+
+    fn main_column(self) -> Vec<AnyView> {
+        vec![
+            self.with_package(Self::details),
+            self.with_package(Self::versions_and_readme),
+            self.while_published(|scope, subject| comments::card(scope, subject.name)),
+        ]
+    }
+
+    fn side_column(self) -> Vec<AnyView> {
+        let Subject { repository, name, is_image, is_zig } = self.subject.get_value();
+        let mut cards = vec![usage::downloads(repository, name.clone())];
+        if !is_image {
+            cards.push(self.with_package(|context, package| owners::card(context.scope, &package)));
+        }
+        if is_zig && let Some((namespace, _)) = name.split_once('/') {
+            cards.push(owners::namespace_card(self.scope, namespace));
+        }
+        cards.push(
+            self.while_published(|_, subject| usage::relations(subject.repository, subject.name)),
+        );
+        cards
+    }
+
+    fn details(self, package: Package) -> AnyView {
+        let repository = self.scope.repository();
+        let key = self.scope.may::<CreateAccessKey>().then(|| {
+            let form =
+                Form::Key(versions::key_description(&repository, &package.name), package.policy);
+            self.page.opener(text::package_key(), text::package_key(), form)
+        });
+        let facts: Vec<_> =
+            package.details.into_iter().map(|detail| (detail.label, detail.value)).collect();
+        let link =
+            parts::link_button("", repository.to_string(), paths::of_repository(&repository, ""));
+        let mut inside = vec![parts::lines(text::install(), package.install)];
+        inside.extend(
+            package
+                .snippet
+                .map(|snippet| parts::data("", parts::lines(snippet.label, snippet.value))),
+        );
+        inside.extend((!facts.is_empty()).then(|| parts::data("", parts::facts(facts))));
+        inside.push(parts::within(
+            "facts sub",
+            vec![text::repository().into_any(), parts::data("", link)].into_any(),
+        ));
+        parts::card(
+            "",
+            text::this_package(),
+            key.into_any(),
+            parts::within("in parts", inside.into_any()),
+        )
+    }
+
+    fn versions_and_readme(self, package: Package) -> AnyView {
+        let Package { name, readme, versions, more, .. } = package;
+        let subject = Subject { name, ..self.subject.get_value() };
+        let mut cards = vec![versions::card(&subject, versions, more, self.page)];
+        if !readme.is_empty() {
+            cards.push(parts::card(
+                "",
+                text::readme(),
+                ().into_any(),
+                release::rendered("in readme", readme),
+            ));
+        }
+        cards.into_any()
+    }
 }

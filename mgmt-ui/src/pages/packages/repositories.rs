@@ -113,6 +113,7 @@ pub(super) fn create(opened: RwSignal<bool>, page: Page) -> AnyView {
         text::pypi(),
         text::oci(),
         text::declarative(),
+        text::zig(),
     ];
     let is_declarative = move || PackageFormat::ALL[format.get()] == PackageFormat::Declarative;
     let schema = StoredValue::new_local(None);

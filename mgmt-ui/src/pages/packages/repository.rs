@@ -1,14 +1,27 @@
-//! One repository: its packages and, if it is declarative, the tabs for its schema and state.
+//! One repository: its packages, the tabs of its format, and those that all formats have.
 
-use coffer_mgmt_api::{PublishArtifact, Repository};
-use coffer_types::PackageFormat;
+use coffer_mgmt_api::{ChangeRepository, ListRepositories, PublishArtifact, Repository};
+use coffer_types::{PackageFormat, RepositoryName};
 use leptos::prelude::*;
 
 use super::repositories::{self, Form};
-use super::{declarative, paths, search};
+use super::section::{Link, Section};
+use super::{curation, declarative, paths, search, settings, statistics, zig};
 use crate::address::Address;
 use crate::pages::{keys, not_found};
-use crate::{parts, text};
+use crate::parts::{self, Tab};
+use crate::session::Session;
+use crate::{live, text};
+
+const PACKAGES: Section = Section::new("", Link::Readers(text::packages), |name| {
+    search::card(Some(name), Box::new(|| parts::nothing(text::no_packages())))
+});
+
+const ADMINISTRATION: [Section; 3] = [
+    Section::new("discovery", Link::Administrators(text::discovery), curation::view),
+    Section::new("statistics", Link::Administrators(text::statistics), statistics::view),
+    Section::new("settings", Link::Administrators(text::settings), settings::view),
+];
 
 /// The page.
 pub(crate) fn page() -> AnyView {
@@ -20,27 +33,79 @@ pub(crate) fn page() -> AnyView {
 }
 
 fn view(repository: Repository) -> AnyView {
-    let Repository { name, format, url, setup, .. } = repository;
+    let Repository { name, format, url, .. } = repository.clone();
     let (page, secret) = (parts::Page::new(), keys::Secret::new());
-    let form = Form::SetUp((name.to_string(), setup));
-    let mut buttons =
-        vec![parts::button("btn", text::set_up(), move || page.form.set(Some(form.clone())))];
-    let content = if format == PackageFormat::Declarative {
-        if page.session.meets(PublishArtifact::LINE.needs) {
-            let to = declarative::publish::path(&name, "");
-            buttons.push(parts::link_button("btn main", text::publish(), to));
-        }
-        declarative::tabs::view(name.clone())
-    } else {
-        search::card(Some(name.clone()), || parts::nothing(text::no_packages()))
+    let mut buttons = vec![client_buttons(repository, page)];
+    let mut sections = match format {
+        PackageFormat::Declarative => declarative::tabs::SECTIONS.to_vec(),
+        PackageFormat::Zig => [&[PACKAGES], &zig::SECTIONS[..]].concat(),
+        _ => vec![PACKAGES],
     };
+    sections.extend(ADMINISTRATION);
+    let has_form = sections.iter().any(|section| section.key == paths::PUBLISH_TAB);
+    if has_form && page.session.meets(PublishArtifact::LINE.needs) {
+        buttons.push(parts::link_button(
+            "btn main",
+            text::publish(),
+            paths::of_publishing(&name, ""),
+        ));
+    }
     vec![
         parts::data(
             "",
             parts::head(name.to_string(), url, parts::within("row", buttons.into_any())),
         ),
-        content,
+        tabs(name, sections),
         parts::anew(move || page.form.get().map(|form| repositories::open(form, page, secret))),
     ]
     .into_any()
+}
+
+/// The website link and the setup lines. Both depend on settings that this page can change.
+fn client_buttons(initial: Repository, page: parts::Page<Form>) -> AnyView {
+    let all = live::follow_on_demand(|| ((), ListRepositories {}));
+    let current = Memo::new(move |_| {
+        let mut all = all.value.get().into_iter().flat_map(|all| all.repositories);
+        all.find(|each| each.name == initial.name).unwrap_or_else(|| initial.clone())
+    });
+    let website =
+        move || Some(parts::link_button("btn", text::view_website(), current.get().website_url?));
+    let set_up = move || {
+        let Repository { name, setup, .. } = current.get_untracked();
+        page.form.set(Some(Form::SetUp((name.to_string(), setup))));
+    };
+    vec![parts::anew(website), parts::button("btn", text::set_up(), set_up)].into_any()
+}
+
+/// The row of tabs, and the content of the one that the URL names.
+fn tabs(name: RepositoryName, sections: Vec<Section>) -> AnyView {
+    let (address, session) = (Address::get(), Session::get());
+    let key = Memo::new(move |_| address.value("tab").unwrap_or_default());
+    let current = move |sections: &[Section]| {
+        let key = key.get();
+        *sections.iter().find(|section| section.key == key).unwrap_or(&sections[0])
+    };
+    let (repository, listed) = (name.clone(), sections.clone());
+    let row = move || {
+        let marked = match current(&listed) {
+            Section { link: Link::Hidden { parent }, .. } => parent,
+            section => Some(section.key),
+        };
+        let tab = |section: &Section| {
+            let label = match section.link {
+                Link::Readers(label) => label(),
+                Link::Administrators(label) if session.may::<ChangeRepository>() => label(),
+                _ => return None,
+            };
+            let to = paths::of_repository(&repository, section.key);
+            Some(Tab { to, label, is_current: marked == Some(section.key) })
+        };
+        let tabs: Vec<_> = listed.iter().filter_map(tab).collect();
+        (tabs.len() > 1).then(|| parts::tabs(text::repository(), tabs))
+    };
+    let content = move || {
+        let view = current(&sections).view;
+        untrack(|| view(name.clone()))
+    };
+    vec![parts::anew(row), parts::anew(content)].into_any()
 }

@@ -8,6 +8,8 @@ use coffer_package_types::{PackageFile, PackageVersion};
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
+use super::release;
+use super::scope::Scope;
 use crate::api::Question;
 use crate::pages::keys;
 use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
@@ -22,6 +24,8 @@ pub(super) struct Subject {
     pub(super) repository: RepositoryName,
     pub(super) name: String,
     pub(super) is_image: bool,
+    /// Zig says "deprecate" for "yank".
+    pub(super) is_zig: bool,
 }
 
 /// What is open above the page.
@@ -33,11 +37,16 @@ pub(super) enum Form {
     Delete(Subject, String),
     /// The files of a version, or what a tag has named.
     Files(Subject, PackageVersion),
+    Notes(PackageVersion),
 }
 
 pub(super) type Page = parts::Page<Form>;
 
 impl Subject {
+    fn yank_label(&self) -> String {
+        if self.is_zig { text::deprecate() } else { text::yank() }
+    }
+
     fn yank(&self, version: &str, reason: Option<String>) -> Question {
         let (name, version) = (self.name.clone(), version.to_owned());
         Question::of(&self.repository, &YankPackage { name, version, reason })
@@ -62,7 +71,6 @@ pub(super) fn card(of: &Subject, all: Vec<PackageVersion>, more: usize, page: Pa
         ("", one),
         ("", text::state()),
         ("wide", text::published()),
-        ("wide", text::who()),
         ("unseen", text::change()),
     ];
     let mut inside =
@@ -77,18 +85,23 @@ fn row(of: &Subject, it: PackageVersion, page: Page) -> AnyView {
     let acts = buttons(of, &it, page);
     let (mood, state, why) = match (it.kept_until, it.yanked) {
         (Some(end), _) => (Mood::Bad, text::deleted(), text::kept_until(browser::local(end))),
+        (None, Some(reason)) if of.is_zig => (Mood::Warning, text::deprecated(), reason),
         (None, Some(reason)) => (Mood::Warning, text::yanked(), reason),
+        (None, None) if it.draft => (Mood::Plain, text::release_draft(), String::new()),
         (None, None) => {
             let named = it.files.first().filter(|_| of.is_image);
             (Mood::Good, text::available(), named.map(short).unwrap_or_default())
         }
     };
     let state = vec![parts::badge(mood, state), parts::data("sub", why.into_any())];
+    let published = vec![
+        parts::data("sub", browser::local(it.published).into_any()),
+        parts::data("sub publisher", format::name(&it.by).into_any()),
+    ];
     parts::row(vec![
         parts::datum("wrap", it.version),
         parts::cell("wrap", parts::within("row", state.into_any())),
-        parts::datum("dim wide", browser::local(it.published)),
-        parts::datum("wrap wide", it.by),
+        parts::cell("wide", published.into_any()),
         parts::cell("acts", acts),
     ])
 }
@@ -104,6 +117,9 @@ fn buttons(of: &Subject, it: &PackageVersion, page: Page) -> AnyView {
     let opener = |label, form| page.opener(String::clone(&label), spoken(&label), form);
     let sender = |label, question| page.sender(String::clone(&label), spoken(&label), question);
     let mut acts = vec![opener(files_are(of), Form::Files(of.clone(), it.clone()))];
+    if !it.notes.is_empty() {
+        acts.insert(0, opener(text::release_notes(), Form::Notes(it.clone())));
+    }
     if it.kept_until.is_some() {
         if session.may::<RestorePackage>() {
             acts.push(sender(text::bring_back(), of.restore(version, None)));
@@ -112,7 +128,8 @@ fn buttons(of: &Subject, it: &PackageVersion, page: Page) -> AnyView {
     }
     if !of.is_image && session.may::<YankPackage>() {
         acts.push(match it.yanked {
-            None => opener(text::yank(), Form::Yank(of.clone(), version.clone())),
+            None => opener(of.yank_label(), Form::Yank(of.clone(), version.clone())),
+            Some(_) if of.is_zig => sender(text::undo_deprecation(), of.yank(version, None)),
             Some(_) => sender(text::undo_yank(), of.yank(version, None)),
         });
     }
@@ -126,13 +143,18 @@ fn files_are(of: &Subject) -> String {
     if of.is_image { text::history() } else { text::files() }
 }
 
-pub(super) fn open(form: Form, page: Page, secret: keys::Secret) -> AnyView {
+pub(super) fn open(form: Form, page: Page, scope: Scope, secret: keys::Secret) -> AnyView {
     let close = move || page.form.set(None);
     // What is refused in a dialog is said there.
     let own = Page { sending: Sending::new(), ..page };
     match form {
         Form::Key(about, policy) => secret.sheet(about, policy, Rc::new(close)),
         Form::Files(of, version) => files(&of, version, own),
+        Form::Notes(version) => {
+            let title = text::does_to(text::release_notes(), &version.version);
+            let inside = release::rendered("readme", version.notes);
+            parts::dialog(Dialog { title, inside, does: None }, move |_| close())
+        }
         Form::Yank(of, version) => {
             let reason = Field::new();
             let input = Input {
@@ -142,13 +164,15 @@ pub(super) fn open(form: Form, page: Page, secret: keys::Secret) -> AnyView {
                 ..Input::new("reason", text::reason())
             };
             let inside = vec![parts::alert(own.sending.failed), parts::field(reason, input)];
-            let title = text::does_to(text::yank(), &version);
-            let sheet = Sheet { title, inside: inside.into_any(), does: text::yank() };
+            let title = text::does_to(of.yank_label(), &version);
+            let sheet = Sheet { title, inside: inside.into_any(), does: of.yank_label() };
             let send = move || own.send(of.yank(&version, Some(reason.trimmed())));
             parts::sheet(sheet, own.sending.works, send, close)
         }
-        Form::Delete(Subject { repository, name, .. }, version) => {
-            let (title, inside) = (text::delete_this(&version), text::package_goes().into_any());
+        Form::Delete(Subject { repository, name, is_image, .. }, version) => {
+            let mut inside = vec![text::package_goes().into_any()];
+            inside.extend((!is_image).then(|| release::dependents_warning(scope, &name, &version)));
+            let (title, inside) = (text::delete_this(&version), inside.into_any());
             let question = Question::of(&repository, &DeletePackage { name, version });
             parts::dialog(Dialog { title, inside, does: Some(text::delete()) }, move |sure| {
                 close();

@@ -5,7 +5,7 @@ mod describe;
 mod editor;
 mod maintenance;
 pub(super) mod package;
-pub(super) mod publish;
+mod publish;
 mod schema;
 pub(super) mod tabs;
 mod templates;

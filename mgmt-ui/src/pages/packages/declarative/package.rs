@@ -9,12 +9,12 @@ use coffer_mgmt_api::{
 use coffer_types::RepositoryName;
 use leptos::prelude::*;
 
-use super::publish;
 use crate::api::{self, Question};
 use crate::live::{self, Live};
 use crate::pages::controls::{self, Confirmation};
 use crate::pages::keys;
-use crate::pages::packages::{paths, versions};
+use crate::pages::packages::scope::Scope;
+use crate::pages::packages::{comments, paths, usage, versions};
 use crate::parts::{self, Dialog, Field, Input, Mood, Sending, Sheet};
 use crate::{address, browser, format, text};
 
@@ -45,12 +45,22 @@ pub(in crate::pages::packages) fn page(at: RepositoryName, name: String) -> AnyV
     let (repository, request) = (at.clone(), (at.clone(), GetArtifacts { name: name.clone() }));
     let artifacts = live::follow(move || request.clone());
     let routes = live::follow_on_demand(move || (repository.clone(), GetPublishForm {}));
+    let (scope, subject) = (Scope::new(at.clone()), name.clone());
+    let community = move || {
+        vec![
+            usage::downloads(scope.repository(), subject.clone()),
+            parts::within("row", comments::stars(scope, subject.clone())),
+            comments::card(scope, subject.clone()),
+        ]
+    };
+    let exists = Memo::new(move |_| artifacts.value.with(Option::is_some));
     let package = Package { at, name, page, artifacts, routes };
     let (for_head, for_cards) = (package.clone(), package.clone());
     vec![
         parts::data("", parts::anew(move || for_head.head())),
         secret.view(),
         parts::loaded(artifacts, move |artifacts| for_cards.cards(&artifacts)),
+        scope.view(vec![parts::anew(move || exists.get().then(|| untrack(&community)))]),
         parts::anew(move || page.form.get().map(|form| untrack(|| package.open(form, secret)))),
     ]
     .into_any()
@@ -81,7 +91,7 @@ impl Package {
         if self.has_route(|it| it.can_publish)
             && self.page.session.meets(PublishArtifact::LINE.needs)
         {
-            let to = publish::path(&self.at, &name);
+            let to = paths::of_publishing(&self.at, &name);
             beside.push(parts::link_button("btn main", text::publish(), to));
         }
         Some(parts::head(name, format::without_bidi(&description), beside.into_any()))

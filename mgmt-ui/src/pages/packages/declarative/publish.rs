@@ -5,26 +5,17 @@ use std::rc::Rc;
 
 use coffer_mgmt_api::{GetPublishForm, PublishArtifact, PublishForm, Tag};
 use coffer_types::RepositoryName;
-use leptos::ev;
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use web_sys::File;
 
 use super::upload::{Job, Phase, Published, Upload};
-use crate::address::{self, Address};
+use crate::address::Address;
 use crate::api::{self, Failed};
 use crate::pages::controls;
-use crate::pages::packages::paths;
+use crate::pages::packages::{paths, upload_form};
 use crate::parts::{self, Field, Input, Mood, Pairs, Sending};
-use crate::{browser, format, package_name, text, unsaved};
-
-/// The value of the parameter `tab` for this view.
-pub(super) const TAB: &str = "publish";
-
-/// The URL of the form. Unless `package` is empty, its name is filled in.
-pub(in crate::pages::packages) fn path(at: &RepositoryName, package: &str) -> String {
-    address::to(&paths::of_repository(at, ""), &[("tab", TAB), ("package", package)])
-}
+use crate::{browser, format, package_name, text};
 
 pub(super) fn view(at: RepositoryName) -> AnyView {
     let (repository, address) = (at.clone(), Address::get());
@@ -105,36 +96,19 @@ impl Form {
     fn view(self) -> AnyView {
         let (sending, published) = (Sending::new(), RwSignal::new(None));
         let (inputs, at) = (self.inputs(), self.at.clone());
-        let form = StoredValue::new_local(Rc::new(self));
-        unsaved::guard(move || sending.works.get());
-        let submitted = move |event: ev::SubmitEvent| {
-            event.prevent_default();
-            published.set(None);
-            sending.failed.set(None);
-            sending.works.set(true);
-        };
-        // The upload belongs to this part of the page, so it ends when that is removed.
-        let running = move || {
-            sending.works.get().then(|| untrack(|| start(&form.get_value(), sending, published)))
-        };
-        let outcome = vec![
-            parts::anew(running),
-            parts::alert(sending.failed),
-            parts::anew(move || published.get().map(|published| success(&at, published))),
-        ];
-        view! {
-            <form class="form" on:submit=submitted>
-                <fieldset class="form" disabled=move || sending.works.get()>{inputs}</fieldset>
-                {parts::submit(text::publish(), sending.works)}
-                {outcome}
-            </form>
-        }
-        .into_any()
+        let success = parts::anew(move || published.get().map(|published| success(&at, published)));
+        upload_form::view(
+            inputs,
+            sending,
+            Rc::new(move || start(&self, sending, published)),
+            success,
+        )
     }
 }
 
 /// Starts the upload, and returns its progress bar.
 fn start(form: &Form, sending: Sending, published: RwSignal<Option<Published>>) -> AnyView {
+    published.set(None);
     let (job, upload) = (form.job(), Upload::new());
     let size = job.as_ref().map_or(0, |job| browser::whole(job.file.size()));
     spawn_local(async move {
@@ -147,7 +121,6 @@ fn start(form: &Form, sending: Sending, published: RwSignal<Option<Published>>) 
             }
         }
     });
-    let percent = move || format::share(upload.bytes.get(), size, 100).to_string();
     let status = move || match upload.phase.get() {
         Phase::Hashing => text::publish_hashing(),
         Phase::Sending => {
@@ -155,15 +128,7 @@ fn start(form: &Form, sending: Sending, published: RwSignal<Option<Published>>) 
         }
         Phase::Waiting(why) => text::upload_retrying(format::sentence(&why)),
     };
-    let line = vec![
-        parts::within("sub grow num", parts::anew(status)),
-        parts::button("btn", text::cancel(), move || sending.works.set(false)),
-    ];
-    view! {
-        <progress max="100" value=percent aria-label=text::job_progress()></progress>
-        {parts::within("row", line.into_any())}
-    }
-    .into_any()
+    upload_form::progress(upload.bytes, size, parts::anew(status), sending)
 }
 
 fn success(at: &RepositoryName, published: Published) -> AnyView {

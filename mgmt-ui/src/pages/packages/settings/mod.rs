@@ -1,0 +1,142 @@
+//! The settings of a repository. Only those that its format obeys are offered.
+
+mod form;
+
+use std::rc::Rc;
+
+use coffer_mgmt_api::Repository;
+use coffer_package_types::{RepositorySettings, SignaturePolicy};
+use coffer_types::{PackageFormat, RepositoryName};
+use leptos::ev;
+use leptos::prelude::*;
+
+use self::form::{Form, Invalid, Slot};
+use super::repositories;
+use crate::live::Pulse;
+use crate::parts::{self, Input, Mood, Sending};
+use crate::{api, browser, text, unsaved};
+
+pub(super) fn view(name: RepositoryName) -> AnyView {
+    repositories::with(name, |repository| {
+        let (stored, is_saved) = (RwSignal::new(repository), RwSignal::new(false));
+        // The form starts again from each response, so it shows what the server has stored.
+        parts::anew(move || {
+            stored.get().map(|repository| untrack(|| editor(repository, stored, is_saved)))
+        })
+    })
+}
+
+fn editor(
+    repository: Repository,
+    stored: RwSignal<Option<Repository>>,
+    is_saved: RwSignal<bool>,
+) -> AnyView {
+    let (sending, pulse, mut form) = (Sending::new(), expect_context::<Pulse>(), Form::default());
+    let cards = [general, publishing, limits].map(|card| card(&mut form, &repository));
+    let form = Rc::new(form);
+    let guarded = Rc::clone(&form);
+    unsaved::guard(move || guarded.is_edited());
+    let submit = move |event: ev::SubmitEvent| {
+        event.prevent_default();
+        let change = match form.change() {
+            Ok(change) => change,
+            Err(Invalid { field, id, message }) => {
+                field.wrong.set(Some(message));
+                return browser::focus_soon(format!("#{id}"));
+            }
+        };
+        let name = repository.name.clone();
+        sending.send(async move { api::call(&name, &change).await }, Vec::new(), move |changed| {
+            stored.try_set(Some(changed));
+            is_saved.try_set(true);
+            browser::focus_soon(".repository-settings [type=submit]".to_owned());
+            pulse.now();
+        });
+    };
+    let saved = parts::anew(move || {
+        is_saved.get().then(|| parts::badge(Mood::Good, text::settings_saved()))
+    });
+    view! {
+        <form class="form repository-settings" on:submit=submit on:input=move |_| is_saved.set(false)>
+            {Vec::from(cards)}
+            {parts::alert(sending.failed)}
+            <div class="row">{parts::submit(text::save(), sending.works)}<div role="status">{saved}</div></div>
+        </form>
+    }
+    .into_any()
+}
+
+fn general(form: &mut Form, repository: &Repository) -> AnyView {
+    let settings = &repository.settings;
+    let input = Input::optional("title", text::title());
+    form.text(input, &settings.title, |change| &mut change.settings.title);
+    let input = Input::optional("description", text::description());
+    form.text(input, &settings.description, |change| &mut change.settings.description);
+    form.switch(text::everybody_reads(), repository.public, |change| &mut change.public);
+    form.switch(text::serve_website(), settings.website, |change| &mut change.settings.website);
+    form.switch(text::count_usage(), settings.statistics, |change| &mut change.settings.statistics);
+    form.card(text::settings_general(), String::new())
+}
+
+fn publishing(form: &mut Form, repository: &Repository) -> AnyView {
+    let settings = &repository.settings;
+    let input = Input::new("largest-file", text::largest_file());
+    form.size(input, repository.largest_file, |change| &mut change.largest_file);
+    let input = Input::optional("notify", text::notify()).help(text::notify_help());
+    form.list(input, &settings.notify, |change| &mut change.settings.notify);
+    if repository.format == PackageFormat::Zig {
+        signatures(form, settings.signatures);
+        form.switch(text::allow_registration(), settings.registration, |change| {
+            &mut change.settings.registration
+        });
+        form.switch(text::allow_anonymous_publish(), settings.anonymous_publish, |change| {
+            &mut change.settings.anonymous_publish
+        });
+    }
+    form.card(text::settings_publishing(), String::new())
+}
+
+fn signatures(form: &mut Form, saved: SignaturePolicy) {
+    let labels = SignaturePolicy::ALL.map(|policy| match policy {
+        SignaturePolicy::Off => text::signatures_off(),
+        SignaturePolicy::Optional => text::signatures_optional(),
+        SignaturePolicy::Required => text::signatures_required(),
+        SignaturePolicy::Trusted => text::signatures_trusted(),
+    });
+    let index = SignaturePolicy::ALL.iter().position(|policy| *policy == saved);
+    let index = RwSignal::new(index.unwrap_or(0));
+    form.custom(
+        parts::choose("signatures", text::signatures(), labels.into(), index),
+        move |change| {
+            let chosen = SignaturePolicy::ALL[index.get_untracked()];
+            change.settings.signatures = (chosen != saved).then_some(chosen);
+        },
+    );
+}
+
+fn limits(form: &mut Form, repository: &Repository) -> AnyView {
+    let Repository { settings, format, .. } = repository;
+    let mut count = |name, label, saved, slot: Slot<u32>| {
+        if RepositorySettings::applies_to(*format, name) {
+            form.count(Input::new(name, label), saved, slot);
+        }
+    };
+    count("anonymousPerHour", text::limit_anonymous(), settings.anonymous_per_hour, |change| {
+        &mut change.settings.anonymous_per_hour
+    });
+    count("userPerHour", text::limit_user(), settings.user_per_hour, |change| {
+        &mut change.settings.user_per_hour
+    });
+    count("uploadsPerDay", text::limit_uploads(), settings.uploads_per_day, |change| {
+        &mut change.settings.uploads_per_day
+    });
+    count("searchesPerMinute", text::limit_searches(), settings.searches_per_minute, |change| {
+        &mut change.settings.searches_per_minute
+    });
+    count("packageLimit", text::limit_packages(), settings.package_limit, |change| {
+        &mut change.settings.package_limit
+    });
+    let input = Input::new("bandwidth", text::limit_bandwidth());
+    form.size(input, settings.bandwidth, |change| &mut change.settings.bandwidth);
+    form.card(text::settings_limits(), text::limits_help())
+}

@@ -1,0 +1,57 @@
+//! The signing keys that a repository's administrators trust.
+
+use coffer_mgmt_api::{DistrustKey, ListTrustedKeys, TrustKey};
+use coffer_package_types::TrustedKey;
+use coffer_types::RepositoryName;
+use leptos::prelude::*;
+
+use crate::pages::packages::cells;
+use crate::pages::packages::scope::Scope;
+use crate::parts::{self, Input};
+use crate::{browser, text};
+
+pub(super) fn view(repository: RepositoryName) -> AnyView {
+    let scope = Scope::new(repository);
+    let table = parts::loaded(scope.follow(ListTrustedKeys {}), move |trusted| {
+        let columns = vec![
+            ("", text::signing_key()),
+            ("wide", text::trusted_since()),
+            ("wide", text::who()),
+            ("unseen", text::change()),
+        ];
+        cells::table_or(
+            text::no_trusted_keys(),
+            columns,
+            trusted.keys.into_iter().map(|key| row(scope, key)).collect(),
+        )
+    });
+    scope.view(vec![parts::card("", text::trusted_keys(), trust_button(scope), table)])
+}
+
+fn row(scope: Scope, key: TrustedKey) -> AnyView {
+    let remove = scope.may::<DistrustKey>().then(|| {
+        let name = if key.label.is_empty() { &key.fingerprint } else { &key.label };
+        let request = scope.request(&DistrustKey { fingerprint: key.fingerprint.clone() });
+        scope.confirm_button(text::remove(), name, text::distrust_effect(), request)
+    });
+    parts::row(vec![
+        cells::two_lines(&key.label, &key.fingerprint),
+        parts::datum("dim wide", browser::local(key.created)),
+        parts::datum("wrap dim wide", key.by),
+        parts::cell("acts", remove.into_any()),
+    ])
+}
+
+fn trust_button(scope: Scope) -> AnyView {
+    let form = move || {
+        let mut prompt = scope.prompt(text::trust_key());
+        let label = prompt.field(Input::new("label", text::key_holder()), "");
+        let input = Input::new("fingerprint", text::fingerprint()).help(text::fingerprint_help());
+        let fingerprint = prompt.field(input, "");
+        let request = move || {
+            scope.request(&TrustKey { fingerprint: fingerprint.trimmed(), label: label.trimmed() })
+        };
+        prompt.view(text::save(), Box::new(request))
+    };
+    scope.may::<TrustKey>().then(|| scope.dialog_button(text::trust_key(), "", form)).into_any()
+}
