@@ -3,9 +3,9 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { gzipSync } from "node:zlib";
 
-import { ANNA, ROOT, becomes, call, go, heading, look, please, signIn, walk } from "./browser.mjs";
+import { ANNA, becomes, call, go, heading, look, please, signIn, walk } from "./browser.mjs";
+import { archive, ask, must } from "./registry.mjs";
 
 const NAME = "@acme/greeter";
 const MANIFEST = "application/vnd.oci.image.manifest.v1+json";
@@ -29,40 +29,13 @@ greet("world");
 The end.
 `;
 
-/** Asks the S3 port as a package tool does. */
-async function ask(method, path, { body, type, token = `${ROOT.name}:${ROOT.password}` } = {}) {
-  const headers = { authorization: `Bearer ${token}`, ...(type && { "content-type": type }) };
-  const answer = await fetch(new URL(path, process.env.ENDPOINT), { method, headers, body });
-  const { ok, status } = answer;
-  return { ok, status, headers: answer.headers, text: await answer.text() };
-}
-
-async function must(method, path, options) {
-  const answer = await ask(method, path, options);
-  assert.ok(answer.ok, `${method} ${path}: ${answer.status} ${answer.text}`);
-  return answer;
-}
-
 const hash = (kind, bytes, as = "hex") => createHash(kind).update(bytes).digest(as);
 const digest = (bytes) => `sha256:${hash("sha256", bytes)}`;
-
-/** A compressed tar archive with one file. */
-function archive(path, text) {
-  const [head, bytes] = [Buffer.alloc(512), Buffer.from(text)];
-  const octal = (number, digits) => number.toString(8).padStart(digits, "0");
-  const fields = [
-    [0, path], [100, "0000644"], [108, "0000000"], [116, "0000000"], [124, octal(bytes.length, 11)],
-    [136, octal(0, 11)], [148, "        "], [156, "0"], [257, "ustar\x0000"],
-  ];
-  for (const [at, field] of fields) head.write(field, at);
-  head.write(`${octal(head.reduce((sum, byte) => sum + byte), 6)}\0`, 148);
-  return gzipSync(Buffer.concat([head, bytes, Buffer.alloc(1024 + (-bytes.length & 511))]));
-}
 
 /** What `npm publish` sends. */
 function publish(version) {
   const about = { name: NAME, version, description: "Says hello" };
-  const bytes = archive("package/package.json", JSON.stringify(about));
+  const bytes = archive({ "package/package.json": JSON.stringify(about) });
   const file = `${NAME}-${version}.tgz`;
   const dist = {
     shasum: hash("sha1", bytes), integrity: `sha512-${hash("sha512", bytes, "base64")}`,
@@ -122,7 +95,7 @@ walk("a package is found, read, yanked, deleted and brought back", async (open) 
   await must("PUT", "/r/tools/grep/3.11/grep.tar", { body: "bytes" });
   const found = page.getByRole("region", { name: "Packages" }).getByRole("link");
   await page.getByRole("searchbox", { name: "Search packages" }).fill("gre");
-  await becomes(() => found.allInnerTexts(), ["grep", NAME]);
+  await becomes(async () => (await found.allInnerTexts()).sort(), [NAME, "grep"]);
   await page.getByRole("searchbox", { name: "Search packages" }).fill("greet");
   await becomes(() => found.allInnerTexts(), [NAME]);
   await found.click();
@@ -162,6 +135,13 @@ walk("a package is found, read, yanked, deleted and brought back", async (open) 
 
   await go(page, "/audit?topic=packages");
   await page.getByRole("row", { name: /anna.*greeter/ }).first().waitFor();
+
+  const names = Array.from({ length: 50 }, (_, index) => `tool-${index + 10}`);
+  await Promise.all(names.map((name) => must("PUT", `/r/tools/${name}/1/file`, { body: name })));
+  await go(page, "/packages/tools?sort=name");
+  await page.getByText("51 found").waitFor();
+  await page.getByRole("link", { name: "Next" }).click();
+  await becomes(() => page.getByRole("table").getByRole("link").allInnerTexts(), ["tool-59"]);
 });
 
 walk("a tag that was moved names the earlier image again", async (open) => {
@@ -217,4 +197,10 @@ walk("a key for one package publishes that, and no other", async (open) => {
   await must("GET", "/r/builds/app/1.1/app.zip", { token: reader });
   const denied = await ask("PUT", "/r/builds/app/1.2/app.zip", { body: "fourth", token: reader });
   assert.equal(denied.status, 403, denied.text);
+
+  await go(page, "/keys");
+  await key.getByRole("button", { name: "Delete" }).click();
+  await press(page.getByRole("dialog"), "Delete");
+  await key.waitFor({ state: "detached" });
+  assert.equal((await ask("GET", "/r/builds/app/1.1/app.zip", { token })).status, 401);
 });

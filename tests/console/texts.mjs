@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import {
   ANNA, CONSOLE, becomes, call, fitsWidth, go, heading, openAs, until, walk,
 } from "./browser.mjs";
+import { publishZig } from "./registry.mjs";
 import { ROUTES } from "./routes.mjs";
 
 walk("no text is missing in the table", async (open) => {
@@ -28,7 +29,7 @@ walk("no text is missing in the table", async (open) => {
   }
 });
 
-walk("no text of a declarative repository is missing in the table", async (open) => {
+walk("no text of a declarative or Zig repository is missing in the table", async (open) => {
   const page = await openAs(open, ANNA);
   await call(page, "POST", "/api/v1/repositories", { name: "own", format: "declarative" });
   await call(page, "POST", "/api/v1/repositories/own/samples");
@@ -39,14 +40,26 @@ walk("no text of a declarative repository is missing in the table", async (open)
     ["?tab=access", "Scopes"], ["?tab=schema", "Schema"], ["?tab=edit", "Templates"],
     ["?tab=upstreams", "Secrets"], ["?tab=maintenance", "Replication"],
   ];
+  await checkViews(page, "own", views);
+
+  await call(page, "POST", "/api/v1/repositories", { name: "zig", format: "zig" });
+  await publishZig("zig", "acme/http", "1.0.0");
+  await checkViews(page, "zig", [
+    ["/acme/http", "Comments"], ["?tab=publish", "Publish a release"], ["?tab=aliases", "Proposals"],
+    ["?tab=keys", "Trusted keys"], ["?tab=discovery", "Categories"], ["?tab=statistics", "Top queries"],
+    ["?tab=settings", "Limits"],
+  ]);
+});
+
+async function checkViews(page, repository, views) {
   for (const [path, title] of views) {
-    await go(page, `/packages/own${path}`);
+    await go(page, `/packages/${repository}${path}`);
     await heading(page, new RegExp(`^\\[${title}~`));
     await becomes(() => page.locator("[aria-busy=true]").count(), 0);
     assert.deepEqual(await page.evaluate(bare), [], path);
     await fitsWidth(page, `${path} with longer texts`);
   }
-});
+}
 
 /** Runs in the page: visible texts without brackets, except data, code and figures. */
 function bare() {

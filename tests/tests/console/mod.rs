@@ -27,6 +27,8 @@ const SHELL_TESTS: usize = 6;
 const OVERVIEW_TESTS: usize = 4;
 const PACKAGE_TESTS: usize = 3;
 const DECLARATIVE_TESTS: usize = 6;
+const ZIG_TESTS: usize = 4;
+const SITE_TESTS: usize = 6;
 const DRIVE_TESTS: usize = 2;
 const BACKUP_TESTS: usize = 1;
 const HAPPENED_TESTS: usize = 4;
@@ -129,6 +131,16 @@ fn packages() {
 #[test]
 fn declarative_repositories() {
     plays("declarative", DECLARATIVE_TESTS);
+}
+
+#[test]
+fn zig_repositories() {
+    plays("zig", ZIG_TESTS);
+}
+
+#[test]
+fn public_package_pages() {
+    plays("site", SITE_TESTS);
 }
 
 #[test]
