@@ -13,12 +13,16 @@
 //!
 //! `docs/packages.md` describes the layout of the objects.
 
+mod accounts;
 mod archive;
 mod cargo;
+mod changes;
+mod community;
 mod conventions;
 mod declarative;
 mod digest;
 mod errors;
+mod facts;
 mod failure;
 mod files;
 mod format;
@@ -26,6 +30,8 @@ mod format;
 pub mod fuzzing;
 mod gzip_cache;
 mod json;
+pub mod layout;
+mod mail;
 mod manage;
 mod names;
 mod npm;
@@ -35,10 +41,15 @@ mod pypi;
 mod readme;
 mod record;
 mod registries;
+mod search;
 mod service;
 mod shared;
+mod site;
 mod store;
 mod text;
+mod throttle;
+mod usage;
+mod zig;
 
 pub use declarative::manage::{
     AreaUsage, ArtifactInfo, ArtifactRef, BlobDownload, CacheUsage, ConnectionSettings,
@@ -51,7 +62,8 @@ pub use declarative::retention::{SweepReport, SweepStatus, SweptVersion};
 pub use declarative::stats::DeclarativeStats;
 pub use errors::refusal;
 pub use failure::{Failure, Kind};
-pub use manage::{Caller, Check, NewRepository, NewTerms, PackageQuery, VersionRef};
+pub use manage::{Caller, Check, Community, NewRepository, NewTerms, PackageQuery, PackageSearch, RegistryMetrics, StoredRelease, VersionRef};
 pub use registries::{Outcome, Registries};
+pub use search::CategoryChange;
 pub use service::{Answer, Mount, is_registry_path, redacted_path};
 pub use shared::RegistriesConfig;

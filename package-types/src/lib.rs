@@ -2,6 +2,22 @@
 //!
 //! These types are not in `coffer-types`, so that changing them does not recompile the engine.
 
+mod community;
 mod package;
+mod search;
+mod settings;
+mod usage;
 
-pub use package::{Checked, Package, PackageFile, PackageLine, PackageVersion, Setup};
+pub use settings::{RepositorySettings, SettingsChange, SignaturePolicy};
+pub use community::{
+    Alias, AliasChange, AliasHistory, AliasProposal, AliasProposals, Aliases, Comment, Comments,
+    Namespace, PackageOwners, PackageRole, Stars, TrustedKey, TrustedKeys, Vote,
+};
+pub use package::{
+    Checked, Package, PackageDetail, PackageFile, PackageLine, PackageVersion, Setup,
+};
+pub use search::{
+    Category, DependencyGraph, DependencyNode, Discovery, PackageRelations, SearchHit,
+    SearchResults, SearchSort,
+};
+pub use usage::{DailyDownloads, PackageDownloads, QueryCount, RepositoryUsage, TopPackage};

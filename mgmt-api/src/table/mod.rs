@@ -30,6 +30,7 @@ macro_rules! endpoints {
 
 mod bucket_settings;
 mod buckets;
+mod community;
 mod declarative;
 mod identity;
 mod keys;
@@ -38,7 +39,7 @@ mod packages;
 mod server;
 mod shares;
 
-const AREAS: [&[Line]; 9] = [
+const AREAS: [&[Line]; 10] = [
     server::LINES,
     identity::LINES,
     buckets::LINES,
@@ -47,6 +48,7 @@ const AREAS: [&[Line]; 9] = [
     objects::LINES,
     shares::LINES,
     packages::LINES,
+    community::LINES,
     declarative::LINES,
 ];
 
@@ -75,6 +77,7 @@ fn describe(builder: &mut crate::openapi::Builder) {
         ("Objects", "Objects, versions and jobs", objects::OPERATIONS),
         ("Shares", "Share links", shares::OPERATIONS),
         ("Packages", "Package repositories", packages::OPERATIONS),
+        ("Community", "Owners, aliases, trusted keys, comments and stars", community::OPERATIONS),
         ("Declarative", "Repositories that a schema describes", declarative::OPERATIONS),
     ];
     for (tag, description, operations) in areas {

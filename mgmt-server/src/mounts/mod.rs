@@ -2,6 +2,7 @@
 
 mod bucket_settings;
 mod buckets;
+mod community;
 mod declarative;
 mod identity;
 mod keys;
@@ -38,6 +39,7 @@ impl Routes {
         objects::mount(&mut routes);
         shares::mount(&mut routes);
         packages::mount(&mut routes);
+        community::mount(&mut routes);
         declarative::mount(&mut routes);
         openapi::mount(&mut routes);
         routes

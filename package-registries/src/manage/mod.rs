@@ -2,19 +2,28 @@
 //! itself whether its caller may.
 
 mod check;
+mod community;
 mod declarative;
 mod packages;
+mod release;
+mod release_details;
 mod repositories;
+mod search;
+mod settings;
 mod upkeep;
+mod usage;
 
 use coffer_access::{ApiHeaders, Principal, Sent};
 use coffer_types::RepositoryName;
 
 pub use self::check::Check;
+pub use self::community::Community;
 pub use self::packages::{PackageQuery, VersionRef};
-pub use self::repositories::{NewRepository, NewTerms};
+pub use self::release::StoredRelease;
+pub use self::repositories::{DEFAULT_BUCKET, NewRepository, NewTerms, check_prefix};
+pub use self::search::PackageSearch;
+pub use self::usage::RegistryMetrics;
 use crate::failure::Failure;
-use crate::readme;
 use crate::registries::Registries;
 use crate::store::Asker;
 

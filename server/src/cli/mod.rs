@@ -85,6 +85,8 @@ enum Command {
     Drive(Box<DriveCommand>),
     /// Manage package repositories for cargo, npm, PyPI, OCI images, plain files and custom formats
     Registry(Box<remote::RegistryArgs>),
+    /// Log in to a Zig repository, and sign and publish packages
+    Package(Box<remote::PackageArgs>),
     /// Validate the configuration
     #[command(subcommand)]
     Config(ConfigCommand),
@@ -319,6 +321,7 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
         Command::Drive(command) => command.run(),
         Command::Scrub(args) => remote::scrub(&args),
         Command::Registry(args) => args.run(),
+        Command::Package(args) => args.run(),
         Command::Config(ConfigCommand::Check(args)) => config_check(&args.flags()),
         Command::Check { drive, json } => {
             let (loaded, _) = load_for_drive(&drive.flags().without_root_key(), log)?;

@@ -4,6 +4,7 @@
 //! the operations of S3.
 
 mod callers;
+mod community;
 mod declarative;
 mod objects;
 mod repositories;
@@ -73,7 +74,7 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         "SignOut" | "GetMe" | "GetOverview" | "ListSessions" | "CreateSignInLink"
         | "ListBuckets" | "ListUsers" | "ListGroups" | "ListPolicies" | "ListActions"
         | "ListAccessKeys" | "ListMetrics" | "ListSettings" | "ListAuditEntries"
-        | "ListPackages" | "ExportIam" => (String::new(), String::new()),
+        | "ListPackages" | "SearchPackages" | "ExportIam" => (String::new(), String::new()),
         _ if line.path.starts_with(REPOSITORIES) => repositories::valid(server, line, number),
         _ if line.path == SCRUB || line.name == "ListDrives" => (String::new(), String::new()),
         "SetPace" => body(json!({ "percent": 50 })),
@@ -260,7 +261,8 @@ fn expected(line: &Line, caller: Caller) -> u16 {
 }
 
 fn call(server: &Server, others: &Others, line: &Line, caller: Caller, number: usize) -> Response {
-    let (at, body) = valid(server, line, number);
+    let request = community::valid(server, line, caller);
+    let (at, body) = request.unwrap_or_else(|| valid(server, line, number));
     let (at, query) = at
         .split_once('?')
         .map_or((at.as_str(), String::new()), |(at, query)| (at, format!("?{query}")));
@@ -306,6 +308,7 @@ fn everybody_may_do_what_the_table_says_and_nothing_else() {
 
     settings::prepare(&server);
     declarative::prepare(&server);
+    community::prepare(&server);
 
     let others = Others::of(&server, other);
     let mut table = table();

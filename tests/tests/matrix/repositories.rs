@@ -29,7 +29,16 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
     assert_eq!(published.status, 201, "{}", published.text());
     let version = json!({ "name": "tool", "version": "1.0" });
     let body = match line.name.as_str() {
-        "GetPackage" => return (format!("{name}?name=tool"), String::new()),
+        "GetPackage" | "GetPackageRelations" | "GetPackageDownloads" => return (format!("{name}?name=tool"), String::new()),
+        "GetRepositoryUsage" | "GetDiscovery" => return (name, String::new()),
+        "FeaturePackage" => json!({ "name": "tool", "featured": true }),
+        "PutCategory" => json!({ "slug": "tools", "add": ["tool"] }),
+        "DeleteCategory" => {
+            let path = format!("{REPOSITORIES}/{name}/category");
+            let defined = manage(server, &server.keys, "PUT", &path, r#"{"slug":"tools"}"#);
+            assert_eq!(defined.status, 204, "{}", defined.text());
+            return (format!("{name}?slug=tools"), String::new());
+        }
         "ChangeRepository" => json!({ "public": true }),
         "VerifyRepository" | "ReindexRepository" | "PurgeRepository" => json!({}),
         "YankPackage" => json!({ "name": "tool", "version": "1.0", "reason": "" }),

@@ -27,6 +27,7 @@ mod job;
 mod kms;
 mod new_file;
 mod object;
+mod package;
 mod passphrase;
 mod registry;
 mod restore;
@@ -60,6 +61,7 @@ pub(crate) use self::iam::{GroupCommand, KeyCommand, PolicyCommand, UserCommand}
 pub(crate) use self::job::JobCommand;
 pub(crate) use self::kms::KmsCommand;
 pub(crate) use self::object::ObjectCommand;
+pub(crate) use self::package::PackageArgs;
 pub(crate) use self::registry::RegistryArgs;
 pub(crate) use self::restore::RestoreArgs;
 pub(crate) use self::scrub::{ScrubArgs, scrub};
@@ -79,7 +81,7 @@ const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:9001";
 const DRIVES_VARIABLE: &str = "COFFER_DRIVES";
 
 /// The server to call, and the access key to sign with.
-#[derive(Args)]
+#[derive(Args, Clone)]
 struct RemoteArgs {
     /// URL of the management port [default: the server running on COFFER_DRIVES, else
     /// port 9001 on localhost]
