@@ -6,7 +6,7 @@ use coffer_types::{PackageFormat, RepositoryName};
 
 use super::{RegistryArgs, VersionArgs, one_line};
 use crate::cli::output;
-use crate::cli::table::{joined, table};
+use crate::cli::table::joined;
 use crate::failure::Failure;
 
 use crate::units::{bytes, date_time};
