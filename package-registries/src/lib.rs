@@ -4,11 +4,14 @@
 //! package and the indexes that clients read are objects of one bucket, and change in one commit.
 //!
 //! ```text
-//! server ─────► registries ─► files | cargo | npm | pypi | oci ─► package: the record
-//!                   │           │          │        │                 │
-//!                   ▼           ▼       archive     │                 │
-//!               service: mount, who asks, errors    │                 ▼
-//! management ─► manage ─────────────────────────────┴─────────────► store ─► access::Store
+//! registries, manage     entry points for the S3 port and the management API
+//! site                   web pages
+//! files, cargo, npm, pypi, oci, zig, declarative
+//! community, accounts    aliases, comments, trusted keys; self-registration
+//! search                 the index, and discovery
+//! package                changes to a package's record
+//! usage, throttle, mail  download counts, rate limits, notifications
+//! service, store         shared HTTP code; the only path to objects
 //! ```
 //!
 //! `docs/packages.md` describes the layout of the objects.
