@@ -13,12 +13,20 @@ impl Paths {
         parents.chain(["", path]).any(|candidate| self.0.contains(candidate))
     }
 
+    /// Whether the manifest names this very path.
+    pub fn lists(&self, path: &str) -> bool {
+        self.0.contains(path)
+    }
+
+    /// Whether the manifest names a path inside this directory.
+    pub fn lists_below(&self, directory: &str) -> bool {
+        let prefix = format!("{directory}/");
+        self.0.iter().any(|listed| listed.starts_with(&prefix))
+    }
+
     /// Whether a directory can contain files that belong to the package.
     pub fn may_include_below(&self, directory: &str) -> bool {
-        let prefix = format!("{directory}/");
-        directory.is_empty()
-            || self.includes(directory)
-            || self.0.iter().any(|listed| listed.starts_with(&prefix))
+        directory.is_empty() || self.includes(directory) || self.lists_below(directory)
     }
 }
 

@@ -29,7 +29,11 @@ class Publishing(Case):
             (self.project / name).write_bytes(content)
 
     def package(self, *arguments, **options):
-        return run([COFFER, "package", *arguments], self.project, {"HOME": self.home}, **options)
+        return self.execute(COFFER, "package", *arguments, **options)
+
+    def execute(self, *command, **options):
+        environment = {"HOME": self.home, "PATH": os.environ["PATH"]}
+        return run(command, self.project, environment, **options)
 
     def result(self, *arguments):
         return json.loads(self.package(*arguments, "--json"))
@@ -115,6 +119,33 @@ class Publishing(Case):
         self.assertEqual(published["zigHash"], published["release"]["zig_hash"])
         with tarfile.open(self.project / "out.tar.gz", encoding="utf-8") as archive:
             self.assertEqual(archive.getnames(), [f"tool-1.0.0/{name}" for name in expected])
+
+    def test_what_git_ignores_is_left_out_unless_paths_names_it(self):
+        kept = ["built/a.zig", "cache/wanted", "tracked.log"]
+        self.write(dict.fromkeys([*kept, "cache/other", "src/debug.log"], b"x"))
+        self.write({".gitignore": b"built/\r\ncache/\r\n*.log\r\n.env\r\nresult\r\n"})
+        paths = ["", "src", "built", "cache/wanted"]
+        self.write({"build.zig.zon": manifest("tool", "1.0.0", paths=paths).encode()})
+        self.assertIn("not applied", self.package("publish", "--dry-run", warnings=True))
+        self.write({".env": b"x"})
+        (self.project / "result").symlink_to("..")
+        self.execute("git", "init")
+        self.execute("git", "add", "--force", "tracked.log")
+        packed = self.result("publish", "--dry-run")
+        expected = [*package_files("tool", "1.0.0"), ".gitignore", *kept]
+        self.assertCountEqual(packed["files"], expected)
+        self.assertEqual(packed["ignored"], [".env", "cache/other", "result", "src/debug.log"])
+
+    def test_likely_credentials_are_published_only_by_name(self):
+        self.package("keygen", "--key", "src/old.pem")
+        secrets = [".aws/credentials", ".env", "src/.env.local"]
+        self.write(dict.fromkeys([*secrets, ".env.example"], b"x"))
+        paths = [""]
+        for path in [*secrets, "src/old.pem"]:
+            self.assertIn(f'"{path}" may hold', self.package("publish", "--dry-run", code=1))
+            paths.append(path)
+            self.write({"build.zig.zon": manifest("tool", "1.0.0", paths=paths).encode()})
+        self.assertIn("src/old.pem", self.result("publish", "--dry-run")["files"])
 
     def test_links_secrets_and_bad_manifests_are_not_published(self):
         self.login(self.url)

@@ -2,10 +2,12 @@
 //! no access to the management port.
 
 mod api;
+mod git_ignored;
 mod login;
 mod pack;
 mod profile;
 mod publish;
+mod secrets;
 mod signing;
 
 use std::path::PathBuf;

@@ -12,6 +12,9 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use walkdir::{DirEntry, WalkDir};
 
+use super::git_ignored::GitIgnored;
+use super::secrets::looks_secret;
+use crate::cli::output;
 use crate::text_file::read_bytes;
 
 /// Never packed, although `.paths = .{""}` covers them in a working tree.
@@ -35,6 +38,8 @@ pub(super) enum PackError {
     NotUtf8(String),
     #[error("{0:?} holds your signing key or token: move it, or leave it out of .paths")]
     Secret(String),
+    #[error("{0:?} may hold credentials: move it, or name this file in .paths to publish it")]
+    LikelySecret(String),
     #[error("the package has more than {FILES_MAX} files or 512 MiB: narrow .paths")]
     TooLarge,
     #[error("cannot build the archive: {0}")]
@@ -44,6 +49,8 @@ pub(super) enum PackError {
 pub(super) struct Packed {
     pub(super) manifest: Manifest,
     pub(super) files: Vec<String>,
+    /// What `.paths` covers but Git ignores.
+    pub(super) ignored: Vec<String>,
     pub(super) zig_hash: String,
     pub(super) archive: Vec<u8>,
 }
@@ -56,6 +63,11 @@ pub(super) struct Project<'a> {
     pub(super) outputs: Vec<PathBuf>,
 }
 
+struct Selection {
+    sources: Vec<Source>,
+    ignored: Vec<String>,
+}
+
 struct Source {
     path: String,
     is_executable: bool,
@@ -66,12 +78,15 @@ impl Project<'_> {
         let path = self.directory.join(MANIFEST_FILE);
         let text = read_bytes(&path).map_err(|error| PackError::Read { path, error })?;
         let manifest = Manifest::parse(&text)?;
-        let sources = self.sources(&manifest)?;
+        let Selection { sources, ignored } = self.select(&manifest)?;
         let mut tarball = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));
         let mut hasher = PackageHasher::default();
         for source in &sources {
             let path = self.directory.join(&source.path);
             let bytes = std::fs::read(&path).map_err(|error| PackError::Read { path, error })?;
+            if !manifest.paths.lists(&source.path) && looks_secret(&source.path, &bytes) {
+                return Err(PackError::LikelySecret(source.path.clone()));
+            }
             hasher.add_file(&source.path, &bytes[..])?;
             let mut header = tar::Header::new_gnu();
             header.set_entry_type(tar::EntryType::Regular);
@@ -86,17 +101,33 @@ impl Project<'_> {
             zig_hash: hasher.finish(&manifest),
             manifest,
             files: sources.into_iter().map(|source| source.path).collect(),
+            ignored,
             archive: tarball.into_inner()?.finish()?,
         })
     }
 
-    fn sources(&self, manifest: &Manifest) -> Result<Vec<Source>, PackError> {
+    fn git_ignored(&self) -> GitIgnored {
+        let listed = GitIgnored::list(self.directory);
+        if listed.is_none() && self.directory.join(".gitignore").exists() {
+            output::warn(".gitignore is not applied: that needs git, and a repository it can read");
+        }
+        listed.unwrap_or_default()
+    }
+
+    fn select(&self, manifest: &Manifest) -> Result<Selection, PackError> {
+        let git_ignored = self.git_ignored();
+        let mut ignored = Vec::new();
         let is_selected = |entry: &DirEntry| {
             let path = self.relative(entry).to_string_lossy();
             let may_have_children = !entry.file_type().is_file();
-            !IGNORED.iter().any(|name| entry.file_name() == *name)
+            let is_covered = !IGNORED.iter().any(|name| entry.file_name() == *name)
                 && (manifest.paths.includes(&path)
-                    || may_have_children && manifest.paths.may_include_below(&path))
+                    || may_have_children && manifest.paths.may_include_below(&path));
+            if is_covered && git_ignored.excludes(&path, &manifest.paths) {
+                ignored.push(path.into_owned());
+                return false;
+            }
+            is_covered
         };
         let secrets = existing(&self.secrets);
         let outputs = existing(&self.outputs);
@@ -126,7 +157,7 @@ impl Project<'_> {
             }
             sources.push(Source { path, is_executable: metadata.mode() & 0o100 != 0 });
         }
-        Ok(sources)
+        Ok(Selection { sources, ignored })
     }
 
     fn relative<'e>(&self, entry: &'e DirEntry) -> &'e Path {

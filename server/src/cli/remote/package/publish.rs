@@ -151,7 +151,7 @@ impl PublishArgs {
 }
 
 fn describe(packed: &Packed, signature: Option<Signature>) -> Outcome {
-    let Packed { manifest, files, zig_hash, archive } = packed;
+    let Packed { manifest, files, ignored, zig_hash, archive } = packed;
     let signer = signature.map(|it| it.public_key().fingerprint());
     let size = format!("{}, {}", count(files.len() as u64, "file"), bytes(archive.len() as u64));
     let mut lines = vec![
@@ -159,9 +159,11 @@ fn describe(packed: &Packed, signature: Option<Signature>) -> Outcome {
         format!("Hash: {zig_hash}"),
     ];
     lines.extend(signer.iter().map(|signer| format!("Signed by: {signer}")));
+    lines.extend(ignored.iter().map(|path| format!("Left out, because Git ignores it: {path}")));
     let json = json!({
         "version": manifest.version.to_string(),
         "files": files,
+        "ignored": ignored,
         "size": archive.len(),
         "sha256": hash(archive),
         "zigHash": zig_hash,
