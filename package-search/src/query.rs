@@ -93,13 +93,18 @@ impl Query {
         check_text(text)?;
         let mut query = Self::default();
         let mut plain = Vec::new();
-        for token in tokens(text)? {
+        let tokens = tokens(text)?;
+        let is_single = tokens.len() == 1;
+        for token in tokens {
             let negated = token.strip_prefix('-').filter(|rest| words(rest).next().is_some());
             let body = negated.unwrap_or(&token);
             if let Some((name, values)) = body.split_once(':')
                 && let Some(field) = Field::named(name)
             {
                 query.push_filter(field, values.split(','), negated.is_some());
+            } else if negated.is_some() && is_single {
+                // With nothing to exclude from, `-sys` is part of a name.
+                return Ok(Self::literal(&token));
             } else if negated.is_some() {
                 query.excluded.push(significant_words(body));
             } else {
@@ -121,6 +126,13 @@ impl Query {
         Ok(query)
     }
 
+    /// Matches the names that contain a text, which can be anything.
+    pub fn literal(text: &str) -> Self {
+        let name = fold_name(text.trim());
+        let words = if name.is_empty() { Vec::new() } else { vec![name.clone()] };
+        Self { words, name, ..Self::default() }
+    }
+
     /// Keeps only packages that have one of these values. Blank values are ignored.
     pub fn require(&mut self, field: Field, values: &[&str]) {
         self.push_filter(field, values.iter().copied(), false);
@@ -132,6 +144,9 @@ impl Query {
         values: impl Iterator<Item = &'a str>,
         is_negated: bool,
     ) {
+        // Scopes are indexed without their `@`.
+        let values = values
+            .map(|value| if field == Field::Owner { value.trim_start_matches('@') } else { value });
         let values: Vec<_> = values.map(slug).filter(|value| !value.is_empty()).collect();
         // `tag:` is what a search box sends while the user is still typing.
         if !values.is_empty() {

@@ -121,7 +121,7 @@ fn export_and_import() {
 
 #[test]
 fn search() {
-    package_script("search.py").passes(13, LIMIT);
+    package_script("search.py").passes(16, LIMIT);
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn usage_statistics() {
 
 #[test]
 fn zig_publishing_commands() {
-    package_script("zig_cli.py").passes(7, LIMIT);
+    package_script("zig_cli.py").passes(9, LIMIT);
 }
 
 #[test]

@@ -167,7 +167,8 @@ fn login_page(call: &Call<'_>) -> Answer {
 async fn search(call: &Call<'_>) -> Result<Answer, Failure> {
     let most = call.count("per_page")?.unwrap_or(10).min(100);
     let text = call.parameter("q").unwrap_or_default();
-    let request = SearchRequest { query: text, limit: most, ..SearchRequest::default() };
+    let request =
+        SearchRequest { query: text, is_lenient: true, limit: most, ..SearchRequest::default() };
     let SearchResults { hits, total } = crate::search::search(&call.asker, &request).await?;
     let crates = hits.iter().map(|line| {
         json!({"name": line.name, "max_version": line.latest, "description": line.description})

@@ -105,6 +105,7 @@ pub(super) async fn search(call: &Call<'_>) -> Result<Answer, Failure> {
     let reader = call.asker.read(None)?;
     let request = SearchRequest {
         query: call.parameter("text").unwrap_or_default(),
+        is_lenient: true,
         offset: call.count("from")?.unwrap_or(0),
         limit: call.count("size")?.unwrap_or(20).min(250),
         ..SearchRequest::default()

@@ -44,6 +44,10 @@ impl StoredFacts {
             all("Keywords").flat_map(|list| list.split(if list.contains(',') { ',' } else { ' ' }));
         let topics = all("Classifier")
             .filter_map(|value| value.strip_prefix("Topic ::")?.split("::").next());
+        let classified_license = all("Classifier")
+            .filter_map(|value| value.strip_prefix("License ::")?.rsplit("::").next())
+            .map(|name| name.trim().to_owned())
+            .find(|name| name != "OSI Approved");
         let mailboxes = all("Author-email").flat_map(|list| list.split('>'));
         let names = mailboxes.filter_map(|mailbox| Some(mailbox.split_once('<')?.0));
         let names =
@@ -52,7 +56,9 @@ impl StoredFacts {
             keywords: keywords.map(str::to_owned).collect(),
             categories: topics.map(str::to_owned).collect(),
             authors: all("Author").chain(names).map(str::to_owned).collect(),
-            license: first("License-Expression").or_else(|| first("License")),
+            license: first("License-Expression")
+                .or_else(|| first("License"))
+                .or(classified_license),
             homepage: first("Home-page").or_else(|| url(&["homepage"])),
             source: url(&["source", "source code", "repository"]),
             documentation: url(&["documentation", "docs"]),

@@ -19,6 +19,8 @@ const MERGED_OFFSET_MAX: usize = 10_000;
 pub(crate) struct SearchRequest {
     /// Empty for all packages.
     pub(crate) query: String,
+    /// Takes a malformed query as part of a name, for clients that may send any text.
+    pub(crate) is_lenient: bool,
     pub(crate) language: Option<String>,
     pub(crate) category: Option<String>,
     pub(crate) tag: Option<String>,
@@ -43,7 +45,10 @@ impl SearchRequest {
         if self.limit > LIMIT_MAX {
             return Err(Failure::invalid(format!("a page has at most {LIMIT_MAX} results")));
         }
-        let mut query = Query::parse(&self.query)?;
+        let mut query = match Query::parse(&self.query) {
+            Err(_) if self.is_lenient => Query::literal(&self.query),
+            parsed => parsed?,
+        };
         for (field, value) in [
             (Field::Language, &self.language),
             (Field::Category, &self.category),

@@ -133,6 +133,37 @@ class Search(Case):
         found = self.store.ask("GET", f"{npm.base}/-/v1/search?text=keywords:quic").json()
         self.assertEqual([hit["package"]["name"] for hit in found["objects"]], ["tool"])
 
+    def test_package_tools_find_any_part_of_a_name(self):
+        cargo, npm = Cargo(self.store), Npm(self.store)
+        many_words = "-".join("abcdefghijklmnopqrstuvwxyz")
+        for name in ["zlib-sys", "system", many_words]:
+            cargo.published(name, "1.0.0")
+            npm.published(name, "1.0.0")
+        malformed = ['"open', "'90s", "../x", "a\x01b", "x" * 1000, "x " * 30]
+        cases = {"-sys": ["zlib-sys"], many_words: [many_words]} | {it: [] for it in malformed}
+        for text, expected in cases.items():
+            found = self.store.ask("GET", f"{cargo.base}/api/v1/crates?q={quote(text)}")
+            self.assertEqual(names(found.expect(200).json()["crates"]), expected, text)
+            found = self.store.ask("GET", f"{npm.base}/-/v1/search?text={quote(text)}").expect(200)
+            self.assertEqual(names(it["package"] for it in found.json()["objects"]), expected)
+            arguments = ["search", "--json", "--repository", npm.name, "--", text]
+            found = json.loads(self.store.registry(*arguments))
+            self.assertEqual((names(found["packages"]), found["more"]), (expected, False))
+            for hit in found["packages"]:
+                self.assertLessEqual({"repository", "name", "latest", "description"}, hit.keys())
+
+    def test_a_scope_can_have_its_at_sign(self):
+        npm = Npm(self.store)
+        self.publish_npm(npm, "@acme/tool")
+        self.assertEqual(self.found(npm, "scope:@acme"), ["@acme/tool"])
+
+    def test_a_python_license_can_be_a_classifier(self):
+        pypi, wheel = Pypi(self.store), dict(archives.wheel_files("tool", "1.0.0"))
+        classifier = b"Classifier: License :: OSI Approved :: MIT License\n"
+        wheel["tool-1.0.0.dist-info/METADATA"] += classifier
+        self.store.send(pypi.upload("tool", "1.0.0", archives.zipped(wheel.items()))).expect(200)
+        self.assertEqual([it["license"] for it in self.hits(pypi, "license:mit")], ["MIT License"])
+
     def test_pages_across_repositories(self):
         files, cargo = Files(self.store), Cargo(self.store)
         files.published("zebra-kit", "1")

@@ -14,9 +14,13 @@ use coffer_package_types::{
 use coffer_types::RepositoryName;
 use serde_json::json;
 
-use super::{RegistryArgs, RepositoryArg, one_line, repository};
+use super::{RegistryArgs, RepositoryArg, STEP_TIMEOUT, one_line, repository, runtime};
+use crate::cli::output::warn;
+use crate::cli::remote::call_error::CallError;
 use crate::cli::table::table;
 use crate::failure::Failure;
+
+const DEFAULT_LIMIT: usize = 200;
 
 #[derive(Subcommand)]
 pub(super) enum SearchCommand {
@@ -56,7 +60,7 @@ pub(super) struct SearchArgs {
     #[arg(long, default_value_t = 0)]
     offset: usize,
     /// Number of results to show, at most 250
-    #[arg(long, default_value_t = 200)]
+    #[arg(long, default_value_t = DEFAULT_LIMIT)]
     limit: usize,
     /// Take the text literally, as a substring of the name
     #[arg(long, conflicts_with_all = ["mine", "sort", "offset", "limit"])]
@@ -157,7 +161,18 @@ impl RegistryArgs {
             offset: args.offset,
             limit: Some(args.limit),
         };
-        let found = self.call_slow(&(), &request)?;
+        let is_plain =
+            !args.mine && args.sort.is_none() && args.offset == 0 && args.limit == DEFAULT_LIMIT;
+        let client = self.server.client()?.with_timeout(STEP_TIMEOUT);
+        let response = runtime()?.block_on(client.call(&(), &request));
+        let found = match response {
+            // Scripts pass any text, and without options only the text can be at fault.
+            Err(CallError::Problem(problem)) if problem.status == 400 && is_plain => {
+                warn(&format!("searching only names: {}", one_line(&problem.detail)));
+                return self.search_names(args);
+            }
+            other => other?,
+        };
         let more = args.offset + found.hits.len() < found.total;
         let row = |hit: &SearchHit| {
             [hit.repository.as_str(), &hit.name, &hit.latest, &description(hit)].map(one_line)
