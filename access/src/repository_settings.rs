@@ -63,7 +63,9 @@ pub enum Signatures {
 impl RepositorySettings {
     /// The settings of a new repository, and of one that was stored without any.
     pub fn initial(format: PackageFormat) -> Self {
-        let unlimited = Self { website: true, statistics: true, ..Self::default() };
+        // Pages do not run a schema's routes, which may hide names and versions.
+        let website = format != PackageFormat::Declarative;
+        let unlimited = Self { website, statistics: true, ..Self::default() };
         if format != PackageFormat::Zig {
             return unlimited;
         }

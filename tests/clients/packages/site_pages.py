@@ -93,7 +93,7 @@ class Site(Case):
                     self.assertRegex(command, f"^{tool} .*{re.escape(version)}")
 
     def test_declarative_packages_list_their_variants(self):
-        repository = declarative.Repository(self.store, public=True)
+        repository = declarative.Repository(self.store, public=True, settings={"website": True})
         for variant in ("linux", "macos"):
             repository.publish(f"acme/tool/1.0.0/{variant}").expect(201)
         text = self.all_text(repository)
