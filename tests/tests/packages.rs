@@ -65,6 +65,11 @@ fn repository_settings() {
 }
 
 #[test]
+fn guests() {
+    package_script("guests.py").passes(9, LIMIT);
+}
+
+#[test]
 fn zig_accounts() {
     package_script("zig_accounts.py").passes(9, LIMIT);
 }

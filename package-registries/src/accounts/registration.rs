@@ -11,6 +11,7 @@ use coffer_types::UserName;
 use super::tokens::{Token, token_terms};
 use crate::failure::{Failure, Kind, quoted};
 use crate::mail;
+use crate::package::namespace;
 use crate::record::RECORDS;
 use crate::store::{Asker, Writer};
 use crate::throttle::{self, Budget, Quota, Spender};
@@ -87,13 +88,16 @@ fn parse_name(name: &str) -> Result<UserName, Failure> {
     })
 }
 
-/// Users publish under their name, so a newcomer must not get one that already has packages.
+/// Users publish under their name, so a newcomer must not get one that has packages or members.
 async fn check_unused(caller: &Asker, name: &UserName) -> Result<(), Failure> {
     let owner = name.as_str().to_ascii_lowercase();
     let objects = caller.shared.store.maintain_repository(&caller.repository)?;
-    let packages =
-        Writer::new(&caller.shared, objects, None).first(&format!("{RECORDS}{owner}/"), 1).await?;
-    if RESERVED.contains(&owner.as_str()) || !packages.is_empty() {
+    let writer = Writer::new(&caller.shared, objects, None);
+    let packages = writer.first(&format!("{RECORDS}{owner}/"), 1).await?;
+    if RESERVED.contains(&owner.as_str())
+        || !packages.is_empty()
+        || namespace::is_claimed(&writer, &owner).await?
+    {
         return Err(RegistrationError::NameTaken.into());
     }
     Ok(())

@@ -49,6 +49,8 @@ impl Registries {
         let none = || format!("there is no repository {name}: see `coffer registry list`");
         let repository = self.shared.access.repository(name.as_str());
         let repository = repository.ok_or_else(|| Failure::not_found(none()))?;
-        Ok(Asker::new(&self.shared, repository, caller.sender()))
+        let caller = Asker::new(&self.shared, repository, caller.sender());
+        caller.reject_outside_guest()?;
+        Ok(caller)
     }
 }

@@ -252,7 +252,11 @@ pub(super) fn stored_version(format: PackageFormat, version: &str) -> &str {
 }
 
 /// The live and the deleted versions. Only the package's publishers see drafts.
-fn visible_versions(caller: &Asker, package: &str, record: &Record) -> Vec<PackageVersion> {
+pub(super) fn visible_versions(
+    caller: &Asker,
+    package: &str,
+    record: &Record,
+) -> Vec<PackageVersion> {
     // Only Zig has drafts, and the details of other formats are costly to parse.
     let is_draft = |version: &Version| {
         caller.repository.format == PackageFormat::Zig

@@ -114,7 +114,9 @@ impl Registries {
         let mut all = self.shared.access.repositories();
         all.retain(|it| {
             let asker = Asker::new(&self.shared, Arc::clone(it), caller.sender());
-            Some(it.owner) == account && asker.may(action::ReadPackage, None)
+            Some(it.owner) == account
+                && asker.may(action::ReadPackage, None)
+                && !asker.is_outside_guest()
         });
         all
     }

@@ -6,6 +6,7 @@ use coffer_package_types::{PackageDownloads, RepositoryUsage};
 use coffer_types::{PackageFormat, RepositoryName};
 
 use super::Caller;
+use super::packages::visible_versions;
 use crate::failure::Failure;
 use crate::record::{RECORDS, no_package};
 use crate::registries::Registries;
@@ -63,6 +64,12 @@ impl Registries {
         let has_records =
             !matches!(caller.repository.format, PackageFormat::Oci | PackageFormat::Declarative);
         if has_records && !reader.has(&[RECORDS, &package].concat()).await? {
+            return Err(no_package(&package));
+        }
+        if caller.repository.format == PackageFormat::Zig
+            && let Some((record, _)) = reader.record(&package).await?
+            && visible_versions(&caller, &package, &record).is_empty()
+        {
             return Err(no_package(&package));
         }
         Ok(downloads)

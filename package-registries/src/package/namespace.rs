@@ -25,7 +25,7 @@ impl<'a> Claim<'a> {
         let mut members = Document::<Vec<Owner>>::load(reader, [NAMESPACES, name].concat()).await?;
         let is_stored = !members.data.is_empty();
         if !is_stored {
-            members.data.extend(Owner::find(caller, name));
+            members.data.extend(default_member(caller, name));
         }
         Ok(Self { name, members, is_stored })
     }
@@ -48,7 +48,18 @@ impl<'a> Claim<'a> {
     }
 }
 
-pub(super) async fn is_claimed(reader: &Reader, name: &str) -> Result<bool, Failure> {
+/// The user whose name an unclaimed namespace has. Registering at one repository reserves nothing
+/// in the others.
+fn default_member(caller: &Asker, name: &str) -> Option<Owner> {
+    Owner::find(caller, name).filter(|owner| {
+        let user = owner.user.as_ref();
+        let registration = user.and_then(|id| caller.shared.access.registration(id));
+        user == caller.user_id()
+            || registration.is_none_or(|it| it.repository == caller.repository.name)
+    })
+}
+
+pub(crate) async fn is_claimed(reader: &Reader, name: &str) -> Result<bool, Failure> {
     reader.has(&[NAMESPACES, name].concat()).await
 }
 
@@ -88,6 +99,7 @@ pub(super) async fn admit(
 pub(crate) async fn get(caller: &Asker, name: &str) -> Result<Namespace, Failure> {
     // The response shows which users exist, which a public repository does not reveal.
     caller.require_owner_account()?;
+    caller.reject_outside_guest()?;
     let reader = caller.read(Some(&format!("{name}/*")))?;
     Ok(Claim::load(caller, &reader, name).await?.view())
 }
@@ -110,7 +122,7 @@ pub(crate) async fn set_member(
     } else if !remove_user(members, user) {
         return Err(Failure::not_found(format!("{} is not a member of {name}", quoted(user))));
     }
-    if members.is_empty() && (!is_administrator(caller) || Owner::find(caller, name).is_some()) {
+    if members.is_empty() && (!is_administrator(caller) || default_member(caller, name).is_some()) {
         let message = format!("the namespace {name} would have no member: add another one first");
         return Err(Failure::new(Kind::Conflict, message));
     }

@@ -7,7 +7,7 @@ use coffer_types::{PackageFormat, UserId};
 use super::Edit;
 use crate::failure::{Failure, Kind, quoted};
 use crate::record::{Owner, Record};
-use crate::store::Asker;
+use crate::store::{Asker, Writer};
 
 /// The most owners of a package, the most collaborators, and the most members of a namespace.
 pub(super) const MEMBERS_MAX: usize = 100;
@@ -38,8 +38,7 @@ pub(super) fn role_of(caller: &Asker, record: &Record) -> Option<PackageRole> {
     if is_open || is_among(caller, &record.owners) || is_administrator(caller) {
         return Some(PackageRole::Owner);
     }
-    let is_anonymous = record.owners.is_empty() && record.creator.as_deref() == Some(ANONYMOUS);
-    (is_anonymous || is_among(caller, &record.collaborators)).then_some(PackageRole::Collaborator)
+    is_among(caller, &record.collaborators).then_some(PackageRole::Collaborator)
 }
 
 /// Whether both policies and roles let the caller publish to a package.
@@ -96,7 +95,27 @@ impl Record {
     }
 }
 
+impl Writer {
+    /// Like [`Self::edit`], to add a version. That needs no role in a package that was published
+    /// anonymously and has no owner.
+    pub(crate) async fn edit_for_upload(&self, package: &str) -> Result<Edit<'_>, Failure> {
+        let edit = self.edit_without_role(package).await?;
+        let record = &edit.record;
+        let is_open = record.owners.is_empty() && record.creator.as_deref() == Some(ANONYMOUS);
+        if edit.role.is_none() && !is_open {
+            return Err(not_an_owner("change", package, record));
+        }
+        Ok(edit)
+    }
+}
+
 impl Edit<'_> {
+    /// Whether the caller may also change versions after their upload.
+    pub(crate) fn is_by_maintainer(&self) -> bool {
+        let caller = self.writer().asker.as_ref();
+        self.role.is_some() && caller.is_none_or(|caller| member_id(caller).is_some())
+    }
+
     /// Rejects collaborators. `action` is a verb for the error message.
     pub(super) fn require_owner(&self, action: &str) -> Result<(), Failure> {
         if self.role == Some(PackageRole::Owner) {

@@ -126,6 +126,7 @@ impl Asker {
     /// Refuses whoever could not publish any package here, before a body is read that says which.
     pub(crate) fn admit_publisher(&self) -> Result<(), Failure> {
         self.require_owner_account()?;
+        self.reject_outside_guest()?;
         self.authorize(action::ReadPackage, None).map(drop)
     }
 

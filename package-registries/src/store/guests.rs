@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use coffer_access::{EmailStatus, PackageOf, Principal, Registration, action};
+use coffer_access::{Denied, EmailStatus, PackageOf, Principal, Registration, Repository, action};
 
 use super::{Asker, Writer};
 use crate::failure::{Failure, Kind};
@@ -16,6 +16,25 @@ impl Asker {
     /// Whether the caller is anonymous or self-registered.
     pub(crate) fn is_guest(&self) -> bool {
         self.principal == Principal::Anonymous || self.registration().is_some()
+    }
+
+    /// Whether the caller is a self-registered user whose own permissions do not cover this
+    /// repository. If it is public, they must get no more than anonymous visitors do.
+    pub(crate) fn is_outside_guest(&self) -> bool {
+        if self.registration().is_none() {
+            return false;
+        }
+        let mut private = Repository::clone(&self.repository);
+        private.terms.is_public = false;
+        !self.at(Arc::new(private)).may(action::ReadPackage, None)
+    }
+
+    /// Private repositories are left to the usual authorization, which audits the denial.
+    pub(crate) fn reject_outside_guest(&self) -> Result<(), Failure> {
+        if self.repository.terms.is_public && self.is_outside_guest() {
+            return Err(Denied::NotAllowed.into());
+        }
+        Ok(())
     }
 
     /// Like [`Self::admit_publisher`], but obeys the setting for anonymous publishing.

@@ -12,8 +12,12 @@ use crate::zig::release::{PackageTexts, Release};
 
 pub(super) async fn commit(upload: Validated) -> Result<Uploaded, Failure> {
     let Validated { writer, package, version, release, fields, mut texts, mut files } = upload;
-    let mut edit = writer.edit(package.as_str()).await?;
+    let mut edit = writer.edit_for_upload(package.as_str()).await?;
     let mut release = metadata::apply(&fields, &version, inherit(&edit.record, release))?;
+    if release.draft && !edit.is_by_maintainer() {
+        let message = "only owners and collaborators can publish a draft later: upload a release";
+        return Err(Failure::new(Kind::Denied, message));
+    }
     signing::enforce_policy(&mut edit.commit, release.signer.as_ref()).await?;
     let number = version.to_string();
     if let Some(existing) = equivalent(&edit.record, &version).cloned() {
@@ -78,9 +82,7 @@ async fn prepare_overwrite(
         }
         return Err(conflict(edit, existing, "with identical contents"));
     };
-    // Anonymous publishers cannot be told apart, so none may replace a release.
-    let is_anonymous = writer.asker.as_ref().is_some_and(|it| it.principal.account().is_none());
-    if is_anonymous || !writer.may_replace() {
+    if !edit.is_by_maintainer() || !writer.may_replace() {
         return Err(conflict(edit, existing, "with another archive or signature"));
     }
     // `Edit::add` looks only at the first file to see whether anything has changed.
