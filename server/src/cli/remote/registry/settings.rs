@@ -15,7 +15,7 @@ pub(super) struct SettingsOptions {
     /// One line about the repository
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
-    /// Serve the web pages [initially: true]
+    /// Serve the web pages [initially: true, but false for declarative]
     #[arg(long)]
     website: Option<bool>,
     /// Count downloads and search queries [initially: true]
