@@ -10,7 +10,7 @@ from store import ROOT, Case, run
 from zig import Zig, archive
 
 ZIG = os.path.join(os.environ["CLIENT"], "zig")
-OLD = {"User-Agent": "Zion-Package-Manager/0.5.0"}
+OLD = {"User-Agent": "Zion-Package-Manager/0.5.0", "Accept": "application/vnd.github.v3+json"}
 NEW = {"User-Agent": "zion", "Accept": "application/json"}
 PACKAGE = "cktech/zcrypto"
 
@@ -101,6 +101,35 @@ class Zion(Case):
             "package", f"{registry.base}/api/v1/packages/publisher/flat", NEW, key
         )
         self.add(package["tarball_url"], "1.0.0")
+
+    def test_a_deprecated_version_is_added_only_on_request(self):
+        registry = self.filled("--public", "true")
+        path = f"{registry.base}/api/v1/repos/{PACKAGE}"
+
+        def stable(headers):
+            releases = self.parsed("releases", f"{path}/releases", headers)
+            self.assertEqual(len(releases), 2)
+            return [it["tag_name"] for it in releases if not it["prerelease"]]
+
+        self.store.registry("yank", registry.name, PACKAGE, "1.10.0")
+        # Old Zion takes the first stable release, and cannot add any prerelease.
+        self.assertEqual(stable(OLD), ["1.9.0", "v1.10.0"])
+        self.assertEqual(self.parsed("tags", f"{path}/tags", OLD)[0]["name"], "1.9.0")
+        # New Zion takes the highest stable release, and adds any other by its version.
+        self.assertEqual(stable(NEW), ["1.9.0"])
+        self.assertEqual(stable({}), ["v1.10.0", "1.9.0"])
+        self.store.registry("yank", registry.name, PACKAGE, "1.9.0")
+        self.assertEqual(stable(NEW), ["v1.10.0"])
+
+    def test_empty_metadata_from_zion_erases_nothing(self):
+        registry = Zig(self.store)
+        registry.release(PACKAGE, "1.0.0", description="Ciphers", license="MIT")
+        registry.release(PACKAGE, "1.1.0", description="", license="")
+        path = f"packages/{PACKAGE}"
+        package = registry.api("GET", path).json()
+        self.assertEqual([package["description"], package["license"]], ["Ciphers", "MIT"])
+        registry.api("PATCH", f"{path}/releases/1.1.0", {"license": ""}).expect(200)
+        self.assertFalse(registry.api("GET", path).json()["license"])
 
     def test_the_parser_rejects_what_other_clients_get(self):
         registry = self.filled()

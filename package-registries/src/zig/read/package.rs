@@ -40,6 +40,11 @@ pub(super) async fn serve(
         |tag: Option<&str>| find_version(record, tag.or(parameter.as_deref()).unwrap_or(LATEST));
     match resource {
         Resource::Detail => detail(call, &urls, record).await,
+        Resource::Releases if client::is_zion(call) => {
+            let latest = find_version(record, LATEST)?;
+            let context = ReleaseContext::load(caller, urls, record).await?;
+            version_list(call, record, |version| context.view(version).for_zion(latest)).await
+        }
         Resource::Releases => {
             let context = ReleaseContext::load(caller, urls, record).await?;
             version_list(call, record, |version| context.view(version)).await
@@ -125,12 +130,14 @@ async fn version_list<'r, T: Serialize + Sync>(
     view: impl Fn(&'r Version) -> T,
 ) -> Result<Answer, Failure> {
     let page = Page::or_everything(call)?;
-    let entries: Vec<_> = versions::descending(record)
-        .into_iter()
-        .skip(page.offset())
-        .take(page.size)
-        .map(view)
-        .collect();
+    let mut ordered = versions::descending(record);
+    if client::is_any_zion(call) {
+        // Zion before 1.1 installs the first entry, even if it is deprecated.
+        let latest = find_version(record, LATEST)?;
+        ordered.sort_by_key(|version| version.version != latest.version);
+    }
+    let entries: Vec<_> =
+        ordered.into_iter().skip(page.offset()).take(page.size).map(view).collect();
     page.respond(call, &entries, record.versions.len()).await
 }
 

@@ -55,6 +55,11 @@ impl Fields {
         object.into_iter().try_for_each(|(name, value)| self.insert(&name, value, name_field))
     }
 
+    /// Treats empty strings as omitted.
+    pub(super) fn remove_empty(&mut self) {
+        self.0.retain(|_, value| value.as_str() != Some(""));
+    }
+
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(String::as_str)
     }

@@ -167,7 +167,9 @@ impl<'a> Parts<'a> {
     }
 
     fn finish(self) -> Result<Form, Failure> {
-        let Self { in_url, fields, archive, .. } = self;
+        let Self { in_url, mut fields, archive, .. } = self;
+        // Zion sends `""` for a license that it does not recognize, which must not erase the known one.
+        fields.remove_empty();
         let archive = archive.ok_or_else(|| {
             Failure::invalid("the form has no archive: send it in a part named `package` or `file`")
         })?;

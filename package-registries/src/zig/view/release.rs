@@ -52,6 +52,14 @@ pub(crate) struct ReleaseView<'a> {
     assets: Vec<Asset>,
 }
 
+impl ReleaseView<'_> {
+    /// Zion 1.1 ignores `deprecated`, but installs a prerelease only when its version is requested.
+    pub(crate) fn for_zion(mut self, latest: &Version) -> Self {
+        self.prerelease |= self.deprecated && self.version != latest.version;
+        self
+    }
+}
+
 #[derive(Serialize)]
 struct SignatureView {
     url: String,
