@@ -65,8 +65,11 @@ pub use declarative::retention::{SweepReport, SweepStatus, SweptVersion};
 pub use declarative::stats::DeclarativeStats;
 pub use errors::refusal;
 pub use failure::{Failure, Kind};
-pub use manage::{Caller, Check, Community, NewRepository, NewTerms, PackageQuery, PackageSearch, RegistryMetrics, StoredRelease, VersionRef};
+pub use manage::{
+    Caller, Check, Community, NewRepository, NewTerms, PackageQuery, PackageSearch,
+    RegistryMetrics, StoredRelease, VersionRef,
+};
 pub use registries::{Outcome, Registries};
 pub use search::CategoryChange;
 pub use service::{Answer, Mount, is_registry_path, redacted_path};
-pub use shared::RegistriesConfig;
+pub use shared::{RegistriesConfig, StoreHealth};

@@ -51,6 +51,19 @@ pub struct RegistriesConfig {
     pub environment: fn(&str) -> Option<String>,
     /// `None` if no SMTP relay is configured.
     pub mailer: Option<Arc<Mailer>>,
+    /// Reads the current state of the store, for health routes.
+    pub store_health: Arc<dyn Fn() -> StoreHealth + Send + Sync>,
+}
+
+/// Which changes the store accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StoreHealth {
+    /// All of them.
+    Writable,
+    /// Deletions, but not every upload, as on a full drive.
+    RejectsUploads,
+    /// None.
+    Failed,
 }
 
 /// What the formats supply to the code below them.

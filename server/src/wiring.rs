@@ -16,7 +16,7 @@ use coffer_connectors::mail::{Login, Mailer};
 use coffer_http_common::budget::Budget;
 use coffer_mgmt_api::{Place, ServerDefaults, Setting};
 use coffer_mgmt_server::{Api, BrowserState, ManagementApi};
-use coffer_package_registries::{Outcome, Registries, RegistriesConfig};
+use coffer_package_registries::{Outcome, Registries, RegistriesConfig, StoreHealth};
 use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
 use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
@@ -90,7 +90,7 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     people.set_default_ownership(settings.buckets.object_ownership);
     let root = access.root().expect("`accounts` ensures that there is one").id;
     let config = gateway_config(settings)?;
-    let of_registries = registries_config(settings, &config)?;
+    let of_registries = registries_config(settings, &config, engine.clone())?;
     let registries =
         Registries::new(of_registries, store.clone(), Arc::clone(&access), people.clone());
     let shares = Shares::new(engine.clone(), Arc::clone(&access), people.clone(), system_world());
@@ -282,6 +282,7 @@ fn mailer(settings: &MailSettings) -> Result<Arc<Mailer>, Failure> {
 fn registries_config(
     settings: &Settings,
     gateway: &GatewayConfig,
+    engine: Engine,
 ) -> Result<RegistriesConfig, Failure> {
     let PackageSettings { mut names, keep_deleted, keep_unused, cache_size } =
         settings.packages.clone();
@@ -302,7 +303,19 @@ fn registries_config(
         cache_bytes: cache_size as u64,
         environment: |name| std::env::var(name).ok(),
         mailer: settings.mail.as_ref().map(mailer).transpose()?,
+        store_health: Arc::new(move || store_health(&engine)),
     })
+}
+
+fn store_health(engine: &Engine) -> StoreHealth {
+    if engine.failure().is_some() {
+        return StoreHealth::Failed;
+    }
+    match engine.status() {
+        Ok(status) if status.write_refusal.is_none() => StoreHealth::Writable,
+        Ok(_) => StoreHealth::RejectsUploads,
+        Err(_) => StoreHealth::Failed,
+    }
 }
 
 /// The protocols behind the S3 port.

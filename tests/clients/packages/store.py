@@ -246,8 +246,11 @@ class Store:
 
     def live_bytes(self):
         """The stored bytes that are in use, those of running uploads included."""
+        return self.metric("live_bytes")
+
+    def metric(self, name):
         lines = Wire(self.management, Request("GET", "/metrics")).answer().body.decode()
-        return int(re.search(r"(?m)^coffer_live_bytes (\d+)$", lines)[1])
+        return int(re.search(rf"(?m)^coffer_{re.escape(name)} (\d+)$", lines)[1])
 
     def growth_during(self, work):
         """By how many bytes the resident memory grows, at its highest, while `work` runs."""

@@ -1,6 +1,5 @@
 """Download and search statistics: what counts, who sees it, and that it is stored in batches."""
 
-import re
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
@@ -8,7 +7,7 @@ from datetime import UTC, datetime
 import declarative
 from archives import MANIFEST, as_json, descriptor, digest
 from formats import FORMATS, Files, Npm, Oci, Pypi
-from store import ROOT, Case, Request, Wire
+from store import ROOT, Case, Request
 from zig import Zig
 
 
@@ -31,10 +30,6 @@ class UsageCase(Case):
 
     def statistics(self, repository):
         return self.get(repository, "usage").expect(200).json()
-
-    def metric(self, name):
-        text = Wire(self.store.management, Request("GET", "/metrics")).answer().body.decode()
-        return int(re.search(rf"(?m)^coffer_{name} (\d+)$", text)[1])
 
     def restart(self):
         self.store.stop()
@@ -104,11 +99,11 @@ class Counting(UsageCase):
         with ThreadPoolExecutor(8) as pool:
             list(pool.map(lambda name: files.published(name, "1"), names))
             for rounds in (1, 2):
-                commands = self.metric("commands_applied_total")
-                downloads = self.metric("registry_downloads_total")
+                commands = self.store.metric("commands_applied_total")
+                downloads = self.store.metric("registry_downloads_total")
                 list(pool.map(lambda name: files.read(name, "1").expect(200), [*names, "tool7"]))
-                self.assertLess(self.metric("commands_applied_total") - commands, 30)
-                self.assertEqual(self.metric("registry_downloads_total") - downloads, 121)
+                self.assertLess(self.store.metric("commands_applied_total") - commands, 30)
+                self.assertEqual(self.store.metric("registry_downloads_total") - downloads, 121)
                 self.assertEqual(self.statistics(files)["totalDownloads"], 121 * rounds)
                 self.assertEqual(self.downloads(files, "tool7")["total"], 2 * rounds)
                 self.restart()
@@ -130,8 +125,8 @@ class Counting(UsageCase):
         self.assertEqual(statistics["topQueries"], [{"query": "http", "count": 3}, empty])
         self.assertEqual(statistics["emptyQueries"], [empty])
         self.assertRegex(self.store.registry("usage", zig.name), r"RESULTS.*\nquaternion +1\n")
-        self.assertEqual(self.metric("registry_searches_total"), 1)
-        self.assertEqual(self.metric("registry_search_index_packages"), 1)
+        self.assertEqual(self.store.metric("registry_searches_total"), 1)
+        self.assertEqual(self.store.metric("registry_search_index_packages"), 1)
         publisher = self.store.user("publisher", "readwrite")
         self.get(zig, "usage", publisher).expect(403)
         self.get(zig, "downloads?name=team%2Fhttp", publisher).expect(200)

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::response;
 use crate::failure::Failure;
 use crate::service::{self, Answer, Call};
+use crate::shared::StoreHealth;
 use crate::text::iso;
 use crate::zig::route::API_VERSION;
 use crate::{search, usage};
@@ -42,15 +43,25 @@ pub(super) fn index(call: &Call<'_>, page: &str) -> Answer {
 }
 
 /// Needs no token. While the store is not open, the server responds with 503 before this is reached.
+///
+/// A degraded store still gets 200: it serves downloads, and after any other status Zion would look
+/// for the same names in its next registry.
 pub(super) fn health(call: &Call<'_>) -> Answer {
+    let health = (call.asker.shared.config.store_health)();
+    let is_writable = health == StoreHealth::Writable;
     if call.preferred(&["application/json", "text/plain"]) == "text/plain" {
-        return service::with_type(StatusCode::OK, "text/plain; charset=utf-8", "OK");
+        let text = if is_writable { "OK" } else { "DEGRADED" };
+        return service::with_type(StatusCode::OK, "text/plain; charset=utf-8", text);
     }
     let body = json!({
-        "status": "ok",
+        "status": if is_writable { "ok" } else { "degraded" },
         "timestamp": iso(call.asker.sent.time, false),
         "version": SERVER_VERSION,
-        "features": {"database": true, "storage": true, "zigistry_integration": false},
+        "features": {
+            "database": health != StoreHealth::Failed,
+            "storage": is_writable,
+            "zigistry_integration": false,
+        },
     });
     service::json(StatusCode::OK, &body)
 }
