@@ -146,7 +146,17 @@ fn zepplin_configuration() {
 
 #[test]
 fn zig_api() {
-    package_script("zig_api.py").passes(13, LIMIT);
+    package_script("zig_api.py").passes(14, LIMIT);
+}
+
+#[test]
+fn zig_stored_layout() {
+    package_script("zig_layout.py").passes(1, LIMIT);
+}
+
+#[test]
+fn health_and_metrics() {
+    package_script("monitoring.py").passes(3, LIMIT);
 }
 
 #[test]
@@ -157,7 +167,7 @@ fn zig_downloads() {
 #[test]
 fn zion() {
     let zig = installed("zig-0.15.2/ziglang");
-    package_script("with_zion.py").env("CLIENT", &zig).passes(5, LIMIT);
+    package_script("with_zion.py").env("CLIENT", &zig).passes(7, LIMIT);
 }
 
 #[test]

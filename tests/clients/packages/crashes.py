@@ -10,7 +10,9 @@ from concurrent.futures import ThreadPoolExecutor
 from archives import digest, pattern
 from formats import FORMATS, Oci, Pypi
 from store import Case, until
+from zig import Zig
 
+KINDS = [*FORMATS, Zig]
 MIB = 1 << 20
 ROUNDS = 6
 # Within the log, just above that, and several blocks.
@@ -25,20 +27,20 @@ class Publisher:
         self.artifacts, self.there, self.under_way, self.answers = {}, set(), None, 0
 
     def work(self):
-        repository = self.repository
+        repository, package = self.repository, self.repository.PACKAGE
         try:
             for number in self.numbers:
                 if number % 4 == 3 and self.there:
                     self.under_way = min(self.there)
                     path = f"repositories/{repository.name}/delete"
-                    which = {"name": "tool", "version": self.under_way}
+                    which = {"name": package, "version": self.under_way}
                     repository.store.manage("POST", path, which).expect(204)
                 else:
                     self.under_way = version = f"1.{number}.0"
                     seed, size = repository.name + version, SIZES[number // 3 % 4]
-                    artifact = repository.artifact("tool", version, pattern(seed, size))
+                    artifact = repository.artifact(package, version, pattern(seed, size))
                     self.artifacts[version] = digest(artifact)
-                    repository.store.send(repository.upload("tool", version, artifact)).expect(
+                    repository.store.send(repository.upload(package, version, artifact)).expect(
                         200, 201
                     )
                 self.there ^= {self.under_way}
@@ -48,11 +50,14 @@ class Publisher:
 
     def check(self, case):
         """The index and the artifacts agree, on what was acknowledged or what was under way."""
-        listed = set(self.repository.versions("tool"))
+        package = self.repository.PACKAGE
+        listed = set(self.repository.versions(package))
         case.assertIn(listed, [self.there, self.there ^ {self.under_way}], self.repository.name)
         self.there = listed
         for version, named in self.artifacts.items():
-            answer = self.repository.read("tool", version).expect(200 if version in listed else 404)
+            answer = self.repository.read(package, version).expect(
+                200 if version in listed else 404
+            )
             case.assertEqual(digest(answer.body) == named, version in listed, version)
         self.repository.verify()
 
@@ -62,7 +67,7 @@ class Kills(Case):
     SETTINGS = 'segment_size = "4 MiB"\n'
 
     def test_a_version_is_there_whole_or_not_at_all(self):
-        publishers = [Publisher(kind(self.store)) for kind in FORMATS]
+        publishers = [Publisher(kind(self.store, "--uploads-per-day", "0")) for kind in KINDS]
         for number in range(ROUNDS):
             with ThreadPoolExecutor(len(publishers)) as pool:
                 before = [publisher.answers for publisher in publishers]
@@ -81,8 +86,10 @@ class Kills(Case):
         self.store.check()
 
     def test_staged_bytes_give_their_space_back(self):
-        repositories = [kind(self.store) for kind in FORMATS]
-        uploads = [repository.large_upload("tool", 24 * MIB) for repository in repositories]
+        repositories = [kind(self.store) for kind in KINDS]
+        uploads = [
+            repository.large_upload(repository.PACKAGE, 24 * MIB) for repository in repositories
+        ]
         before = [repository.objects() for repository in repositories]
         live = self.store.live_bytes()
         wires = [self.store.begin(upload).send(upload.body[:-1000]) for upload in uploads]
@@ -129,26 +136,28 @@ class FourDrives(Case):
     SETTINGS, DRIVES = 'segment_size = "4 MiB"\n', 4
 
     def test_packages_outlive_a_drive(self):
-        repositories = [kind(self.store) for kind in FORMATS]
+        repositories = [kind(self.store) for kind in KINDS]
         sizes = {"1.0.0": 100, "2.0.0": 100_000, "3.0.0": 5_000_000}
         published = {
             (repository, version): digest(
-                repository.published("tool", version, repository.name, size)
+                repository.published(repository.PACKAGE, version, repository.name, size)
             )
             for repository in repositories
             for version, size in sizes.items()
         }
 
         def all_is_there():
-            read = {(x, version): digest(x.read("tool", version).body) for x, version in published}
+            read = {
+                (x, version): digest(x.read(x.PACKAGE, version).body) for x, version in published
+            }
             self.assertEqual(read, published)
             for repository in repositories:
-                self.assertEqual(repository.versions("tool"), list(sizes))
+                self.assertEqual(repository.versions(repository.PACKAGE), list(sizes))
                 repository.verify()
                 if isinstance(repository, Pypi):
                     # It was read from the end of the wheel, before that had a key.
                     about = self.store.ask(
-                        "GET", repository.download("tool", "3.0.0") + ".metadata"
+                        "GET", repository.download(repository.PACKAGE, "3.0.0") + ".metadata"
                     )
                     self.assertIn(b"Version: 3.0.0\n", about.body)
 

@@ -8,8 +8,9 @@ import subprocess
 import unittest
 
 from archives import pattern
-from formats import for_each_format
+from formats import FORMATS
 from store import PATIENCE, Case, until
+from zig import Zig
 
 MIB = 1 << 20
 # Within the log, and in several fragments.
@@ -48,21 +49,26 @@ class EachStep(Case):
                 strace.terminate()
                 self.store.kill()
 
-    @for_each_format
-    def test_a_version_is_old_or_new_after_each(self, repository):
+    def test_a_version_is_old_or_new_after_each(self):
+        for kind in [*FORMATS, Zig]:
+            with self.subTest(kind.FORMAT):
+                self.kill_at_each_step(kind(self.store, "--replace", "false"))
+
+    def kill_at_each_step(self, repository):
+        package = repository.PACKAGE
         store, there, outcomes = self.store, set(), []
         versions = (f"1.{minor}.0" for minor in itertools.count())
         for size, (thread, call) in itertools.product(SIZES, STEPS):
             for number, version in enumerate(versions, 1):
-                artifact = repository.artifact("tool", version, pattern(version, size))
-                upload, live = repository.upload("tool", version, artifact), store.live_bytes()
+                artifact = repository.artifact(package, version, pattern(version, size))
+                upload, live = repository.upload(package, version, artifact), store.live_bytes()
                 is_killed = self.is_killed(upload, thread, call, number)
                 store.start()
-                is_there = version in repository.versions("tool")
+                is_there = version in repository.versions(package)
                 self.assertTrue(is_there or is_killed, f"{version} was acknowledged")
                 there |= {version} if is_there else set()
-                self.assertEqual(set(repository.versions("tool")), there)
-                read = repository.read("tool", version).expect(200 if is_there else 404)
+                self.assertEqual(set(repository.versions(package)), there)
+                read = repository.read(package, version).expect(200 if is_there else 404)
                 self.assertEqual(read.body == artifact, is_there)
                 if not is_there and repository.FORMAT != "oci":  # Its layers stay for a day.
                     until("the space is back", lambda: store.live_bytes() < live + MIB // 2)

@@ -20,6 +20,8 @@ NUMBERS = itertools.count()
 class Repository:
     # What the client sends when it reads the index.
     ACCEPT = {}
+    # A valid name of a package.
+    PACKAGE = "tool"
 
     def __init__(self, store, *terms, name=None):
         self.store, self.name = store, name or f"{self.FORMAT}-{next(NUMBERS)}"

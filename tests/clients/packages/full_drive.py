@@ -8,6 +8,7 @@ import unittest
 
 from formats import FORMATS, Files
 from store import Case, until
+from zig import Zig
 
 MIB = 1 << 20
 
@@ -20,28 +21,33 @@ class FullDrive(Case):
         self.store.announced += ["full", "space"]
         with open(f"{self.DRIVES_IN}/ballast", "wb") as file:
             os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(self.DRIVES_IN).free - 400 * MIB)
-        repositories = [kind(self.store, "--public", "true") for kind in FORMATS]
-        published = [repository.published("tool", "1.0.0") for repository in repositories]
+        zig = Zig(self.store, "--public", "true", "--uploads-per-day", "0")
+        repositories = [kind(self.store, "--public", "true") for kind in FORMATS] + [zig]
+        published = [
+            repository.published(repository.PACKAGE, "1.0.0") for repository in repositories
+        ]
         filling = Files(self.store)
         for count in itertools.count():
             if filling.publish("filling", str(count), count, 4 * MIB).status != 201:
                 break
         self.assertGreater(count, 10)
+        features = zig.api("GET", "health").expect(200).json()["features"]
+        self.assertEqual([features["database"], features["storage"]], [True, False])
 
         for repository, artifact in zip(repositories, published):
             with self.subTest(repository.FORMAT):
                 before = repository.objects()
-                answer = self.store.send(repository.large_upload("tool", 30 * MIB))
+                answer = self.store.send(repository.large_upload(repository.PACKAGE, 30 * MIB))
                 self.assertIn("full", repository.complaint(answer.expect(503, 507)))
                 self.assertEqual(repository.objects(), before)
-                self.assertEqual(repository.read("tool", "1.0.0").body, artifact)
+                self.assertEqual(repository.read(repository.PACKAGE, "1.0.0").body, artifact)
                 self.store.registry("set", repository.name, "--public", "false")
-                self.store.registry("remove", repository.name, "tool", "1.0.0")
+                self.store.registry("remove", repository.name, repository.PACKAGE, "1.0.0")
 
         for number in range(count):
             self.store.ask("DELETE", f"{filling.base}/filling/{number}").expect(204)
         for repository in repositories:
-            upload = repository.large_upload("tool", 5 * MIB)
+            upload = repository.large_upload(repository.PACKAGE, 5 * MIB)
             until("there is space again", lambda: self.store.send(upload).status < 300, 60)
             repository.verify()
         self.store.check()

@@ -123,6 +123,7 @@ class Zig(Repository):
     """A new Zig repository. Packages are named `owner/repo`."""
 
     FORMAT, ERROR_TYPE = "zig", "application/json"
+    PACKAGE = "team/tool"
 
     def api(self, method, path, body=None, key=ROOT, headers=None):
         """Calls a route below /api/v1/, with an optional JSON body."""

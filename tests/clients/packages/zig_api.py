@@ -1,13 +1,15 @@
 """The metadata, search and error responses of a Zig repository."""
 
 import datetime
+import os
 import re
 import unittest
+from pathlib import Path
 from urllib.parse import quote
 
 from archives import as_json, pattern
-from store import Case
-from zig import Zig
+from store import ROOT, Case, run
+from zig import Zig, archive
 
 PUBLIC = ("--public", "true", "--anonymous-per-hour", "0", "--searches-per-minute", "0")
 HTTP = "packages/acme/http"
@@ -207,6 +209,16 @@ class Api(Case):
         config = changed.api("GET", "registry/config").json()
         self.assertEqual(config["name"], "Team")
         self.assertNotIn("download_stats", config["features"])
+
+    def test_curl_uploads_a_package_with_metadata(self):
+        zig = Zig(self.store)
+        Path(self.store.folder, "lib.tar.gz").write_bytes(archive("lib", "1.0.0"))
+        metadata = 'metadata={"name": "team/lib", "version": "1.0.0", "license": "MIT"}'
+        command = ["curl", "-sS", "-o", "response", "-w", "%{http_code}", "-u", ROOT.token]
+        command += ["-F", "package=@lib.tar.gz", "-F", metadata]
+        command += [f"{self.store.url}{zig.base}/api/v1/packages"]
+        self.assertEqual(run(command, self.store.folder, {"PATH": os.environ["PATH"]}), "201")
+        self.assertEqual(zig.api("GET", "packages/team/lib").json()["license"], "MIT")
 
     def test_every_error_has_one_shape(self):
         zig = Zig(self.store, "--largest-file", "2000", "--searches-per-minute", "1")

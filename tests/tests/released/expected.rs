@@ -36,6 +36,7 @@ impl Expected {
         }
         for repository in list(&self.0["repositories"]) {
             remote(server, &server.keys, &["registry", "verify", text(repository)]);
+            check_upgraded_repository(server, text(repository));
         }
         let entries = audit(server, &[]);
         for entry in list(&self.0["audit"]) {
@@ -59,6 +60,19 @@ impl Expected {
         let stored = list(&self.0["requests"]).iter().filter(|it| it["sha256"].is_string());
         let completed = list(&self.0["uploads"]).iter().map(|upload| &upload["result"]);
         stored.chain(completed).for_each(|request| check(server, request));
+    }
+}
+
+/// Old packages are searchable, and the settings that were added since limit no client.
+fn check_upgraded_repository(server: &Server, name: &str) {
+    let registry = |command| -> Value {
+        let output = remote(server, &server.keys, &["registry", command, name, "--json"]);
+        serde_json::from_str(&output).expect("JSON")
+    };
+    assert_eq!(registry("discover")["recent"][0]["name"], "greet", "{name}");
+    let shown = registry("show");
+    for limit in ["anonymousPerHour", "userPerHour", "uploadsPerDay", "bandwidth"] {
+        assert_eq!(shown["settings"][limit], 0, "{name}: {limit}");
     }
 }
 
