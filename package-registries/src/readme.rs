@@ -13,7 +13,7 @@ const DEPTH_MAX: usize = 32;
 pub(crate) fn html(markdown: &str) -> String {
     // For each open tag, whether it is written.
     let (mut open, mut room) = (Vec::new(), LINKS_MAX);
-    let markdown = with_bounded_tables(markdown);
+    let markdown = with_bounded_tables(markdown.trim_start_matches('\u{feff}'));
     let events = Parser::new_ext(markdown, Options::ENABLE_STRIKETHROUGH | Options::ENABLE_TABLES);
     let events = events.filter_map(|event| match event {
         Event::Start(tag) => {
@@ -22,12 +22,35 @@ pub(crate) fn html(markdown: &str) -> String {
             tag.map(Event::Start)
         }
         Event::End(end) => open.pop()?.then_some(Event::<'_>::End(end as TagEnd)),
+        Event::InlineHtml(tag) if is_line_break(&tag) => Some(Event::HardBreak),
         Event::Html(_) | Event::InlineHtml(_) => None,
         other => Some(other),
     });
     let mut out = String::new();
-    html::push_html(&mut out, events.take(100_000));
+    html::push_html(&mut out, without_empty_links(events.take(100_000)));
     out
+}
+
+/// A table cell has no other way to break a line, and without it two words would become one.
+fn is_line_break(tag: &str) -> bool {
+    tag.trim_matches(['<', '>', '/', ' ']).eq_ignore_ascii_case("br")
+}
+
+/// A link around an image without alternative text would be invisible, yet take the focus.
+fn without_empty_links<'a>(
+    events: impl Iterator<Item = Event<'a>>,
+) -> impl Iterator<Item = Event<'a>> {
+    let mut events = events.peekable();
+    std::iter::from_fn(move || {
+        loop {
+            let event = events.next()?;
+            let is_empty_link = matches!(event, Event::Start(Tag::Link { .. }))
+                && events.next_if(|next| matches!(next, Event::End(TagEnd::Link))).is_some();
+            if !is_empty_link {
+                return Some(event);
+            }
+        }
+    })
 }
 
 /// Of a picture and of a link that leads nowhere useful, only the text stays.

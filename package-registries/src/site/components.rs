@@ -74,7 +74,7 @@ pub(super) fn empty_state(heading: &str, advice: impl Render) -> Markup {
 /// A publisher's Markdown, adapted to the page around it.
 pub(super) fn markdown(source: &str) -> Markup {
     // The renderer escapes every `<` of the source, so these patterns match only its own tags.
-    let mut html = readme::html(source.trim_start_matches('\u{feff}'))
+    let mut html = readme::html(source)
         .replace("<a href=", r#"<a rel="nofollow ugc" href="#)
         // They scroll sideways, which must work with a keyboard.
         .replace("<pre>", r#"<pre tabindex="0">"#)
