@@ -7,6 +7,9 @@ use coffer_package_types::Setup;
 use super::release::{Release, tarball_path};
 use crate::conventions::{KEY, Place, SECRET, setup};
 
+/// Follows the install line of a private package, which saves a signed URL in the manifest.
+const EXPIRY_NOTE: &str = "# The saved URL expires in an hour. On other machines, run this without --save before building.";
+
 pub(super) fn clients(place: &Place<'_>) -> Vec<Setup> {
     let url = place.url();
     // A repository's name may start with a digit, but a variable's may not.
@@ -38,7 +41,7 @@ pub(super) fn install(place: &Place<'_>, package: &str, version: &str) -> String
     }
     // Zig saves the URL in the manifest, so it must not contain the key's secret.
     format!(
-        "zig fetch --save \"$(curl -fsS -u \"{KEY}:{SECRET}\" {url}/api/v1/packages/{package}/url/{version})\""
+        "zig fetch --save \"$(curl -fsS -u \"{KEY}:{SECRET}\" {url}/api/v1/packages/{package}/url/{version})\"\n{EXPIRY_NOTE}"
     )
 }
 

@@ -67,8 +67,8 @@ impl RegistryArgs {
 }
 
 fn shown(package: &Package) -> String {
-    let mut lines =
-        vec![format!("{}  {}", package.name, package.description), package.install.clone()];
+    let mut lines = vec![format!("{}  {}", package.name, package.description)];
+    lines.extend(package.install.lines().map(str::to_owned));
     if !package.owners.is_empty() {
         lines.push(format!("owners: {}", package.owners.join(", ")));
     }
