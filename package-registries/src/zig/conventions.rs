@@ -40,7 +40,10 @@ impl Conventions for Zig {
     fn version_facts(&self, version: &Version) -> VersionFacts {
         let release = Release::of(version);
         let signer = release.signer.map(|signer| signer.fingerprint).unwrap_or_default();
+        let status = if release.prerelease { "Prerelease" } else { "" };
         let details = [
+            Detail { label: "Release title", value: release.title },
+            Detail { label: "Status", value: status.to_owned() },
             Detail { label: "Zig hash", value: release.zig_hash },
             Detail { label: "Minimum Zig", value: release.minimum_zig_version },
             Detail { label: "Signed by", value: signer },
