@@ -113,8 +113,12 @@ impl Registries {
         let PackageOwners { owners, collaborators } = record.roles();
         let name = if record.name.is_empty() { package.clone() } else { record.name.clone() };
         let place = Place { repository: &asker.repository, origin };
+        // Images have a placeholder of their own.
+        let needs_placeholder =
+            summary.latest.is_empty() && place.repository.format != PackageFormat::Oci;
+        let latest = if needs_placeholder { "VERSION" } else { &summary.latest };
         let mut shown = Package {
-            install: asker.format().install(&place, &name, &summary.latest),
+            install: asker.format().install(&place, &name, latest),
             name,
             description: summary.description,
             readme: readme::html(&record.readme),
