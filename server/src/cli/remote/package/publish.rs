@@ -96,6 +96,11 @@ impl PublishArgs {
             }
         }
         let mut outcome = describe(&packed, signature);
+        if !packed.files.iter().any(|path| path.to_ascii_lowercase().starts_with("readme")) {
+            outcome
+                .lines
+                .push("No README was packed: add one to .paths for the package's page.".to_owned());
+        }
         let Some(api) = api else {
             outcome.lines.extend(packed.files.iter().map(|path| format!("  {path}")));
             outcome.lines.push("Dry run: nothing was uploaded.".to_owned());
@@ -104,7 +109,10 @@ impl PublishArgs {
         let release = upload(&api, &metadata, &packed.archive, signature)?;
         let url = api.field(&release, "tarball_url")?;
         if self.metadata.draft {
-            outcome.lines.push(format!("Uploaded a draft to {}.", api.url));
+            outcome.lines.push(format!("Uploaded a draft to {}. To publish it:", api.url));
+            let request = r#"curl --fail-with-body -u "$TOKEN" -X PATCH -d '{"draft":false}'"#;
+            let release_url = shell::quoted(api.field(&release, "url")?);
+            outcome.lines.push(format!("  {request} {release_url}"));
         } else if url.contains('?') {
             // The URL of a private package carries a token, which does not belong in a CI log.
             outcome.lines.push(format!("Published to {}.", api.url));
