@@ -116,6 +116,8 @@ walk("a signed upload shows its progress, and appears at once among my packages"
     .getByText(/\btrusted/i)
     .waitFor();
   await go(page, "/packages/zig?tab=keys");
+  await page.getByRole("row", { name: "Release team" }).waitFor();
+  await look(page, "trusted-keys");
   await press(page, "Remove: Release team");
   await submit(page, {}, "Remove");
   await page.getByText("No signing keys are trusted yet.").waitFor();
@@ -255,11 +257,12 @@ walk("an administrator sees statistics, curates packages and changes settings", 
   await press(page, "Feature a package");
   await submit(page, { Package: "acme/tls" });
   assert.match(JSON.stringify(await api("hub", "featured")), /acme\/tls/);
-  await press(page, "Remove: acme/tls");
-  await region(page, "Featured packages").getByText("None yet.").waitFor();
   await press(page, "Create category");
   await submit(page, { Slug: "crypto", Title: "Cryptography", Packages: "acme/tls, " });
   await page.getByRole("row", { name: "Cryptography crypto 1" }).waitFor();
+  await look(page, "discovery");
+  await press(page, "Remove: acme/tls");
+  await region(page, "Featured packages").getByText("None yet.").waitFor();
   await press(page, "Edit: crypto");
   await submit(page, { Packages: "" });
   await page.getByRole("row", { name: "Cryptography crypto 0" }).waitFor();
