@@ -171,6 +171,11 @@ fn zion() {
 }
 
 #[test]
+fn release_display() {
+    package_script("release_display.py").passes(6, LIMIT);
+}
+
+#[test]
 fn site_pages() {
     package_script("site_pages.py").passes(15, LIMIT);
 }
