@@ -5,8 +5,8 @@ use coffer_package_types::{PackageFile, PackageVersion};
 use coffer_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::Image;
 use super::manifest::Manifest;
+use super::{Image, layout, lists};
 use crate::failure::{Failure, Kind};
 use crate::json;
 use crate::store::{Commit, Due, Expect, Reader, Stored, Writer};
@@ -131,29 +131,44 @@ impl Image<'_> {
         let (tags, mut versions) =
             (reader.first(&self.history(""), 100 * SHOWN_MAX).await?, Vec::new());
         for tag in tags.iter().rev().take(SHOWN_MAX) {
-            let (History { targets, kept_until }, _) = History::read(reader, self, tag).await?;
-            let Some(last) = targets.first() else { continue };
-            let files = targets.iter().map(|it| PackageFile {
-                path: self.manifest(&it.digest),
-                size: it.size,
-                digest: it.digest.clone(),
-                published: it.time,
-            });
-            let (version, published, by) = (tag.clone(), last.time, last.by.clone());
-            let files = files.collect();
-            versions.push(PackageVersion {
-                notes: String::new(),
-                draft: false,
-                version,
-                published,
-                by,
-                yanked: None,
-                kept_until,
-                files,
-            });
+            versions.extend(self.version(reader, tag).await?);
             coffer_http_common::yield_now().await;
         }
         Ok((versions, tags.len().saturating_sub(SHOWN_MAX)))
+    }
+
+    /// The names of as many current tags as are shown. This reads no tag.
+    pub(crate) async fn tag_names(self, reader: &Reader) -> Result<Vec<String>, Failure> {
+        Ok(lists::tags_after(reader, self, None, SHOWN_MAX).await?.0)
+    }
+
+    /// One tag, which may be deleted; `None` if it is unknown or its name is invalid.
+    pub(crate) async fn version(
+        self,
+        reader: &Reader,
+        tag: &str,
+    ) -> Result<Option<PackageVersion>, Failure> {
+        if layout::check_tag(tag).is_err() {
+            return Ok(None);
+        }
+        let (History { targets, kept_until }, _) = History::read(reader, self, tag).await?;
+        let Some(last) = targets.first() else { return Ok(None) };
+        let files = targets.iter().map(|it| PackageFile {
+            path: self.manifest(&it.digest),
+            size: it.size,
+            digest: it.digest.clone(),
+            published: it.time,
+        });
+        Ok(Some(PackageVersion {
+            notes: String::new(),
+            draft: false,
+            version: tag.to_owned(),
+            published: last.time,
+            by: last.by.clone(),
+            yanked: None,
+            kept_until,
+            files: files.collect(),
+        }))
     }
 }
 

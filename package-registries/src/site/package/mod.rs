@@ -9,7 +9,7 @@ mod view;
 
 use maud::{Markup, html};
 
-use self::model::{Package, Release};
+use self::model::{Package, Release, Selection};
 use self::view::{Tab, View};
 use super::display::number;
 use super::hits;
@@ -26,9 +26,11 @@ pub(super) async fn page(call: &Call<'_>, urls: &Urls, name: &str) -> Result<Pag
     let caller = &call.asker;
     let tab = selected_tab(call)?;
     let paging = Paging::of(call)?;
-    let package = Package::load(caller, name).await?;
+    let version = call.parameter("version");
+    let selection = Selection { version: version.as_deref(), lists_all: tab == Tab::Versions };
+    let package = Package::load(caller, name, selection).await?;
     let untagged = Release::default();
-    let release = package.release(call.parameter("version").as_deref())?.unwrap_or(&untagged);
+    let release = package.release(selection.version)?.unwrap_or(&untagged);
     let downloads = if caller.repository.terms.settings.statistics {
         Some(usage::package_downloads(caller, &package.key, CHART_DAYS).await?)
     } else {
@@ -50,7 +52,7 @@ pub(super) async fn page(call: &Call<'_>, urls: &Urls, name: &str) -> Result<Pag
     let sidebar = sidebar::render(&view).await?;
     let heading = heading(&view, |tab| match tab {
         Tab::Overview => 0,
-        Tab::Versions => package.releases.len(),
+        Tab::Versions => package.releases.len() + package.unselected,
         Tab::Dependencies => release.dependencies.len(),
         Tab::Dependents => dependents.total,
         Tab::Comments => comments.len(),

@@ -22,8 +22,10 @@ pub(super) struct Package {
     pub(super) description: String,
     pub(super) latest: String,
     pub(super) facts: PackageFacts,
-    /// Newest first. Only an image without tags has none.
+    /// Newest first. An image has only those of the [`Selection`], and none if it has no tags.
     pub(super) releases: Vec<Release>,
+    /// How many releases were counted, but not loaded because they are not selected.
+    pub(super) unselected: usize,
     /// Whether it has more releases than were loaded.
     pub(super) is_truncated: bool,
     /// Empty for images and declarative packages, which have no record.
@@ -52,11 +54,23 @@ pub(super) struct ReleaseFile {
     pub(super) digest: String,
 }
 
+/// The releases that a page shows. Each tag of an image is an object, so the others are not read.
+#[derive(Clone, Copy)]
+pub(super) struct Selection<'a> {
+    /// By default the latest.
+    pub(super) version: Option<&'a str>,
+    pub(super) lists_all: bool,
+}
+
 impl Package {
-    pub(super) async fn load(caller: &Asker, name: &str) -> Result<Self, Failure> {
+    pub(super) async fn load(
+        caller: &Asker,
+        name: &str,
+        selection: Selection<'_>,
+    ) -> Result<Self, Failure> {
         let key = caller.format().package(name).map_err(Failure::into_not_found)?;
         match caller.repository.format {
-            PackageFormat::Oci => load_image(caller, key).await,
+            PackageFormat::Oci => load_image(caller, key, selection).await,
             PackageFormat::Declarative => load_declarative(caller, &key).await,
             _ => load_record(caller, key).await,
         }
@@ -87,6 +101,7 @@ async fn load_record(caller: &Asker, key: String) -> Result<Package, Failure> {
         latest: summary.latest,
         facts: format.facts(&record).bounded(),
         releases,
+        unselected: 0,
         is_truncated: false,
         record,
     })
@@ -115,11 +130,29 @@ fn visible(caller: &Asker, version: &Version) -> Option<Release> {
     })
 }
 
-async fn load_image(caller: &Asker, key: String) -> Result<Package, Failure> {
+async fn load_image(
+    caller: &Asker,
+    key: String,
+    selection: Selection<'_>,
+) -> Result<Package, Failure> {
     let reader = caller.read(Some(&key))?;
     let summary = reader.summary(&key).await?.ok_or_else(|| no_package(&key))?;
-    let (mut tags, omitted) = Image(&key).versions(&reader).await?;
+    let image = Image(&key);
+    let (mut tags, omitted) =
+        if selection.lists_all { image.versions(&reader).await? } else { (Vec::new(), 0) };
+    // A truncated list may lack the selected tag too.
+    let selected = selection.version.unwrap_or(&summary.latest);
+    for name in [selected, selected.strip_prefix('v').unwrap_or(selected)] {
+        if tags.iter().all(|tag| tag.version != name) {
+            tags.extend(image.version(&reader, name).await?);
+        }
+    }
     tags.retain(|tag| tag.kept_until.is_none());
+    let unselected = if selection.lists_all {
+        0
+    } else {
+        image.tag_names(&reader).await?.len().saturating_sub(tags.len())
+    };
     tags.sort_by_key(|tag| Reverse(tag.published));
     let releases = tags.into_iter().map(|tag| Release {
         details: Detail::if_present("Digest", tag.files.first().map(|file| file.digest.clone())),
@@ -134,6 +167,7 @@ async fn load_image(caller: &Asker, key: String) -> Result<Package, Failure> {
         description: summary.description,
         latest: summary.latest,
         releases: releases.collect(),
+        unselected,
         is_truncated: omitted > 0,
         ..Package::default()
     })
