@@ -165,6 +165,11 @@ fn zig_downloads() {
 }
 
 #[test]
+fn many_and_slow() {
+    package_script("many_and_slow.py").passes(2, LIMIT);
+}
+
+#[test]
 fn zion() {
     let zig = installed("zig-0.15.2/ziglang");
     package_script("with_zion.py").env("CLIENT", &zig).passes(7, LIMIT);
