@@ -24,12 +24,12 @@ class ReleaseDisplay(Case):
     def on_site(self):
         return self.store.ask("GET", f"{self.zig.base}/packages/{NAME}").expect(200).body.decode()
 
-    def publish(self, *flags, paths=("build.zig.zon",)):
+    def publish(self, *flags, paths=("build.zig.zon",), **options):
         (self.project / "build.zig.zon").write_text(manifest("tool", "1.0.0", paths=paths))
         (self.project / "token").write_text(ROOT.token)
         target = ["--registry", self.store.url + self.zig.base, "--token-file", "token"]
         command = [COFFER, "package", "publish", "--name", NAME, *target, *flags]
-        return run(command, self.project, {"HOME": self.project})
+        return run(command, self.project, {"HOME": self.project}, **options)
 
     def test_a_readme_keeps_line_breaks_and_has_no_empty_links(self):
         badges = "[![](a.svg)](https://example.org/a)[<img src=b>](https://example.org/b)"
@@ -70,6 +70,7 @@ class ReleaseDisplay(Case):
     def test_the_printed_command_publishes_a_draft(self):
         command = self.publish("--draft").splitlines()[-1]
         self.assertIn("curl", command)
+        self.assertIn("it is a draft", self.publish(code=1))
         run(["sh", "-c", command], self.project, {"TOKEN": ROOT.token})
         self.assertIn("1.0.0", self.on_site())
 

@@ -100,9 +100,12 @@ async fn prepare_overwrite(
 }
 
 fn conflict(edit: &Edit<'_>, existing: &Version, detail: &str) -> Failure {
-    let message = format!(
-        "{} {} already exists {detail}: publish a new version",
-        edit.package, existing.version
-    );
+    let advice = if edit.is_by_maintainer() && Release::of(existing).draft {
+        r#"it is a draft; to publish it, PATCH its release with {"draft":false}"#
+    } else {
+        "publish a new version"
+    };
+    let message =
+        format!("{} {} already exists {detail}: {advice}", edit.package, existing.version);
     Failure::new(Kind::Exists, message)
 }
