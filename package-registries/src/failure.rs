@@ -156,6 +156,17 @@ impl Failure {
     }
 }
 
+/// `None` if stored data cannot be read, for extras whose loss must not make a response fail.
+pub(crate) fn if_readable<T>(result: Result<T, Failure>) -> Result<Option<T>, Failure> {
+    match result {
+        Err(error) if error.kind == Kind::Internal => {
+            tracing::warn!(%error, "a response omits data that could not be read");
+            Ok(None)
+        }
+        other => other.map(Some),
+    }
+}
+
 /// What a client has sent, to be repeated in a sentence.
 pub(crate) fn quoted(text: &str) -> String {
     let start = cut(text, 100);

@@ -4,9 +4,9 @@ use coffer_access::action::AdministerRepository;
 use coffer_package_types::Checked;
 use coffer_types::{PackageFormat, RepositoryName};
 
-use super::Caller;
 use super::repositories::put_marker;
 use super::upkeep::carry_out;
+use super::{Caller, check_documents};
 use crate::declarative::loaded::{self, Loaded};
 use crate::declarative::manage::{reindex_object, verify_object};
 use crate::declarative::retention;
@@ -73,6 +73,9 @@ impl Registries {
         after: Option<&str>,
     ) -> Result<Checked, Failure> {
         let writer = self.asker(caller, name)?.write(AdministerRepository, None)?;
+        if let Some(after) = after.and_then(|it| it.strip_prefix(check_documents::CURSOR)) {
+            return check_documents::verify(&writer, Some(after), Checked::default()).await;
+        }
         let is_images = writer.repository().format == PackageFormat::Oci;
         let is_declarative = writer.repository().format == PackageFormat::Declarative;
         let has_records = !is_images && !is_declarative;
@@ -120,6 +123,9 @@ impl Registries {
             }
         }
         self.shared.names.forget(writer.repository());
+        if check == Check::Verify && done.next.is_none() {
+            return check_documents::verify(&writer, None, done).await;
+        }
         Ok(done)
     }
 }

@@ -2,6 +2,7 @@
 //! itself whether its caller may.
 
 mod check;
+mod check_documents;
 mod community;
 mod declarative;
 mod packages;

@@ -6,7 +6,7 @@ use coffer_types::PackageFormat;
 use crate::community::Keyring;
 use crate::conventions::{Conventions, Place};
 use crate::facts::Detail;
-use crate::failure::Failure;
+use crate::failure::{Failure, if_readable};
 use crate::readme;
 use crate::record::Record;
 use crate::store::Reader;
@@ -33,7 +33,8 @@ pub(super) async fn add(
     if place.repository.format == PackageFormat::Zig
         && let Some(signer) = Release::of(latest).signer
     {
-        let value = match Keyring::load(reader).await?.get(&signer.fingerprint) {
+        let keyring = if_readable(Keyring::load(reader).await)?;
+        let value = match keyring.and_then(|keys| keys.get(&signer.fingerprint)) {
             None => "Unknown key".to_owned(),
             Some(key) if key.label.is_empty() => "Trusted key".to_owned(),
             Some(key) => format!("Trusted key: {}", key.label),

@@ -41,9 +41,14 @@ impl<'w> Edit<'w> {
     async fn count_package(&mut self, is_added: bool) -> Result<(), Failure> {
         let writer = self.writer();
         let Some(creator) = &self.record.creator else { return Ok(()) };
-        let mut count = Document::<u64>::load(writer, [COUNTERS, creator].concat()).await?;
         let limit = u64::from(writer.repository().terms.settings.package_limit);
-        if is_added && limit > 0 && count.data >= limit {
+        let is_limited = is_added && limit > 0;
+        let mut count = match Document::<u64>::load(writer, [COUNTERS, creator].concat()).await {
+            // A lost count blocks only the changes that depend on it.
+            Err(failure) if failure.is_damage() && !is_limited => return Ok(()),
+            loaded => loaded?,
+        };
+        if is_limited && count.data >= limit {
             let message = format!(
                 "the limit of {limit} packages per user is reached: delete a package, or ask an \
                  administrator to raise --package-limit"

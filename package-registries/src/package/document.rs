@@ -6,7 +6,7 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::failure::Failure;
+use crate::failure::{Failure, Kind};
 use crate::json;
 use crate::store::{Commit, Expect, Reader, Stored, foreign};
 
@@ -29,7 +29,8 @@ pub(crate) struct Document<T> {
 
 impl<T: Default + PartialEq + Serialize + DeserializeOwned> Document<T> {
     pub(crate) async fn load(reader: &Reader, path: String) -> Result<Self, Failure> {
-        match reader.json::<Envelope<T>>(&path).await? {
+        let stored = reader.json::<Envelope<T>>(&path).await;
+        match stored.map_err(|failure| name_unreadable(&path, failure))? {
             Some((stored, _)) if stored.layout > LAYOUT => Err(foreign(&path)),
             Some((stored, etag)) => Ok(Self { data: stored.data, path, expect: Expect::Tag(etag) }),
             None => Ok(Self { data: T::default(), path, expect: Expect::Nothing }),
@@ -51,6 +52,20 @@ impl<T: Default + PartialEq + Serialize + DeserializeOwned> Document<T> {
     pub(crate) fn require_unchanged(&self, commit: &mut Commit<'_>) -> Result<(), Failure> {
         commit.require(&self.path, self.expect.clone())
     }
+}
+
+/// Adds the path to a failed read, since an operator cannot tell it from the request.
+pub(crate) fn name_unreadable(path: &str, mut failure: Failure) -> Failure {
+    if failure.is_damage() {
+        failure.message = format!(
+            "the object {path} of this repository is damaged: an administrator has to restore or \
+             delete it"
+        )
+        .into();
+    } else if failure.kind == Kind::Internal && !failure.message.contains(path) {
+        failure.message = format!("{path}: {failure}").into();
+    }
+    failure
 }
 
 /// Asserts that stored data is read, and written back the same.

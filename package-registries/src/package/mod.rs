@@ -13,7 +13,7 @@ mod trash;
 
 #[cfg(test)]
 pub(crate) use self::document::assert_golden;
-pub(crate) use self::document::{COMMENTS, Document, STARS};
+pub(crate) use self::document::{COMMENTS, Document, STARS, name_unreadable};
 pub(crate) use self::edit::{Edit, is_current};
 pub(crate) use self::publish::{
     DESCRIPTION_MAX, NewFile, Publication, Published, README_MAX, exists,

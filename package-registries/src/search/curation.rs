@@ -10,7 +10,7 @@ use crate::failure::{Failure, Kind};
 use crate::json;
 use crate::store::{Expect, Reader, Stored, Writer};
 
-pub(super) const PATH: &str = ".coffer/discovery/curation";
+pub(crate) const PATH: &str = ".coffer/discovery/curation";
 const LAYOUT: u32 = 1;
 
 #[derive(Default, Serialize, Deserialize)]

@@ -16,6 +16,7 @@ mod graph;
 pub(crate) use self::cache::{add_state, index_size, keep_up};
 pub use self::curate::CategoryChange;
 pub(crate) use self::curate::{delete_category, put_category, set_featured};
+pub(crate) use self::curation::PATH as CURATION;
 pub(crate) use self::discover::{
     categories, dependents, discovery, featured, lookup, recent, related, totals, trending,
 };

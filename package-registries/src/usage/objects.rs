@@ -14,7 +14,7 @@ use serde_json::value::RawValue;
 use sha2::{Digest, Sha256};
 
 use super::day::Day;
-use crate::failure::Failure;
+use crate::failure::{Failure, if_readable};
 use crate::json;
 use crate::store::{Commit, Expect, Reader, Stored, foreign};
 
@@ -71,6 +71,11 @@ impl<T: Default + Serialize + DeserializeOwned> Loaded<T> {
             expect: Expect::seen(etag),
             is_damaged,
         })
+    }
+
+    /// For display: counts that are out of reach are zero too. They must not be written back.
+    pub(super) async fn read_counts(reader: &Reader, path: String) -> Result<T, Failure> {
+        Ok(if_readable(Self::read(reader, path).await)?.map(|it| it.counts).unwrap_or_default())
     }
 
     /// Stores the counts, on the condition that the object has not changed since it was read.

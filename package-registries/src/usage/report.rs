@@ -28,7 +28,7 @@ pub(crate) async fn package_downloads(
     let period = period(caller, days)?;
     let usage = Usage::of(&caller.shared, &caller.repository);
     let _transfer = usage.transfer.read().await;
-    let mut tally = Loaded::<PackageTally>::read(&reader, package_path(package)).await?.counts;
+    let mut tally = Loaded::<PackageTally>::read_counts(&reader, package_path(package)).await?;
     if let Some(unflushed) = usage.memory().downloads.get(package) {
         tally.merge(unflushed);
     }

@@ -78,7 +78,7 @@ async fn load(usage: &Usage, reader: &Reader, now: Timestamp) -> Result<(), Fail
     let today = Day::of(now);
     let mut cache = Cache { loaded: Some(now), ..Cache::default() };
     for shard in 0..SHARDS {
-        let shard = Loaded::<Shard>::read(reader, shard_path(shard)).await?.counts;
+        let shard = Loaded::<Shard>::read_counts(reader, shard_path(shard)).await?;
         cache.all.merge(&shard.all);
         for (package, series) in &shard.packages {
             cache.add(package, series.counts(today));

@@ -5,7 +5,7 @@ use coffer_types::PackageFormat;
 use maud::{Markup, html};
 
 use super::view::View;
-use crate::failure::Failure;
+use crate::failure::{Failure, if_readable};
 use crate::site::components::{date, external_link, user};
 use crate::site::display::number;
 use crate::site::{chart, hits};
@@ -18,9 +18,12 @@ pub(super) async fn render(view: &View<'_>) -> Result<Markup, Failure> {
     let key = &view.package.key;
     let record = &view.package.record;
     let related = search::related(caller, key, RELATED_MAX).await?;
-    let stars = community::stars::get(caller, key).await?.count;
+    let stars = if_readable(community::stars::get(caller, key).await)?;
+    let stars = stars.map_or(record.stars, |stars| stars.count);
     let aliases = match view.format() {
-        PackageFormat::Zig => community::aliases::of_package(caller, key).await?,
+        PackageFormat::Zig => {
+            if_readable(community::aliases::of_package(caller, key).await)?.unwrap_or_default()
+        }
         _ => Vec::new(),
     };
     let trust = signer_trust(view).await?;
@@ -61,7 +64,8 @@ async fn signer_trust(view: &View<'_>) -> Result<Markup, Failure> {
     let signer = zig_version.and_then(|version| zig::release::Release::of(version).signer);
     let Some(signer) = signer else { return Ok(Markup::default()) };
     let reader = view.call.asker.read(Some(&view.package.key))?;
-    let key = community::Keyring::load(&reader).await?.get(&signer.fingerprint);
+    let keyring = if_readable(community::Keyring::load(&reader).await)?;
+    let key = keyring.and_then(|keys| keys.get(&signer.fingerprint));
     Ok(html! {
         .line {
             @match key {

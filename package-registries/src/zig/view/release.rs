@@ -8,7 +8,7 @@ use super::package::Account;
 use super::urls::DownloadUrls;
 use super::{Urls, numeric_id, optional};
 use crate::community::Keyring;
-use crate::failure::Failure;
+use crate::failure::{Failure, if_readable};
 use crate::record::{File, Record, Version};
 use crate::service::Call;
 use crate::store::Asker;
@@ -111,7 +111,7 @@ impl<'a> ReleaseContext<'a> {
         if caller.can_read(package) {
             context.downloads = usage::package_downloads(caller, package, 1).await?;
             if record.versions.iter().any(|version| release::signature(version).is_some()) {
-                context.keyring = Some(Keyring::load(&caller.read(Some(package))?).await?);
+                context.keyring = if_readable(Keyring::load(&caller.read(Some(package))?).await)?;
             }
         }
         Ok(context)

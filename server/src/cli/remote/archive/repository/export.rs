@@ -14,6 +14,7 @@ use coffer_types::{BucketName, ObjectKey, RepositoryName};
 use serde::Serialize;
 
 use super::{RepositoryHeader, key_of};
+use crate::cli::output::warn;
 use crate::cli::remote::archive::export::{Output, open_object, warn_if_decrypted};
 use crate::cli::remote::archive::writer::ArchiveWriter;
 use crate::cli::remote::archive::{FORMAT_VERSION, Header, Manifest, ObjectRecord};
@@ -153,13 +154,18 @@ impl<W: Write> Exporter<'_, W> {
         Ok(has_changed)
     }
 
-    /// Appends an object. Returns false if it does not exist.
+    /// Appends an object, except unreadable statistics. Returns false if it does not exist.
     fn copy(&mut self, key: &ObjectKey) -> Result<bool, Failure> {
         let failed =
             |why: Failure| Failure::failed(format!("cannot export {:?}: {why}", key.as_str()));
+        let is_optional = key.as_str().strip_prefix(self.prefix).is_some_and(is_counter);
         let (record, mut response) = match open_object(self.s3, self.bucket, key) {
             Ok(opened) => opened,
             Err(error) if error.has_code("NoSuchKey") => return Ok(false),
+            Err(error) if is_optional && error.has_code("InternalError") => {
+                warn(&format!("the statistics in {:?} are not exported: {error}", key.as_str()));
+                return Ok(true);
+            }
             Err(error) => return Err(failed(error.into())),
         };
         self.decrypted += u64::from(record.attributes.encryption.is_some());

@@ -72,6 +72,7 @@ impl RepositoryImportArgs {
         let prefix = check_prefix(self.prefix.as_deref().unwrap_or(self.name.as_str()))
             .map_err(|error| Failure::usage(error.to_string()))?;
         self.reject_existing(session)?;
+        self.reject_object_lock(session)?;
         let s3 = session.s3(&self.s3)?;
         verify_if_file(&mut input)?;
         let (mut reader, header) = ArchiveReader::open(BufReader::new(input))?;
@@ -113,6 +114,18 @@ impl RepositoryImportArgs {
         Ok(())
     }
 
+    /// The server would reject such a bucket only once it holds objects that cannot be deleted.
+    fn reject_object_lock(&self, session: &Session) -> Result<(), Failure> {
+        let bucket = &self.bucket;
+        if session.bucket(bucket).is_ok_and(|it| it.object_lock) {
+            return Err(Failure::failed(format!(
+                "the bucket {bucket} has object lock, which a repository cannot use: choose \
+                 another --bucket; nothing was imported"
+            )));
+        }
+        Ok(())
+    }
+
     fn create(
         &self,
         session: &Session,
@@ -131,9 +144,10 @@ impl RepositoryImportArgs {
         };
         session.call(&(), &request).map_err(|error| {
             Failure::failed(format!(
-                "the objects are imported, but the repository was not created: {error}. To finish, \
-                 run `coffer registry create {name} --format {} --bucket {bucket} --prefix {prefix} \
-                 --take-over`",
+                "the objects are imported, but the repository was not created: {error}. Discard \
+                 them with `coffer empty {bucket} --prefix {prefix}` and import again. Or keep them \
+                 with `coffer registry create {name} --format {} --bucket {bucket} --prefix {prefix} \
+                 --take-over`, which does not apply the exported settings, such as --signatures",
                 exported.format
             ))
         })
