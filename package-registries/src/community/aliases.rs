@@ -136,7 +136,7 @@ pub(crate) async fn delete(caller: &Asker, name: &str) -> Result<(), Failure> {
     let record = AliasRecord::load(&reader, name).await?;
     let alias = if is_administrator(caller) { record.current() } else { readable(caller, &record) };
     let package = alias.ok_or_else(|| no_alias(name))?.package;
-    let writer = open_writer(caller, &package)?;
+    let writer = open_writer(caller, &package)?.urgent_if(true);
     let mut commit = writer.begin();
     require_control(caller, &mut commit, &package).await?;
     record.delete(commit, &package).await

@@ -173,7 +173,7 @@ pub(crate) async fn delete(caller: &Asker, name: &str, id: u64) -> Result<(), Fa
     for reply in comments.iter_mut().filter(|comment| comment.parent == Some(id)) {
         reply.parent = parent;
     }
-    edit.finish(&writer, "deleted", id).await
+    edit.finish(&writer.urgent_if(true), "deleted", id).await
 }
 
 #[cfg(test)]

@@ -113,6 +113,7 @@ pub(crate) async fn set_member(
 ) -> Result<Namespace, Failure> {
     // A token for one package must not hand out the whole namespace.
     let writer = caller.write(action::PublishPackage, Some(&format!("{name}/*")))?;
+    let writer = writer.urgent_if(!is_member);
     let _turn = caller.shared.creation_turn(&caller.repository).await;
     let mut claim = Claim::load(caller, &writer, name).await?;
     claim.require_member(caller)?;

@@ -133,7 +133,7 @@ pub(crate) async fn set_role(
     role: Option<PackageRole>,
 ) -> Result<PackageOwners, Failure> {
     let package = caller.format().package(name)?;
-    let writer = caller.write(action::PublishPackage, Some(&package))?;
+    let writer = caller.write(action::PublishPackage, Some(&package))?.urgent_if(role.is_none());
     let format = caller.repository.format;
     if matches!(format, PackageFormat::Oci | PackageFormat::Declarative) {
         return Err(Failure::invalid(format!("{format} packages have no owners: use policies")));

@@ -181,8 +181,7 @@ impl Asker {
         action: impl ChangesPackages,
         package: Option<&str>,
     ) -> Result<Writer, Failure> {
-        let writer = self.write(action, package)?;
-        Ok(Writer { objects: writer.objects.urgent(), ..writer })
+        Ok(self.write(action, package)?.urgent_if(true))
     }
 }
 
@@ -194,6 +193,11 @@ impl Writer {
     ) -> Self {
         let reader = Reader((*objects).clone());
         Self { shared: Arc::clone(shared), objects, reader, asker }
+    }
+
+    /// Lets a removal use the reserve: a full drive must not keep a permission or a comment alive.
+    pub(crate) fn urgent_if(self, is_removal: bool) -> Self {
+        if is_removal { Self { objects: self.objects.urgent(), ..self } } else { self }
     }
 
     pub(crate) fn repository(&self) -> &Repository {

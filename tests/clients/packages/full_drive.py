@@ -9,6 +9,7 @@ import unittest
 from formats import FORMATS, Files
 from store import Case, until
 from zig import Zig
+from zig import Zig
 
 MIB = 1 << 20
 
@@ -16,6 +17,26 @@ MIB = 1 << 20
 class FullDrive(Case):
     SETTINGS = 'segment_size = "4 MiB"\n[packages]\nkeep_deleted = "1 s"\n'
     DRIVES_IN = os.environ["COFFER_SMALL_DRIVE"]
+
+    def community(self):
+        """Returns a Zig repository, and the routes of what can be removed from it."""
+        zig = Zig(self.store)
+        zig.release("team/lib", "1.0.0")
+        self.store.user("dev", "readwrite")
+        bodies = {
+            "packages/team/lib/owners/dev": {"role": "owner"},
+            "namespaces/team/members/dev": None,
+            "aliases/lib": {"full_name": "team/lib"},
+        }
+        for route, body in bodies.items():
+            zig.api("PUT", route, body).expect(200, 201)
+        zig.api("POST", "comments/team/lib", {"content": "spam"}).expect(201)
+        return zig, [*bodies, "comments/team/lib/1"]
+
+    def fill_gaps(self, files):
+        for size in (MIB, 100_000, 10_000, 1):
+            while files.publish(name := os.urandom(8).hex(), "1", name, size).status == 201:
+                pass
 
     def test_only_publishing_is_refused(self):
         self.store.announced += ["full", "space"]
@@ -26,6 +47,7 @@ class FullDrive(Case):
         published = [
             repository.published(repository.PACKAGE, "1.0.0") for repository in repositories
         ]
+        zig, removable = self.community()
         filling = Files(self.store)
         for count in itertools.count():
             if filling.publish("filling", str(count), count, 4 * MIB).status != 201:
@@ -43,6 +65,10 @@ class FullDrive(Case):
                 self.assertEqual(repository.read(repository.PACKAGE, "1.0.0").body, artifact)
                 self.store.registry("set", repository.name, "--public", "false")
                 self.store.registry("remove", repository.name, repository.PACKAGE, "1.0.0")
+
+        for route in removable:
+            self.fill_gaps(filling)
+            zig.api("DELETE", route).expect(200, 204)
 
         for number in range(count):
             self.store.ask("DELETE", f"{filling.base}/filling/{number}").expect(204)
