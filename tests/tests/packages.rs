@@ -160,6 +160,11 @@ fn health_and_metrics() {
 }
 
 #[test]
+fn community_recovery() {
+    package_script("community_recovery.py").passes(5, LIMIT);
+}
+
+#[test]
 fn zig_downloads() {
     package_script("zig_downloads.py").passes(7, LIMIT);
 }

@@ -9,7 +9,6 @@ import unittest
 from formats import FORMATS, Files
 from store import Case, until
 from zig import Zig
-from zig import Zig
 
 MIB = 1 << 20
 

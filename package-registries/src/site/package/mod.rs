@@ -16,7 +16,7 @@ use super::hits;
 use super::layout::Page;
 use super::paging::{PAGE_SIZE, Paging};
 use super::urls::Urls;
-use crate::failure::{Failure, quoted};
+use crate::failure::{Failure, if_readable, quoted};
 use crate::service::Call;
 use crate::{community, search, usage};
 
@@ -36,7 +36,9 @@ pub(super) async fn page(call: &Call<'_>, urls: &Urls, name: &str) -> Result<Pag
     } else {
         None
     };
-    let comments = community::comments::list(caller, &package.key).await?.comments;
+    let comments = community::comments::list(caller, &package.key).await.map(|it| it.comments);
+    let comments =
+        if tab == Tab::Comments { comments? } else { if_readable(comments)?.unwrap_or_default() };
     // The other tabs need only the total.
     let limit = if tab == Tab::Dependents { PAGE_SIZE } else { 0 };
     let dependents = search::dependents(caller, &package.key, None, paging.offset(), limit).await?;
