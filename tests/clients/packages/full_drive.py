@@ -46,7 +46,7 @@ class FullDrive(Case):
         published = [
             repository.published(repository.PACKAGE, "1.0.0") for repository in repositories
         ]
-        zig, removable = self.community()
+        community, removable = self.community()
         filling = Files(self.store)
         for count in itertools.count():
             if filling.publish("filling", str(count), count, 4 * MIB).status != 201:
@@ -67,7 +67,7 @@ class FullDrive(Case):
 
         for route in removable:
             self.fill_gaps(filling)
-            zig.api("DELETE", route).expect(200, 204)
+            community.api("DELETE", route).expect(200, 204)
 
         for number in range(count):
             self.store.ask("DELETE", f"{filling.base}/filling/{number}").expect(204)
