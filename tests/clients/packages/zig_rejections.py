@@ -32,6 +32,7 @@ class Rejections(Case):
             (None, "no build.zig.zon"),
             ("", "build.zig.zon:1:1: expected a value"),
             (zon.replace("1.0.0", "1.0"), "semantic version"),
+            (zon.replace("1.0.0", f"1.0.0-rc.{2**64}"), "too large for Zig"),
             (zon.replace("1.0.0", "1.0.1"), "differs from 1.0.1"),
             (zon.replace(".lib", ".other"), "fingerprint"),
             (zon.replace(".lib", '"lib"'), "enum literal"),

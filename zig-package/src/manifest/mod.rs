@@ -143,9 +143,18 @@ fn version(node: &Node, what: &str) -> Result<Version, Problem> {
     if text.len() > VERSION_MAX {
         return Err(problem(node, format!("{what} is longer than {VERSION_MAX} bytes")));
     }
-    Version::parse(text).map_err(|_| {
+    let version = Version::parse(text).map_err(|_| {
         problem(node, format!("{what} must be a semantic version such as \"1.2.3\", not {text:?}"))
-    })
+    })?;
+    let overflows = |part: &str| {
+        !part.is_empty()
+            && part.bytes().all(|it| it.is_ascii_digit())
+            && part.parse::<u64>().is_err()
+    };
+    if version.pre.as_str().split('.').any(overflows) {
+        return Err(problem(node, format!("{what} has a number that is too large for Zig")));
+    }
+    Ok(version)
 }
 
 fn fingerprint(node: &Node, name: &str) -> Result<u64, Problem> {
