@@ -8,7 +8,6 @@ mod search;
 mod settings;
 mod usage;
 
-pub use settings::{RepositorySettings, SettingsChange, SignaturePolicy};
 pub use community::{
     Alias, AliasChange, AliasHistory, AliasProposal, AliasProposals, Aliases, Comment, Comments,
     Namespace, PackageOwners, PackageRole, Stars, TrustedKey, TrustedKeys, Vote,
@@ -20,4 +19,5 @@ pub use search::{
     Category, DependencyGraph, DependencyNode, Discovery, PackageRelations, SearchHit,
     SearchResults, SearchSort,
 };
+pub use settings::{RepositorySettings, SettingsChange, SignaturePolicy};
 pub use usage::{DailyDownloads, PackageDownloads, QueryCount, RepositoryUsage, TopPackage};

@@ -29,7 +29,9 @@ pub(crate) fn valid(server: &Server, line: &Line, number: usize) -> (String, Str
     assert_eq!(published.status, 201, "{}", published.text());
     let version = json!({ "name": "tool", "version": "1.0" });
     let body = match line.name.as_str() {
-        "GetPackage" | "GetPackageRelations" | "GetPackageDownloads" => return (format!("{name}?name=tool"), String::new()),
+        "GetPackage" | "GetPackageRelations" | "GetPackageDownloads" => {
+            return (format!("{name}?name=tool"), String::new());
+        }
         "GetRepositoryUsage" | "GetDiscovery" => return (name, String::new()),
         "FeaturePackage" => json!({ "name": "tool", "featured": true }),
         "PutCategory" => json!({ "slug": "tools", "add": ["tool"] }),
