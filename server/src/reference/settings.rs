@@ -57,6 +57,7 @@ fn section_of(key: &str) -> &'static str {
         "backup" => "Backup",
         "scrub" => "Scrub",
         "packages" => "Package registries",
+        "mail" => "Mail",
         "limits" => "Limits and timeouts",
         _ if key.contains('.') => panic!("{key} is in no section"),
         _ => "Store",
