@@ -67,6 +67,28 @@ pub enum PlantedBug {
     ExpiryByClockAlone,
     /// A retention ends when the clock reaches its date, whatever the log time is.
     RetentionByClockAlone,
+    /// A command is acknowledged before a majority of the voters has flushed it.
+    AcknowledgedBeforeQuorum,
+    /// A vote is sent before it is flushed.
+    VoteNotFlushed,
+    /// Reads do not wait for the leader's commit position.
+    NoBarrier,
+    /// A barrier that is sent again keeps its id.
+    BarrierIdReused,
+    /// A command is sent again while its first outcome is unknown.
+    CommandResentEarly,
+    /// The leader accepts a command of a closed writer epoch.
+    ClosedEpochAccepted,
+    /// A node obeys the rebalancer of an earlier term.
+    DeposedMoverObeyed,
+    /// A command that was prepared under a leader's lock is accepted in a later term.
+    LockedWriteInLaterTerm,
+    /// A node confirms a shard that it received before a restart.
+    ShardConfirmedAcrossRestart,
+    /// Garbage collection ignores readers on other nodes.
+    RemoteReaderIgnored,
+    /// One node gets more shards of an extent than its parity.
+    TooManyShardsOnNode,
 }
 
 /// Which bug is planted, if any.

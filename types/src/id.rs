@@ -78,6 +78,10 @@ uuid_kind!(
     /// One node: one running server with its drives.
     NodeId, "node"
 );
+uuid_kind!(
+    /// A cluster. A store gets a new one when it is recovered after losing its majority.
+    ClusterId, "cluster"
+);
 
 /// One ordered stream of commands with its own index. 0 is the system group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

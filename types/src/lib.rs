@@ -27,8 +27,8 @@ pub use audit::AuditTopic;
 pub use checksum::{ChecksumAlgorithm, ChecksumValue, InvalidChecksum};
 pub use clock::{Clock, Timestamp};
 pub use id::{
-    BucketId, CommandId, DriveId, ExtentId, GroupId, InvalidId, NodeId, PartNumber, RequestId,
-    StoreId, UploadId, VersionSeq, WriterEpoch,
+    BucketId, ClusterId, CommandId, DriveId, ExtentId, GroupId, InvalidId, NodeId, PartNumber,
+    RequestId, StoreId, UploadId, VersionSeq, WriterEpoch,
 };
 pub use name::{BucketName, InvalidBucketName, InvalidObjectKey, ObjectKey};
 pub use nearest::nearest;

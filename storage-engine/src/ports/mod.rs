@@ -8,6 +8,7 @@
 
 mod drive;
 mod file_system;
+pub mod network;
 mod runtime;
 pub mod suite;
 mod target;

@@ -1,0 +1,1 @@
+//! Makes several storage engines one store.
