@@ -12,6 +12,16 @@ image:
 # The name of all resources; by default that of the release, with "-coffer" if it lacks that.
 fullnameOverride: ""
 
+# How many nodes: 1, or 3 to 32 for a cluster. Read the README before you change it.
+replicas: 1
+
+# The key with which the nodes of a cluster authenticate each other.
+clusterKey:
+  # A secret of yours. If empty, one is generated like the root key.
+  existingSecret: ""
+  # The entry of the secret that holds 64 hexadecimal digits per line.
+  key: cluster.key
+
 # The access key of the root account.
 rootKey:
   # A secret of yours. If empty, the first install generates one, which upgrades and `helm uninstall`
@@ -96,6 +106,7 @@ networkPolicy:
   consoleFrom:
     - podSelector: {}
   # Egress rules: where the server itself may connect to. Backups to S3 need DNS and their endpoint.
+  # The nodes of a cluster may always reach each other and DNS.
   egress: []
 
 # CPU and memory. Caches are sized by the limit; see docs/operations/sizing.md.
@@ -124,7 +135,7 @@ podLabels: {}
 nodeSelector: {}
 # Taints that it tolerates.
 tolerations: []
-# Its affinity to nodes and other pods.
+# Its affinity to nodes and other pods. If empty, each replica needs a machine of its own.
 affinity: {}
 # Its priority class.
 priorityClassName: ""

@@ -20,6 +20,19 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{ .Values.rootKey.existingSecret | default (printf "%s-root" (include "coffer.name" .)) }}
 {{- end -}}
 
+{{/* Not empty with several replicas. After `--reuse-values` the cluster's values may be missing. */}}
+{{- define "coffer.isCluster" -}}
+{{ if gt (int .Values.replicas) 1 }}true{{ end }}
+{{- end -}}
+
+{{- define "coffer.clusterSecret" -}}
+{{ (.Values.clusterKey).existingSecret | default (printf "%s-cluster" (include "coffer.name" .)) }}
+{{- end -}}
+
+{{- define "coffer.clusterKeyEntry" -}}
+{{ (.Values.clusterKey).key | default "cluster.key" | quote }}
+{{- end -}}
+
 {{/* The volumes of the drives, separated by commas. Each is mounted at /NAME. */}}
 {{- define "coffer.drives" -}}
 data{{ range until (int .Values.persistence.drives) | rest }},data-{{ add1 . }}{{ end }}
@@ -33,7 +46,7 @@ data{{ range until (int .Values.persistence.drives) | rest }},data-{{ add1 . }}{
 {{- range $key, $section := .Values.settings }}{{ if kindIs "map" $section -}}
   {{- range $inner, $value := $section }}{{ $_ := set $all (printf "%s.%s" $key $inner) $value }}{{ end -}}
 {{- end }}{{ end -}}
-{{- range list "drives" "root_key_file" "store_key_file" "s3.listen" "management.listen" "tls.cert" "tls.key" "limits.shutdown_grace" -}}
+{{- range list "drives" "root_key_file" "store_key_file" "s3.listen" "management.listen" "tls.cert" "tls.key" "limits.shutdown_grace" "cluster.peers" "cluster.listen" "cluster.advertise" "cluster.key_file" -}}
   {{- if hasKey $all . }}{{ fail (printf "settings: the chart sets %s itself; see its other values" .) }}{{ end -}}
 {{- end -}}
 {{- /* The image names /data. */ -}}
@@ -52,6 +65,15 @@ data{{ range until (int .Values.persistence.drives) | rest }},data-{{ add1 . }}{
 {{- $names := list $console (get $all "management.names" | join ",") -}}
 {{- range list "" ".svc" ".svc.cluster.local" }}{{ $names = append $names (printf "%s.%s%s" $console $.Release.Namespace .) }}{{ end -}}
 {{- $_ := set $all "management.names" (compact $names) -}}
+{{- if include "coffer.isCluster" . -}}
+  {{- /* Always the first three, so that adding a replica restarts no pod. */ -}}
+  {{- $peers := list -}}
+  {{- range until 3 }}{{ $peers = append $peers (printf "%s-%d.%s.svc:9002" (include "coffer.name" $) . $.Release.Namespace) }}{{ end -}}
+  {{- $_ := merge $all (dict "cluster.peers" $peers "cluster.listen" "[::]:9002" "cluster.key_file" "/run/secrets/cluster/key") -}}
+  {{- $_ := set $all "cluster.advertise" (printf "$(POD_NAME).%s.svc:9002" .Release.Namespace) }}
+- name: POD_NAME
+  valueFrom: {fieldRef: {fieldPath: metadata.name}}
+{{- end -}}
 {{- range $key, $value := $all }}
 - name: COFFER_{{ $key | replace "." "_" | upper }}
   {{- /* Numbers arrive as floats, and a million would be written as 1e+06. */}}

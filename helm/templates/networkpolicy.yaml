@@ -4,6 +4,14 @@
 {{- range $port, $from := dict "s3" .Values.networkPolicy.s3From "console" .Values.networkPolicy.consoleFrom }}
 {{- if $from }}{{ $rules = append $rules (dict "from" $from "ports" (list (dict "port" $port))) }}{{ end }}
 {{- end }}
+{{- $egress := .Values.networkPolicy.egress }}
+{{- if include "coffer.isCluster" . }}
+{{- $nodes := list (dict "podSelector" (dict "matchLabels" (include "coffer.selector" . | fromYaml))) }}
+{{- $ports := list (dict "port" 9002 "protocol" "UDP") }}
+{{- $dns := list (dict "port" 53 "protocol" "UDP") (dict "port" 53 "protocol" "TCP") }}
+{{- $rules = append $rules (dict "from" $nodes "ports" $ports) }}
+{{- $egress = concat $egress (list (dict "to" $nodes "ports" $ports) (dict "ports" $dns)) }}
+{{- end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -15,5 +23,5 @@ spec:
     matchLabels: {{- include "coffer.selector" . | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress: {{- toYaml $rules | nindent 4 }}
-  egress: {{- toYaml .Values.networkPolicy.egress | nindent 4 }}
+  egress: {{- toYaml $egress | nindent 4 }}
 {{- end }}

@@ -11,8 +11,8 @@ metadata:
 spec:
   type: {{ $service.type }}
   selector: {{- include "coffer.selector" $ | nindent 4 }}
-  {{- if eq $port "console" }}
-  # This is where a store that is not ready says why.
+  {{- if and (eq $port "console") (not (include "coffer.isCluster" $)) }}
+  # This is where a store that is not ready says why. In a cluster, the other nodes do.
   publishNotReadyAddresses: true
   {{- end }}
   ports:

@@ -1,5 +1,9 @@
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tls.existingSecret) -}}
 {{- $drives := include "coffer.drives" . | splitList "," -}}
+{{- $isCluster := include "coffer.isCluster" . -}}
+{{- if and $isCluster .Values.persistence.existingClaim -}}
+{{- fail "persistence.existingClaim would give all replicas the same volume: bind it to the claim of the first pod instead" -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -7,8 +11,7 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "coffer.labels" . | nindent 4 }}
 spec:
-  # A second replica would be another store behind the same name.
-  replicas: 1
+  replicas: {{ .Values.replicas | default 1 }}
   serviceName: {{ include "coffer.name" . }}
   # Otherwise a pod with wrong settings, which never gets ready, is not replaced by the next upgrade.
   podManagementPolicy: Parallel
@@ -21,8 +24,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # Closing the store takes 30 s at most.
-      terminationGracePeriodSeconds: {{ add .Values.shutdownGraceSeconds 35 }}
+      # Closing the store takes 30 s at most. A node of a cluster first waits for balancers and hands over.
+      terminationGracePeriodSeconds: {{ add .Values.shutdownGraceSeconds (ternary 35 45 (empty $isCluster)) }}
       securityContext: {{- .Values.podSecurityContext | default dict | toYaml | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
@@ -35,6 +38,15 @@ spec:
       {{ $key }}: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- end }}
+      {{- if and $isCluster (not .Values.affinity) }}
+      # Two nodes on one machine would fail together, which the cluster cannot know.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "coffer.selector" . | nindent 18 }}
+      {{- end }}
       containers:
         - name: coffer
           image: "{{ required "set image.repository to where you pushed the image of `make image`" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -43,6 +55,9 @@ spec:
           ports:
             - {name: s3, containerPort: 9000}
             - {name: console, containerPort: 9001}
+            {{- if $isCluster }}
+            - {name: cluster, containerPort: 9002, protocol: UDP}
+            {{- end }}
           # No startup probe: /livez answers from the first moment, however long the start takes.
           livenessProbe:
             httpGet: {path: /livez, port: console, scheme: {{ $scheme }}}
@@ -65,6 +80,9 @@ spec:
             - {name: {{ . }}, mountPath: /{{ . }}}
             {{- end }}
             - {name: root-key, mountPath: /run/secrets/root, readOnly: true}
+            {{- if $isCluster }}
+            - {name: cluster-key, mountPath: /run/secrets/cluster, readOnly: true}
+            {{- end }}
             {{- if .Values.storeKey.existingSecret }}
             - {name: store-key, mountPath: /run/secrets/store, readOnly: true}
             {{- end }}
@@ -80,6 +98,12 @@ spec:
           secret:
             secretName: {{ include "coffer.rootSecret" . | quote }}
             items: [{key: {{ quote .Values.rootKey.key }}, path: key}]
+        {{- if $isCluster }}
+        - name: cluster-key
+          secret:
+            secretName: {{ include "coffer.clusterSecret" . | quote }}
+            items: [{key: {{ include "coffer.clusterKeyEntry" . }}, path: key}]
+        {{- end }}
         {{- with .Values.storeKey.existingSecret }}
         - name: store-key
           secret:

@@ -1,0 +1,67 @@
+"""The chart with several replicas."""
+
+import base64
+
+from chart import helm, rendered, validate
+from common import Case, needs
+
+
+def cluster(kind=None, replicas=3, values="default"):
+    return rendered(values, kind, "--set", f"replicas={replicas}", "--namespace", "store")
+
+
+def spec(replicas):
+    return cluster("StatefulSet", replicas)[0]["spec"]
+
+
+@needs("helm", "go")
+class Replicas(Case):
+    def test_the_manifests_are_valid(self):
+        for values in ["default", "closed", "tls", "tuned"]:
+            manifests = cluster(values=values)
+            self.assertIn("PodDisruptionBudget", [manifest["kind"] for manifest in manifests])
+            for manifest in manifests:
+                validate(manifest)
+
+    def test_one_replica_has_nothing_of_a_cluster(self):
+        self.assertNotRegex(str(cluster(replicas=1)), "COFFER_CLUSTER|9002|Disruption|cluster-key")
+
+    def test_each_peer_is_a_headless_service_that_its_pod_advertises(self):
+        variables = spec(3)["template"]["spec"]["containers"][0]["env"]
+        # Kubernetes expands only variables that come earlier.
+        self.assertEqual(variables[0]["name"], "POD_NAME")
+        env = {variable["name"]: variable.get("value") for variable in variables}
+        advertised = []
+        for service in cluster("Service"):
+            if service["spec"].get("clusterIP") == "None":
+                pod = service["spec"]["selector"]["statefulset.kubernetes.io/pod-name"]
+                advertised.append(env["COFFER_CLUSTER_ADVERTISE"].replace("$(POD_NAME)", pod))
+                self.assertEqual(advertised[-1], f"{service['metadata']['name']}.store.svc:9002")
+                self.assertTrue(service["spec"]["publishNotReadyAddresses"])
+        self.assertEqual(advertised, env["COFFER_CLUSTER_PEERS"].split(","))
+
+    def test_growing_changes_no_immutable_field_and_restarts_no_member(self):
+        one, three, five = spec(1), spec(3), spec(5)
+        self.assertEqual({key for key in three if one[key] != three[key]}, {"replicas", "template"})
+        self.assertEqual(three | {"replicas": 5}, five)
+
+    def test_each_install_gets_its_own_key(self):
+        secrets = [secret["data"] for secret in cluster("Secret") + cluster("Secret")]
+        first, second = (base64.b64decode(it["cluster.key"]) for it in secrets if "cluster.key" in it)
+        self.assertRegex(first, b"^[0-9a-f]{64}$")
+        self.assertNotEqual(first, second)
+
+    def test_the_network_policy_lets_nodes_reach_each_other(self):
+        policy = cluster("NetworkPolicy", values="closed")[0]["spec"]
+        nodes, ports = [{"podSelector": policy["podSelector"]}], [{"port": 9002, "protocol": "UDP"}]
+        self.assertIn({"from": nodes, "ports": ports}, policy["ingress"])
+        self.assertIn({"to": nodes, "ports": ports}, policy["egress"])
+        self.assertIn({"port": 53, "protocol": "UDP"}, policy["egress"][-1]["ports"])
+
+    def test_mistakes_are_rejected(self):
+        for values, flag, word in [
+            ("default", "replicas=33", "replicas"),
+            ("existing", "replicas=3", "same volume"),
+            ("default", "settings.cluster.peers=a:1", "sets cluster.peers itself"),
+        ]:
+            self.assertIn(word, helm("template", values, "--set", flag, code=1))
