@@ -54,10 +54,13 @@ const RECEIPTS: u64 = 1 << 3;
 const SETTINGS: u64 = 1 << 4;
 /// Documents may describe declarative repositories.
 const DECLARATIVE: u64 = 1 << 5;
+/// Documents may hold repository settings and self-registered users.
+const REPOSITORY_SETTINGS: u64 = 1 << 6;
 
 /// Incompatible feature bits that this program knows. A start sets all of them before it writes to
 /// the log, so whatever an older program could not read needs a bit here.
-pub const KNOWN_INCOMPATIBLE: u64 = AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS | DECLARATIVE;
+pub const KNOWN_INCOMPATIBLE: u64 =
+    AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS | DECLARATIVE | REPOSITORY_SETTINGS;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
