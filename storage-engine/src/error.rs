@@ -43,4 +43,13 @@ pub enum OpenError {
     /// Acknowledged changes are lost, and the loss was not accepted; the text says what is lost.
     #[error("the log has lost changes that were acknowledged: {0}")]
     Lost(String),
+    /// The store is a member of a cluster, and was opened without peers.
+    #[error(
+        "this store is a member of a cluster and never serves alone; start it with cluster.peers and \
+         cluster.key_file. If most nodes are lost for good, see `coffer node recover`"
+    )]
+    Member,
+    /// The store has no topology, and was opened as a member.
+    #[error("this store is not a member of a cluster; start it without cluster.peers")]
+    NotMember,
 }

@@ -51,7 +51,7 @@ pub fn touched(bytes: &[u8]) -> Option<Touched> {
 
 fn touched_by(command: Command) -> Touched {
     match command {
-        Command::Audited(_, command) => touched_by(*command),
+        Command::Audited(_, command) | Command::Ordered(_, command) => touched_by(*command),
         Command::RestoreVersion(restore) => touched_by(restore.version.command()),
         Command::Extended(extended) => touched_by(extended.write.command()),
         Command::SetAttribute(set) => Touched::Key(set.bucket, set.key.as_str().to_owned()),
@@ -84,6 +84,10 @@ fn touched_by(command: Command) -> Touched {
         Command::Collected { .. }
         | Command::Lifecycle(_)
         | Command::MoveExtents(_)
+        | Command::Noop
+        | Command::FoundCluster(_)
+        | Command::ChangeTopology(_)
+        | Command::Orphans(_)
         | Command::ForgetCompletions { .. }
         | Command::Sweep { .. }
         | Command::TrimAudit { .. }

@@ -202,6 +202,13 @@ impl Limits {
         room.saturating_sub(self.log_batch_max + SEGMENT_HEADS).min(1 << 20)
     }
 
+    /// The most bytes of a command in a cluster. Every node must be able to log it, also one with
+    /// the shortest segments that a drive gets.
+    pub(crate) fn ordered_command_max(&self) -> usize {
+        let shortest = usize::try_from(self.segment_len).unwrap_or(usize::MAX).min(4 << 20);
+        shortest.saturating_sub(self.log_batch_max + SEGMENT_HEADS)
+    }
+
     /// File system space that is reserved for checkpoints. What dumps need depends on the size of
     /// the indexes, and is reserved in addition.
     pub(crate) fn reserve_bytes(&self) -> u64 {

@@ -1,5 +1,6 @@
 //! The state that every use case works on: indexes, log and extents, and the counters for new ids.
 
+pub(crate) mod cluster;
 pub(crate) mod lifecycle;
 
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,7 +10,7 @@ use std::time::Duration;
 use coffer_types::{BucketId, GroupId, Rand, WriterEpoch};
 use tokio::sync::OnceCell;
 
-use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog};
+use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog, OrderedLog};
 use crate::damage::FailedReads;
 use crate::drive::buffers::Buffers;
 use crate::drive::drives::Drives;
@@ -51,6 +52,8 @@ pub(crate) struct Shared {
     /// By group number.
     pub(crate) indexes: Vec<Index>,
     pub(crate) log: Arc<dyn MetadataLog>,
+    /// The same log, if the store is a member of a cluster.
+    pub(crate) ordered: Option<Arc<OrderedLog>>,
     pub(crate) extents: Arc<Extents>,
     pub(crate) local: Local,
     pub(crate) checkpoints: Arc<CheckpointState>,
@@ -100,11 +103,17 @@ impl Store {
         Self { is_urgent: true, ..self.clone() }
     }
 
-    /// Whether the indexes have all that a restart would find in the log.
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.is_urgent
+    }
+
+    /// Whether the indexes have all that a restart would find in the log. In a cluster only the
+    /// leader knows this, and only of writes that are bound to a term.
     pub(crate) fn is_settled(&self) -> bool {
         !self.local().log.segments.has_unanswered.load(Ordering::Acquire)
             && self.checkpoints().failure.get().is_none()
             && !self.drives().set().is_read_only()
+            && self.is_in_current_term()
     }
 
     /// Whether the index of a group is in use, although it has not been checked yet.
@@ -207,7 +216,7 @@ impl Store {
         &self.shared.dump_book
     }
 
-    /// The writer epoch of this start.
+    /// The number of this start. Without peers it is also the writer epoch.
     pub(crate) fn epoch(&self) -> WriterEpoch {
         self.shared.epoch
     }
@@ -244,9 +253,13 @@ impl Store {
         all_groups().skip(1)
     }
 
-    pub(crate) fn next_bucket_id(&self) -> BucketId {
+    pub(crate) async fn next_bucket_id(&self) -> Result<BucketId, MetadataError> {
+        let epoch = match self.cluster() {
+            Some(cluster) => cluster.epochs.pin().await.ok_or(MetadataError::Unavailable)?.epoch(),
+            None => self.shared.epoch,
+        };
         let counter = self.shared.next_bucket.fetch_add(1, Ordering::Relaxed);
-        BucketId { epoch: self.shared.epoch, counter }
+        Ok(BucketId { epoch, counter })
     }
 
     /// Proposes the command that is the commit point of a change, with the change's entry of the
@@ -285,6 +298,10 @@ impl Store {
     ) -> Result<Outcome, MetadataError> {
         if self.is_closing() {
             return Err(MetadataError::Unavailable);
+        }
+        if let Some(log) = &self.shared.ordered {
+            // Boxed, so that the futures of a store without peers stay small.
+            return Box::pin(self.propose_ordered(log, group, command, small)).await;
         }
         let large = large_extents(&mut command, &small);
         let _pins = if self.drive_ports().is_many() {

@@ -81,6 +81,11 @@ impl Tasks {
         self.shared.closing.turn(true);
     }
 
+    /// Returns when the store begins to close.
+    pub(crate) async fn closing(&self) {
+        self.shared.closing.until(true).await;
+    }
+
     /// Runs a job until it ends or the store closes. If the store closes first, the job is dropped
     /// at the point where it waits.
     pub(crate) async fn until_closing(&self, job: Task) {

@@ -1,6 +1,6 @@
 //! Creating a bucket: first it is opened in its group, then it is named in group 0. If two requests
 //! race for a name, the loser seals and drops the bucket that it opened. The next start drops
-//! buckets that a crash left without a name.
+//! buckets that a crash left without a name; in a cluster, the next leader does.
 
 use super::{BucketError, BucketInfo, CreateBucket, Versioning};
 use crate::metadata::MetadataError;
@@ -16,11 +16,15 @@ pub(crate) async fn create(store: &Store, create: CreateBucket) -> Result<Bucket
     let CreateBucket { name, owner, location, object_lock } = create;
     let lock = object_lock.then(LockConfiguration::default);
     let versioning = if object_lock { Versioning::Enabled } else { Versioning::Off };
+    let _creating = match store.member() {
+        Some(member) => Some(member.bucket_creation.read().await),
+        None => None,
+    };
     loop {
         if let Some(taken) = taken_by(store, &name).await? {
             return Err(BucketError::Exists { name, owner: taken });
         }
-        let bucket = store.next_bucket_id();
+        let bucket = store.next_bucket_id().await?;
         let group = lightest_group(store)?;
         store.propose(group, Command::OpenBucket { bucket }).await?;
         // Before the name is taken, so that no client ever sees the bucket without its lock.

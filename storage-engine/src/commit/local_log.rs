@@ -14,6 +14,7 @@ use coffer_types::{Clock, CommandId, GroupId, Timestamp, WriterEpoch};
 use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 
+use super::MemberState;
 use super::checkpoint::{CheckpointState, Checkpoints};
 use crate::drive::drives::Drives;
 use crate::drive::log::{
@@ -94,10 +95,22 @@ pub(crate) struct LogApplier {
     pub(crate) machines: SharedMachines,
     pub(crate) drives: Arc<Drives>,
     pub(crate) extents: Arc<Extents>,
+    /// `None` without peers.
+    pub(crate) member: Option<Arc<MemberState>>,
 }
 
 impl Applier for LogApplier {
     type Ticket = Ticket;
+
+    fn is_ordered(&self) -> bool {
+        self.member.is_some()
+    }
+
+    fn should_retry(&self, error: &DriveError) -> bool {
+        let is_permanent = matches!(error, DriveError::Failed(_) | DriveError::Closing)
+            || self.drives.set().is_read_only();
+        !is_permanent && self.member.as_ref().is_some_and(|member| !member.tasks.is_closing())
+    }
 
     fn begin(&mut self, tails: &GroupTails, end: LogPlace, shards: LoggedShards<'_>) {
         // There are such shards only with several drives, where an error fails only its own.
@@ -121,12 +134,18 @@ impl Applier for LogApplier {
     }
 
     fn apply(&mut self, mut batch: FlushedBatch<Ticket>) {
+        if let Some(member) = &self.member {
+            member.before_apply(&batch);
+        }
         let outcomes = lock(&self.machines).apply(&batch, |batch| {
             let shards: Vec<_> = batch.commands.iter().flat_map(|it| &it.shards).cloned().collect();
             self.insert_shards(batch.end, (&batch.files, &shards), ShardIndex::insert)
         });
         for flushed in &mut batch.commands {
             flushed.ticket.command.each_new_extent(&mut |new| self.extents.committed(new.id));
+        }
+        if let (Some(member), Ok(outcomes)) = (&self.member, &outcomes) {
+            member.after_apply(&batch, outcomes);
         }
         answer(batch, outcomes);
     }
@@ -268,7 +287,7 @@ impl LocalLog {
         answer.await.unwrap_or(Err(MetadataError::Unavailable))
     }
 
-    fn header(&self, asker: Asker) -> CommandHeader {
+    pub(crate) fn header(&self, asker: Asker) -> CommandHeader {
         let counter = self.next_command.fetch_add(1, Ordering::Relaxed);
         CommandHeader {
             id: CommandId { epoch: self.epoch, counter },

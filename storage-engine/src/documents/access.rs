@@ -36,7 +36,10 @@ pub(crate) fn unreadable(store: &Store, kind: &str) -> Result<Vec<String>, Docum
     Ok(rows.into_iter().filter_map(fails).collect())
 }
 
-fn rows(system: &IndexView, kind: &str) -> Result<Vec<(String, DocumentRow)>, MetadataError> {
+pub(super) fn rows(
+    system: &IndexView,
+    kind: &str,
+) -> Result<Vec<(String, DocumentRow)>, MetadataError> {
     let prefix = document_key(kind, "");
     let mut rows = query::with_prefix(system, DocumentRow::TABLE, &prefix);
     let mut named = Vec::new();
@@ -46,7 +49,7 @@ fn rows(system: &IndexView, kind: &str) -> Result<Vec<(String, DocumentRow)>, Me
     Ok(named)
 }
 
-fn open(
+pub(super) fn open(
     store: &Store,
     kind: &str,
     name: String,

@@ -3,9 +3,12 @@
 //! store key before they reach the log.
 
 pub(crate) mod access;
+mod view;
 
 use crate::error::ErrorKind;
 use crate::metadata::MetadataError;
+
+pub use view::DocumentView;
 
 /// A stored document.
 #[derive(Clone, PartialEq, Eq)]

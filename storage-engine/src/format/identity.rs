@@ -56,6 +56,8 @@ const SETTINGS: u64 = 1 << 4;
 const DECLARATIVE: u64 = 1 << 5;
 /// Documents may hold repository settings and self-registered users.
 const REPOSITORY_SETTINGS: u64 = 1 << 6;
+/// The store is a member of a cluster. Unlike the others, this bit is not set by every start.
+pub const CLUSTER: u64 = 1 << 7;
 
 /// Incompatible feature bits that this program knows. A start sets all of them before it writes to
 /// the log, so whatever an older program could not read needs a bit here.

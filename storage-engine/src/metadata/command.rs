@@ -7,6 +7,7 @@
 //!
 //! In version 1, commands with a storage class or a location lack that field, which is their last.
 //! Version 3 is written for [`Command::Audited`] only: the entry, then the command as in version 2.
+//! Version 4 is written for [`Command::Ordered`] only.
 
 use coffer_types::{
     AccountId, BucketId, BucketName, ChecksumValue, ExtentId, GroupId, ObjectKey, PartNumber,
@@ -17,11 +18,13 @@ use serde::{Deserialize, Serialize};
 mod drop_up_to;
 mod extras;
 mod lifecycle;
+mod ordered;
 mod outcome;
 mod restore_version;
 mod settings;
 mod write_batch;
 
+use crate::model::topology::{Topology, TopologyChange};
 use crate::model::{
     AttributeChange, AuditEntry, ChecksumKind, PartLayout, StoredHeader, TagRow, Trail,
     UploadChecksum, VersionName, Versioning, WriteCondition,
@@ -33,6 +36,7 @@ pub(crate) use lifecycle::{
     ExpiryBatch, KeyVerdict, LifecycleCommand, LifecycleOutcome, Removal, RuleContext, Scan,
     Schedule,
 };
+pub(crate) use ordered::Order;
 pub use outcome::Outcome;
 pub(crate) use restore_version::{RestoreVersion, Restored};
 pub(crate) use settings::{BucketSetting, SetAttribute};
@@ -385,10 +389,22 @@ pub enum Command {
     },
     /// Data group: lifecycle rules are changed or carried out.
     Lifecycle(LifecycleCommand),
+    /// Any group: changes nothing. It stands for an empty entry of the consensus log.
+    Noop,
+    /// Group 0: the store becomes the first member of a cluster.
+    FoundCluster(Box<Topology>),
+    /// Group 0: the topology is changed.
+    ChangeTopology(TopologyChange),
+    /// Data group: a node has shards of these extents of closed epochs. Those without a row are
+    /// collected.
+    Orphans(Vec<ExtentId>),
     /// Any group: another command, and the entry that is stored if that takes effect. It is encoded
     /// by a version of its own, so that it cannot be nested. New variants go before this one.
     #[serde(skip)]
     Audited(AuditEntry, Box<Command>),
+    /// Any group: another command, as an entry of the consensus log. It has its own version, too.
+    #[serde(skip)]
+    Ordered(Order, Box<Command>),
 }
 
 /// A command that does not decode.
@@ -416,6 +432,7 @@ impl Command {
     pub fn encode(&self) -> Vec<u8> {
         let bytes = match self {
             Self::Audited(entry, command) => postcard::to_extend(&(entry, command), vec![AUDITED]),
+            Self::Ordered(order, command) => return order.wrap(&command.encode()),
             plain => postcard::to_extend(plain, vec![VERSION]),
         };
         bytes.expect("commands hold only what postcard encodes, and at most one entry")
@@ -430,6 +447,7 @@ impl Command {
         };
         match version {
             VERSION => whole(rest),
+            ordered::ORDERED => ordered::decode(rest),
             AUDITED => {
                 let taken = postcard::take_from_bytes(rest);
                 let (entry, command) = taken.map_err(|_| CommandError::Malformed)?;
@@ -455,7 +473,7 @@ impl Command {
             Self::CopyVersion(copy) => Some(copy.bucket),
             Self::RestoreVersion(restore) => Some(restore.version.place().0),
             Self::WriteBatch(writes) => writes.iter().find_map(Write::adds_to),
-            Self::Audited(_, command) => command.writes_to(),
+            Self::Audited(_, command) | Self::Ordered(_, command) => command.writes_to(),
             _ => None,
         }
     }
@@ -466,7 +484,7 @@ impl Command {
             Self::Extended(extended) => {
                 extended.extras.attributes.as_ref().is_some_and(|it| it.has_lock())
             }
-            Self::Audited(_, command) => command.implies_lock(),
+            Self::Audited(_, command) | Self::Ordered(_, command) => command.implies_lock(),
             _ => false,
         }
     }
@@ -487,7 +505,7 @@ impl Command {
                 writes.iter_mut().flat_map(Write::new_extents_mut).for_each(visit);
             }
             Self::Extended(extended) => extended.write.new_extents_mut().iter_mut().for_each(visit),
-            Self::Audited(_, command) => command.each_new_extent(visit),
+            Self::Audited(_, command) | Self::Ordered(_, command) => command.each_new_extent(visit),
             _ => {}
         }
     }
@@ -497,7 +515,7 @@ impl Command {
         match self {
             Self::WriteBatch(writes) => Write::positions(writes).saturating_sub(1),
             Self::Lifecycle(command) => command.placeholders(),
-            Self::Audited(_, command) => command.placeholders(),
+            Self::Audited(_, command) | Self::Ordered(_, command) => command.placeholders(),
             _ => 0,
         }
     }
@@ -512,6 +530,10 @@ impl Command {
             | Self::DeleteGoverned { .. }
             | Self::Collected { .. }
             | Self::MoveExtents(_)
+            | Self::Noop
+            | Self::FoundCluster(_)
+            | Self::ChangeTopology(_)
+            | Self::Orphans(_)
             | Self::AbortUpload { .. }
             | Self::ForgetCompletions { .. }
             | Self::DropPrefix { .. }
@@ -528,7 +550,7 @@ impl Command {
                 change => change.is_of_lock(),
             },
             Self::Lifecycle(command) => command.frees_space(),
-            Self::Audited(_, command) => command.frees_space(),
+            Self::Audited(_, command) | Self::Ordered(_, command) => command.frees_space(),
             Self::PutDocument { bytes, .. } => bytes.is_none(),
             // An empty batch only carries an entry of the audit.
             Self::WriteBatch(writes) => !writes.is_empty() && writes.iter().all(Write::frees_space),

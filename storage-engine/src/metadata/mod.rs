@@ -1,8 +1,10 @@
 //! Metadata: commands, the state machine that applies them, tables, queries.
 
 pub(crate) mod apply;
+pub(crate) mod cluster;
 pub(crate) mod command;
 pub(crate) mod condition;
+pub(crate) mod consensus;
 pub(crate) mod invariants;
 pub(crate) mod lifecycle;
 mod log;

@@ -19,6 +19,7 @@ mod lock;
 mod options;
 mod parts;
 mod tags;
+pub(crate) mod topology;
 mod upload;
 mod version;
 

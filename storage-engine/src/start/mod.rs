@@ -14,6 +14,7 @@
 mod accepted;
 mod assemble;
 mod clock;
+mod cluster;
 mod config;
 mod history;
 mod indexes;
@@ -43,7 +44,7 @@ use self::assemble::{Assembled, Folders};
 use self::member::LoadMember;
 use crate::background;
 use crate::bucket::BucketError;
-use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines};
+use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines, OrderedLog};
 use crate::damage::FailedReads;
 use crate::documents;
 use crate::drive::drives::{Absence, Drives};
@@ -64,10 +65,11 @@ use crate::limits::Limits;
 use crate::md5::Md5Pool;
 use crate::metadata::command::Command;
 use crate::metadata::state_machine::{StateMachines, Ticket};
-use crate::metadata::{MetadataError, query};
+use crate::metadata::{MetadataError, MetadataLog, query};
 use crate::model::all_groups;
 use crate::ports::World;
 use crate::read_gate::ReadGate;
+use crate::replica::ClusterLinks;
 use crate::store::lifecycle::LifecycleState;
 use crate::store::{Local, Shared, Store};
 use crate::tasks::{Tasks, apart, blocking};
@@ -77,7 +79,7 @@ pub use versions::CheckReport;
 
 pub(crate) use member::Member;
 pub(crate) use restored::format_for_restore;
-pub(crate) use retry::open;
+pub(crate) use retry::{open, open_with};
 pub(crate) use stop::close;
 pub(crate) use versions::{check_bytes, check_uploads};
 
@@ -142,22 +144,33 @@ impl Load {
 }
 
 /// One attempt to open a store.
-async fn open_once(config: EngineConfig, world: World) -> Result<(Store, StartReport), OpenError> {
+async fn open_once(
+    config: EngineConfig,
+    world: World,
+    links: Option<ClusterLinks>,
+) -> Result<(Store, StartReport), OpenError> {
     let (tasks, world) = Tasks::of(&world);
     let (load_world, asked) = (world.clone(), config.clone());
+    let has_peers = links.is_some();
+    let expects = if has_peers { Expects::Store } else { Expects::StoreOrNothing };
     let load = move || {
-        load_explained(Load {
-            expects: Expects::StoreOrNothing,
-            ..Load::of(load_world.clone(), asked)
-        })
+        let loaded = load_explained(Load { expects, ..Load::of(load_world, asked) })?;
+        cluster::check_membership(&loaded, has_peers).map(|()| loaded)
     };
     let mut loaded = blocking(&world, load).await??;
     if !loaded.losses.is_empty() {
         loaded = blocking(&world, move || accepted::settle(loaded)).await??;
     }
     let joining = loaded.joining.clone();
-    let (store, mut report) = apart(&world, serve(loaded, config, tasks)).await??;
-    match finish_buckets(&store, report.accepted_loss).await {
+    let (store, mut report) = apart(&world, serve(loaded, config, tasks, links)).await??;
+    let finished = match store.member() {
+        Some(member) => {
+            cluster::start_jobs(&store, member);
+            Ok(0)
+        }
+        None => finish_buckets(&store, report.accepted_loss).await,
+    };
+    match finished {
         Ok(unnamed) => report.unnamed_buckets = unnamed,
         Err(error) => {
             // Closing frees the drive for the next attempt. The start reports the first error, not
@@ -402,7 +415,9 @@ async fn serve(
     mut loaded: Loaded,
     config: EngineConfig,
     tasks: Tasks,
+    links: Option<ClusterLinks>,
 ) -> Result<(Store, StartReport), OpenError> {
+    let member = links.map(|it| cluster::prepare(&mut loaded, &config, it, &tasks)).transpose()?;
     let (term, set) = (loaded.end.term + 1, Arc::clone(loaded.segments.set()));
     let epoch = WriterEpoch(u32::try_from(term).map_err(|error| refused(&error))?);
     begin_term(&loaded, term, &config).await;
@@ -419,8 +434,12 @@ async fn serve(
     let groups: Vec<_> = all_groups().collect();
     let checkpoints = Checkpoints::new(Arc::clone(&world.runtime), limits.clone(), set, &groups);
     let machines = Arc::new(Mutex::new(Machines { states, checkpoints }));
-    let applier =
-        LogApplier { machines, drives: Arc::clone(&drives), extents: Arc::clone(&extents) };
+    let applier = LogApplier {
+        machines,
+        drives: Arc::clone(&drives),
+        extents: Arc::clone(&extents),
+        member: member.clone(),
+    };
     let node = identity.node;
     let open =
         OpenLog { world: world.clone(), limits: limits.clone(), segments, applier, node, end };
@@ -434,6 +453,7 @@ async fn serve(
         }
     };
     let (heal_after, keeps_key) = (config.protection.heal_after, config.given_key().is_none());
+    let ordered = member.map(|member| OrderedLog::new(member, &log, limits.planted));
     let store = Store::new(Shared {
         extents,
         next_bucket: AtomicU64::new(first_counter(&world)),
@@ -448,7 +468,8 @@ async fn serve(
         world,
         limits,
         indexes,
-        log: log.clone(),
+        log: ordered.clone().map_or(log.clone() as Arc<dyn MetadataLog>, |ordered| ordered),
+        ordered,
         checkpoints: Arc::clone(&log.checkpoints),
         local: Local { drives, log, heal_after, keeps_key, damaged_index: OnceLock::new() },
         dump_book,

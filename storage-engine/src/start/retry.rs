@@ -8,6 +8,7 @@ use crate::error::OpenError;
 use crate::index::reports_damage;
 use crate::model::all_groups;
 use crate::ports::World;
+use crate::replica::ClusterLinks;
 use crate::store::Store;
 
 /// Opens a store and begins to serve.
@@ -15,12 +16,21 @@ pub(crate) async fn open(
     config: EngineConfig,
     world: World,
 ) -> Result<(Store, StartReport), OpenError> {
+    open_with(config, world, None).await
+}
+
+/// The same, as a member of a cluster if there are `links`.
+pub(crate) async fn open_with(
+    config: EngineConfig,
+    world: World,
+    links: Option<ClusterLinks>,
+) -> Result<(Store, StartReport), OpenError> {
     // Each index may be damaged: that of each group, and the drive index.
     for _ in 0..=all_groups().count() {
-        match open_once(config.clone(), world.clone()).await {
+        match open_once(config.clone(), world.clone(), links.clone()).await {
             Err(error) if reports_damage(&error.to_string()) => {}
             opened => return opened,
         }
     }
-    open_once(config, world).await
+    open_once(config, world, links).await
 }

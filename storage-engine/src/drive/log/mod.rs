@@ -100,7 +100,7 @@ pub(crate) struct Repeated {
 #[derive(Debug)]
 pub(crate) struct Proposal<T> {
     pub(crate) group: GroupId,
-    /// Its log time is filled in by the writer.
+    /// Its log time is filled in by the writer, unless it is ordered.
     pub(crate) header: CommandHeader,
     pub(crate) body: Bytes,
     pub(crate) shards: Vec<SmallShard>,
@@ -149,6 +149,17 @@ pub(crate) type LoggedShards<'a> = (&'a Files, &'a [(ShardKey, Location)]);
 pub(crate) trait Applier: Send + 'static {
     /// Connects the answer with its proposal.
     type Ticket: Send + Sync + 'static;
+
+    /// Whether a cluster has ordered the proposals. Then they bring their log time, none may be
+    /// skipped, and a start takes no index.
+    fn is_ordered(&self) -> bool {
+        false
+    }
+
+    /// Whether an ordered batch that has failed is written again.
+    fn should_retry(&self, _error: &DriveError) -> bool {
+        false
+    }
 
     /// The log has begun a new term: it took this index in every group, and continues at `end`.
     /// Called once, before anything is applied. The shards are those that it has written again.

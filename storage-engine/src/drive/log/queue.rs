@@ -62,6 +62,11 @@ impl<T> LogHandle<T> {
     /// error is returned only if the proposal is not queued.
     pub(crate) async fn propose(&self, proposal: Proposal<T>) -> Result<(), DriveError> {
         self.admit(proposal.class)?;
+        self.enqueue(proposal).await
+    }
+
+    /// The same, whatever the state of the drives is.
+    pub(crate) async fn enqueue(&self, proposal: Proposal<T>) -> Result<(), DriveError> {
         let shards: usize = proposal.shards.iter().map(|shard| shard.bytes.len()).sum();
         let cost = (proposal.body.len() + shards + ITEM_COST).min(self.budget_bytes);
         let cost = u32::try_from(cost).unwrap_or(u32::MAX);

@@ -6,12 +6,15 @@
 //! system clock moves it ahead by an hour at most, because nothing else knows how much time has
 //! passed between two processes. So a wrong clock neither deletes anything at once nor keeps it for
 //! years.
+//!
+//! In a cluster the leader's log time counts, and an election has the effect of a start.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coffer_types::{Clock, Timestamp};
+
+use crate::sync::lock;
 
 /// How far the wall clock may move log time ahead of the monotonic clock.
 const SLACK: Duration = Duration::from_hours(1);
@@ -20,25 +23,37 @@ const SLACK: Duration = Duration::from_hours(1);
 #[derive(Debug)]
 pub(crate) struct LogClock {
     clock: Arc<dyn Clock>,
-    /// Log time when this began, and the monotonic clock then.
-    base: (Timestamp, Duration),
-    newest: AtomicU64,
+    state: Mutex<State>,
+}
+
+#[derive(Debug)]
+struct State {
+    /// Log time when this began.
+    start: Timestamp,
+    /// The monotonic clock then.
+    started_at: Duration,
+    newest: Timestamp,
 }
 
 impl LogClock {
     /// Continues from the newest time of a log. A new log begins with the wall clock.
     pub(crate) fn behind(newest: Option<Timestamp>, clock: Arc<dyn Clock>) -> Self {
         let start = newest.unwrap_or_else(|| clock.wall());
-        let base = (start, clock.monotonic());
-        Self { clock, base, newest: AtomicU64::new(start.as_millis()) }
+        let state = State { start, started_at: clock.monotonic(), newest: start };
+        Self { clock, state: Mutex::new(state) }
+    }
+
+    /// Continues from the time that a leader has given to a command, even if that is earlier.
+    pub(crate) fn follow(&self, start: Timestamp) {
+        *lock(&self.state) = State { start, started_at: self.clock.monotonic(), newest: start };
     }
 
     /// The time now.
     pub(crate) fn now(&self) -> Timestamp {
-        let (start, base) = self.base;
-        let least = start.plus(self.clock.monotonic().saturating_sub(base));
-        let now = self.clock.wall().clamp(least, least.plus(SLACK)).as_millis();
-        Timestamp::from_millis(self.newest.fetch_max(now, Ordering::Relaxed).max(now))
+        let mut state = lock(&self.state);
+        let least = state.start.plus(self.clock.monotonic().saturating_sub(state.started_at));
+        state.newest = state.newest.max(self.clock.wall().clamp(least, least.plus(SLACK)));
+        state.newest
     }
 }
 

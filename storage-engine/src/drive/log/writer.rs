@@ -27,6 +27,9 @@ use crate::format::segment::Stream;
 use crate::limits::Limits;
 use crate::ports::{DriveError, SmallShard, World, WriteClass};
 
+/// The delay before an ordered batch that has failed is written again.
+const RETRY_DELAY: Duration = Duration::from_millis(250);
+
 /// What is needed to open a log.
 pub(crate) struct OpenLog<A> {
     pub(crate) world: World,
@@ -59,6 +62,8 @@ pub(super) struct Writer<A: Applier> {
     to_begin: Option<Vec<Repeated>>,
     /// Whether no later batch states yet that the last one is durable.
     needs_mark: bool,
+    /// Why an ordered batch was given up. No later one may be written without it.
+    halted: Option<DriveError>,
 }
 
 type Queue<A> = mpsc::Receiver<Item<<A as Applier>::Ticket>>;
@@ -73,7 +78,18 @@ impl<A: Applier> Writer<A> {
         set.members().pools().for_each(|pool| pool.hold_uploads(true));
         let stream = LogStream::after(&end, segments, start.epoch, limits.planted);
         let to_begin = Some(end.doubtful.map(|batch| batch.records).unwrap_or_default());
-        Self { world, limits, set, stream, applier, node, start, to_begin, needs_mark: false }
+        Self {
+            world,
+            limits,
+            set,
+            stream,
+            applier,
+            node,
+            start,
+            to_begin,
+            needs_mark: false,
+            halted: None,
+        }
     }
 
     /// Whether not even uploads would be refused.
@@ -90,6 +106,7 @@ impl<A: Applier> Writer<A> {
         let epoch_start = EpochStart { epoch, node: self.node }.encode();
         let cost: usize = repeated.iter().map(|it| BatchBuilder::cost(it.payload.len())).sum();
         let size = (repeated.len() + groups, cost + groups * BatchBuilder::cost(epoch_start.len()));
+        let is_ordered = self.applier.is_ordered();
         let fill = |segment: &mut Copies, tails: &mut GroupTails| {
             let mut shards = Vec::new();
             for Repeated { head, payload, checksums } in repeated {
@@ -101,6 +118,9 @@ impl<A: Applier> Writer<A> {
                         SmallShard { extent: ExtentId::from_bytes(head.id), bytes, checksums };
                     shards.push((head.group, shard, record));
                 }
+            }
+            if is_ordered {
+                return shards;
             }
             for (group, tail) in tails {
                 *tail = (epoch.0.into(), tail.1 + 1);
@@ -139,7 +159,7 @@ impl<A: Applier> Writer<A> {
                 next = if cost < self.limits.log_batch_max { queue.try_recv().ok() } else { None };
             }
             if !items.is_empty()
-                && let Err(why) = self.commit(&mut items, cost).await
+                && let Err(why) = self.commit_in_order(&mut items, cost).await
             {
                 self.applier.refuse(items.into_iter().map(|(it, _)| it.ticket).collect(), why);
             }
@@ -183,6 +203,27 @@ impl<A: Applier> Writer<A> {
         }
     }
 
+    /// Commits a batch. An ordered one waits for space or for missing drives.
+    async fn commit_in_order(
+        &mut self,
+        items: &mut Vec<Queued<A::Ticket>>,
+        cost: usize,
+    ) -> Result<(), DriveError> {
+        loop {
+            if let Some(error) = &self.halted {
+                return Err(error.clone());
+            }
+            match self.commit(items, cost).await {
+                Err(error) if self.applier.should_retry(&error) => {
+                    tracing::debug!(%error, "committed entries wait for the local log");
+                    self.world.runtime.sleep(RETRY_DELAY).await;
+                }
+                Err(error) if self.applier.is_ordered() => self.halted = Some(error),
+                result => return result,
+            }
+        }
+    }
+
     /// Makes one batch durable, and applies it. After a refusal the items are left.
     async fn commit(
         &mut self,
@@ -193,10 +234,13 @@ impl<A: Applier> Writer<A> {
         let (term, time) = (self.start.epoch.0.into(), self.start.time.now());
         let records = items.iter().map(|(it, _)| it.placeholders + it.shards.len() + 1);
         let size = (records.sum(), cost);
+        let is_ordered = self.applier.is_ordered();
         let fill = |segment: &mut Copies, tails: &mut GroupTails| -> Vec<_> {
             let slots: Vec<_> = segment.pools().map(|pool| pool.slot()).collect();
             let place = |(proposal, _): &mut Queued<A::Ticket>| {
-                proposal.header.log_time = time;
+                if !is_ordered {
+                    proposal.header.log_time = time;
+                }
                 A::place(proposal, &slots);
                 let tail = tails.entry(proposal.group).or_default();
                 *tail = (term, tail.1 + proposal.placeholders as u64 + 1);

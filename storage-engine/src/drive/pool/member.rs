@@ -96,6 +96,11 @@ impl SegmentPool {
         lock(&self.membership.identity).clone()
     }
 
+    /// Adds an incompatible feature bit, which is written with the next roster.
+    pub(crate) fn require_feature(&self, bit: u64) {
+        lock(&self.membership.identity).incompatible |= bit;
+    }
+
     /// Writes a roster into `drive.id`, unless that has a newer one. Blocks.
     ///
     /// A drive gets a roster before it serves, also when it returns after an upgrade. So this is

@@ -91,7 +91,9 @@ fn change(command: &Command, outcome: &Outcome) -> Option<Change> {
         },
         (Command::RestoreVersion(it), _) => return change(&it.version.command(), outcome),
         (Command::Extended(it), _) => return change(&it.write.command(), outcome),
-        (Command::Audited(_, command), _) => return change(command, outcome),
+        (Command::Audited(_, command) | Command::Ordered(_, command), _) => {
+            return change(command, outcome);
+        }
         _ => return None,
     })
 }

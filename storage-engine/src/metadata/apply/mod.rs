@@ -9,6 +9,7 @@ mod attributes;
 mod audit;
 mod batch;
 mod bucket;
+mod cluster;
 mod copy;
 mod document;
 mod drop;
@@ -139,6 +140,14 @@ fn change(
         Command::SetBucket { bucket, setting } => bucket::set(tables, *bucket, setting),
         Command::SetAttribute(set) => attributes::set(tables, at, set),
         Command::Lifecycle(command) => lifecycle::apply(tables, at, command),
+        Command::Noop => Ok(Outcome::Done),
+        Command::FoundCluster(first) => Ok(cluster::set_topology(tables, (**first).clone())),
+        Command::ChangeTopology(change) => cluster::change_topology(tables, change),
+        Command::Orphans(extents) => cluster::orphans(tables, at, extents),
+        Command::Ordered(order, command) => {
+            cluster::record_entry(tables, at, *order, command)?;
+            change(tables, at, command)
+        }
         Command::Audited(entry, command) => {
             let outcome = change(tables, at, command)?;
             if outcome.took_effect() || tables.planted.is(PlantedBug::EntryWithoutChange) {

@@ -1,8 +1,11 @@
 //! Outcomes of commands. They are returned to the proposer, and never stored.
 
+use std::sync::Arc;
+
 use coffer_types::{BucketId, Timestamp, UploadId};
 
 use super::lifecycle::LifecycleOutcome;
+use crate::model::topology::{Topology, TopologyError};
 use crate::model::{Attributes, BucketStats, LockReason, TagRow, VersionName};
 
 /// What applying a command did. Refusals are outcomes too: they are decided in log order and are
@@ -119,6 +122,8 @@ pub enum Outcome {
     BucketLocked,
     /// The outcome of [`super::Command::Lifecycle`].
     Lifecycle(LifecycleOutcome),
+    /// The topology after a change, or why that was rejected.
+    Topology(Result<Arc<Topology>, TopologyError>),
 }
 
 impl Outcome {
@@ -135,6 +140,7 @@ impl Outcome {
             | Self::AttributesSet(_)
             | Self::FeedAt { .. } => true,
             Self::Lifecycle(outcome) => outcome.took_effect(),
+            Self::Topology(result) => result.is_ok(),
             Self::Deleted { changed, .. } => *changed,
             Self::NameTaken
             | Self::NoBucket

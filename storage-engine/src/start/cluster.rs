@@ -1,0 +1,127 @@
+//! What a start adds for a member of a cluster.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::RwLock;
+
+use super::{EngineConfig, Loaded, finish_buckets, refused};
+use crate::background::until_closing;
+use crate::commit::{DocumentChanges, MemberState};
+use crate::drive::layout;
+use crate::error::OpenError;
+use crate::format::identity::CLUSTER;
+use crate::metadata::cluster::{last_entry, topology};
+use crate::peers::{ClusterView, ViewSources};
+use crate::replica::{ClusterLinks, LEVEL, RaftPosition, Topology, epochs};
+use crate::store::Store;
+use crate::tasks::Tasks;
+
+/// The delay before the leader tries again to remove unfinished buckets.
+const RETRY_DELAY: Duration = Duration::from_secs(5);
+
+fn stored_topology(loaded: &Loaded) -> Result<Option<Topology>, OpenError> {
+    let Some((_, system)) = loaded.states.views().next() else { return Ok(None) };
+    topology(&system).map_err(|error| refused(&error))
+}
+
+/// Fails unless the store is what the caller opens it as. A member that served alone would diverge
+/// from its cluster.
+pub(super) fn check_membership(loaded: &Loaded, has_peers: bool) -> Result<(), OpenError> {
+    let is_marked = loaded.identity.incompatible & CLUSTER != 0;
+    match stored_topology(loaded)? {
+        None if has_peers => Err(OpenError::NotMember),
+        None if !is_marked => Ok(()),
+        Some(Topology { level, .. }) if level > LEVEL => Err(OpenError::Refused(format!(
+            "the cluster is at level {level}, and this version supports only level {LEVEL}; run the \
+             same version as the other nodes"
+        ))),
+        Some(_) if has_peers => Ok(()),
+        _ => Err(OpenError::Member),
+    }
+}
+
+/// Adapts a loaded store to its cluster, before its log is opened. Blocks.
+pub(super) fn prepare(
+    loaded: &mut Loaded,
+    config: &EngineConfig,
+    links: ClusterLinks,
+    tasks: &Tasks,
+) -> Result<Arc<MemberState>, OpenError> {
+    let topology = stored_topology(loaded)?.ok_or(OpenError::NotMember)?;
+    loaded.limits.fragment_max = topology.fragment_len as usize;
+    loaded.limits.check().map_err(|error| refused(&error))?;
+    set_feature_bit(loaded)?;
+    let mut applied = RaftPosition::default();
+    for (_, view) in loaded.states.views() {
+        let last = last_entry(&view).map_err(|error| refused(&error))?;
+        applied = applied.max(last.position);
+        loaded.end.time = loaded.end.time.max(Some(last.log_time));
+    }
+    let members = loaded.segments.set().members();
+    let lacks_quorum = members.is_left_alone() || members.may_write().is_err();
+    let is_degraded = config.protection.accept_degraded && lacks_quorum;
+    tracing::debug!(?applied, epoch = topology.epoch, "opening as a member");
+    let view = ClusterView::new(ViewSources {
+        node: loaded.identity.node,
+        network: links.network,
+        runtime: Arc::clone(&loaded.world.runtime),
+        barriers: Box::new(Arc::clone(&links.consensus)),
+        topology,
+        applied,
+        leadership: links.consensus.leadership(),
+        liveness: links.liveness,
+    });
+    Ok(Arc::new(MemberState {
+        view: Arc::new(view),
+        consensus: links.consensus,
+        may_have_lost_log: loaded.report.accepted_loss || is_degraded,
+        appended: applied.index.into(),
+        stamping_term: 0.into(),
+        bucket_creation: RwLock::new(()),
+        documents: DocumentChanges::default(),
+        tasks: tasks.clone(),
+    }))
+}
+
+/// Keeps versions that know no cluster from serving this store alone.
+fn set_feature_bit(loaded: &mut Loaded) -> Result<(), OpenError> {
+    let was_set = loaded.identity.incompatible & CLUSTER != 0;
+    loaded.identity.incompatible |= CLUSTER;
+    loaded.members.iter().for_each(|member| member.pool.require_feature(CLUSTER));
+    // Several drives get it with the roster of this start.
+    if was_set || loaded.segments.set().is_many() {
+        return Ok(());
+    }
+    let pool = &loaded.members[0].pool;
+    layout::keep(&*pool.world().file_system, pool.paths(), &loaded.identity)
+        .map_err(|error| refused(&error))
+}
+
+/// Starts the jobs for what a store without peers does during its start.
+pub(super) fn start_jobs(store: &Store, member: &Arc<MemberState>) {
+    let runtime = &store.world().runtime;
+    let maintain = epochs::maintain(store.clone(), Arc::clone(&member.view));
+    runtime.spawn("writer-epochs", until_closing(store, maintain));
+    let store = store.clone();
+    let member = Arc::clone(member);
+    let leader = async move { store.while_leading(|| lead(&store, &member)).await };
+    runtime.spawn("leader-cleanup", Box::pin(leader));
+}
+
+async fn lead(store: &Store, member: &MemberState) {
+    let buckets = async {
+        while let Err(error) = finish_earlier_buckets(store, member).await {
+            tracing::debug!(%error, "unfinished buckets are left for another attempt");
+            store.sleep(RETRY_DELAY).await;
+        }
+    };
+    futures::future::join(buckets, epochs::close_abandoned(store, &member.view)).await;
+}
+
+/// Only the leader creates buckets. So while this one creates none, those without a name are what
+/// earlier terms have left.
+async fn finish_earlier_buckets(store: &Store, member: &MemberState) -> Result<usize, OpenError> {
+    let _exclusive = member.bucket_creation.write().await;
+    finish_buckets(store, false).await
+}
