@@ -151,3 +151,22 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: '{alertname="CofferWritesRefused"}', value: 1}
+
+  - name: one node of three fails, and later another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="coffer"}', values: 1x20}
+      - {series: 'coffer_cluster_nodes{state="away"}', values: 1x10 2x10}
+      - {series: 'coffer_cluster_tolerated_failures', values: 0x20}
+      - {series: 'coffer_cluster_has_leader', values: 1x10 0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="CofferNodeAway"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CofferNodeAway"}', value: 1}
+          - {labels: '{alertname="CofferNoLeader"}', value: 1}
+          - {labels: '{alertname="CofferClusterAtRisk"}', value: 1}

@@ -115,3 +115,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Log lines are dropped because nothing reads them. Check the log collector."
+
+      - alert: CofferNoLeader
+        expr: coffer_cluster_has_leader == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "This node cannot reach a majority of the cluster. `coffer node list` names the nodes that are away."
+
+      - alert: CofferNodeAway
+        expr: coffer_cluster_nodes{state="away"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node is away. Start it again, or replace it and run `coffer node remove`."
+
+      - alert: CofferClusterAtRisk
+        expr: coffer_cluster_tolerated_failures == 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "The failure of one more node would cause an outage. See `coffer node list`."

@@ -1,6 +1,7 @@
 //! Metrics for Prometheus: requests by operation, connections, and the engine's own.
 
 mod buckets;
+mod cluster;
 mod declarative;
 mod registries;
 
@@ -187,6 +188,9 @@ impl Collector for EngineCollector {
             "Reports of corruption or other damage, found at startup or since",
             damaged,
         )?;
+        if let Some(node) = self.0.node() {
+            writer.cluster(&cluster::ClusterMetrics::of(&node))?;
+        }
         if let Some(jobs) = self.0.jobs() {
             writer.gauge("jobs_running", "Object jobs that are running", jobs.running)?;
             writer.counter("job_objects", "Objects that jobs processed successfully", jobs.done)?;

@@ -19,7 +19,7 @@ const INTRODUCTION: &str = "\
 
 The server exposes these Prometheus metrics at `/metrics` on the management port and at `/-/metrics`
 on the S3 port, without authentication. Counters restart at zero with the process. Storage metrics
-appear once the store is open.
+appear once the store is open, and `coffer_cluster_*` only on the nodes of a cluster.
 
 | label | values |
 |---|---|
@@ -31,6 +31,7 @@ appear once the store is open.
 | `kind` | What a lifecycle rule removed: `current`, `noncurrent`, `delete_marker` or `upload`. What a sweep deleted: `version` or `blob`. |
 | `result` | How a transaction, cache lookup or sweep ended: `committed`, `conflict`, `hit`, `miss`, `completed` or `failed`. |
 | `reason` | Why encryption failed: `key_unavailable`, `wrong_customer_key` or `authentication`. |
+| `state` | The state of a node: `joining`, `up`, `draining` or `away`. |
 | `le` | The upper bound of a histogram bucket, in seconds. |
 
 ## Metrics";
@@ -68,7 +69,8 @@ async fn full_scrape() -> String {
     vitals.backup = Box::new(|| BackupHealth { age_seconds: Some(1), ..BackupHealth::default() });
     let lifecycle = Arc::new(Lifecycle::begin());
     lifecycle.serving(vitals);
-    let metrics = Metrics::new(lifecycle).counting_dropped(Counter::default());
+    let metrics =
+        Metrics::new(lifecycle).counting_dropped(Counter::default()).with_example_cluster();
     metrics.count_registry_error("operation", "code");
     metrics.count_share_error("operation", "code");
     metrics.requests().count(FinishedRequest {
