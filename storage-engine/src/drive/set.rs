@@ -131,7 +131,7 @@ impl DriveSet {
         self.update(false, |members| drop(members.pools.remove(&slot)));
     }
 
-    pub(super) fn durable(&self) -> u64 {
+    pub(crate) fn durable(&self) -> u64 {
         self.durable.load(Ordering::SeqCst)
     }
 

@@ -109,6 +109,21 @@ pub fn write(
     Ok(DumpFile { path, position })
 }
 
+/// The path of an index's dump at a log index.
+pub(crate) fn path(folder: &Path, name: &str, index: u64) -> PathBuf {
+    folder.join(format!("{name}-{index:016x}{SUFFIX}"))
+}
+
+/// Reads a whole dump from the device, whatever its file name is, and returns its header.
+pub(crate) fn verify(
+    file_system: &Arc<dyn FileSystem>,
+    path: &Path,
+) -> Result<DumpHeader, DumpError> {
+    let file = file_system.open(path, OpenMode::Read).map_err(DumpError::Io)?;
+    file.drop_cache().map_err(DumpError::Io)?;
+    Ok(reader(&file)?.verify()?.0)
+}
+
 /// Lists an index's dumps: log index and path, newest first.
 fn list(
     file_system: &Arc<dyn FileSystem>,

@@ -10,6 +10,7 @@
 //! credentials*    reserved for the server
 //! endpoints       written by the server while it runs
 //! restore.unfinished   exists while a backup is restored to the folder
+//! cluster.*       markers of a cluster member, for its next start
 //! seg/<id>.seg    segments; the id as 8 hexadecimal digits
 //! idx/            index databases
 //! dump/           dumps of the indexes
@@ -31,6 +32,7 @@
 pub(super) mod folder;
 mod identity;
 mod index_file;
+pub(crate) mod joining;
 mod lost_key;
 pub(crate) mod member;
 pub(super) mod new_segment;
@@ -47,7 +49,7 @@ use self::folder::Folder;
 use self::identity::{Found, Search, only_drive};
 use super::refused::DriveRefused;
 use crate::format::FormatError;
-use crate::format::identity::{FormState, Identity, KNOWN_INCOMPATIBLE};
+use crate::format::identity::{CLUSTER, FormState, Identity, KNOWN_INCOMPATIBLE};
 use crate::format::log_end::KnownEnd;
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
@@ -348,7 +350,7 @@ fn list_if_there(fs: &dyn FileSystem, folder: &Path) -> Result<Vec<String>, Driv
 
 fn check_features(paths: &DrivePaths, identity: &Identity) -> Result<(), DriveRefused> {
     let path = paths.id();
-    let unknown = identity.incompatible & !KNOWN_INCOMPATIBLE;
+    let unknown = identity.incompatible & !(KNOWN_INCOMPATIBLE | CLUSTER);
     if unknown != 0 {
         return Err(DriveRefused::Features { path, bits: unknown });
     }
@@ -476,7 +478,7 @@ pub(crate) fn note_end(fs: &dyn FileSystem, paths: &DrivePaths, sequence: u64) -
     replace_file(fs, paths.root(), LOG_END, &KnownEnd { sequence }.encode())
 }
 
-fn read_small(fs: &dyn FileSystem, path: &Path) -> io::Result<Vec<u8>> {
+pub(crate) fn read_small(fs: &dyn FileSystem, path: &Path) -> io::Result<Vec<u8>> {
     let file: Arc<dyn File> = fs.open(path, OpenMode::Read)?;
     let len = usize::try_from(file.len()?.min(SMALL_FILE_MAX)).expect("bounded");
     let mut bytes = vec![0; len];

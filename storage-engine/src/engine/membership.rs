@@ -1,0 +1,64 @@
+//! What the cluster needs from an engine to add, resynchronize, remove and recover nodes.
+
+use std::collections::BTreeSet;
+
+use coffer_types::{StoreId, WriterEpoch};
+
+use super::{Engine, OpenError};
+use crate::start::install;
+pub use crate::start::install::{
+    Invitation, Readability, SnapshotError, SnapshotSink, SnapshotSource, StoredNode,
+    format_for_joining, inspect,
+};
+
+impl Engine {
+    /// The store's id, which all its nodes share.
+    pub fn store_id(&self) -> StoreId {
+        self.store.identity().store
+    }
+
+    /// Bytes of shards on this node. Touches no file.
+    pub fn stored_bytes(&self) -> u64 {
+        self.store.drives().serving().iter().map(|drive| drive.shards().live_bytes()).sum()
+    }
+
+    /// What an empty node needs to join this store.
+    pub fn invitation(&self) -> Invitation {
+        Invitation::to(&self.store)
+    }
+
+    /// All metadata as it is now, for another node.
+    pub fn export_snapshot(&self) -> Result<SnapshotSource, SnapshotError> {
+        SnapshotSource::take(&self.store)
+    }
+
+    /// Begins to receive a snapshot. It can be committed only if no command is applied meanwhile.
+    pub fn import_snapshot(&self) -> SnapshotSink {
+        SnapshotSink::for_member(&self.store)
+    }
+
+    /// Whether this member has accepted a loss since it got its raft id.
+    pub async fn has_lost_log(&self) -> Result<bool, OpenError> {
+        install::has_lost_log(&self.store).await
+    }
+
+    /// Records that this member's state cannot be trusted under its current cluster and raft id.
+    pub async fn mark_lost_log(&self) -> Result<(), OpenError> {
+        install::mark_lost_log(&self.store).await
+    }
+
+    /// Records that this node was removed, so that it does not start again.
+    pub async fn mark_removed(&self) -> Result<(), OpenError> {
+        install::mark_removed(&self.store).await
+    }
+
+    /// How much could be read with only the drives in these cluster slots.
+    pub async fn readability(&self, slots: BTreeSet<u16>) -> Result<Readability, OpenError> {
+        install::readability(&self.store, slots).await
+    }
+
+    /// Keeps this node's shards up to an epoch even if no metadata refers to them.
+    pub async fn keep_orphans(&self, epoch: WriterEpoch) -> Result<(), OpenError> {
+        install::keep_orphans(&self.store, epoch).await
+    }
+}
