@@ -1,0 +1,131 @@
+//! The leader's job of bringing the topology up to date: addresses, nodes that have joined or are
+//! drained, voters, and the level. It stores nothing else, so the next leader simply continues.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_storage_engine::replica::{NodeInfo, Phase, Role, Topology, TopologyChange};
+use coffer_types::NodeId;
+
+use super::changes::commit;
+use super::member::Member;
+use super::peers::PeerRecord;
+use super::readiness::is_drained;
+use super::voters::{self, Fitness, Nominee, Step};
+use crate::consensus::RaftState;
+
+const CHECK_EVERY: Duration = Duration::from_millis(250);
+/// How long a voter may be out of service before a learner takes its place.
+const REPLACE_AFTER: Duration = Duration::from_mins(1);
+/// How long a drained node keeps serving while it is not ready, so that balancers notice first.
+const REMOVE_AFTER: Duration = Duration::from_secs(5);
+
+pub(crate) async fn run(member: Arc<Member>) {
+    member.engine.while_leading(|| lead(&member)).await;
+}
+
+async fn lead(member: &Member) {
+    let mut drained_at = BTreeMap::new();
+    loop {
+        let topology = member.topology();
+        let drained = topology.nodes.keys().copied().filter(|node| is_drained(&topology, *node));
+        let since = |node| (node, drained_at.get(&node).copied().unwrap_or_else(|| member.now()));
+        drained_at = drained.map(since).collect();
+        let records = member.records(&topology);
+        let view =
+            View { member, topology, records, raft: member.raft.state(), drained_at: &drained_at };
+        if !take_step(&view).await {
+            member.sleep(CHECK_EVERY).await;
+        }
+    }
+}
+
+/// Returns whether the topology has changed.
+async fn take_step(view: &View<'_>) -> bool {
+    let member = view.member;
+    let of_nodes = view.topology.nodes.iter().find_map(|(node, info)| view.update(*node, info));
+    let Some(change) = of_nodes.or_else(|| view.change_role()).or_else(|| view.raise_level())
+    else {
+        return false;
+    };
+    if let TopologyChange::SetRole { node, .. } | TopologyChange::RemoveNode { node } = change
+        && node == member.id.node
+    {
+        // Its successor makes the change, so that the cluster is never without a leader.
+        member.raft.transfer_leadership().await;
+        return false;
+    }
+    match commit(member, change.clone()).await {
+        Ok(()) => tracing::info!(?change, "the topology has changed"),
+        Err(error) => tracing::debug!(?change, %error, "the topology was not changed"),
+    }
+    member.topology().epoch != view.topology.epoch
+}
+
+struct View<'a> {
+    member: &'a Member,
+    topology: Arc<Topology>,
+    records: BTreeMap<NodeId, PeerRecord>,
+    raft: Arc<RaftState>,
+    drained_at: &'a BTreeMap<NodeId, Duration>,
+}
+
+impl View<'_> {
+    fn fitness(&self, node: NodeId) -> Fitness {
+        let record = &self.records[&node];
+        let is_caught_up = self.raft.followers.get(&node).is_some_and(|one| one.is_caught_up);
+        // What is known about a node's former raft id says nothing about its new one.
+        let raft_id = self.topology.nodes[&node].raft_id;
+        let has_its_id = record.current().is_some_and(|report| report.raft_id == raft_id);
+        match record.out_since {
+            _ if node == self.member.id.node => Fitness::Leading,
+            Some(since) if self.member.now() >= since + REPLACE_AFTER => Fitness::Lost,
+            None if is_caught_up && has_its_id => Fitness::Working,
+            _ => Fitness::Unavailable,
+        }
+    }
+
+    fn update(&self, node: NodeId, info: &NodeInfo) -> Option<TopologyChange> {
+        let address = self.member.peer(node)?.address;
+        if address != info.address && self.records[&node].is_up() {
+            return Some(TopologyChange::SetAddress { node, address });
+        }
+        let has_drives = self.topology.slots_of(node).next().is_some();
+        let is_due =
+            self.drained_at.get(&node).is_some_and(|at| self.member.now() >= *at + REMOVE_AFTER);
+        let change = match info.phase {
+            Phase::Joining if has_drives && self.fitness(node) >= Fitness::Working => {
+                TopologyChange::SetPhase { node, phase: Phase::Active }
+            }
+            Phase::Draining if is_due && info.role == Role::Learner => {
+                TopologyChange::RemoveNode { node }
+            }
+            _ => return None,
+        };
+        // A change that is always rejected would keep all others from being made.
+        (*self.topology).clone().apply(&change).is_ok().then_some(change)
+    }
+
+    fn change_role(&self) -> Option<TopologyChange> {
+        let joined = self.topology.nodes.iter().filter(|(_, info)| info.phase != Phase::Joining);
+        let nominee = |(node, info): (&NodeId, &NodeInfo)| Nominee {
+            node: *node,
+            is_voter: info.role == Role::Voter,
+            is_draining: info.phase == Phase::Draining,
+            fitness: self.fitness(*node),
+        };
+        let (node, role) = match voters::next_step(&joined.map(nominee).collect::<Vec<_>>())? {
+            Step::Promote(node) => (node, Role::Voter),
+            Step::Demote(node) => (node, Role::Learner),
+        };
+        Some(TopologyChange::SetRole { node, raft_id: self.topology.nodes[&node].raft_id, role })
+    }
+
+    /// A node that is away may return with any version, so all must be up.
+    fn raise_level(&self) -> Option<TopologyChange> {
+        let levels = self.records.values().map(|record| Some(record.current()?.max_level));
+        let lowest = levels.min().flatten()?;
+        (lowest > self.topology.level).then_some(TopologyChange::RaiseLevel(lowest))
+    }
+}

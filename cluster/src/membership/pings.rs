@@ -1,0 +1,176 @@
+//! Every node pings every other, for ever, and tells its engine who is up.
+
+use std::collections::btree_map::Entry;
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_storage_engine::ports::network::{Channel, NetworkError, Peer, Service};
+use coffer_storage_engine::replica::{Liveness, NODES_MAX, PeerState};
+use coffer_types::NodeId;
+
+use super::client::{advice, no_response};
+use super::member::Member;
+use super::peers::{PeerRecord, Verdict};
+use super::protocol::{Ping, Pong, Request, Standing};
+use crate::error::{Exit, StartError};
+use crate::tasks::{lock, timeout};
+
+pub(super) const PING_EVERY: Duration = Duration::from_millis(500);
+/// A node is away after this much silence.
+pub(crate) const AWAY_AFTER: Duration = Duration::from_secs(3);
+
+/// Keeps one task for each other node of the topology.
+pub(crate) async fn run(member: Arc<Member>) {
+    let mut changes = member.replica.watch_topology();
+    loop {
+        let topology = Arc::clone(&changes.borrow_and_update());
+        {
+            let mut peers = lock(&member.peers);
+            peers.retain(|node, _| topology.nodes.contains_key(node));
+            for node in topology.nodes.keys().filter(|node| **node != member.id.node) {
+                if let Entry::Vacant(entry) = peers.entry(*node) {
+                    entry.insert(PeerRecord::unheard(member.now()));
+                    member.tasks.spawn("ping", keep_pinging(Arc::clone(&member), *node));
+                }
+            }
+        }
+        publish(&member);
+        changes.changed().await;
+    }
+}
+
+fn publish(member: &Member) {
+    // Under the lock, so that an older state never replaces a newer one.
+    let peers = lock(&member.peers);
+    let mut liveness: Liveness = peers.iter().map(|(node, peer)| (*node, peer.state())).collect();
+    let own = PeerState { away_since: None, is_log_full: member.replica.is_log_full() };
+    liveness.insert(member.id.node, own);
+    member.liveness.set(liveness);
+}
+
+async fn keep_pinging(member: Arc<Member>, node: NodeId) {
+    let mut pinger = Pinger { member: &member, node, heard_at: None };
+    while let Some(peer) = member.peer(node) {
+        if let Err(error) = pinger.session(&peer).await {
+            pinger.note_failure(&peer, error);
+            member.sleep(pinger.timeout().min(PING_EVERY)).await;
+        }
+    }
+}
+
+struct Pinger<'a> {
+    member: &'a Member,
+    node: NodeId,
+    /// `None` while the node is away.
+    heard_at: Option<Duration>,
+}
+
+impl Pinger<'_> {
+    /// The time until the node is away. If this process was paused, the node still gets a chance.
+    fn timeout(&self) -> Duration {
+        let silence = self.heard_at.map(|at| self.member.now().saturating_sub(at));
+        AWAY_AFTER.saturating_sub(silence.unwrap_or_default()).max(PING_EVERY)
+    }
+
+    /// Pings on one channel until that fails, or the node moves or is removed.
+    async fn session(&mut self, peer: &Peer) -> Result<(), NetworkError> {
+        let member = self.member;
+        let runtime = &*member.client.world.runtime;
+        let open = member.client.network.open(peer, Service::Membership);
+        let mut channel =
+            timeout(runtime, self.timeout(), open).await.ok_or_else(no_response)??;
+        while member.peer(self.node).as_ref() == Some(peer) {
+            let asked_at = member.now();
+            let response = timeout(runtime, self.timeout(), exchange(member, &mut channel)).await;
+            self.note_response(peer, response.ok_or_else(no_response)??, asked_at);
+            // Reading meanwhile notices at once when the node stops.
+            if let Some(frame) = timeout(runtime, PING_EVERY, channel.receive_frame()).await {
+                return Err(frame.err().unwrap_or(NetworkError::Malformed));
+            }
+        }
+        Ok(())
+    }
+
+    fn note_response(&mut self, peer: &Peer, pong: Pong, asked_at: Duration) {
+        let member = self.member;
+        member.engine.note_drive_report(self.node, &pong.drives);
+        if self.heard_at.replace(member.now()).is_none() {
+            tracing::info!(node = %self.node, address = peer.address, "a node is up");
+        }
+        if let Some(record) = lock(&member.peers).get_mut(&self.node) {
+            // A slow response says little about the clock.
+            if member.now() < asked_at + PING_EVERY {
+                let own = member.client.world.clock.wall().as_millis();
+                let offset = pong.report.clock.as_millis().wrapping_sub(own);
+                record.clock_offset_ms = Some(offset.cast_signed());
+            }
+            record.reaches_us = pong.reaches_caller;
+            record.heard(pong.report, asked_at);
+        }
+        publish(member);
+        match pong.standing {
+            Standing::Removed => lock(&member.findings).is_removed = true,
+            Standing::Member { raft_id } if raft_id > member.raft_id => {
+                lock(&member.findings).superseded_in.get_or_insert(member.id.cluster);
+            }
+            Standing::Duplicate { address } => {
+                member.request_exit(Exit::Failed(StartError::Duplicate(address).to_string()));
+            }
+            Standing::Member { .. } | Standing::Unknown => {}
+        }
+    }
+
+    fn note_failure(&mut self, peer: &Peer, error: NetworkError) {
+        let now = self.member.now();
+        // A connection may break while both nodes are fine. Every other error comes from the peer.
+        let is_silence = matches!(error, NetworkError::Unreachable(_));
+        if is_silence && self.heard_at.is_some_and(|at| now < at + AWAY_AFTER) {
+            return;
+        }
+        if let Some(record) = lock(&self.member.peers).get_mut(&self.node) {
+            if self.heard_at.take().is_some() {
+                let reason = advice(&error);
+                tracing::info!(node = %self.node, address = peer.address, reason, "a node is away");
+            }
+            record.lost(error, now);
+        }
+        publish(self.member);
+    }
+}
+
+async fn exchange(member: &Member, channel: &mut Channel) -> Result<Pong, NetworkError> {
+    let address = member.config.advertise.clone();
+    channel.send(&Request::Ping(Ping { node: member.id.node, address, run: member.run })).await?;
+    channel.receive().await
+}
+
+pub(super) fn respond(member: &Member, ping: &Ping) -> Pong {
+    let mut standing = member.standing_of(ping.node);
+    if standing == Standing::Unknown {
+        note_newcomer(member, ping);
+    } else if let Some(known) = member.peer(ping.node).filter(|at| at.address != ping.address) {
+        let judge = |peer: &mut PeerRecord| peer.judge(ping, member.now());
+        let verdict = lock(&member.peers).get_mut(&ping.node).map(judge);
+        match verdict {
+            Some(Verdict::Moved) => member.raft.set_address(ping.node, ping.address.clone()),
+            Some(Verdict::Duplicate) => standing = Standing::Duplicate { address: known.address },
+            Some(Verdict::Undecided) | None => {}
+        }
+    }
+    // An earlier run of the caller may still count as up.
+    let is_this_run = |peer: &PeerRecord| peer.current().is_some_and(|last| last.run == ping.run);
+    let reaches_caller = lock(&member.peers).get(&ping.node).is_some_and(is_this_run);
+    Pong { standing, reaches_caller, drives: member.engine.drive_report(), report: member.report() }
+}
+
+/// After a long absence, the leader may be a node that this one has never heard of.
+fn note_newcomer(member: &Member, ping: &Ping) {
+    let newcomers = &mut lock(&member.findings).newcomers;
+    if newcomers.get(&ping.node) != Some(&ping.address) {
+        if newcomers.len() >= NODES_MAX {
+            newcomers.pop_first();
+        }
+        newcomers.insert(ping.node, ping.address.clone());
+        member.raft.set_address(ping.node, ping.address.clone());
+    }
+}

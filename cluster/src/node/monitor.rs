@@ -1,0 +1,132 @@
+//! Watches for what ends a run of a node: its removal, a level that it lacks, or its need for a snapshot.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use coffer_storage_engine::engine::membership::SnapshotSink;
+use coffer_types::ClusterId;
+
+use crate::consensus::Need;
+use crate::error::{Exit, StartError};
+use crate::membership::catch_up::CatchUp;
+use crate::membership::client::members;
+use crate::membership::member::Member;
+use crate::membership::protocol::{Condition, Standing};
+use crate::tasks::lock;
+
+const CHECK_EVERY: Duration = Duration::from_millis(250);
+const SEARCH_EVERY: Duration = Duration::from_secs(3);
+
+pub(super) async fn run(member: Arc<Member>) {
+    let exit = match until_snapshot(&member).await {
+        Ok(sink) => {
+            member.raft.stop().await;
+            if let Err(error) = sink.commit().await {
+                tracing::info!(%error, "the snapshot is discarded");
+            }
+            Exit::Reopen
+        }
+        Err(error @ StartError::Removed) => {
+            if let Err(error) = member.engine.mark_removed().await {
+                tracing::warn!(%error, "the removal of this node could not be recorded");
+            }
+            // A node that learns of it when it returns has failed to start.
+            let has_served = member.has_been_ready.load(Ordering::Relaxed);
+            if has_served { Exit::Removed } else { Exit::Failed(error.to_string()) }
+        }
+        Err(error) => Exit::Failed(error.to_string()),
+    };
+    member.request_exit(exit);
+}
+
+fn check_membership(member: &Member) -> Result<(), StartError> {
+    if member.is_removed() {
+        return Err(StartError::Removed);
+    }
+    StartError::check_level(member.topology().level, member.config.max_level)
+}
+
+async fn until_snapshot(member: &Member) -> Result<SnapshotSink, StartError> {
+    loop {
+        check_membership(member)?;
+        if member.condition() == Condition::AwaitingSnapshot
+            && let Some(sink) = fetch_snapshot(member).await?
+        {
+            return Ok(sink);
+        }
+        member.sleep(CHECK_EVERY).await;
+    }
+}
+
+/// The cluster that must give this node a new raft id, if it needs one.
+fn needs_admission(member: &Member) -> Option<ClusterId> {
+    let has_lost_log = matches!(member.raft.state().need, Some(Need::NewRaftId { .. }));
+    lock(&member.findings).superseded_in.or(has_lost_log.then_some(member.id.cluster))
+}
+
+/// Returns `None` if the need passes: another leader may have a longer log.
+async fn fetch_snapshot(member: &Member) -> Result<Option<SnapshotSink>, StartError> {
+    if let Some(Need::NewRaftId { reason }) = &member.raft.state().need {
+        tracing::warn!(
+            reason,
+            "this node may have lost log; it only serves its shards until the others have given it \
+             a new raft id and a snapshot"
+        );
+    } else {
+        tracing::info!("this node cannot catch up from the log, and fetches a snapshot");
+    }
+    let store = member.engine.store_id();
+    let mut catch_up = CatchUp::new(&member.client, &member.config, member.id.node, store);
+    catch_up.cluster = Some(member.id.cluster);
+    catch_up.raft_id = Some(member.raft_id);
+    catch_up.applied = member.replica.applied().index;
+    while member.condition() == Condition::AwaitingSnapshot {
+        check_membership(member)?;
+        if let Some(cluster) = needs_admission(member)
+            && (catch_up.raft_id == Some(member.raft_id) || catch_up.cluster != Some(cluster))
+        {
+            catch_up.cluster = Some(cluster);
+            catch_up.raft_id = None;
+        }
+        if let Some(source) = catch_up.find_source(member.known_addresses()).await?
+            && let Some(sink) = catch_up.fetch(source, member.engine.import_snapshot()).await
+        {
+            return Ok(Some(sink));
+        }
+    }
+    Ok(None)
+}
+
+/// While there is no leader, looks for news that pings cannot bring: `recover` has replaced the
+/// cluster, or this node was removed and so were all that it knows.
+pub(super) async fn find_successor(member: Arc<Member>) {
+    loop {
+        member.sleep(SEARCH_EVERY).await;
+        if member.raft.state().caught_up_at.is_some_and(|at| member.now() < at + SEARCH_EVERY) {
+            continue;
+        }
+        let survey = member.client.survey(member.known_addresses(), Some(member.id.node)).await;
+        for (address, other) in members(&survey) {
+            // Positions leap at a recovery, which tells the new cluster from the old one.
+            if other.store != member.engine.store_id()
+                || other.applied <= member.replica.applied().index
+            {
+                continue;
+            }
+            let is_same_cluster = other.id.cluster == member.id.cluster;
+            match other.standing {
+                Standing::Member { raft_id } if raft_id > member.raft_id => {
+                    lock(&member.findings).superseded_in = Some(other.id.cluster);
+                }
+                Standing::Removed if is_same_cluster => lock(&member.findings).is_removed = true,
+                // Not recorded on the drives: the operator may yet prefer the old cluster.
+                Standing::Removed => member.request_exit(Exit::Failed(format!(
+                    "the cluster was recovered on {address} without this node: empty its \
+                     directories to let it join as a new node"
+                ))),
+                _ => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! Makes one survivor the only voter of a new cluster, after most voters were lost for good.
+//!
+//! 1. The node is marked as having lost log. If a later step is interrupted, it can be recovered
+//!    again or take a snapshot from the old cluster, but never vote there with what follows.
+//! 2. It applies all entries of its raft log, since any may have been acknowledged.
+//! 3. The positions of all groups leap, by a snapshot of itself, so that no version id is used twice.
+//! 4. One entry, far ahead in the raft log, replaces the topology. That is the commit point.
+
+use std::sync::Arc;
+
+use coffer_storage_engine::EngineConfig;
+use coffer_storage_engine::engine::membership::{Readability, inspect};
+use coffer_storage_engine::ports::World;
+use coffer_storage_engine::ports::network::{
+    Channel, MemberId, Network, NetworkError, Peer, Service,
+};
+use coffer_storage_engine::replica::{CommittedEntry, RaftPosition, TopologyChange};
+use coffer_types::{ClusterId, NodeId, WriterEpoch};
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
+
+use super::start::Opened;
+use crate::consensus::apply_all_entries;
+use crate::error::{ChangeError, StartError};
+use crate::membership::changes::resolve;
+use crate::membership::client::Client;
+
+/// More commands and terms than the lost nodes can have been ahead.
+const LEAP: u64 = 1 << 36;
+
+/// What [`recover`] is to do.
+#[derive(Clone, Debug, Default)]
+pub struct RecoverOptions {
+    /// Ids or addresses of other survivors. They rejoin with their shards when they are started.
+    pub keep: Vec<String>,
+    /// Without this, it only reports.
+    pub confirmed: bool,
+}
+
+/// What a recovery gives up.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Recovery {
+    /// The new cluster, if the recovery was confirmed.
+    pub cluster: Option<ClusterId>,
+    /// The addresses of the nodes that are removed.
+    pub dropped: Vec<String>,
+    /// All extents.
+    pub extents: u64,
+    /// Those with too few shards on the survivors.
+    pub unreadable_extents: u64,
+    /// The object bytes in those.
+    pub unreadable_bytes: u64,
+}
+
+/// Recovers the stopped node in the configured directories. It contacts no other node.
+pub async fn recover(
+    storage: EngineConfig,
+    world: World,
+    options: RecoverOptions,
+) -> Result<Recovery, StartError> {
+    if inspect(&storage, &world).await?.is_some_and(|stored| stored.is_removed) {
+        return Err(StartError::Removed);
+    }
+    let client = Client { world, network: Arc::new(Offline) };
+    let opened = Opened::open(&storage, &client).await?;
+    let prepared = prepare(&opened, &options).await;
+    let closed = opened.close().await;
+    let Prepared { keep, recovery, term } = prepared?;
+    closed?;
+    let Some(term) = term else { return Ok(recovery) };
+
+    let cluster = ClusterId::random(&*client.world.rand);
+    let opened = Opened::open(&storage, &client).await?;
+    let committed = commit(&opened, cluster, keep, term).await;
+    committed.and(opened.close().await)?;
+    Ok(Recovery { cluster: Some(cluster), ..recovery })
+}
+
+struct Prepared {
+    keep: Vec<NodeId>,
+    recovery: Recovery,
+    /// The highest raft term that the node has seen; `None` if nothing was changed.
+    term: Option<u64>,
+}
+
+async fn prepare(opened: &Opened, options: &RecoverOptions) -> Result<Prepared, StartError> {
+    let Opened { engine, replica, .. } = opened;
+    let (topology, own) = (replica.topology(), replica.node());
+    if !topology.nodes.contains_key(&own) {
+        return Err(StartError::Removed);
+    }
+    let keep = options.keep.iter().map(|name| resolve(&topology, name, |_| true));
+    let mut keep = keep.collect::<Result<Vec<_>, _>>()?;
+    let mut term = None;
+    if options.confirmed {
+        engine.mark_lost_log().await?;
+        term = Some(apply_all_entries(engine).await.map_err(|error| StartError::storage(&error))?);
+    }
+    let topology = replica.topology();
+    keep.retain(|node| *node != own && topology.nodes.contains_key(node));
+    let slots = keep.iter().chain([&own]).flat_map(|node| topology.slots_of(*node)).collect();
+    let Readability { extents, unreadable_extents, unreadable_bytes } =
+        engine.readability(slots).await?;
+    if options.confirmed {
+        let (mut source, sink) = (engine.export_snapshot()?, engine.import_snapshot());
+        source.skip_positions(LEAP);
+        while let Some(part) = source.next_part().await? {
+            sink.write(part).await?;
+        }
+        sink.finish().await?;
+        sink.commit().await?;
+    }
+    let dropped = topology.nodes.iter().filter(|(node, _)| **node != own && !keep.contains(node));
+    let dropped = dropped.map(|(_, info)| info.address.clone()).collect();
+    let recovery =
+        Recovery { cluster: None, dropped, extents, unreadable_extents, unreadable_bytes };
+    Ok(Prepared { keep, recovery, term })
+}
+
+async fn commit(
+    opened: &Opened,
+    cluster: ClusterId,
+    keep: Vec<NodeId>,
+    term: u64,
+) -> Result<(), StartError> {
+    let Opened { engine, replica, .. } = opened;
+    let change = TopologyChange::Recover { cluster, survivor: replica.node(), keep };
+    let mut recovered = (*replica.topology()).clone();
+    recovered.apply(&change).map_err(ChangeError::from)?;
+    engine.keep_orphans(WriterEpoch(recovered.next_epoch.0 - 1)).await?;
+    let applied = replica.applied();
+    let position =
+        RaftPosition { index: applied.index + LEAP, term: applied.term.max(term) + LEAP };
+    let entry = CommittedEntry { position, data: replica.entry_for(change) };
+    let append = async { replica.append(vec![entry]).await?.await };
+    append.await.map(drop).map_err(|error| StartError::storage(&error))
+}
+
+/// The network of a command that must not contact anybody.
+#[derive(Debug)]
+struct Offline;
+
+impl Network for Offline {
+    fn identify(&self, _: MemberId) {}
+
+    fn open(&self, _: &Peer, _: Service) -> BoxFuture<'static, Result<Channel, NetworkError>> {
+        Box::pin(async { Err(NetworkError::Unreachable("this node is offline".to_owned())) })
+    }
+
+    fn listen(&self, _: Service) -> BoxStream<'static, Channel> {
+        Box::pin(futures::stream::pending())
+    }
+}

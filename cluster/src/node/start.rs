@@ -1,0 +1,215 @@
+//! From whatever the directories hold to a running member.
+//!
+//! | the directories hold | next step | its commit point |
+//! |---|---|---|
+//! | nothing | found, or format for joining | the first topology; `drive.id` |
+//! | a store without peers | found | the first topology |
+//! | the feature bit, but no topology | be admitted, and fetch a snapshot | the snapshot's marker |
+//! | a topology | open | |
+//!
+//! Each step begins by looking at the directories, so a start continues where a crash ended the last.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
+
+use coffer_storage_engine::engine::OpenError;
+use coffer_storage_engine::engine::membership::{
+    SnapshotSink, StoredNode, format_for_joining, inspect,
+};
+use coffer_storage_engine::ports::network::{MemberId, Service};
+use coffer_storage_engine::replica::{ClusterLinks, Liveness, Replica, watch};
+use coffer_storage_engine::{Engine, EngineConfig, Planted, Sizes, StartReport};
+use coffer_types::ClusterId;
+
+use super::{Node, monitor, warnings};
+use crate::config::NodeConfig;
+use crate::consensus::{Raft, StartOptions};
+use crate::error::StartError;
+use crate::membership::catch_up::CatchUp;
+use crate::membership::client::{Client, members};
+use crate::membership::discovery::{Discovered, discover};
+use crate::membership::member::Member;
+use crate::membership::{leader, pings, service};
+use crate::snapshot::SnapshotServer;
+use crate::tasks::TaskGroup;
+
+pub(super) async fn start(
+    config: NodeConfig,
+    storage: EngineConfig,
+    client: Client,
+) -> Result<Node, StartError> {
+    let mut founding_report = None;
+    loop {
+        let stored = inspect(&storage, &client.world).await?;
+        if let Some(stored) = stored {
+            if stored.is_removed {
+                return Err(StartError::Removed);
+            }
+            match Opened::open(&storage, &client).await {
+                Ok(mut opened) => {
+                    opened.report = founding_report.unwrap_or(opened.report);
+                    return opened.run(config, client).await;
+                }
+                Err(OpenError::NotMember) => {}
+                Err(error @ OpenError::Lost(_)) if stored.is_clustered => {
+                    return Err(StartError::LostLog(error));
+                }
+                Err(error) => return Err(error.into()),
+            }
+            if stored.is_clustered {
+                join(&config, &storage, &client, stored).await?;
+                continue;
+            }
+        }
+        match discover(&client, &config, stored.is_some()).await? {
+            Discovered::Found => founding_report = Some(found(&config, &storage, &client).await?),
+            Discovered::Join(invitation) => {
+                format_for_joining(&storage, &client.world, invitation).await?;
+            }
+        }
+    }
+}
+
+async fn found(
+    config: &NodeConfig,
+    storage: &EngineConfig,
+    client: &Client,
+) -> Result<StartReport, StartError> {
+    let (engine, report) = Box::pin(Engine::open(storage.clone(), client.world.clone())).await?;
+    let cluster = ClusterId::random(&*client.world.rand);
+    let commit = async {
+        if let Some(day) = config.lifecycle_day {
+            engine.set_lifecycle_day(day).await.map_err(|error| StartError::storage(&error))?;
+        }
+        let founded = engine.found_cluster(cluster, config.advertise.clone()).await;
+        founded.map_err(|error| StartError::storage(&error))
+    };
+    commit.await.and(engine.close().await.map_err(|error| StartError::storage(&error)))?;
+    tracing::info!(%cluster, "founded a cluster");
+    Ok(report)
+}
+
+async fn join(
+    config: &NodeConfig,
+    storage: &EngineConfig,
+    client: &Client,
+    stored: StoredNode,
+) -> Result<(), StartError> {
+    tracing::info!(node = %stored.node, "joining the cluster");
+    let mut catch_up = CatchUp::new(client, config, stored.node, stored.store);
+    loop {
+        let addresses = config.other_peers().collect();
+        let Some(source) = catch_up.find_source(addresses).await? else { continue };
+        let sink = SnapshotSink::for_joining(storage, &client.world).await?;
+        if let Some(sink) = catch_up.fetch(source, sink).await {
+            return Ok(sink.commit().await?);
+        }
+    }
+}
+
+/// A member's engine, before it takes part in anything.
+pub(super) struct Opened {
+    pub(super) engine: Engine,
+    pub(super) replica: Replica,
+    raft: Raft,
+    report: StartReport,
+    liveness: watch::Sender<Liveness>,
+}
+
+impl Opened {
+    pub(super) async fn open(storage: &EngineConfig, client: &Client) -> Result<Self, OpenError> {
+        let planted = match &storage.sizes {
+            Sizes::Given(limits) => limits.planted,
+            Sizes::ByDrive { .. } => Planted::default(),
+        };
+        let Client { world, network } = client.clone();
+        let raft = Raft::new(&world, Arc::clone(&network), planted);
+        let liveness = watch::Sender::new(Liveness::new());
+        let links = ClusterLinks {
+            consensus: Arc::new(raft.clone()),
+            network,
+            liveness: liveness.subscribe(),
+        };
+        let (engine, report) = Box::pin(Engine::open_member(storage.clone(), world, links)).await?;
+        let replica = engine.replica().expect("it was opened as a member");
+        Ok(Self { engine, replica, raft, report, liveness })
+    }
+
+    pub(super) async fn close(self) -> Result<(), StartError> {
+        self.raft.stop().await;
+        self.engine.close().await.map_err(|error| StartError::storage(&error))
+    }
+
+    async fn run(self, config: NodeConfig, client: Client) -> Result<Node, StartError> {
+        let topology = self.replica.topology();
+        let id = MemberId { cluster: topology.cluster, node: self.replica.node() };
+        let raft_id = match self.start_consensus(&config, &client, id).await {
+            Ok(raft_id) => raft_id,
+            Err(error) => {
+                // The first error is the one to report.
+                let _ = self.close().await;
+                return Err(error);
+            }
+        };
+        let Self { engine, replica, raft, report, liveness } = self;
+        let has_buckets = || engine.status().is_ok_and(|status| status.buckets > 0);
+        let member = Arc::new(Member {
+            id,
+            raft_id,
+            run: client.world.rand.next_u64(),
+            started_at: client.world.clock.monotonic(),
+            was_in_use: topology.is_formed || !topology.removed.is_empty() || has_buckets(),
+            tasks: TaskGroup::new(Arc::clone(&client.world.runtime)),
+            exit: watch::Sender::new(None),
+            has_been_ready: AtomicBool::new(false),
+            peers: Mutex::default(),
+            settings_digest: Mutex::new(config.settings_digest),
+            findings: Mutex::default(),
+            config,
+            client,
+            engine,
+            replica,
+            raft,
+            liveness,
+        });
+        spawn_tasks(&member);
+        tracing::info!(cluster = %id.cluster, node = %id.node, "started as a member of a cluster");
+        Ok(Node { member, report: Arc::new(report) })
+    }
+
+    /// Checks that this node may take part, and returns its raft id.
+    async fn start_consensus(
+        &self,
+        config: &NodeConfig,
+        client: &Client,
+        id: MemberId,
+    ) -> Result<u64, StartError> {
+        let topology = self.replica.topology();
+        let own = topology.nodes.get(&id.node).ok_or(StartError::Removed)?;
+        StartError::check_level(topology.level, config.max_level)?;
+        if own.address != config.advertise {
+            // It has either moved or been copied, and a copy must not vote even once.
+            let survey = client.survey([own.address.clone()].into(), None).await;
+            if members(&survey).any(|(_, other)| other.id == id) {
+                return Err(StartError::Duplicate(own.address.clone()));
+            }
+        }
+        let may_have_lost_log = self.engine.has_lost_log().await?;
+        client.network.identify(id);
+        let started = self.raft.start(&self.engine, StartOptions { may_have_lost_log }).await;
+        started.map(|()| own.raft_id).map_err(|error| StartError::storage(&error))
+    }
+}
+
+fn spawn_tasks(member: &Arc<Member>) {
+    let Member { tasks, client: Client { world, network }, engine, raft, .. } = &**member;
+    let snapshots = SnapshotServer::new(world.clone(), engine.clone(), raft.clone());
+    tasks.spawn("snapshots", snapshots.run(network.listen(Service::Snapshot)));
+    tasks
+        .spawn("membership", service::run(Arc::clone(member), network.listen(Service::Membership)));
+    tasks.spawn("pings", pings::run(Arc::clone(member)));
+    tasks.spawn("topology", leader::run(Arc::clone(member)));
+    tasks.spawn("node-monitor", monitor::run(Arc::clone(member)));
+    tasks.spawn("successor-search", monitor::find_successor(Arc::clone(member)));
+    tasks.spawn("cluster-warnings", warnings::log(Arc::clone(member)));
+}

@@ -1,0 +1,127 @@
+//! What an operator should correct although the cluster may be serving, for status and for the log.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_storage_engine::replica::Phase;
+use coffer_types::NodeId;
+
+use super::NodeState;
+use crate::membership::client::advice;
+use crate::membership::member::Member;
+use crate::membership::peers::PeerRecord;
+use crate::membership::pings::AWAY_AFTER;
+use crate::membership::protocol::Condition;
+use crate::tasks::lock;
+
+/// No guarantee depends on clocks, but dates, signatures and expiry do.
+const CLOCK_OFFSET_MAX_MS: u64 = 30_000;
+/// A problem is logged once, when two checks in a row have found it.
+const LOG_EVERY: Duration = Duration::from_secs(5);
+
+/// Whether all nodes have the same settings digest.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Agreement {
+    /// They do, as far as each was last heard.
+    All,
+    /// Some node has not said since this one started.
+    Unknown,
+    /// The nodes at these addresses have another.
+    Differs(Vec<String>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Problem {
+    Node(NodeId),
+    Clock(NodeId),
+    Settings,
+    NoSpace,
+}
+
+pub(super) fn agreement(member: &Member) -> Agreement {
+    let Some(own) = *lock(&member.settings_digest) else { return Agreement::Unknown };
+    let (topology, peers) = (member.topology(), lock(&member.peers));
+    let (mut differing, mut agreement) = (Vec::new(), Agreement::All);
+    for (node, info) in topology.nodes.iter().filter(|(node, _)| **node != member.id.node) {
+        match peers.get(node).and_then(|peer| peer.report.as_ref()?.settings_digest) {
+            Some(digest) if digest != own => differing.push(info.address.clone()),
+            None if info.phase != Phase::Joining => agreement = Agreement::Unknown,
+            _ => {}
+        }
+    }
+    if differing.is_empty() { agreement } else { Agreement::Differs(differing) }
+}
+
+pub(super) fn current(member: &Member) -> BTreeMap<Problem, String> {
+    let mut found = BTreeMap::new();
+    let topology = member.topology();
+    for (node, record) in member.records(&topology) {
+        let info = &topology.nodes[&node];
+        let address = &info.address;
+        if NodeState::of(info, &record) != NodeState::Joining
+            && let Some(problem) = node_problem(member, &record)
+        {
+            found.insert(Problem::Node(node), format!("the node {address} {problem}"));
+        }
+        let offset = record.clock_offset_ms.filter(|_| record.is_up()).unwrap_or(0);
+        if offset.unsigned_abs() > CLOCK_OFFSET_MAX_MS {
+            let seconds = (offset.unsigned_abs() + 500) / 1000;
+            let direction = if offset > 0 { "ahead of" } else { "behind" };
+            let text = format!(
+                "the clock of {address} is {seconds} s {direction} that of {}: synchronize the \
+                 clocks, for example with NTP",
+                member.config.advertise
+            );
+            found.insert(Problem::Clock(node), text);
+        }
+    }
+    if let Agreement::Differs(addresses) = agreement(member) {
+        let text = format!(
+            "the root key or the configured accounts differ between {} and {}: the stored ones stay \
+             in effect until all nodes have the same settings",
+            member.config.advertise,
+            addresses.join(", ")
+        );
+        found.insert(Problem::Settings, text);
+    }
+    if member.engine.shard_safety().lacks_space {
+        let text =
+            "shards must move, but no node has space for them: add drives, or delete objects";
+        found.insert(Problem::NoSpace, text.to_owned());
+    }
+    found
+}
+
+fn node_problem(member: &Member, record: &PeerRecord) -> Option<String> {
+    let Some(report) = record.current() else {
+        return record.error.as_ref().map(|error| format!("is away: {}", advice(error)));
+    };
+    if report.is_log_full {
+        Some("is full, so writes are rejected: add a drive to it, or delete objects".to_owned())
+    } else if report.condition == Condition::Failed {
+        Some("cannot write its log: check its drives with `coffer status` there".to_owned())
+    } else if !record.reaches_us && report.is_ready && member.now() > member.started_at + AWAY_AFTER
+    {
+        let own = &member.config.advertise;
+        Some(format!("cannot reach {own}: check cluster.advertise, and that UDP is not blocked"))
+    } else {
+        None
+    }
+}
+
+pub(super) async fn log(member: Arc<Member>) {
+    let (mut seen, mut logged) = (BTreeSet::new(), BTreeSet::new());
+    loop {
+        member.sleep(LOG_EVERY).await;
+        let found = current(&member);
+        logged.retain(|problem| found.contains_key(problem));
+        for (problem, text) in &found {
+            // The server logs settings that differ, since it is the one to ignore them.
+            if *problem != Problem::Settings && seen.contains(problem) && logged.insert(*problem) {
+                tracing::warn!("{text}");
+            }
+        }
+        seen = found.into_keys().collect();
+    }
+}
