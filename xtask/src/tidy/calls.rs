@@ -14,7 +14,7 @@ use super::source::{Repository, Source};
 /// The only files and folders that may call the outside.
 const SHELLS: &[&str] = &[
     "storage-engine/src/drive/os_file.rs",
-    "cluster/src/transport/",
+    "cluster/src/quic/",
     "connectors/",
     "console-build/",
     "runtime/",

@@ -1,0 +1,236 @@
+//! One copy of the consensus log: a redb database on one drive. All calls block.
+//!
+//! A commit takes one flush and does not save redb's allocator state, and the database is never
+//! closed cleanly. So every opening verifies the checksums of all pages.
+
+use std::io::{self, IoSlice};
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use redb::{Builder, Database, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition};
+
+use super::ConsensusLogError;
+use super::format::{self, HEADER_KEY, Header};
+use crate::drive::pool::SegmentPool;
+use crate::ports::{File, OpenMode, is_full};
+
+const NAME: &str = "consensus.redb";
+const TABLE: TableDefinition<u64, &[u8]> = TableDefinition::new("log");
+const CACHE_BYTES: usize = 4 << 20;
+
+pub(super) fn path(pool: &SegmentPool) -> PathBuf {
+    pool.paths().root().join(NAME)
+}
+
+/// The name of a copy until it is complete.
+fn temporary_path(pool: &SegmentPool) -> PathBuf {
+    path(pool).with_extension("redb.tmp")
+}
+
+/// Removes the copy on a drive, if there is one.
+pub(super) fn remove(pool: &SegmentPool) -> Result<(), ConsensusLogError> {
+    remove_temporary(pool)?;
+    remove_path(pool, &path(pool))
+}
+
+/// Removes an incomplete copy, if there is one.
+pub(super) fn remove_temporary(pool: &SegmentPool) -> Result<(), ConsensusLogError> {
+    remove_path(pool, &temporary_path(pool))
+}
+
+fn remove_path(pool: &SegmentPool, path: &std::path::Path) -> Result<(), ConsensusLogError> {
+    let fs = &pool.world().file_system;
+    let removed = fs.exists(path).and_then(|is| if is { fs.remove_file(path) } else { Ok(()) });
+    removed.map_err(|error| drive_error(pool, &error))
+}
+
+/// Fails the drive, unless it is only full or busy.
+fn drive_error(pool: &SegmentPool, error: &io::Error) -> ConsensusLogError {
+    pool.judge("the consensus log", error);
+    ConsensusLogError::Unavailable(format!("{}: {error}", path(pool).display()))
+}
+
+#[derive(Debug)]
+pub(super) struct LogFile {
+    database: Database,
+    backend: Backend,
+}
+
+impl LogFile {
+    /// Opens the copy on a drive; `None` if there is none.
+    pub(super) fn open(pool: &SegmentPool) -> Result<Option<Self>, ConsensusLogError> {
+        let fs = &pool.world().file_system;
+        let failed = |error| drive_error(pool, &error);
+        if !fs.exists(&path(pool)).map_err(failed)? {
+            return Ok(None);
+        }
+        let file = fs.open(&path(pool), OpenMode::ReadWrite).map_err(failed)?;
+        // A process that died may have left the name or the contents only in the page cache. What a
+        // full drive cannot flush was never acknowledged.
+        fs.sync_dir(pool.paths().root()).map_err(failed)?;
+        match file.sync_data() {
+            Err(error) if !is_full(&error) => return Err(failed(error)),
+            _ => file.drop_cache().map_err(failed)?,
+        }
+        Self::on(pool, file).map(Some)
+    }
+
+    /// Begins a new copy. It replaces the old one only with [`Self::publish`].
+    pub(super) fn create(pool: &SegmentPool) -> Result<Self, ConsensusLogError> {
+        remove_temporary(pool)?;
+        let file = pool.world().file_system.open(&temporary_path(pool), OpenMode::CreateNew);
+        Self::on(pool, file.map_err(|error| drive_error(pool, &error))?)
+    }
+
+    pub(super) fn publish(pool: &SegmentPool) -> Result<(), ConsensusLogError> {
+        let fs = &pool.world().file_system;
+        fs.rename(&temporary_path(pool), &path(pool))
+            .and_then(|()| fs.sync_dir(pool.paths().root()))
+            .map_err(|error| drive_error(pool, &error))
+    }
+
+    fn on(pool: &SegmentPool, file: Arc<dyn File>) -> Result<Self, ConsensusLogError> {
+        let backend = Backend { file, state: Arc::default() };
+        let database = backend.guard(pool, || {
+            Ok(Builder::new().set_cache_size(CACHE_BYTES).create_with_backend(backend.clone())?)
+        })?;
+        Ok(Self { database, backend })
+    }
+
+    pub(super) fn header(&self, pool: &SegmentPool) -> Result<Header, ConsensusLogError> {
+        Header::decode(&self.read(pool, HEADER_KEY..HEADER_KEY + 1, 0)?.concat())
+    }
+
+    /// The first rows of a range: at least one, and no more once they have `max_bytes`.
+    pub(super) fn read(
+        &self,
+        pool: &SegmentPool,
+        keys: Range<u64>,
+        max_bytes: usize,
+    ) -> Result<Vec<Vec<u8>>, ConsensusLogError> {
+        self.backend.guard(pool, || {
+            let table = self.database.begin_read()?.open_table(TABLE)?;
+            let mut values = Vec::new();
+            let mut bytes = 0;
+            for key in keys {
+                let row = ReadableTable::get(&table, key)?;
+                let value = row.as_ref().and_then(|row| format::verified(key, row.value()));
+                let value = value.ok_or_else(|| redb::Error::Corrupted(format!("row {key}")))?;
+                values.push(value.to_vec());
+                bytes += value.len();
+                if bytes >= max_bytes {
+                    break;
+                }
+            }
+            Ok(values)
+        })
+    }
+
+    /// Durably stores a header and the last entries of its range, and removes the entries of
+    /// `previous` that are outside that range. Repeating a commit changes nothing.
+    pub(super) fn commit(
+        &self,
+        pool: &SegmentPool,
+        previous: Range<u64>,
+        header: &Header,
+        entries: &[Vec<u8>],
+    ) -> Result<(), ConsensusLogError> {
+        let Range { start, end } = header.entries;
+        let _asked = pool.ask();
+        self.backend.guard(pool, || {
+            let transaction = self.database.begin_write()?;
+            let mut table = transaction.open_table(TABLE)?;
+            let trimmed = previous.start..start.min(previous.end);
+            for key in trimmed.chain(end.max(previous.start)..previous.end) {
+                table.remove(key)?;
+            }
+            for (key, entry) in (end - entries.len() as u64..).zip(entries) {
+                table.insert(key, &*format::with_checksum(key, entry))?;
+            }
+            table.insert(HEADER_KEY, &*format::with_checksum(HEADER_KEY, &header.encode()))?;
+            drop(table);
+            Ok(transaction.commit()?)
+        })
+    }
+}
+
+impl Drop for LogFile {
+    fn drop(&mut self) {
+        // redb would write and flush here, on whichever thread drops it.
+        self.backend.state.is_fenced.store(true, Ordering::Release);
+    }
+}
+
+/// redb's storage. After the first error nothing reaches the file any more.
+#[derive(Clone, Debug)]
+struct Backend {
+    file: Arc<dyn File>,
+    state: Arc<BackendState>,
+}
+
+#[derive(Debug, Default)]
+struct BackendState {
+    is_fenced: AtomicBool,
+    /// The first failed write or flush. redb does not distinguish that from damage.
+    write_error: OnceLock<io::Error>,
+}
+
+impl Backend {
+    /// Runs calls to redb and classifies their failure. redb panics on some damaged pages.
+    fn guard<T>(
+        &self,
+        pool: &SegmentPool,
+        work: impl FnOnce() -> Result<T, redb::Error>,
+    ) -> Result<T, ConsensusLogError> {
+        let result = catch_unwind(AssertUnwindSafe(work));
+        if let Some(error) = self.state.write_error.get() {
+            return Err(drive_error(pool, error));
+        }
+        let reason = match result {
+            Ok(Ok(value)) => return Ok(value),
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => "a page is malformed".to_owned(),
+        };
+        self.state.is_fenced.store(true, Ordering::Release);
+        Err(ConsensusLogError::Damaged(format!("{}: {reason}", path(pool).display())))
+    }
+
+    fn file(&self) -> io::Result<&dyn File> {
+        if self.state.is_fenced.load(Ordering::Acquire) {
+            return Err(io::Error::other("the file is closed"));
+        }
+        Ok(&*self.file)
+    }
+
+    fn change(&self, call: impl FnOnce(&dyn File) -> io::Result<()>) -> io::Result<()> {
+        call(self.file()?).map_err(|error| {
+            self.state.is_fenced.store(true, Ordering::Release);
+            self.state.write_error.get_or_init(|| error).kind().into()
+        })
+    }
+}
+
+impl StorageBackend for Backend {
+    fn len(&self) -> io::Result<u64> {
+        self.file()?.len()
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        self.file()?.read_exact_at(out, offset)
+    }
+
+    fn set_len(&self, len: u64) -> io::Result<()> {
+        self.change(|file| file.set_len(len))
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        self.change(|file| file.sync_data())
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        self.change(|file| file.write_all_at(&mut [IoSlice::new(data)], offset))
+    }
+}

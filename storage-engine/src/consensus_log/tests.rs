@@ -1,0 +1,168 @@
+//! The consensus log through power cuts, damage, full drives and lost drives.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::format::{self, Header, Revision};
+use super::*;
+use crate::drive::testing::{Fate, TestWorld, engine_config, small_limits};
+use crate::{Engine, EngineConfig};
+
+struct Fixture {
+    world: TestWorld,
+    config: EngineConfig,
+    engine: Engine,
+    log: ConsensusLog,
+}
+
+impl Fixture {
+    fn new(drives: usize) -> Self {
+        let drives = (0..drives).map(|number| format!("/drive-{number}").into()).collect();
+        Self::open(TestWorld::new(), EngineConfig { drives, ..engine_config(small_limits()) })
+    }
+
+    fn open(world: TestWorld, config: EngineConfig) -> Self {
+        let opening = Engine::open(config.clone(), world.ports.clone());
+        let (engine, _) = world.runtime.run(opening).unwrap();
+        let log = world.runtime.run(engine.consensus_log()).unwrap();
+        Self { world, config, engine, log }
+    }
+
+    /// Cuts the power, and changes the drives before the next start.
+    fn restart(self, change: impl FnOnce(&TestWorld)) -> Self {
+        let world = self.world.after_power_cut(|_| Fate::Old);
+        change(&world);
+        Self::open(world, self.config)
+    }
+
+    fn write(
+        &mut self,
+        keep_from: u64,
+        append_at: u64,
+        words: &str,
+    ) -> Result<(), ConsensusLogError> {
+        let entries = words.split_whitespace().map(Vec::from).collect();
+        let write = LogWrite { state: b"vote".to_vec(), keep_from, append_at, entries };
+        self.world.runtime.run(self.log.write(&write))
+    }
+
+    fn words(&mut self) -> String {
+        let first = self.log.indexes().start;
+        let entries = self.world.runtime.run(self.log.read(first, usize::MAX)).unwrap();
+        String::from_utf8(entries.join(&b' ')).unwrap()
+    }
+
+    fn files(&self) -> Vec<PathBuf> {
+        let names = self.world.disk.names().into_iter();
+        names.filter(|path| path.ends_with("consensus.redb")).collect()
+    }
+}
+
+fn corrupt(world: &TestWorld, file: &Path, word: &[u8]) {
+    world.disk.change(file, |bytes| {
+        for at in 0..bytes.len() {
+            if bytes[at] == word[0] && bytes[at..].starts_with(word) {
+                bytes[at] ^= 1;
+            }
+        }
+    });
+}
+
+#[test]
+fn golden_header() {
+    let revision = Revision { start: 2, sequence: 3 };
+    let header = Header { revision, entries: 4..5, state: b"vote".to_vec() };
+    let golden =
+        b"\x01\x02\0\0\0\0\0\0\0\x03\0\0\0\0\0\0\0\x04\0\0\0\0\0\0\0\x05\0\0\0\0\0\0\0vote";
+    assert_eq!(header.encode(), golden);
+    assert_eq!(Header::decode(golden), Ok(header));
+    assert!(Header::decode(&golden[..32]).is_err());
+    assert_eq!(Header::decode(&[2]), Err(ConsensusLogError::UnknownVersion(2)));
+}
+
+#[test]
+fn a_checksum_binds_a_row_to_its_key() {
+    assert_eq!(format::with_checksum(0, b""), 0x2d06_8005_38d3_94c2_u64.to_le_bytes());
+    let row = format::with_checksum(7, b"entry");
+    assert_eq!(format::verified(7, &row), Some(&b"entry"[..]));
+    assert_eq!(format::verified(8, &row), None);
+}
+
+#[test]
+fn appends_truncations_and_trims_survive_a_power_cut() {
+    let mut fixture = Fixture::new(1);
+    fixture.write(5, 5, "a b c d").unwrap();
+    fixture.write(6, 7, "x").unwrap();
+    let mut fixture = fixture.restart(|_| ());
+    assert_eq!(fixture.words(), "b x");
+    assert_eq!(fixture.log.state(), b"vote");
+    fixture.write(100, 100, "").unwrap();
+    assert_eq!(fixture.restart(|_| ()).log.indexes(), 100..100);
+}
+
+#[test]
+fn a_write_that_found_the_drive_full_can_be_repeated() {
+    let mut fixture = Fixture::new(1);
+    fixture.write(1, 1, "a").unwrap();
+    for calls in 0..3 {
+        fixture.world.disk.lack_space_after(calls);
+        let index = 2 + u64::from(calls);
+        assert!(matches!(fixture.write(1, index, "b"), Err(ConsensusLogError::Unavailable(_))));
+        fixture.world.disk.cancel_lack_of_space();
+        fixture.write(1, index, "b").unwrap();
+    }
+    assert_eq!(fixture.restart(|_| ()).words(), "a b b b");
+}
+
+#[test]
+fn a_failed_flush_is_never_retried_and_trusted() {
+    let mut fixture = Fixture::new(1);
+    fixture.write(1, 1, "a").unwrap();
+    fixture.world.disk.fail_flush_after(0);
+    for _ in 0..2 {
+        assert!(matches!(fixture.write(1, 2, "b"), Err(ConsensusLogError::Unavailable(_))));
+    }
+}
+
+#[test]
+fn damage_is_repaired_from_another_copy_or_else_reported() {
+    for drives in [1, 2] {
+        let mut fixture = Fixture::new(drives);
+        fixture.write(1, 1, "first").unwrap();
+        fixture.write(1, 2, "latest").unwrap();
+        fixture.world.runtime.run(fixture.log.seal()).unwrap();
+        for file in fixture.files() {
+            fixture = fixture.restart(|world| corrupt(world, &file, b"latest"));
+            assert_eq!(fixture.log.damage().is_some(), drives == 1);
+            if drives > 1 {
+                assert_eq!(fixture.words(), "first latest");
+                fixture.write(1, 3, "").unwrap();
+            }
+        }
+    }
+}
+
+#[test]
+fn a_start_without_any_one_drive_finds_the_last_write() {
+    for lost in 0..3 {
+        let mut fixture = Fixture::new(3);
+        fixture.write(1, 1, "a").unwrap();
+        let drive = fixture.config.drives[lost].clone();
+        let away = Path::new("/away");
+        let mut fixture = fixture.restart(|world| world.disk.move_folder(&drive, Some(away)));
+        fixture.write(1, 2, "b").unwrap();
+        let mut fixture = fixture.restart(|world| world.disk.move_folder(away, Some(&drive)));
+        assert_eq!(fixture.words(), "a b");
+    }
+}
+
+#[test]
+fn a_new_drive_gets_a_copy_without_a_write() {
+    let mut fixture = Fixture::new(1);
+    fixture.write(1, 1, "a").unwrap();
+    let runtime = &fixture.world.runtime;
+    runtime.run(fixture.engine.add_drive(Path::new("/added"))).unwrap();
+    runtime.run(fixture.log.rebalance()).unwrap();
+    runtime.run_for(Duration::from_secs(1));
+    assert_eq!(fixture.files().len(), 2);
+}
