@@ -114,10 +114,11 @@ impl Audit {
     }
 
     /// Removes what is too old or too much, and writes what was counted. Call it once a minute, and
-    /// before the store closes. What cannot be written stays counted.
+    /// before the store closes. What cannot be written stays counted. In a cluster, the leader
+    /// removes, and each node writes its own counts.
     pub async fn upkeep(&self) -> Result<(), DocumentError> {
         let _alone = self.writing.lock().await;
-        self.engine.trim_audit(self.keep).await?;
+        self.access.if_leader(self.engine.trim_audit(self.keep)).await.transpose()?;
         for (_, entry) in self.access.tally.pending() {
             self.engine.commit(Vec::new(), &entry).await?;
             self.access.tally.written(&entry);

@@ -5,19 +5,23 @@
 //! a closed account stay in the store, but nobody gets in with them until the configuration names
 //! the account again.
 
+mod load;
+mod replicated;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use arc_swap::{ArcSwap, Guard};
 use coffer_storage_engine::bucket::BucketRef;
-use coffer_storage_engine::documents::Document;
 use coffer_types::{
     AccountId, BucketId, GroupName, PolicyName, SessionId, Timestamp, UserId, UserName,
 };
 use tokio::sync::Mutex;
 
-use crate::account::{AccessKey, Account, KeyOrigin};
+pub(crate) use self::load::each;
+use self::replicated::Replicated;
+use crate::account::{AccessKey, Account};
 use crate::connections::RepositoryConnections;
 use crate::cors::Cors;
 use crate::deployment::Deployment;
@@ -27,10 +31,6 @@ use crate::identity::{
     EmailStatus, Group, NamedPolicy, Registration, Session, UnusedLink, User, Who,
 };
 use crate::lookup::Lookup;
-use crate::record::{
-    self, ACCESS_KEY, ACCOUNT, BUCKET_RULES, CONNECTIONS, DELETED_DEFAULT, GROUP, LINK, OWNERSHIP,
-    POLICY, PUBLIC_ACCESS, REPOSITORY, RecordError, SESSION, USER,
-};
 use crate::repository::{Repositories, Repository};
 use crate::resource::Resource;
 use crate::rules::{AllRules, BucketRules};
@@ -52,6 +52,8 @@ pub struct Access {
     lookup: Option<Box<dyn Lookup>>,
     /// Held while a bucket gets object lock or a repository, because it must not have both.
     pub(crate) lock_or_repository: Mutex<()>,
+    /// `None` in a store without peers.
+    replicated: Option<Replicated>,
 }
 
 /// A snapshot. Each map has its own `Arc`, so that a change copies only the one that it changes.
@@ -79,9 +81,12 @@ pub(crate) struct Directory {
 impl Access {
     /// Reads everything, and logs the warnings of stored policies.
     pub fn load(store: &impl DocumentStore) -> Result<Self, AccessError> {
-        let directory = Directory::read(store)?;
-        directory.log_policy_warnings();
-        Ok(Self::new(directory, store.lookup()))
+        let access = match store.cluster_member() {
+            Some(engine) => Self::load_replicated(engine)?,
+            None => Self::new(Directory::read(store)?, store.lookup()),
+        };
+        access.glance().log_policy_warnings();
+        Ok(access)
     }
 
     pub(crate) fn new(directory: Directory, lookup: Option<Box<dyn Lookup>>) -> Self {
@@ -93,6 +98,7 @@ impl Access {
             tally,
             lookup,
             lock_or_repository,
+            replicated: None,
         }
     }
 
@@ -109,6 +115,9 @@ impl Access {
 
     /// Reads everything again. Only a start does so: later, each change replaces what it changed.
     pub(crate) fn reload(&self, store: &impl DocumentStore) -> Result<(), AccessError> {
+        if self.is_replicated() {
+            return self.refresh();
+        }
         let deployment = Arc::clone(&self.glance().deployment);
         self.replace(Directory { deployment, ..Directory::read(store)? });
         Ok(())
@@ -168,8 +177,18 @@ impl Access {
         self.directory.load_full()
     }
 
-    /// Replaces everything in memory. No change must run meanwhile.
+    /// Replaces everything in memory. No change must run meanwhile. In a cluster, the committed
+    /// documents are read instead: another leader may have changed them since.
     pub(crate) fn replace(&self, directory: Directory) {
+        if !self.is_replicated() {
+            self.publish(directory);
+        } else if let Err(error) = self.refresh() {
+            // Every request refreshes too, and fails for as long as this does.
+            tracing::debug!(%error, "cannot reload users and policies after a change");
+        }
+    }
+
+    fn publish(&self, directory: Directory) {
         self.directory.store(Arc::new(directory));
         self.revision.fetch_add(1, Ordering::Release);
     }
@@ -195,19 +214,24 @@ impl Access {
     /// Keys that a start made, and those that an older release wrote, have no times yet: they count
     /// as created now.
     pub(crate) fn date_keys(&self, now: Timestamp) {
-        self.change(|directory| {
-            for key in Arc::make_mut(&mut directory.keys).values_mut() {
-                if key.created == Timestamp::default() {
-                    let key = Arc::make_mut(key);
-                    (key.created, key.changed) = (now, now);
-                    key.used.mark_unsaved();
-                }
-            }
-        });
+        match &self.replicated {
+            Some(replicated) => replicated.date_keys(self, now),
+            None => self.change(|directory| directory.date_keys(now)),
+        }
     }
 }
 
 impl Directory {
+    fn date_keys(&mut self, now: Timestamp) {
+        for key in Arc::make_mut(&mut self.keys).values_mut() {
+            if key.created == Timestamp::default() {
+                let key = Arc::make_mut(key);
+                (key.created, key.changed) = (now, now);
+                key.used.mark_unsaved();
+            }
+        }
+    }
+
     /// Logs one line for each stored policy that has warnings.
     fn log_policy_warnings(&self) {
         for policy in self.policies.values() {
@@ -221,72 +245,6 @@ impl Directory {
         for policy in self.rules.values().filter_map(|rules| rules.policy.as_ref()) {
             policy_warnings::log(&format!("bucket/{}", policy.bucket), policy.warnings());
         }
-    }
-
-    fn read(store: &impl DocumentStore) -> Result<Self, AccessError> {
-        let accounts: BTreeMap<_, _> = each(store, ACCOUNT, |document| {
-            let account = record::decode_account(&document.bytes)?;
-            Ok((account.id, Arc::new(account)))
-        })?;
-        let stored: Vec<_> =
-            each(store, ACCESS_KEY, |document| record::decode_access_key(&document.bytes))?;
-        let mut keys: HashMap<Box<str>, _> = HashMap::new();
-        for key in stored {
-            let id = key.id();
-            let account = owner(&accounts, ACCESS_KEY, id.as_str(), key.account())?;
-            let key = key.of(account).map_err(|source| AccessError::Record {
-                kind: ACCESS_KEY,
-                name: id.to_string(),
-                source,
-            })?;
-            keys.insert(id.as_str().into(), Arc::new(key));
-        }
-        let stored: Vec<_> = each(store, USER, |document| {
-            Ok((UserId::parse(&document.name)?, record::decode_user(&document.bytes)?))
-        })?;
-        let mut users = BTreeMap::new();
-        for (id, user) in stored {
-            let account = owner(&accounts, USER, id.as_str(), user.account())?;
-            users.insert(id.clone(), Arc::new(user.of(id, account)));
-        }
-        let sessions = each(store, SESSION, |document| {
-            let session = record::decode_session(&document.name, &document.bytes)?;
-            Ok((session.id.clone(), Arc::new(session)))
-        })?;
-        let links = each(store, LINK, |document| {
-            Ok((SessionId::parse(&document.name)?, record::decode_link(&document.bytes)?))
-        })?;
-        let groups = each(store, GROUP, |document| {
-            let group = record::decode_group(&document.bytes)?;
-            Ok(((group.account, group.name.clone()), Arc::new(group)))
-        })?;
-        let policies = each(store, POLICY, |document| {
-            let policy = record::decode_policy(&document.bytes)?;
-            Ok(((policy.account, policy.name.clone()), Arc::new(policy)))
-        })?;
-        let rules = read_rules(store)?;
-        let repositories = each(store, REPOSITORY, |document| {
-            record::decode_repository(&document.bytes).map(Arc::new)
-        })?;
-        let open = open_accounts(&keys);
-        keys.retain(|_, key| open.contains(&key.account.id));
-        let mut directory = Self {
-            accounts: Arc::new(accounts),
-            keys: Arc::new(keys),
-            users: Arc::new(users),
-            groups: Arc::new(groups),
-            policies: Arc::new(policies),
-            grants: Arc::default(),
-            sessions: Arc::new(sessions),
-            links: Arc::new(links),
-            rules: Arc::new(rules),
-            repositories: Arc::new(repositories),
-            connections: Arc::new(read_connections(store)?),
-            deployment: Arc::default(),
-            open: Arc::new(open),
-        };
-        directory.grant();
-        Ok(directory)
     }
 
     /// Finds out again what counts for each user. Every change of a user, a group or a policy needs
@@ -410,72 +368,6 @@ impl Directory {
     pub(crate) fn is_open(&self, account: AccountId) -> bool {
         self.open.contains(&account)
     }
-}
-
-/// The rules of all buckets. Earlier releases only noted that the block of public access or the
-/// object ownership was deleted.
-fn read_rules(store: &impl DocumentStore) -> Result<AllRules, AccessError> {
-    let deleted: Vec<String> = each(store, DELETED_DEFAULT, |document| Ok(document.name.clone()))?;
-    let lacking = |setting: &'static str| {
-        let names = deleted.iter().filter(move |name| name.ends_with(setting));
-        names.filter_map(|name| record::bucket_of(name))
-    };
-    let unblocked = BucketRules { block: None, ..BucketRules::NEW };
-    let mut rules: HashMap<_, _> =
-        lacking(PUBLIC_ACCESS).map(|id| (id, unblocked.clone())).collect();
-    let known: Vec<_> = each(store, BUCKET_RULES, |document| {
-        let rules = record::decode_rules(&document.bytes)?;
-        Ok(record::bucket_of(&document.name).map(|id| (id, rules)))
-    })?;
-    rules.extend(known.into_iter().flatten());
-    for id in lacking(OWNERSHIP) {
-        rules.entry(id).or_insert(BucketRules::NEW).delete_ownership_without_acls();
-    }
-    let mut all = AllRules::default();
-    for (id, rules) in rules {
-        all.insert(id, Arc::new(rules));
-    }
-    Ok(all)
-}
-
-fn read_connections(
-    store: &impl DocumentStore,
-) -> Result<BTreeMap<String, Arc<RepositoryConnections>>, AccessError> {
-    each(store, CONNECTIONS, |document| {
-        Ok((document.name.clone(), Arc::new(record::decode_connections(&document.bytes)?)))
-    })
-}
-
-/// Decodes all documents of a kind.
-pub(crate) fn each<T, All: FromIterator<T>>(
-    store: &impl DocumentStore,
-    kind: &'static str,
-    decode: impl Fn(&Document) -> Result<T, RecordError>,
-) -> Result<All, AccessError> {
-    let documents = store.documents(kind)?;
-    let decoded = documents.iter().map(|document| {
-        decode(document).map_err(|source| {
-            let name = document.name.clone();
-            AccessError::Record { kind, name, source }
-        })
-    });
-    decoded.collect()
-}
-
-fn owner(
-    accounts: &BTreeMap<AccountId, Arc<Account>>,
-    kind: &'static str,
-    name: &str,
-    account: AccountId,
-) -> Result<Arc<Account>, AccessError> {
-    let orphan = || AccessError::Orphan { kind, name: name.to_owned(), account };
-    accounts.get(&account).cloned().ok_or_else(orphan)
-}
-
-/// A start gives a key to root and to each account that the configuration names, and to no other.
-fn open_accounts(keys: &HashMap<Box<str>, Arc<AccessKey>>) -> BTreeSet<AccountId> {
-    let given = keys.values().filter(|key| key.origin != KeyOrigin::Made);
-    given.map(|key| key.account.id).collect()
 }
 
 impl Access {

@@ -31,6 +31,11 @@ pub trait DocumentStore: Clone + Send + Sync + 'static {
         None
     }
 
+    /// The engine, if it is a member of a cluster.
+    fn cluster_member(&self) -> Option<Engine> {
+        None
+    }
+
     /// The same store, whose log names `asker` with each change.
     #[must_use]
     fn asked_by(&self, asker: Asker) -> Self;
@@ -90,6 +95,10 @@ impl DocumentStore for Engine {
 
     fn lookup(&self) -> Option<Box<dyn Lookup>> {
         Some(Box::new(self.clone()))
+    }
+
+    fn cluster_member(&self) -> Option<Engine> {
+        self.is_member().then(|| self.clone())
     }
 
     fn asked_by(&self, asker: Asker) -> Self {

@@ -105,6 +105,9 @@ actions! {
     AddDrive(Service): "coffer:AddDrive";
     DrainDrive(Service): "coffer:DrainDrive";
     CancelDrain(Service): "coffer:CancelDrain";
+    DrainNode(Service): "coffer:DrainNode";
+    CancelNodeDrain(Service): "coffer:CancelNodeDrain";
+    RemoveNode(Service): "coffer:RemoveNode";
     SetPace(Service): "coffer:SetPace";
     BeginScrub(Service): "coffer:BeginScrub";
     CancelScrub(Service): "coffer:CancelScrub";

@@ -84,6 +84,12 @@ impl Access {
         }
     }
 
+    /// The stored key of the root account.
+    pub fn root_key(&self) -> Option<Credentials> {
+        let key = self.keys_of(self.root()?.id, KeyOrigin::Root).pop()?;
+        Some(Credentials { access_key: key.id.to_string(), secret: key.secret.clone() })
+    }
+
     /// Whether there is a root account.
     pub fn has_root(&self) -> bool {
         self.snapshot().root().is_some()

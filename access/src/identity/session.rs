@@ -76,6 +76,12 @@ impl Session {
         Timestamp::from_millis(self.used.load(Ordering::Relaxed))
     }
 
+    /// Records a use that is in the document, and may come from another node.
+    pub(crate) fn note_stored_use(&self, used: Timestamp) {
+        self.used.fetch_max(used.as_millis(), Ordering::Relaxed);
+        self.written.fetch_max(used.as_millis(), Ordering::Relaxed);
+    }
+
     /// When it ends if nothing happens in it.
     pub(crate) fn ends(&self) -> Timestamp {
         let (idle, whole) = if self.stay { (STAY, STAY) } else { (IDLE, WHOLE) };

@@ -1,4 +1,7 @@
 //! Starts, stores, lists and stops jobs.
+//!
+//! In a cluster, jobs run on the leader. The end of its term interrupts them as a restart would, and
+//! the next leader loads the records.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -9,6 +12,7 @@ use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::{BucketError, BucketRef};
 use coffer_storage_engine::documents::{DocumentError, PutDocument};
 use coffer_storage_engine::ports::World;
+use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::{AccountId, AuditTopic, Timestamp};
 use futures::FutureExt;
 use futures::future::{self, BoxFuture, Either};
@@ -107,25 +111,15 @@ struct Table {
     /// The totals of the jobs that have ended.
     ended: JobStats,
     is_stopping: bool,
+    /// The term in which the records were loaded.
+    term: Option<u64>,
 }
 
 impl Jobs {
     /// Loads the stored records.
     pub fn load(engine: Engine, access: Arc<Access>, world: World) -> Result<Self, DocumentError> {
-        let mut table = Table::default();
-        for document in engine.documents(JOB)? {
-            match decode_job(&document.bytes) {
-                Ok(mut record) => {
-                    if record.progress.status == Status::Running {
-                        record.progress.status = Status::Interrupted;
-                    }
-                    let job = Job::new(record.id, record.origin, record.progress, record.failures);
-                    table.jobs.insert(job.id, Arc::new(job));
-                }
-                // The history of jobs is not worth refusing to start for.
-                Err(error) => tracing::warn!(job = document.name, %error, "ignoring a job record"),
-            }
-        }
+        let table =
+            Table { jobs: read_records(&engine)?, term: access.task_term(), ..Table::default() };
         Ok(Self(Arc::new(Shared { engine, access, world, table: Mutex::new(table) })))
     }
 
@@ -170,20 +164,24 @@ impl Jobs {
                 shared.run(&job, work(Arc::clone(&job))).await;
             }
         };
-        self.0.world.runtime.spawn("job", Box::pin(task));
+        self.0.world.runtime.spawn("job", Box::pin(LeaderTerm::inherit(task)));
         Ok(started.await.map_err(|_| StartError::Stopping)??)
     }
 
     /// The jobs of an account that `viewer` started, or all of them with `coffer:ListJobs`. The
     /// newest comes first.
-    pub fn visible_to(&self, viewer: &Delegate, account: AccountId) -> Vec<Arc<Job>> {
+    pub fn visible_to(
+        &self,
+        viewer: &Delegate,
+        account: AccountId,
+    ) -> Result<Vec<Arc<Job>>, DocumentError> {
         let sees_all = viewer.is_allowed(action::ListJobs, PeopleOf(account));
         let now = self.0.world.clock.wall();
         let is_visible = |job: &&Arc<Job>| {
             let is_own = viewer.owns(&job.origin);
             job.account() == account && (sees_all || is_own) && !is_expired(job, now)
         };
-        self.0.table().jobs.values().rev().filter(is_visible).cloned().collect()
+        Ok(self.0.current_table()?.jobs.values().rev().filter(is_visible).cloned().collect())
     }
 
     /// Tells a job to stop. Canceling the job of another user requires `coffer:CancelJob`.
@@ -238,7 +236,7 @@ impl Jobs {
 impl Shared {
     /// Adds a job to the table if the limits allow it.
     fn admit(&self, origin: Origin) -> Result<Arc<Job>, StartError> {
-        let mut table = self.table();
+        let mut table = self.current_table()?;
         if table.is_stopping {
             return Err(StartError::Stopping);
         }
@@ -275,6 +273,7 @@ impl Shared {
         let result = loop {
             match future::select(work.as_mut(), self.world.runtime.sleep(SAVE_INTERVAL)).await {
                 Either::Left((result, _)) => break result,
+                Either::Right(_) if self.has_term_ended() => break Ok(Ok(false)),
                 Either::Right(_) => {
                     self.save(job, &job.progress()).await;
                 }
@@ -318,11 +317,28 @@ impl Shared {
         loop {
             self.world.runtime.sleep(SAVE_INTERVAL).await;
             if self.table().is_stopping
+                || self.has_term_ended()
                 || engine.put_document(record(job, &job.progress())).await.is_ok()
             {
                 return;
             }
         }
+    }
+
+    /// Whether the calling task was started by a leader that has been replaced.
+    fn has_term_ended(&self) -> bool {
+        self.engine.leader_term().map(|term| term.0) != self.access.task_term()
+    }
+
+    /// The table, with the jobs of other leaders.
+    fn current_table(&self) -> Result<MutexGuard<'_, Table>, DocumentError> {
+        let mut table = self.table();
+        let term = self.access.task_term();
+        if table.term < term {
+            table.jobs = read_records(&self.engine)?;
+            table.term = term;
+        }
+        Ok(table)
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {
@@ -370,6 +386,25 @@ impl Table {
         }
         obsolete
     }
+}
+
+/// The stored jobs. None of them is still running.
+fn read_records(engine: &Engine) -> Result<BTreeMap<u64, Arc<Job>>, DocumentError> {
+    let mut jobs = BTreeMap::new();
+    for document in engine.documents(JOB)? {
+        match decode_job(&document.bytes) {
+            Ok(mut record) => {
+                if record.progress.status == Status::Running {
+                    record.progress.status = Status::Interrupted;
+                }
+                let job = Job::new(record.id, record.origin, record.progress, record.failures);
+                jobs.insert(job.id, Arc::new(job));
+            }
+            // The history of jobs is not worth refusing to start for.
+            Err(error) => tracing::warn!(job = document.name, %error, "ignoring a job record"),
+        }
+    }
+    Ok(jobs)
 }
 
 fn is_expired(job: &Job, now: Timestamp) -> bool {

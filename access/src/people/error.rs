@@ -28,7 +28,7 @@ pub enum SignInError {
     /// The link was used, or is older than 15 minutes.
     #[error("the link has already been used or is older than 15 minutes")]
     LinkOver,
-    /// The link could not be used up, so it signs nobody in.
+    /// The link could not be used up, or a cluster could not store the session.
     #[error(transparent)]
     Store(#[from] DocumentError),
 }

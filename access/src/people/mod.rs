@@ -8,6 +8,7 @@
 //!
 //! Every change runs as a task of its own, under one lock. So memory never gets an older state than
 //! the documents have, and a change whose client has left is not cut off between the two.
+//! In a cluster, changes run on the leader, and fail once the term of their request has ended.
 
 mod bucket_access;
 mod bucket_settings;
@@ -22,6 +23,7 @@ mod group;
 mod hashing;
 mod key;
 mod key_permissions;
+mod last_use;
 mod link;
 mod mailed_codes;
 mod members;
@@ -49,8 +51,9 @@ use std::sync::{Arc, OnceLock};
 
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::ports::World;
+use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::{AccountId, Timestamp};
-use tokio::sync::{Mutex, oneshot};
+use tokio::sync::{Mutex, OwnedMutexGuard, oneshot};
 
 pub use self::bucket_access::BucketAccess;
 pub(crate) use self::cookie::Cookie;
@@ -117,6 +120,11 @@ impl<S: DocumentStore> People<S> {
         inner.world.runtime.spawn("people-upkeep", Box::pin(upkeep));
         Self(inner)
     }
+
+    /// Holds back all changes, while the caller writes accounts and their keys itself.
+    pub async fn lock_changes(&self) -> OwnedMutexGuard<()> {
+        Arc::clone(&self.0.order).lock_owned().await
+    }
 }
 
 impl<S: DocumentStore> Inner<S> {
@@ -148,7 +156,7 @@ impl<S: DocumentStore> Inner<S> {
             let _mine = order.lock().await;
             let _ = tell.send(change(inner).await);
         };
-        self.world.runtime.spawn("people-change", Box::pin(task));
+        self.world.runtime.spawn("people-change", Box::pin(LeaderTerm::inherit(task)));
         told
     }
 

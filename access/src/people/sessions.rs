@@ -61,11 +61,12 @@ impl<S: DocumentStore> People<S> {
         Some((principal, id))
     }
 
-    /// Ends a session. Returns the `Set-Cookie` that removes its cookie.
-    pub async fn sign_out(&self, session: &SessionId, sent: &Sent) -> String {
+    /// Ends a session. Returns the `Set-Cookie` that removes its cookie. It can fail only in a
+    /// cluster, where the other nodes accept the session until its end is committed.
+    pub async fn sign_out(&self, session: &SessionId, sent: &Sent) -> Result<String, PeopleError> {
         let (id, from) = (session.clone(), sent.clone());
-        self.0.in_order(move |people| people.end(id, from)).await;
-        self.0.cookie.remove(sent.client.tls)
+        self.0.in_order(move |people| people.end(id, from)).await?;
+        Ok(self.0.cookie.remove(sent.client.tls))
     }
 
     /// The sessions of an account, the last used first.
@@ -89,7 +90,8 @@ impl<S: DocumentStore> People<S> {
     }
 
     /// Ends a session. The next request with its cookie is refused, even if this fails: then a
-    /// restart would bring the session back, unless it is ended again before.
+    /// restart would bring the session back, unless it is ended again before. In a cluster, a
+    /// failure leaves the session as it was.
     pub async fn revoke_session(
         &self,
         revoke: Authorized<action::RevokeSession, SessionOf>,
@@ -114,11 +116,7 @@ impl<S: DocumentStore> Inner<S> {
         let session = Session::new(id.clone(), who, self.now(), stay, client.address, &agent);
         let previous = self.cookie.find(&cookies, client.tls).and_then(token::id_of);
         let by = principal.clone();
-        let stored =
-            self.in_order(move |people| people.store_session(session, previous, by, sent)).await;
-        if !stored {
-            return Err(SignInError::Wrong);
-        }
+        self.in_order(move |people| people.store_session(session, previous, by, sent)).await?;
         self.note_use(&principal);
         let cookie = Secret::new(self.cookie.set(secret.expose(), stay, client.tls));
         Ok(SignedIn { principal, session: id, cookie })
@@ -141,12 +139,14 @@ impl<S: DocumentStore> Inner<S> {
         previous: Option<SessionId>,
         principal: Principal,
         sent: Sent,
-    ) -> bool {
+    ) -> Result<(), SignInError> {
         let now = self.now();
         if !is_still(&self.access.snapshot(), &session.who, &principal, now) {
-            return false;
+            return Err(SignInError::Wrong);
         }
         let store = self.store.asked_by(principal.asker(sent.id));
+        // A cluster has no sessions that exist only in memory, so a full one needs the reserve.
+        let store = if self.access.is_replicated() { store.urgent() } else { store };
         let ended = superseded(&self.access.snapshot(), &session.who, previous.as_ref(), now);
         let id = session.id.clone();
         let put = documents::write(SESSION, &id, record::encode_session(&session));
@@ -154,6 +154,9 @@ impl<S: DocumentStore> Inner<S> {
         let (agent, stay) = (session.agent.to_string(), session.stay.to_string());
         entry.after = properties([("browser", agent), ("stay", stay)]);
         if let Err(error) = store.commit(vec![put], &entry).await {
+            if self.access.is_replicated() {
+                return Err(error.into());
+            }
             // Whoever has to mend a full or failed drive must get in all the same.
             tracing::info!(%error, "a session is not stored, so it ends with this process");
             entry.log();
@@ -166,22 +169,26 @@ impl<S: DocumentStore> Inner<S> {
         if let Err(error) = self.remove_sessions(&store, ended).await {
             tracing::debug!(%error, "sessions that are over are removed later");
         }
-        true
+        Ok(())
     }
 
-    async fn end(self: Arc<Self>, id: SessionId, sent: Sent) {
+    async fn end(self: Arc<Self>, id: SessionId, sent: Sent) -> Result<(), DocumentError> {
         let directory = self.access.snapshot();
         let who = directory
             .sessions
             .get(&id)
             .and_then(|session| directory.principal(&session.who, self.now()));
-        let Some(principal) = who else { return };
+        let Some(principal) = who else { return Ok(()) };
         let store = self.store.asked_by(principal.asker(sent.id)).urgent();
         let entry = self.entry_about(&id, &principal, &sent, "coffer:SignOut");
         if let Err(error) = self.close(&store, &id, entry).await {
+            if self.access.is_replicated() {
+                return Err(error);
+            }
             // Whoever signs out must not stay signed in because a drive has failed.
             tracing::info!(%error, "a session that has ended is removed later");
         }
+        Ok(())
     }
 
     async fn revoke(
@@ -217,6 +224,10 @@ impl<S: DocumentStore> Inner<S> {
     /// Ends a session at once. If the drive does not take that, the session is over all the same,
     /// and its entry is written later.
     async fn close(&self, store: &S, id: &SessionId, entry: Entry) -> Result<(), DocumentError> {
+        if self.access.is_replicated() {
+            // Only the commit ends it on every node.
+            return store.commit(vec![documents::remove(SESSION, id)], &entry).await;
+        }
         if let Some(session) = self.access.snapshot().sessions.get(id) {
             session.end();
         }
@@ -235,8 +246,13 @@ impl<S: DocumentStore> Inner<S> {
     async fn save_use(self: Arc<Self>, id: SessionId) {
         let session = self.access.snapshot().sessions.get(&id).cloned();
         let Some(session) = session else { return };
-        let put = documents::write(SESSION, &id, record::encode_session(&session));
-        if let Err(error) = self.store.put_document(put).await {
+        let stored = if self.access.is_replicated() {
+            self.merge_session_use(&session).await
+        } else {
+            let put = documents::write(SESSION, &id, record::encode_session(&session));
+            self.store.put_document(put).await.map_err(Into::into)
+        };
+        if let Err(error) = stored {
             tracing::debug!(%error, "the last use of a session was not stored");
         }
     }

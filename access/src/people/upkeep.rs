@@ -25,14 +25,18 @@ pub(super) async fn look_after<S: DocumentStore>(people: Weak<Inner<S>>) {
         if round == 0 {
             let uptime = inner.world.clock.monotonic();
             let cutoff = history.record(inner.now(), uptime);
-            inner.in_order(move |people| people.remove_past(cutoff)).await;
+            inner.access.if_leader(inner.in_order(move |people| people.remove_past(cutoff))).await;
         }
         let pause = inner.world.runtime.sleep(PAUSE);
         drop(inner);
         pause.await;
         let Some(inner) = people.upgrade() else { return };
         inner.access.set_today(inner.today());
-        inner.in_order(Inner::save_days).await;
+        if !inner.access.is_replicated() {
+            inner.in_order(Inner::save_days).await;
+        } else if let Err(error) = inner.merge_days().await {
+            tracing::debug!(%error, "the last use of a key or user was not stored");
+        }
     }
 }
 

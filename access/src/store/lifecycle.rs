@@ -21,8 +21,14 @@ impl Store {
     /// Starts to carry out lifecycle rules. They spare the current objects and the uploads of
     /// repositories, which only their formats may remove.
     pub fn start_lifecycle(&self) {
-        let access = Arc::clone(&self.access);
+        // Weak, because `Access` holds the engine, which must be freed when a node reopens.
+        let access = Arc::downgrade(&self.access);
         self.engine.start_lifecycle(Arc::new(move |bucket, owner| {
+            // A new leader may not have served a request since a repository was created. If the
+            // repositories are unknown, the whole bucket is spared.
+            let Some(access) = access.upgrade().filter(|access| access.refresh().is_ok()) else {
+                return vec![String::new()];
+            };
             let directory = access.glance();
             let repositories = directory.repositories.in_bucket(bucket).iter();
             repositories.filter(|it| it.owner == owner).map(|it| it.prefix.clone()).collect()

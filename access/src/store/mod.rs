@@ -9,6 +9,7 @@
 mod attributes;
 pub(crate) mod bound;
 mod buckets;
+mod cluster;
 mod copies;
 mod drives;
 mod keys;

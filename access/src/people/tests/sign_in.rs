@@ -24,7 +24,7 @@ async fn an_access_key_signs_in_until_it_signs_out() {
     let forged = format!("{}=k7", cookies.split_once('=').expect("a value").0);
     assert!(house.people.resume(&forged, &sent(), true).is_none());
 
-    let removed = house.people.sign_out(&session, &sent()).await;
+    let removed = house.people.sign_out(&session, &sent()).await.expect("signed out");
     assert!(removed.ends_with("; Max-Age=0"), "{removed}");
     assert!(house.resume(&signed_in).is_none());
     assert!(house.memory.names(SESSION).is_empty());
@@ -130,7 +130,7 @@ async fn a_failed_drive_keeps_nobody_in() {
         house.people.revoke_session(allowed(&house.root(), action::RevokeSession, session))
     };
     house.memory.fail_after(Some(0));
-    house.people.sign_out(&one.session, &sent()).await;
+    house.people.sign_out(&one.session, &sent()).await.expect("signed out");
     assert!(matches!(revoke().await, Err(PeopleError::Store(_))), "a restart would bring it back");
     assert!(house.resume(&one).is_none() && house.resume(&other).is_none());
     assert!(house.sessions(&house.root()).is_empty());

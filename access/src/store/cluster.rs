@@ -1,0 +1,41 @@
+//! What protocol crates need to know about the store as a node of a cluster.
+
+use coffer_types::{AuditTopic, NodeId};
+
+use super::Store;
+use crate::action::Action;
+use crate::entry::Entry;
+use crate::{Authorized, DocumentStore, Server};
+
+impl Store {
+    /// The id of this node. A store without peers has one too.
+    pub fn node_id(&self) -> NodeId {
+        self.engine.node_id()
+    }
+
+    /// Runs a job during each term in which this node leads, and once in a store without peers. The
+    /// job starts with current users and repositories, and is dropped when its term ends.
+    pub async fn while_leading<F: Future<Output = ()>>(&self, job: impl Fn() -> F) {
+        let refreshed = || async {
+            match self.access.refresh() {
+                Ok(()) => job().await,
+                Err(error) => {
+                    tracing::error!(%error, "cannot start background work: restart this node")
+                }
+            }
+        };
+        self.engine.while_leading(refreshed).await;
+    }
+
+    /// Records who changed the membership of a node. The change is already committed, so an entry
+    /// that cannot be stored goes only to the server's log.
+    pub async fn audit_node_change<A: Action>(&self, proof: &Authorized<A, Server>, node: NodeId) {
+        let entry = Entry {
+            target: format!("node/{node}"),
+            ..self.access.entry(AuditTopic::Settings, proof)
+        };
+        if self.changed_by(proof).urgent().commit(Vec::new(), &entry).await.is_err() {
+            entry.log();
+        }
+    }
+}
