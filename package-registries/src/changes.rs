@@ -41,6 +41,11 @@ impl Watchers {
         changes
     }
 
+    pub(crate) fn invalidate_all(&self) {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.values().filter_map(Weak::upgrade).for_each(|changes| changes.invalidate());
+    }
+
     pub(crate) fn of(&self, repository: &Repository) -> Option<Arc<Changes>> {
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.get(&RepositoryKey::of(repository))?.upgrade()

@@ -34,6 +34,7 @@ pub mod fuzzing;
 mod gzip_cache;
 mod json;
 pub mod layout;
+mod leader;
 mod mail;
 mod manage;
 mod names;

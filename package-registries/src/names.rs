@@ -18,6 +18,8 @@ const KEPT: Duration = Duration::from_mins(5);
 pub(crate) struct Names {
     lists: Mutex<BTreeMap<RepositoryName, (Timestamp, Arc<List>)>>,
     pub(crate) watchers: Watchers,
+    /// The latest term in which this node has searched as the leader.
+    term: Mutex<u64>,
 }
 
 /// `None` until it is read.
@@ -31,6 +33,17 @@ impl Names {
     pub(crate) fn of(&self, repository: &Repository, now: Timestamp) -> Arc<List> {
         let new = || (now, Arc::default());
         Arc::clone(&self.all().entry(repository.name.clone()).or_insert_with(new).1)
+    }
+
+    /// Call it before a search. Commits of other leaders were not noted here, so the first search of
+    /// each term reads everything again.
+    pub(crate) fn enter_term(&self, term: Option<u64>) {
+        let mut latest = self.term.lock().unwrap_or_else(PoisonError::into_inner);
+        if term != Some(*latest) {
+            self.all().clear();
+            self.watchers.invalidate_all();
+            *latest = term.unwrap_or_default().max(*latest);
+        }
     }
 
     /// Forgets the lists that are too old.

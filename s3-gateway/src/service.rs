@@ -126,6 +126,14 @@ impl S3Gateway {
         self.shared.host_bucket(headers).is_some()
     }
 
+    /// Whether a request must run on the leader of a cluster: it creates, changes or deletes a bucket.
+    pub fn needs_leader<B>(&self, request: &Request<B>) -> bool {
+        // A POST to a bucket uploads or deletes objects.
+        matches!(*request.method(), Method::PUT | Method::DELETE)
+            && Target::parse(request.uri().path(), self.shared.host_bucket(request.headers()))
+                .is_none()
+    }
+
     async fn answer<B>(&self, request: Request<B>, state: &Arc<RequestState>) -> Response<Body>
     where
         B: hyper::body::Body<Data = Bytes> + Send + Unpin + 'static,

@@ -21,9 +21,10 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(250), Duration::from_
 impl Registries {
     /// Does the background work of all repositories. It can be dropped at any moment.
     pub async fn keep_up(self) {
+        let store = &self.shared.store;
         futures::future::join_all([
-            self.expire().boxed(),
-            declarative::supervise(&self.shared).boxed(),
+            store.while_leading(|| self.expire()).boxed(),
+            store.while_leading(|| declarative::supervise(&self.shared)).boxed(),
             search::keep_up(&self.shared).boxed(),
             usage::flush_periodically(&self.shared).boxed(),
         ])

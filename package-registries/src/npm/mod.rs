@@ -32,6 +32,7 @@ use crate::json;
 use crate::package::{DESCRIPTION_MAX, is_current};
 use crate::record::{Record, Summary, Version, no_package, no_version};
 use crate::service::{self, Answer, Call, Inbound};
+use crate::store::Reader;
 use crate::text::cut;
 use crate::throttle::RequestClass;
 use crate::usage;
@@ -178,6 +179,16 @@ fn split<'p>(segments: &'p [&'p str]) -> Result<(String, &'p [&'p str]), Failure
     let len = 1 + usize::from(segments.first().is_some_and(|first| first.starts_with('@')));
     let (name, rest) = segments.split_at_checked(len).ok_or_else(Failure::no_path)?;
     Ok((Npm.package(&name.join("/"))?, rest))
+}
+
+/// Whether a GET below a package needs no lock. Reading an outdated packument upgrades it.
+pub(crate) async fn is_local_read(reader: &Reader, route: &[&str]) -> Result<bool, Failure> {
+    let (package, rest) = split(route)?;
+    if matches!(rest, ["-", _, ..]) {
+        return Ok(true);
+    }
+    let packument = reader.head(&packument::path(&package, false)).await?;
+    Ok(packument.is_none_or(|info| is_current(&info, &Npm)))
 }
 
 /// Where the tarball with this file name lies.

@@ -53,7 +53,8 @@ impl Upgrades {
             let examined = upgrade(&mut edit, BYTES_PER_READ).await;
             edit.finish(&[]).await.and(examined)
         };
-        if !is_postponed()
+        if shared.access.task_term().is_some()
+            && !is_postponed()
             && let Err(error) = step.await
         {
             let repository = asker.repository.name.as_str();

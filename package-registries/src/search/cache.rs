@@ -63,6 +63,7 @@ pub(crate) fn index_size(shared: &Shared) -> IndexSize {
 pub(super) async fn open(caller: &Asker) -> Result<OwnedRwLockReadGuard<Catalog>, Failure> {
     let Asker { shared, repository, .. } = caller;
     let reader = caller.read(None)?;
+    shared.names.enter_term(shared.access.task_term());
     let new =
         || Arc::new(Slot { changes: shared.names.watchers.watch(repository), ..Slot::default() });
     let slot = Arc::clone(slots(shared).entry(RepositoryKey::of(repository)).or_insert_with(new));

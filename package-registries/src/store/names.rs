@@ -97,6 +97,7 @@ impl Asker {
         let reader = self.read(None)?;
         let text = text.trim();
         let text = self.format().package(text).unwrap_or_else(|_| text.to_owned()).to_lowercase();
+        self.shared.names.enter_term(self.shared.access.task_term());
         let list = self.shared.names.of(&self.repository, self.shared.now());
         let mut list = list.lock().await;
         if list.is_none() {

@@ -10,13 +10,15 @@ use super::day::{Day, HISTORY_DAYS};
 use super::memory::{State, Usage, counters};
 use super::objects::{Loaded, QUERIES, package_path, queries_path, shard_of, shard_path};
 use super::tally::{PackageTally, QueryTally, Shard};
-use crate::failure::Failure;
+use crate::failure::{Failure, Kind};
 use crate::record::RECORDS;
 use crate::shared::Shared;
 use crate::store::{Expect, Writer};
 
 const INTERVAL: Duration = Duration::from_mins(1);
 const PACKAGES_PER_COMMIT: usize = 100;
+/// Nodes that started together also flush together, and only one wins each attempt.
+const ATTEMPTS: usize = 8;
 const EXPIRED_DAYS_PER_COMMIT: usize = 100;
 
 /// The unflushed downloads of one package.
@@ -80,7 +82,7 @@ async fn flush_downloads(writer: &Writer, usage: &Usage, batch: &[String]) -> Re
         Some(Delta { shard: shard_of(&package), package, tally })
     };
     let deltas: Vec<_> = batch.iter().filter_map(take).collect();
-    let result = commit_downloads(writer, &deltas).await;
+    let result = until_committed(|| commit_downloads(writer, &deltas)).await;
     if result.is_err() {
         for delta in deltas {
             usage.memory().downloads.entry(delta.package).or_default().merge(&delta.tally);
@@ -89,8 +91,21 @@ async fn flush_downloads(writer: &Writer, usage: &Usage, batch: &[String]) -> Re
     result
 }
 
+/// Repeats a commit that returns false because another node has changed the counts.
+async fn until_committed<F>(commit: impl Fn() -> F) -> Result<(), Failure>
+where
+    F: Future<Output = Result<bool, Failure>>,
+{
+    for _ in 0..ATTEMPTS {
+        if commit().await? {
+            return Ok(());
+        }
+    }
+    Err(Failure::new(Kind::Conflict, "other nodes keep changing them"))
+}
+
 /// `deltas` must be sorted by shard.
-async fn commit_downloads(writer: &Writer, deltas: &[Delta]) -> Result<(), Failure> {
+async fn commit_downloads(writer: &Writer, deltas: &[Delta]) -> Result<bool, Failure> {
     let today = Day::of(writer.shared.now());
     let groups: Vec<_> = deltas.chunk_by(|a, b| a.shard == b.shard).collect();
     let mut commit = writer.begin();
@@ -110,20 +125,20 @@ async fn commit_downloads(writer: &Writer, deltas: &[Delta]) -> Result<(), Failu
         shard.counts.trim(today);
         shard.write(&mut commit).await?;
     }
-    commit.finish(&[]).await
+    commit.try_finish(&[]).await
 }
 
 async fn flush_queries(writer: &Writer, usage: &Usage, day: Day) -> Result<(), Failure> {
     let _transfer = usage.transfer.write().await;
     let delta = usage.memory().queries.remove(&day).unwrap_or_default();
-    let result = commit_queries(writer, day, &delta).await;
+    let result = until_committed(|| commit_queries(writer, day, &delta)).await;
     if result.is_err() {
         usage.memory().queries.entry(day).or_default().merge(&delta);
     }
     result
 }
 
-async fn commit_queries(writer: &Writer, day: Day, delta: &QueryTally) -> Result<(), Failure> {
+async fn commit_queries(writer: &Writer, day: Day, delta: &QueryTally) -> Result<bool, Failure> {
     let mut stored = Loaded::<QueryTally>::read(writer, queries_path(day)).await?;
     stored.counts.merge(delta);
     stored.counts.trim();
@@ -135,7 +150,7 @@ async fn commit_queries(writer: &Writer, day: Day, delta: &QueryTally) -> Result
             commit.delete(&[QUERIES, &date].concat())?;
         }
     }
-    commit.finish(&[]).await
+    commit.try_finish(&[]).await
 }
 
 /// Removes the counts of a package whose record is gone, so that a new package with its name does

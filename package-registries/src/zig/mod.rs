@@ -68,6 +68,11 @@ impl Format for Zig {
     }
 }
 
+/// Whether a GET of this path downloads an archive or its signature.
+pub(crate) fn is_download(segments: Vec<&str>) -> bool {
+    route::normalize(segments).is_ok_and(|route| read::is_download(&route))
+}
+
 async fn dispatch(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
     if call.method() == "OPTIONS" {
         return Ok(cors::preflight(call.is("ZigPreflight")));

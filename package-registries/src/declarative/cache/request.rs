@@ -21,6 +21,9 @@ const ENTRY_OVERHEAD: u64 = 512;
 pub(crate) struct Generation {
     invalidations: u64,
     permissions: u64,
+    /// Only the leader's own commits invalidate entries, so they are valid within one term. A
+    /// request without a term bypasses the caches.
+    term: Option<u64>,
 }
 
 impl Generation {
@@ -28,6 +31,7 @@ impl Generation {
         Self {
             invalidations: asker.shared.state::<Caches>().generation.load(Ordering::Acquire),
             permissions: asker.shared.access.revision(),
+            term: asker.shared.access.task_term(),
         }
     }
 }
@@ -57,7 +61,7 @@ struct Settings {
 
 impl RequestCache<'_> {
     pub(crate) fn get(&self, kind: CacheKind, key: &str) -> Option<Value> {
-        if !self.settings(kind).is_enabled {
+        if !self.settings(kind).is_enabled || self.generation.term.is_none() {
             return None;
         }
         let (shared, key) = (&self.asker.shared, self.key(kind, key));
@@ -82,7 +86,7 @@ impl RequestCache<'_> {
         if value.has_stream() {
             return Err(NotCacheable);
         }
-        if !is_enabled {
+        if !is_enabled || self.generation.term.is_none() {
             return Ok(());
         }
         let (config, key) = (&self.asker.shared.config, self.key(kind, key));
@@ -124,6 +128,7 @@ impl RequestCache<'_> {
     fn key(&self, kind: CacheKind, key: &str) -> Key {
         let mut hasher =
             IdHasher::default().part(self.loaded.etag.as_str()).part(kind.name()).part(key);
+        hasher = hasher.part(self.generation.term.unwrap_or_default().to_le_bytes());
         if kind == CacheKind::Response {
             let vary = &self.loaded.schema.caching.response.vary_headers;
             hasher = vary.iter().fold(hasher, |hasher, name| self.add_header(hasher, name));

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use coffer_storage_engine::changes::Change;
+use coffer_storage_engine::replica::LeaderTerm;
 use tokio::sync::{OwnedMutexGuard, oneshot};
 
 use super::blobs::{self, Blob};
@@ -321,7 +322,7 @@ async fn submit(writer: Writer, prepared: Prepared, turn: Turn) -> Result<bool, 
         drop(turn);
         let _ = sender.send(result);
     };
-    runtime.spawn("declarative-commit", Box::pin(task));
+    runtime.spawn("declarative-commit", Box::pin(LeaderTerm::inherit(task)));
     let stopped = |_| Failure::new(Kind::Unavailable, "the server is stopping: try again");
     receiver.await.map_err(stopped)?
 }

@@ -25,7 +25,7 @@ mod variables;
 
 use coffer_repo_schema::router::NoRoute;
 use coffer_repo_schema::value::Fields;
-use coffer_repo_schema::{Method, Route, Schema, Value, openapi};
+use coffer_repo_schema::{Method, Op, Route, Schema, Value, openapi};
 use hyper::{HeaderMap, header};
 
 pub(crate) use self::body::RequestBody;
@@ -88,6 +88,10 @@ pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer,
     let route = &loaded.schema.routes[matched.route];
     call.is(if route.writes { "DeclarativeWrite" } else { "DeclarativeRead" });
     reject_browser_writes(route, &head.headers)?;
+    if asker.shared.access.task_term().is_none() && !is_local(route) {
+        let message = "the repository's schema was just replaced: try again";
+        return Err(Failure::new(Kind::Unavailable, message));
+    }
     let routed = Routed {
         asker,
         loaded: &loaded,
@@ -101,6 +105,12 @@ pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer,
         has_own_host: call.has_own_host,
     };
     routed.run(RequestBody::Http(body)).await
+}
+
+/// Whether any node of a cluster can run a route. The leader has the locks, the caches and the
+/// health of upstreams.
+pub(crate) fn is_local(route: &Route) -> bool {
+    !route.writes && !route.steps.iter().any(|step| matches!(step.op, Op::ProxyFetch { .. }))
 }
 
 /// Authorizes and runs a route. A `respond.error` step is a response like any other, not an `Err`.

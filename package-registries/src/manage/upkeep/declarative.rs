@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use coffer_access::Repository;
+use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::{PackageFormat, RepositoryName};
 use futures::FutureExt;
 use futures::future::{AbortHandle, abortable, join3};
@@ -53,7 +54,8 @@ pub(super) async fn supervise(shared: &Arc<Shared>) {
 }
 
 fn start(shared: &Arc<Shared>, repository: Arc<Repository>) -> Task {
-    let (work, handle) = abortable(work(Arc::clone(shared), Arc::clone(&repository)));
+    let (work, handle) =
+        abortable(LeaderTerm::inherit(work(Arc::clone(shared), Arc::clone(&repository))));
     shared.config.world.runtime.spawn("declarative upkeep", Box::pin(work.map(drop)));
     Task { repository, handle }
 }

@@ -22,6 +22,10 @@ pub(super) fn request_class(route: &[&str]) -> RequestClass {
     Endpoint::parse(route).map_or(RequestClass::Api, Endpoint::request_class)
 }
 
+pub(super) fn is_download(route: &[&str]) -> bool {
+    matches!(Endpoint::parse(route), Some(Endpoint::Download { .. }))
+}
+
 pub(super) async fn serve(
     call: &Call<'_>,
     route: &[&str],
