@@ -26,6 +26,7 @@ mod endpoint;
 mod hidden;
 mod job;
 mod metrics;
+mod nodes;
 mod object;
 #[cfg(feature = "openapi")]
 pub mod openapi;
@@ -59,6 +60,7 @@ pub use endpoint::{At, Endpoint, Line, Method, Needs, ROOT, body, has_fields, ta
 pub use hidden::Hidden;
 pub use job::*;
 pub use metrics::*;
+pub use nodes::*;
 pub use object::*;
 pub use overview::*;
 pub use package::*;

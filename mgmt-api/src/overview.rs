@@ -159,6 +159,11 @@ pub enum Need {
         /// The cause, and what to do.
         why: String,
     },
+    /// The cluster is not healthy, or another node has an alert.
+    Nodes {
+        /// The cause, and what to do.
+        why: String,
+    },
     /// Storage is more than 85 % full.
     DriveFull {
         /// The percentage of raw capacity in use.

@@ -13,6 +13,7 @@ use coffer_package_registries::Registries;
 use coffer_types::Clock;
 use futures::future::BoxFuture;
 
+use crate::cluster::ClusterService;
 use crate::objects::BrowserState;
 
 /// What only the process knows. The server implements it.
@@ -61,6 +62,8 @@ pub struct Api {
     pub clock: Arc<dyn Clock>,
     /// The process as a whole.
     pub process: Arc<dyn Process>,
+    /// `None` in a store without peers.
+    pub cluster: Option<Arc<dyn ClusterService>>,
     /// Makes and reads backups.
     pub backups: Arc<dyn BackupService>,
     /// Repositories and their packages.

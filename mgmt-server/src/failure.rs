@@ -147,7 +147,7 @@ impl Failure {
     }
 
     /// A failure with status 503 and `Retry-After`.
-    pub(crate) fn unavailable(detail: &'static str) -> Self {
+    pub(crate) fn unavailable(detail: impl Into<Cow<'static, str>>) -> Self {
         let status = StatusCode::SERVICE_UNAVAILABLE;
         let title = "Service unavailable";
         Self::new(status, "unavailable", title, detail).with(header::RETRY_AFTER, RETRY_SECONDS)

@@ -19,6 +19,7 @@ mod answer;
 mod api;
 mod auth;
 mod body;
+mod cluster;
 mod failure;
 mod handlers;
 mod model;
@@ -28,6 +29,7 @@ mod objects;
 mod route;
 
 pub use api::{Api, BackupRequestError, BackupService, Process};
+pub use cluster::{ClusterService, NodeChange, NodeChangeError, RunsOn, runs_on};
 pub use handlers::declarative::{schema_report, schema_templates};
 pub use handlers::drives::shown_drives;
 pub use objects::BrowserState;
@@ -132,6 +134,11 @@ pub fn sign_in_url(console: &str, link: &Link) -> Hidden {
 /// The response while the engine is not open yet.
 pub fn starting(id: RequestId) -> Response {
     Failure::starting().answer(id)
+}
+
+/// The response of a node that cannot serve a request at the moment.
+pub fn unavailable(id: RequestId, detail: &'static str) -> Response {
+    Failure::unavailable(detail).answer(id)
 }
 
 /// The response to a request for a host name that this port does not answer to.

@@ -1,10 +1,11 @@
-//! The endpoints for health, metrics, settings, drives, backups and the audit log.
+//! The endpoints for health, metrics, settings, nodes, drives, backups and the audit log.
 
 use crate::{
     AddDrive, AuditEntries, BackupJob, BackupState, Backups, BeginScrub, CancelBackupJob,
-    CancelDrain, CancelScrub, CreateBackup, Drain, DrainDrive, Drives, GetBackupState, GetOverview,
-    GetScrub, ListAuditEntries, ListBackups, ListDrives, ListMetrics, ListSettings, Metrics, Needs,
-    Overview, RestoreBucket, Scrub, SetBackupRemote, SetPace, Settings, VerifyBackups,
+    CancelDrain, CancelNodeDrain, CancelScrub, ChangedNode, CreateBackup, Drain, DrainDrive,
+    DrainNode, Drives, GetBackupState, GetOverview, GetScrub, ListAuditEntries, ListBackups,
+    ListDrives, ListMetrics, ListNodes, ListSettings, Metrics, Needs, Nodes, Overview, RemoveNode,
+    RestoreBucket, Scrub, SetBackupRemote, SetPace, Settings, VerifyBackups,
 };
 
 endpoints! {
@@ -14,6 +15,14 @@ endpoints! {
         Needs::Action("coffer:ListMetrics"), "Get S3 request metrics for an hour, day or month";
     ListSettings: Get "/api/v1/settings", () => 200 Settings,
         Needs::Action("coffer:ListSettings"), "List settings with their values and sources";
+    ListNodes: Get "/api/v1/nodes", () => 200 Nodes,
+        Needs::Action("coffer:GetOverview"), "List the nodes of the cluster";
+    DrainNode: Post "/api/v1/nodes/drain", () => 202 ChangedNode,
+        Needs::Action("coffer:DrainNode"), "Start or preview draining a node";
+    CancelNodeDrain: Post "/api/v1/nodes/cancel-drain", () => 200 ChangedNode,
+        Needs::Action("coffer:CancelNodeDrain"), "Cancel draining a node";
+    RemoveNode: Post "/api/v1/nodes/remove", () => 200 ChangedNode,
+        Needs::Action("coffer:RemoveNode"), "Remove a dead node";
     ListDrives: Get "/api/v1/drives", () => 200 Drives,
         Needs::Action("coffer:GetOverview"), "List drives and their redundancy";
     AddDrive: Post "/api/v1/drives", () => 204 (),

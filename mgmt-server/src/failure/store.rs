@@ -165,7 +165,9 @@ impl From<MetadataError> for Failure {
     fn from(error: MetadataError) -> Self {
         let failure = match &error {
             MetadataError::Unavailable => {
-                return Self::unavailable("the server is shutting down or overloaded: try again");
+                return Self::unavailable(
+                    "the server is shutting down, overloaded or electing a leader: try again",
+                );
             }
             MetadataError::DriveFull => Self::unavailable(
                 "the drive is full: delete something or add space, then try again",

@@ -42,7 +42,7 @@ impl Handled for ListJobs {
         let Self { bucket, kind, status, cursor } = &asked.what;
         let before = cursor.as_deref().map(|id| JobId::parse(id).ok_or_else(cursor::invalid));
         let before = before.transpose()?;
-        let visible = api.jobs.visible_to(&delegate(api, &asked)?, asked.account()?);
+        let visible = api.jobs.visible_to(&delegate(api, &asked)?, asked.account()?)?;
         let mut jobs: Vec<_> = visible
             .iter()
             .filter(|job| {
@@ -86,7 +86,7 @@ impl Handled for ListJobFailures {
 /// The job in the path. One that the caller may not see does not exist.
 fn find<E: Endpoint<At = JobId>>(api: &Api, asked: &Asked<E>) -> Result<Arc<job::Job>, Failure> {
     let id = u64::from_str_radix(asked.at.as_str(), 16).map_err(|_| not_found())?;
-    let visible = api.jobs.visible_to(&delegate(api, asked)?, asked.account()?);
+    let visible = api.jobs.visible_to(&delegate(api, asked)?, asked.account()?)?;
     visible.into_iter().find(|job| job.id() == id).ok_or_else(not_found)
 }
 

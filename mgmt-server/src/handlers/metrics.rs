@@ -10,6 +10,10 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for ListMetrics {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Metrics>, Failure> {
         let allowed = asked.may(action::ListMetrics, Server)?;
-        Ok(Reply::new(api.process.metrics(&allowed, &asked.what)))
+        let mut metrics = api.process.metrics(&allowed, &asked.what);
+        if let Some(cluster) = &api.cluster {
+            metrics = cluster.metrics(metrics, asked.what).await;
+        }
+        Ok(Reply::new(metrics))
     }
 }

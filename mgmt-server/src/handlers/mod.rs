@@ -21,6 +21,7 @@ mod jobs;
 mod keys;
 mod me;
 mod metrics;
+mod nodes;
 mod object_attributes;
 mod object_details;
 mod objects;

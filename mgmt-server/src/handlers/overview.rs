@@ -11,6 +11,9 @@ impl Handled for GetOverview {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Overview>, Failure> {
         let allowed = asked.may(action::GetOverview, Server)?;
         let mut overview = api.process.overview(&allowed);
+        if let Some(cluster) = &api.cluster {
+            overview = cluster.overview(overview).await;
+        }
         if can_be_overheard(&asked.visit.sent.client) {
             overview.needs.push(Need::NotEncrypted);
         }
@@ -33,7 +36,7 @@ fn urgency(need: &Need) -> u8 {
     match need {
         Need::WritesRefused { .. } => 0,
         Need::Damaged { .. } => 1,
-        Need::Drives { .. } | Need::DriveFull { .. } => 2,
+        Need::Nodes { .. } | Need::Drives { .. } | Need::DriveFull { .. } => 2,
         Need::NotEncrypted => 3,
         Need::Backup { .. } | Need::OneCopy => 4,
         Need::KeysUnused { .. } => 5,

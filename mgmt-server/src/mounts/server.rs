@@ -1,4 +1,4 @@
-//! Mounts the endpoints for health, metrics, settings, drives, backups and the audit log.
+//! Mounts the endpoints for health, metrics, settings, nodes, drives, backups and the audit log.
 
 use coffer_mgmt_api as api;
 
@@ -8,6 +8,10 @@ pub(super) fn mount(routes: &mut Routes) {
     routes.mount::<api::GetOverview>();
     routes.mount::<api::ListMetrics>();
     routes.mount::<api::ListSettings>();
+    routes.mount::<api::ListNodes>();
+    routes.mount::<api::DrainNode>();
+    routes.mount::<api::CancelNodeDrain>();
+    routes.mount::<api::RemoveNode>();
     routes.mount::<api::ListDrives>();
     routes.mount::<api::AddDrive>();
     routes.mount::<api::DrainDrive>();

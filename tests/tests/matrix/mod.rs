@@ -77,6 +77,8 @@ fn valid(server: &Server, line: &Line, number: usize) -> (String, String) {
         | "ListPackages" | "SearchPackages" | "ExportIam" => (String::new(), String::new()),
         _ if line.path.starts_with(REPOSITORIES) => repositories::valid(server, line, number),
         _ if line.path == SCRUB || line.name == "ListDrives" => (String::new(), String::new()),
+        "ListNodes" => (String::new(), String::new()),
+        _ if line.path.starts_with(NODES) => body(json!({ "node": "127.0.0.1:9002" })),
         "SetPace" => body(json!({ "percent": 50 })),
         _ if line.path.starts_with(DRIVES) => {
             (String::new(), r#"{"path":"/no/such/drive"}"#.to_owned())
@@ -169,6 +171,7 @@ fn valid_about_people(server: &Server, line: &Line, number: usize) -> (String, S
 }
 
 const DRIVES: &str = "/api/v1/drives";
+const NODES: &str = "/api/v1/nodes";
 const SCRUB: &str = "/api/v1/scrub";
 const BACKUPS: &str = "/api/v1/backups";
 
@@ -242,7 +245,9 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         Caller::OtherAccount => match line.path.rsplit_once('{').map(|(_, name)| name) {
             // The server's state, and a bucket or repository of the root account.
             None if matches!(&*line.name, "GetOverview" | "ListMetrics" | "ListSettings") => 403,
-            None if [DRIVES, SCRUB, BACKUPS].iter().any(|it| line.path.starts_with(it)) => 403,
+            None if [NODES, DRIVES, SCRUB, BACKUPS].iter().any(|it| line.path.starts_with(it)) => {
+                403
+            }
             Some(name) if name.starts_with("bucket}") || name.starts_with("repository}") => 403,
             // Other accounts do not learn whether there is such a user, or anything else.
             Some(_) => 404,
@@ -251,6 +256,8 @@ fn expected(line: &Line, caller: Caller) -> u16 {
         },
         // They get as far as the engine, which knows no such drive, and has only one.
         _ if line.path.starts_with(DRIVES) && line.method == "POST" => 409,
+        // The server has no peers.
+        _ if line.path.starts_with(NODES) && line.method == "POST" => 409,
         // The key is not scheduled for deletion, and no test can wait for that.
         _ if line.name == "DeleteKmsKey" => 409,
         Caller::Administrator => line.status,

@@ -78,7 +78,10 @@ fn pass(ScrubPass { began, done, expected, damaged }: ScrubPass) -> String {
 
 fn alerts(need: Need) -> Vec<String> {
     let alert = match need {
-        Need::WritesRefused { why } | Need::Drives { why } | Need::Backup { why } => why,
+        Need::WritesRefused { why }
+        | Need::Drives { why }
+        | Need::Nodes { why }
+        | Need::Backup { why } => why,
         Need::Damaged { found, count } => {
             let mut lines =
                 vec!["corruption found: check the drive, and see docs/durability.md".to_owned()];

@@ -1,0 +1,130 @@
+//! The nodes of a cluster. IDs are 32 hexadecimal digits.
+
+use serde::{Deserialize, Serialize};
+
+use crate::DriveInfo;
+
+/// Lists the nodes as the responding node sees them. It needs no leader.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ListNodes {
+    /// Include the drives and the clock offset of each node.
+    #[serde(default)]
+    pub details: bool,
+}
+
+/// Starts moving all data off a node, which is then removed from the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct DrainNode {
+    /// The ID or the cluster address of the node.
+    pub node: String,
+    /// Only check that the drain is possible, and change nothing.
+    #[serde(default)]
+    pub preview: bool,
+}
+
+/// Cancels a drain, and keeps the node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct CancelNodeDrain {
+    /// The ID or the cluster address of the node.
+    pub node: String,
+}
+
+/// Removes a dead node for good. Its data is rebuilt from the other nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct RemoveNode {
+    /// The ID or the cluster address of the node.
+    pub node: String,
+}
+
+/// The node that a change applies to.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ChangedNode {
+    /// Its ID.
+    pub id: String,
+}
+
+/// A cluster, or a store without peers as its only node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[allow(clippy::struct_field_names)] // the name of the list in JSON
+pub struct Nodes {
+    /// The ID of the cluster; null without peers.
+    pub cluster: Option<String>,
+    /// Counts changes of members, roles, addresses and drives.
+    pub epoch: u64,
+    /// The ID of the responding node.
+    #[serde(rename = "self")]
+    pub this_node: String,
+    /// The ID of the leader; null if the responding node knows none.
+    pub leader: Option<String>,
+    /// Whether all nodes are up, and all data has full redundancy.
+    pub healthy: bool,
+    /// How many more nodes may fail without an outage.
+    pub tolerates: u32,
+    /// Sorted by ID.
+    pub nodes: Vec<NodeInfo>,
+    /// Problems that need an operator; absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
+
+/// One node. The figures of a node that is away are the last known ones.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NodeInfo {
+    /// Its ID.
+    pub id: String,
+    /// Where other nodes reach it; null without peers.
+    pub address: Option<String>,
+    /// Its role in elections.
+    pub role: NodeRole,
+    /// Its state.
+    pub state: NodeState,
+    /// The version of Coffer that it runs; empty if unknown.
+    pub version: String,
+    /// Its position in the cluster's log; 0 without peers.
+    pub applied: u64,
+    /// Raw bytes of its shards.
+    pub stored: u64,
+    /// With `details`: its drives, unless it does not respond.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub drives: Vec<DriveInfo>,
+    /// With `details`: how far its clock is ahead of the responding node's.
+    #[serde(default, rename = "clockOffsetMillis", skip_serializing_if = "Option::is_none")]
+    pub clock_offset_millis: Option<i64>,
+}
+
+/// The role of a node. Both kinds store data and serve requests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum NodeRole {
+    /// It counts toward the majority.
+    Voter,
+    /// It follows the log without a vote.
+    Learner,
+}
+
+/// The state of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum NodeState {
+    /// It is receiving the metadata.
+    Joining,
+    /// It serves requests.
+    Up,
+    /// Its data is moving to other nodes.
+    Draining,
+    /// It does not respond.
+    Away,
+}

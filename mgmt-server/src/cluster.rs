@@ -1,0 +1,117 @@
+//! The API in a cluster: where each endpoint runs, and what the server supplies.
+
+use coffer_access::{Authorized, Server, action};
+use coffer_mgmt_api::{self as api, Endpoint, Line, ListMetrics, Metrics, Nodes, Overview};
+use coffer_types::NodeId;
+use futures::future::BoxFuture;
+use hyper::Method;
+
+/// Which node serves a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RunsOn {
+    /// The leader, within one term.
+    Leader,
+    /// The node that received it, after a read barrier.
+    ThisNode,
+    /// The same, and without a leader too: then with the keys and sessions that it last knew.
+    ThisNodeAlways,
+}
+
+/// What an operator needs to diagnose an outage. None of these changes anything.
+const ALWAYS_LOCAL: [Line; 5] = [
+    api::GetMe::LINE,
+    api::GetOverview::LINE,
+    api::GetScrub::LINE,
+    api::ListDrives::LINE,
+    api::ListNodes::LINE,
+];
+
+/// Endpoints about the node itself, and changes of membership, which must outlive a term.
+const LOCAL: [Line; 10] = [
+    ListMetrics::LINE,
+    api::ListSettings::LINE,
+    api::AddDrive::LINE,
+    api::DrainDrive::LINE,
+    api::CancelDrain::LINE,
+    api::BeginScrub::LINE,
+    api::CancelScrub::LINE,
+    api::DrainNode::LINE,
+    api::CancelNodeDrain::LINE,
+    api::RemoveNode::LINE,
+];
+
+/// Which node serves a request to the API. The leader is the safe default for new endpoints.
+pub fn runs_on(method: &Method, path: &str) -> RunsOn {
+    let method = if method == Method::HEAD { "GET" } else { method.as_str() };
+    let matches = |line: &Line| line.path == path && line.method.as_str() == method;
+    if ALWAYS_LOCAL.iter().any(matches) {
+        RunsOn::ThisNodeAlways
+    } else if LOCAL.iter().any(matches) {
+        RunsOn::ThisNode
+    } else {
+        RunsOn::Leader
+    }
+}
+
+/// A change of membership, with its authorization.
+#[derive(Clone, Copy)]
+pub enum NodeChange<'a> {
+    /// Only checks that a drain is possible.
+    CheckDrain(&'a Authorized<action::DrainNode, Server>),
+    /// Starts a drain.
+    Drain(&'a Authorized<action::DrainNode, Server>),
+    /// Cancels it.
+    CancelDrain(&'a Authorized<action::CancelNodeDrain, Server>),
+    /// Removes a dead node.
+    Remove(&'a Authorized<action::RemoveNode, Server>),
+}
+
+/// Why membership did not change. Each message says what to do.
+#[derive(Debug, thiserror::Error)]
+pub enum NodeChangeError {
+    /// No node has this ID or address.
+    #[error("{0}")]
+    UnknownNode(String),
+    /// The change is not safe.
+    #[error("{0}")]
+    Rejected(String),
+    /// The leader did not confirm it.
+    #[error("{0}")]
+    Unavailable(String),
+}
+
+/// The cluster. The server implements it.
+pub trait ClusterService: Send + Sync + 'static {
+    /// The nodes. For `details`, each of them is queried.
+    fn nodes(
+        &self,
+        allowed: &Authorized<action::GetOverview, Server>,
+        details: bool,
+    ) -> BoxFuture<'_, Nodes>;
+
+    /// Changes the node with this ID or address.
+    fn change<'a>(
+        &'a self,
+        change: NodeChange<'a>,
+        node: &'a str,
+    ) -> BoxFuture<'a, Result<NodeId, NodeChangeError>>;
+
+    /// Adds the other nodes to this node's overview.
+    fn overview(&self, local: Overview) -> BoxFuture<'_, Overview>;
+
+    /// Adds the other nodes' requests to those of this node.
+    fn metrics(&self, local: Metrics, list: ListMetrics) -> BoxFuture<'_, Metrics>;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_reads_are_served_without_a_leader() {
+        assert!(ALWAYS_LOCAL.iter().all(|line| line.method == api::Method::Get));
+        assert_eq!(runs_on(&Method::GET, "/api/v1/drives"), RunsOn::ThisNodeAlways);
+        assert_eq!(runs_on(&Method::POST, "/api/v1/drives"), RunsOn::ThisNode);
+        assert_eq!(runs_on(&Method::GET, "/api/v1/users"), RunsOn::Leader);
+    }
+}

@@ -1,0 +1,117 @@
+//! `/api/v1/nodes`: the members of a cluster, for the root account.
+
+use coffer_access::action::{self, Action};
+use coffer_access::{Authorized, Server};
+use coffer_mgmt_api::{
+    CancelNodeDrain, ChangedNode, DrainNode, ListNodes, NodeInfo, NodeRole, NodeState, Nodes,
+    RemoveNode, State,
+};
+use hyper::StatusCode;
+
+use super::drives::shown_drives;
+use crate::api::Api;
+use crate::cluster::{ClusterService, NodeChange, NodeChangeError};
+use crate::failure::Failure;
+use crate::route::{Asked, Handled, Reply};
+
+impl Handled for ListNodes {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Nodes>, Failure> {
+        let allowed = asked.may(action::GetOverview, Server)?;
+        let details = asked.what.details;
+        let list = match &api.cluster {
+            Some(cluster) => cluster.nodes(&allowed, details).await,
+            None => single_node(api, &allowed, details)?,
+        };
+        Ok(Reply::new(list))
+    }
+}
+
+impl Handled for DrainNode {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ChangedNode>, Failure> {
+        let allowed = asked.may(action::DrainNode, Server)?;
+        if asked.what.preview {
+            let id = cluster(api)?.change(NodeChange::CheckDrain(&allowed), asked.what.node.trim());
+            return Ok(Reply::new(ChangedNode { id: id.await?.to_string() }));
+        }
+        change(api, NodeChange::Drain, &allowed, &asked.what.node).await
+    }
+}
+
+impl Handled for CancelNodeDrain {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ChangedNode>, Failure> {
+        let allowed = asked.may(action::CancelNodeDrain, Server)?;
+        change(api, NodeChange::CancelDrain, &allowed, &asked.what.node).await
+    }
+}
+
+impl Handled for RemoveNode {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ChangedNode>, Failure> {
+        let allowed = asked.may(action::RemoveNode, Server)?;
+        change(api, NodeChange::Remove, &allowed, &asked.what.node).await
+    }
+}
+
+async fn change<'a, A: Action>(
+    api: &Api,
+    kind: fn(&'a Authorized<A, Server>) -> NodeChange<'a>,
+    allowed: &'a Authorized<A, Server>,
+    node: &str,
+) -> Result<Reply<ChangedNode>, Failure> {
+    let id = cluster(api)?.change(kind(allowed), node.trim()).await?;
+    api.store.audit_node_change(allowed, id).await;
+    Ok(Reply::new(ChangedNode { id: id.to_string() }))
+}
+
+fn cluster(api: &Api) -> Result<&dyn ClusterService, NodeChangeError> {
+    let detail = "this server is not part of a cluster: see docs/cluster.md to add nodes";
+    api.cluster.as_deref().ok_or_else(|| NodeChangeError::Rejected(detail.to_owned()))
+}
+
+/// A store without peers is its own leader, and healthy by the rule of `coffer status`.
+fn single_node(
+    api: &Api,
+    allowed: &Authorized<action::GetOverview, Server>,
+    details: bool,
+) -> Result<Nodes, Failure> {
+    let drives = shown_drives(&api.store.status(allowed)?);
+    let id = api.store.node_id().to_string();
+    Ok(Nodes {
+        cluster: None,
+        epoch: 0,
+        this_node: id.clone(),
+        leader: Some(id.clone()),
+        healthy: api.process.overview(allowed).state == State::Serving
+            && !drives.unchecked
+            && (drives.safe || drives.redundancy.is_none()),
+        tolerates: 0,
+        nodes: vec![NodeInfo {
+            id,
+            address: None,
+            role: NodeRole::Voter,
+            state: NodeState::Up,
+            version: api.place.version.clone(),
+            applied: 0,
+            stored: drives.drives.iter().map(|drive| drive.stored).sum(),
+            drives: if details { drives.drives } else { Vec::new() },
+            clock_offset_millis: None,
+        }],
+        warnings: Vec::new(),
+    })
+}
+
+impl From<NodeChangeError> for Failure {
+    fn from(error: NodeChangeError) -> Self {
+        match error {
+            NodeChangeError::UnknownNode(detail) => {
+                Self::new(StatusCode::NOT_FOUND, "no-such-node", "No such node", detail)
+            }
+            NodeChangeError::Rejected(detail) => Self::new(
+                StatusCode::CONFLICT,
+                "node-change-rejected",
+                "Node change rejected",
+                detail,
+            ),
+            NodeChangeError::Unavailable(detail) => Self::unavailable(detail),
+        }
+    }
+}

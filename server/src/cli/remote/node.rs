@@ -1,0 +1,177 @@
+//! `coffer node list`, `drain` and `remove`: the members of a running cluster.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use clap::{Args, Subcommand};
+use coffer_mgmt_api::{
+    CancelNodeDrain, DrainNode, Drives, ListNodes, NodeInfo, NodeState, Nodes, RemoveNode,
+};
+
+use super::drive_facts::drive_table;
+use super::session::Session;
+use super::status::StatusArgs;
+use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
+use crate::cli::prompt::Confirmation;
+use crate::cli::recover::RecoverArgs;
+use crate::cli::table::{details, optional, table};
+use crate::failure::Failure;
+use crate::host::stdio::StreamWriter;
+use crate::units::{bytes, count};
+
+/// How long a waiting drain tolerates a server that does not respond, as during a restart.
+const OUTAGE_MAX: Duration = Duration::from_secs(30);
+
+#[derive(Subcommand)]
+pub(crate) enum NodeCommand {
+    /// Show the nodes, the leader, and how many more nodes may fail
+    List {
+        /// Also show the drives of each node
+        #[arg(long)]
+        drives: bool,
+        #[command(flatten)]
+        args: StatusArgs,
+    },
+    /// Decommission a node: move its data to the other nodes, and wait until it is removed
+    Drain(DrainArgs),
+    /// Remove a dead node for good, and rebuild its data from the other nodes
+    Remove {
+        /// The node's ID or cluster address
+        node: String,
+        #[command(flatten)]
+        confirmation: Confirmation,
+        #[command(flatten)]
+        args: StatusArgs,
+    },
+    /// Make a stopped node the only voter of a new cluster, after a majority is lost for good
+    Recover(RecoverArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct DrainArgs {
+    /// The node's ID or cluster address
+    node: String,
+    /// Cancel a running drain and keep the node; Ctrl-C only stops waiting for it
+    #[arg(long, group = "instead")]
+    cancel: bool,
+    /// Return immediately; `coffer node list` shows the progress
+    #[arg(long, group = "instead")]
+    no_wait: bool,
+    /// Dry run: only check that the other nodes can take its place
+    #[arg(long, group = "instead")]
+    preview: bool,
+    #[command(flatten)]
+    args: StatusArgs,
+}
+
+impl NodeCommand {
+    /// Runs the command.
+    pub(crate) fn run(self, log: &StreamWriter) -> Result<(), Failure> {
+        match self {
+            Self::List { drives, args } => Session::run(args.server, args.json, |session| {
+                let list = session.call(&(), &ListNodes { details: drives })?;
+                session.print(&list, || describe(&list))
+            }),
+            Self::Drain(drain) => {
+                Session::run(drain.args.server.clone(), drain.args.json, |session| {
+                    drain.run(session)
+                })
+            }
+            Self::Remove { node, confirmation, args } => {
+                confirmation
+                    .ask(&format!("Remove node {node}? It can never rejoin with its data."))?;
+                Session::run(args.server, args.json, |session| {
+                    let removed = session.call(&(), &RemoveNode { node })?;
+                    let id = &removed.id;
+                    session.report(
+                        &removed,
+                        &format!("Removed node {id}. Now rotate the cluster key."),
+                    )
+                })
+            }
+            Self::Recover(args) => args.run(log),
+        }
+    }
+}
+
+impl DrainArgs {
+    fn run(&self, session: &Session) -> Result<(), Failure> {
+        let node = &self.node;
+        if self.cancel {
+            let kept = session.call(&(), &CancelNodeDrain { node: node.clone() })?;
+            return session.report(&kept, &format!("Node {node} stays in the cluster."));
+        }
+        let drained =
+            session.call(&(), &DrainNode { node: node.clone(), preview: self.preview })?;
+        if self.preview {
+            return session.report(&drained, &format!("Node {node} can be drained."));
+        }
+        if self.no_wait {
+            return session.report(&drained, &format!("Draining node {node}."));
+        }
+        wait_until_removed(session, &drained.id)?;
+        let done = format!("Node {node} was drained and removed. Its directories can be deleted.");
+        session.report(&drained, &done)
+    }
+}
+
+fn wait_until_removed(session: &Session, id: &str) -> Result<(), Failure> {
+    let mut line = ProgressLine::new();
+    let mut last_response = Instant::now();
+    loop {
+        thread::sleep(POLL_INTERVAL);
+        let list = match session.call(&(), &ListNodes::default()) {
+            Ok(list) => list,
+            Err(error) if error.is_transient() && last_response.elapsed() < OUTAGE_MAX => continue,
+            Err(error) => {
+                return Err(Failure::failed(format!(
+                    "{error}; keep the node's data until `coffer node list` on another node no \
+                     longer shows it"
+                )));
+            }
+        };
+        last_response = Instant::now();
+        let Some(node) = list.nodes.iter().find(|node| node.id == id) else { return Ok(()) };
+        // Without a leader, the list may be older than the drain.
+        let progress = match node.state {
+            _ if list.leader.is_none() => "waiting for a leader".to_owned(),
+            NodeState::Up => return Err(Failure::failed("the drain was canceled")),
+            NodeState::Away => "the node is away".to_owned(),
+            NodeState::Joining | NodeState::Draining => format!("{} left", bytes(node.stored)),
+        };
+        line.show(&[vec![progress], list.warnings].concat().join("; "));
+    }
+}
+
+fn describe(list: &Nodes) -> String {
+    let leader = list.nodes.iter().find(|node| list.leader.as_ref() == Some(&node.id));
+    let mut facts = vec![
+        ("Cluster", list.cluster.clone().unwrap_or_else(|| "None (no peers)".to_owned())),
+        ("Status", if list.healthy { "Healthy" } else { "Not healthy" }.to_owned()),
+        ("Leader", leader.map_or_else(|| "None".to_owned(), name)),
+        ("Tolerates", count(list.tolerates.into(), "node failure")),
+    ];
+    facts.extend(list.warnings.iter().map(|warning| ("Warning", warning.clone())));
+    let rows = list.nodes.iter().map(|node| {
+        [
+            node.id.clone(),
+            optional(node.address.as_ref()),
+            format!("{:?}", node.role).to_lowercase(),
+            format!("{:?}", node.state).to_lowercase(),
+            node.version.clone(),
+            node.applied.to_string(),
+            bytes(node.stored),
+        ]
+    });
+    let header = ["ID", "ADDRESS", "ROLE", "STATE", "VERSION", "APPLIED", "STORED"];
+    let mut sections = vec![details(facts), table(header, rows)];
+    for node in list.nodes.iter().filter(|node| !node.drives.is_empty()) {
+        let drives = Drives { drives: node.drives.clone(), ..Drives::default() };
+        sections.push(details([("Node", name(node))]) + &drive_table(&drives));
+    }
+    sections.join("\n")
+}
+
+fn name(node: &NodeInfo) -> String {
+    node.address.as_ref().unwrap_or(&node.id).clone()
+}

@@ -1,0 +1,162 @@
+//! Combines the figures and alerts of several nodes.
+//!
+//! Percentiles cannot be added. The highest one of any node is an upper bound for the cluster.
+
+use std::collections::BTreeMap;
+
+use coffer_cluster::{ClusterStatus, NodeState};
+use coffer_mgmt_api::{Forecast, Metrics, Need, Overview, Period, State, TimeRange};
+use coffer_types::Timestamp;
+
+use super::reports::Report;
+
+/// Adds the traffic, raw capacity and alerts of another node.
+pub(super) fn add_overview(total: &mut Overview, report: Report<Overview>) {
+    let Report { address, is_leader, body: other, .. } = report;
+    total.traffic.seconds = total.traffic.seconds.max(other.traffic.seconds);
+    total.traffic.requests += other.traffic.requests;
+    total.traffic.failed += other.traffic.failed;
+    total.traffic.p99_micros = total.traffic.p99_micros.max(other.traffic.p99_micros);
+    if let (Some(sum), Some(drive)) = (&mut total.drive, other.drive) {
+        sum.total += drive.total;
+        sum.available += drive.available;
+        sum.stored += drive.stored;
+        sum.full = earlier(sum.full, drive.full);
+    }
+    total.scrubbed = total.scrubbed.min(other.scrubbed);
+    if matches!(other.state, State::Degraded | State::Failed) {
+        degrade(total);
+    }
+    // Only the leader knows how the latest backup went.
+    if is_leader {
+        total.backup = other.backup;
+        total.needs.retain(|need| !is_about_backups(need));
+        total.needs.extend(other.needs.iter().filter(|need| is_about_backups(need)).cloned());
+    }
+    for need in other.needs {
+        // What concerns the whole cluster is reported by every node.
+        if total.needs.contains(&need) {
+            continue;
+        }
+        let why = match need {
+            Need::WritesRefused { why } | Need::Drives { why } => why,
+            Need::DriveFull { percent } => format!("storage is {percent} % full"),
+            Need::Damaged { .. } => "corruption found: run `coffer status` there".to_owned(),
+            _ => continue,
+        };
+        total.needs.push(Need::Nodes { why: format!("node {address}: {why}") });
+    }
+}
+
+/// Adds the alerts about the cluster as a whole, in front: they explain the others.
+pub(super) fn add_cluster_alerts(overview: &mut Overview, status: &ClusterStatus) {
+    let mut alerts = Vec::new();
+    if status.leader.is_none() {
+        alerts.push(
+            "the cluster has no leader: a majority of its voters must be connected".to_owned(),
+        );
+    }
+    for node in status.nodes.iter().filter(|node| node.state == NodeState::Away) {
+        let address = &node.address;
+        alerts.push(format!("node {address} is away: start it, or remove it if it is lost"));
+    }
+    alerts.extend(status.warnings.iter().cloned());
+    if !status.healthy {
+        degrade(overview);
+        if alerts.is_empty() {
+            alerts.push(
+                "the cluster has not reached full redundancy: see `coffer node list`".to_owned(),
+            );
+        }
+    }
+    overview.needs.splice(..0, alerts.into_iter().map(|why| Need::Nodes { why }));
+}
+
+fn degrade(overview: &mut Overview) {
+    if overview.state == State::Serving {
+        overview.state = State::Degraded;
+    }
+}
+
+fn is_about_backups(need: &Need) -> bool {
+    matches!(need, Need::Backup { .. } | Need::OneCopy)
+}
+
+fn earlier(first: Forecast, second: Forecast) -> Forecast {
+    std::cmp::min_by_key(first, second, |forecast| match forecast {
+        Forecast::Within { days } => *days,
+        Forecast::Unknown => u32::MAX - 1,
+        Forecast::NotSoon => u32::MAX,
+    })
+}
+
+/// Sums the requests of all nodes. Each node counts periods from its own start, so they are moved to
+/// a common grid, by less than one step.
+pub(super) fn sum_metrics(
+    mut total: Metrics,
+    others: impl Iterator<Item = Metrics>,
+    range: TimeRange,
+) -> Metrics {
+    let step = u64::from(range.step()) * 1_000;
+    let mut grid = BTreeMap::new();
+    add_periods(&mut grid, &total.periods, step);
+    for other in others {
+        add_periods(&mut grid, &other.periods, step);
+        total.until = total.until.max(other.until);
+        total.operations.extend(other.operations);
+    }
+    total.operations.sort_unstable();
+    total.operations.dedup();
+    total.periods = grid.into_values().collect();
+    total
+}
+
+fn add_periods(grid: &mut BTreeMap<u64, Period>, periods: &[Period], step: u64) {
+    for period in periods {
+        let start = period.began.as_millis() / step * step;
+        let sum = grid.entry(start).or_default();
+        sum.began = Timestamp::from_millis(start);
+        sum.seconds = sum.seconds.max(period.seconds);
+        sum.started |= period.started;
+        sum.requests += period.requests;
+        sum.client_errors += period.client_errors;
+        sum.server_errors += period.server_errors;
+        sum.received += period.received;
+        sum.sent += period.sent;
+        sum.p50_micros = sum.p50_micros.max(period.p50_micros);
+        sum.p99_micros = sum.p99_micros.max(period.p99_micros);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn metrics(operation: &str, starts: &[u64], requests: u64) -> Metrics {
+        let period = |start: &u64| Period {
+            began: Timestamp::from_millis(*start),
+            seconds: 10,
+            requests,
+            p99_micros: Some(requests),
+            ..Period::default()
+        };
+        Metrics {
+            until: Timestamp::from_millis(40_000),
+            operations: vec![operation.to_owned()],
+            periods: starts.iter().map(period).collect(),
+        }
+    }
+
+    #[test]
+    fn periods_of_nodes_that_started_at_different_times_are_summed() {
+        let local = metrics("PutObject", &[11_000, 21_000], 1);
+        let others = [metrics("GetObject", &[7_000, 17_000], 10), metrics("PutObject", &[], 0)];
+        let sum = sum_metrics(local, others.into_iter(), TimeRange::Hour);
+        assert_eq!(sum.operations, ["GetObject", "PutObject"]);
+        assert_eq!(
+            sum.periods.iter().map(|period| period.requests).collect::<Vec<_>>(),
+            [10, 11, 1]
+        );
+        assert_eq!(sum.periods[1].p99_micros, Some(10));
+    }
+}

@@ -1,0 +1,135 @@
+//! Fetches the overviews, drives and request metrics of the other nodes.
+//!
+//! A channel carries one [`Query`] and one response. Both are JSON, with the management API's types,
+//! whose fields stay compatible between versions.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_cluster::{ClusterStatus, Node};
+use coffer_mgmt_api::{DriveInfo, ListMetrics};
+use coffer_mgmt_server::shown_drives;
+use coffer_storage_engine::ports::network::{Channel, Network, NetworkError, Peer, Service};
+use coffer_types::NodeId;
+use futures::StreamExt;
+use futures::future::join_all;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+
+use crate::observability::process::ServerProcess;
+
+/// A node that takes longer is left out, so that it cannot stall the console.
+const TIMEOUT: Duration = Duration::from_secs(2);
+const CONCURRENT_QUERIES: usize = 16;
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum Query {
+    Overview,
+    Drives,
+    Metrics(ListMetrics),
+}
+
+/// The response of another node.
+pub(super) struct Report<T> {
+    pub(super) node: NodeId,
+    pub(super) address: String,
+    pub(super) is_leader: bool,
+    pub(super) body: T,
+}
+
+/// Both ends of the service.
+pub(super) struct Reports {
+    node: Node,
+    network: Arc<dyn Network>,
+    server: JoinHandle<()>,
+}
+
+impl Reports {
+    pub(super) fn start(
+        node: Node,
+        network: Arc<dyn Network>,
+        process: Arc<ServerProcess>,
+    ) -> Self {
+        let channels = network.listen(Service::Reports);
+        let local = node.clone();
+        let server =
+            tokio::spawn(channels.for_each_concurrent(CONCURRENT_QUERIES, move |channel| {
+                let node = local.clone();
+                let process = Arc::clone(&process);
+                async move {
+                    if let Ok(Err(error)) =
+                        timeout(TIMEOUT, respond(channel, &node, &process)).await
+                    {
+                        tracing::debug!(%error, "cannot send a report");
+                    }
+                }
+            }));
+        Self { node, network, server }
+    }
+
+    /// The reports of the other nodes that respond in time.
+    pub(super) async fn collect<T: DeserializeOwned>(
+        &self,
+        status: &ClusterStatus,
+        query: &Query,
+    ) -> Vec<Report<T>> {
+        let mut others: Vec<_> = status.nodes.iter().map(|node| node.id).collect();
+        others.retain(|id| *id != status.this_node && self.node.is_up(*id));
+        let reports = others.into_iter().map(|id| async move {
+            let peer = self.node.peer(id)?;
+            let body = timeout(TIMEOUT, self.fetch(&peer, query)).await.ok()?;
+            let body = body.inspect_err(|error| tracing::debug!(%error, node = %id, "no report"));
+            Some(Report {
+                node: id,
+                address: peer.address,
+                is_leader: status.leader == Some(id),
+                body: body.ok()?,
+            })
+        });
+        join_all(reports).await.into_iter().flatten().collect()
+    }
+
+    async fn fetch<T: DeserializeOwned>(
+        &self,
+        peer: &Peer,
+        query: &Query,
+    ) -> Result<T, NetworkError> {
+        let mut channel = self.network.open(peer, Service::Reports).await?;
+        send(&mut channel, query).await?;
+        receive(&mut channel).await
+    }
+}
+
+impl Drop for Reports {
+    fn drop(&mut self) {
+        self.server.abort();
+    }
+}
+
+/// The drives of this node; none if its status cannot be read, which raises its own alert.
+pub(super) fn local_drives(node: &Node) -> Vec<DriveInfo> {
+    node.engine().status().map(|status| shown_drives(&status).drives).unwrap_or_default()
+}
+
+async fn respond(
+    mut channel: Channel,
+    node: &Node,
+    process: &ServerProcess,
+) -> Result<(), NetworkError> {
+    match receive(&mut channel).await? {
+        Query::Overview => send(&mut channel, &process.local_overview()).await,
+        Query::Drives => send(&mut channel, &local_drives(node)).await,
+        Query::Metrics(list) => send(&mut channel, &process.local_metrics(&list)).await,
+    }
+}
+
+async fn send(channel: &mut Channel, message: &impl Serialize) -> Result<(), NetworkError> {
+    let json = serde_json::to_vec(message).expect("the API's types always become JSON");
+    channel.sender.send(vec![json.into()]).await
+}
+
+async fn receive<T: DeserializeOwned>(channel: &mut Channel) -> Result<T, NetworkError> {
+    serde_json::from_slice(&channel.receive_frame().await?).map_err(|_| NetworkError::Malformed)
+}
