@@ -19,7 +19,9 @@ use crate::metadata::{MetadataError, invariants, query};
 use crate::model::all_groups;
 use crate::ports::World;
 use crate::shadow::ShadowFileSystem;
-use crate::start::{self, EngineConfig, Load, Loaded, Member, StartReport, check_bytes, refused};
+use crate::start::{
+    self, DrivesBySlot, EngineConfig, Load, Loaded, Member, StartReport, check_bytes, refused,
+};
 use crate::tasks::blocking;
 
 pub use crate::start::CheckReport;
@@ -91,6 +93,10 @@ fn run(config: EngineConfig, world: World) -> Result<CheckReport, OpenError> {
         )
     }));
     report.notes.extend(loaded.report.left_out.iter().cloned());
+    if DrivesBySlot::of(&loaded).is_ok_and(|drives| drives.topology.is_some()) {
+        let note = "this is one node of a cluster, so only the shards on its own drives were read";
+        report.notes.push(note.to_owned());
+    }
     report.missing_drives = loaded.segments.set().members().away().count();
     report.replayed_commands = loaded.report.replayed_commands;
     report.problems.extend(loaded.report.mended.iter().cloned());
@@ -158,12 +164,12 @@ fn check_dumps(loaded: &Loaded, report: &mut CheckReport) {
 
 fn unnamed_bytes(loaded: &Loaded) -> Result<u64, MetadataError> {
     let mut left: u64 = loaded.members.iter().map(|member| member.shards.live_bytes()).sum();
+    let drives = DrivesBySlot::of(loaded)?;
     for (group, view) in loaded.states.views() {
         for row in query::with_prefix(&view, EXTENTS, &[]) {
             let (key, value) = row?;
             let extent = Extent::of_row(group, &key, &value)?;
-            let here =
-                loaded.members.iter().filter(|it| extent.layout.drives.contains(&it.pool.slot()));
+            let here = extent.layout.drives.iter().filter_map(|slot| drives.get(*slot));
             left = left.saturating_sub(here.count() as u64 * extent.shard_len());
         }
     }

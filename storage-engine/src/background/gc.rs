@@ -5,6 +5,7 @@
 //! the shards are removed from the drive index; the drive index is checkpointed; a command removes
 //! the rows. A crash between two steps repeats the earlier ones, which then find nothing to do.
 
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::time::Duration;
 
@@ -18,9 +19,9 @@ use crate::planted::PlantedBug;
 use crate::store::Store;
 
 /// Rows of one command: below the 4,000 rows that a command may change.
-const ROWS_MAX: usize = 2_000;
+pub(super) const ROWS_MAX: usize = 2_000;
 /// How long to wait when there was nothing to collect.
-const PAUSE: Duration = Duration::from_secs(1);
+pub(super) const PAUSE: Duration = Duration::from_secs(1);
 
 /// Collects until the store closes.
 pub(crate) async fn run(store: Store) {
@@ -42,7 +43,7 @@ pub(crate) async fn run(store: Store) {
 pub(crate) async fn collect_all(store: &Store) -> Result<bool, MetadataError> {
     let mut found = Vec::new();
     for group in store.data_groups() {
-        let rows = due(store, group)?;
+        let rows = due(store, group, &BTreeSet::new())?;
         if !rows.is_empty() {
             found.push((group, rows));
         }
@@ -68,7 +69,11 @@ pub(crate) async fn collect_all(store: &Store) -> Result<bool, MetadataError> {
 }
 
 /// The next rows of a group that neither a reader nor a backup needs.
-fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataError> {
+pub(super) fn due(
+    store: &Store,
+    group: GroupId,
+    leased_elsewhere: &BTreeSet<ExtentId>,
+) -> Result<Vec<(u64, ExtentId)>, MetadataError> {
     // Locked before the view is taken: a backup that begins later needs none of these rows.
     let mut hold = store.hold();
     if let Some(hold) = &mut *hold {
@@ -80,14 +85,16 @@ fn due(store: &Store, group: GroupId) -> Result<Vec<(u64, ExtentId)>, MetadataEr
     let after = hold.as_ref().and_then(|hold| hold.last_kept(group));
     let after = after.map(|(sequence, extent)| gc_key(sequence, extent));
     let after = after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
+    // Other nodes hold about as much of the garbage as this one.
+    let nodes = store.cluster().map_or(1, |cluster| cluster.topology().nodes.len() as u64);
     let (view, mut rows) = (store.view(group), Vec::new());
     for row in view.range(GC, after, Bound::Unbounded) {
         let row = parse_gc_key(&row?.0).ok_or(MetadataError::Row { table: "gc" })?;
         match &mut hold {
             Some(hold) if hold.needs(group, row) => {
-                hold.keep(group, row, store.drives().stored(row.1));
+                hold.keep(group, row, store.drives().stored(row.1) * nodes);
             }
-            _ if store.extents().is_leased(row.1) => {}
+            _ if store.extents().is_leased(row.1) || leased_elsewhere.contains(&row.1) => {}
             _ => rows.push(row),
         }
         if rows.len() == ROWS_MAX {

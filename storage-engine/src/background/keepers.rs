@@ -24,7 +24,10 @@ pub(crate) fn have_all(store: &Store) -> bool {
             && keepers.iter().all(|it| slots.contains(&it.slot()))
             && store.dump_book().of(group).owed == 0
     };
-    store.local().log.segments.weak().is_empty() && all_groups().all(is_kept) && are_enough(store)
+    store.local().log.segments.weak().is_empty()
+        && all_groups().all(is_kept)
+        && are_enough(store)
+        && (store.cluster().is_none() || store.local().consensus_copies.cover(&keepers))
 }
 
 /// Copies each index to the keepers that lack it, unless it is still being checked.

@@ -1,11 +1,13 @@
 //! The background jobs: dumps, sweeping of deleted rows, collection of extents that nothing refers
 //! to, compaction of indexes,
 //! the scrub, naming of damaged objects, checks that the drives are still there, and with several
-//! drives the copies of indexes and the mover.
+//! drives the copies of indexes and the mover. In a [`cluster`], the jobs that delete or move shards
+//! work differently.
 //!
 //! Every job can be interrupted anywhere and continues after the next start: what remains to be
 //! done is recorded in tables and in the log, never only in memory.
 
+pub(crate) mod cluster;
 mod damaged;
 pub(crate) mod dump;
 pub(crate) mod gc;
@@ -36,15 +38,22 @@ type JobError = Box<dyn std::error::Error + Send + Sync>;
 /// runs to its end.
 pub(crate) fn start(store: &Store, collects: bool) {
     let runtime = &store.world().runtime;
+    let member = cluster::MemberStore::of(store);
     if !store.drives().set().is_read_only() {
         store.local().log.makes_room.store(true, Ordering::Relaxed);
-        if collects {
+        if collects && member.is_none() {
             runtime.spawn("gc", until_closing(store, gc::run(store.clone())));
         }
-        runtime.spawn("sweep", until_closing(store, sweep::run(store.clone())));
+        if member.is_none() {
+            runtime.spawn("sweep", until_closing(store, sweep::run(store.clone())));
+        }
         runtime.spawn("dump", until_closing(store, dump::run(store.clone())));
         runtime
             .spawn("index-compaction", until_closing(store, index_compaction::run(store.clone())));
+    }
+    if let Some(member) = member {
+        cluster::start(&member);
+        return when_many(store, "drives", presence::watch_all(store.clone()));
     }
     runtime.spawn("damaged", until_closing(store, damaged::run(store.clone())));
     let job = store.clone();
@@ -81,8 +90,11 @@ pub(crate) fn start_drive(store: &Store, drive: &Arc<LocalDrive>) {
         return;
     }
     pool.grow_in_background();
-    let orphans = orphans::run(store.clone(), Arc::clone(drive));
-    runtime.spawn("orphans", own(Box::pin(orphans)));
+    let orphans: Task = match cluster::MemberStore::of(store) {
+        Some(member) => Box::pin(cluster::orphans::run(member, Arc::clone(drive))),
+        None => Box::pin(orphans::run(store.clone(), Arc::clone(drive))),
+    };
+    runtime.spawn("orphans", own(orphans));
     let (compactor, closing) = (drive.compactor(), store.clone());
     runtime.spawn_writer("compaction", own(Box::pin(compactor.run(move || closing.is_closing()))));
     let checkpoints = Arc::clone(drive.shards()).keep_checkpointed(Arc::clone(runtime));
@@ -95,6 +107,7 @@ pub(crate) fn start_drive(store: &Store, drive: &Arc<LocalDrive>) {
 
 /// Spreads a store that is still empty over its drives, so that it is safe from its first request on.
 pub(crate) async fn spread(store: &Store) -> Result<(), JobError> {
+    assert!(store.cluster().is_none(), "this mover would take cluster slots for local ones");
     let mut mover = mover::Mover::new(store.clone());
     mover.turn().await?;
     dump::turn(store).await?;

@@ -27,11 +27,20 @@ fn update(store: &Store, members: &Members, roster: &mut Roster) {
     let parity = members.parity();
     new.parity = new.parity.max(parity);
     for slot in members.roster.slots() {
-        if may_leave(store, members, &new, slot) {
-            new.removed.push(new.drives[usize::from(slot)]);
+        let drive = new.drives[usize::from(slot)];
+        if !may_leave(store, members, &new, slot) {
+            continue;
+        }
+        if store.cluster().is_none_or(|cluster| cluster.topology().slot_of(drive).is_none()) {
+            new.removed.push(drive);
+        } else if store.extents().is_counted() {
+            // Only the leader can tell that no upload names it. It ends the drain with the slot.
+            new.seats[usize::from(slot)].is_draining = true;
         }
     }
-    if new != *roster && keepers::have_all(store) && store.extents().is_counted() {
+    // A member's roster protects only its metadata, whatever the state of the shards.
+    let is_counted = || store.cluster().is_some() || store.extents().is_counted();
+    if new != *roster && keepers::have_all(store) && is_counted() {
         *roster = new;
     }
 }

@@ -10,7 +10,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
-use coffer_types::{GroupId, Timestamp};
+use coffer_types::{ExtentId, GroupId, Timestamp};
 
 use super::{JobError, damaged, index_check};
 use crate::commit::{KeptDumps, group_name};
@@ -53,7 +53,16 @@ pub(crate) fn state(store: &Store) -> Result<Scrub, MetadataError> {
 /// Begins a pass from the start, unless one that somebody has asked for is running.
 pub(crate) fn begin(store: &Store, is_asked: bool) -> Result<Scrub, MetadataError> {
     let pass = Pass { began: store.world().clock.wall(), bytes: 0, damaged: 0 };
-    let (expected, before) = (store.extents().live_bytes(), store.extents().next_id());
+    let expected = store.extents().live_bytes();
+    let before = match store.cluster() {
+        Some(cluster) => {
+            // Every node has its own ids, and the pass must not follow their uploads for ever.
+            let epoch = cluster.topology().next_epoch;
+            store.maintenance().raise_epoch_floor(epoch);
+            ExtentId { epoch, counter: 0 }
+        }
+        None => store.extents().next_id(),
+    };
     let running = Running { pass, expected, is_asked, group: GroupId::SYSTEM, after: None, before };
     change(store, |scrub| {
         if !scrub.running.is_some_and(|running| running.is_asked) {
@@ -230,8 +239,12 @@ fn verify_shards(
     extents: &[Extent],
     pass: &mut Pass,
 ) -> Result<(), JobError> {
+    let own_slot = match store.cluster() {
+        Some(cluster) => cluster.topology().slot_of(drive.pool().drive()),
+        None => Some(drive.slot()),
+    };
     let own = |extent: &Extent| {
-        let (_, shard) = extent.layout.shards().find(|(slot, _)| *slot == drive.slot())?;
+        let (_, shard) = extent.layout.shards().find(|(slot, _)| Some(*slot) == own_slot)?;
         Some(ShardRange { extent: extent.id, shard, offset: 0, len: extent.shard_len() })
     };
     pass.bytes += extents.iter().filter_map(own).map(|shard| shard.len).sum::<u64>();
@@ -242,7 +255,8 @@ fn verify_shards(
         if Extent::get(&store.view(group), group, id)?.is_some_and(|now| own(&now) == own(extent)) {
             pass.damaged += 1;
             store.extents().count_again();
-            if flaws[&id] == Flaw::Missing && !store.drives().is_many() {
+            if flaws[&id] == Flaw::Missing && !store.drives().is_many() && store.cluster().is_none()
+            {
                 drive.shards().note_missing(id, group)?;
             }
         }

@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use coffer_types::GroupId;
 
+use super::cluster::is_leader_change;
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Command, Outcome};
 use crate::metadata::query;
@@ -42,6 +43,7 @@ pub(crate) async fn run(store: Store) {
         for group in all_groups() {
             if let Err(error) = sweep(&store, group).await
                 && !store.is_closing()
+                && !is_leader_change(&store, &error)
             {
                 tracing::warn!(%error, "deleted rows could not be swept; this will be retried");
             }

@@ -13,6 +13,7 @@ use crate::format::dump::{Block, DumpError, DumpHeader, DumpReader, DumpWriter};
 use crate::format::{Position, crc64};
 use crate::index::{IndexView, TableId};
 use crate::metadata::MetadataError;
+use crate::metadata::cluster::is_cluster_row;
 use crate::metadata::rows::{ExtentRow, Row};
 use crate::metadata::tables::{EXTENTS, table_name};
 
@@ -27,7 +28,11 @@ pub(super) fn cut(
     rows: u64,
 ) -> Result<Option<(Chunk, Bytes)>, BackupError> {
     let from = after.map_or(Bound::Unbounded, Bound::Excluded);
-    let mut range = view.range(table, from, Bound::Unbounded).peekable();
+    // A restore gives a store without peers.
+    let mut range = view
+        .range(table, from, Bound::Unbounded)
+        .filter(|row| !row.as_ref().is_ok_and(|(key, _)| is_cluster_row(table, key)))
+        .peekable();
     if range.peek().is_none() {
         return Ok(None);
     }

@@ -13,6 +13,7 @@ use super::writer::Writer;
 use super::{BackupError, Progress, Repository, Snapshot, Stage, chunks, passphrase, prune};
 use crate::background::index_check;
 use crate::format::backup::{Chunk, Manifest, Rows, Summary};
+use crate::format::identity::CLUSTER;
 use crate::index::{Position, TableId};
 use crate::metadata::rows::{Row, StatsRow};
 use crate::metadata::tables::{EXTENTS, TABLES};
@@ -73,8 +74,10 @@ impl Snapshot {
             let why = store.local().damaged_index.get().cloned();
             return Err(why.map_or(BackupError::Stopped, BackupError::Index));
         }
-        let mut writer = Writer::open(repository, &store, !options.continues).await?;
-        let made = self.commit(&mut writer, options, progress).await;
+        // Both write documents.
+        let mut writer =
+            self.term.scope(Writer::open(repository, &store, !options.continues)).await?;
+        let made = self.term.scope(Box::pin(self.commit(&mut writer, options, progress))).await;
         writer.unlock().await;
         made
     }
@@ -110,6 +113,7 @@ impl Snapshot {
         }
         let Copied { mut manifest, unavailable } =
             self.copy(writer, last.as_ref(), progress).await?;
+        self.confirm_term().await?;
         let sealed =
             options.passphrase.map(|passphrase| passphrase::seal(&self.store, &passphrase));
         manifest.sealed_key =
@@ -158,7 +162,9 @@ impl Snapshot {
         let _ = self.held(|hold| hold.copies_from(GroupId(u16::MAX), self.newer));
         summary.written = writer.written;
         let identity = self.store.identity();
-        let (features, store, key) = (identity.incompatible, identity.store, identity.store_key.0);
+        // The backup of a cluster is that of a store without peers.
+        let (features, store, key) =
+            (identity.incompatible & !CLUSTER, identity.store, identity.store_key.0);
         let (sealed_key, writer, newer) = (None, String::new(), self.newer);
         let manifest =
             Manifest { features, store, key, sealed_key, writer, newer, summary, groups };
@@ -173,6 +179,8 @@ impl Snapshot {
         progress: &Progress,
     ) -> Result<Rows, BackupError> {
         let Position { term, index, .. } = self.view(group)?.position();
+        // A restored store takes its epochs from above this term.
+        let term = term.max(self.next_epoch.map_or(0, |epoch| epoch.0.into()));
         // Only within one process does a position prove the rows: a copy of the store counts alike.
         let process = |id: ExtentId| (id.epoch, id.counter >> 32);
         if let Some(last) = last.filter(|last| process(last.newer) == process(self.newer))
@@ -214,7 +222,8 @@ impl Snapshot {
     /// About how many bytes were stored since the last backup.
     fn bytes_since(&self, last: Option<&Manifest>) -> Result<u64, BackupError> {
         let Some(last) = last else { return Ok(crate::status::object_bytes(&self.store)) };
-        let (from, mut bytes) = (last.newer.to_bytes(), 0);
+        let counter = if self.next_epoch.is_some() { 0 } else { last.newer.counter };
+        let (from, mut bytes) = (ExtentId { counter, ..last.newer }.to_bytes(), 0);
         for group in self.store.data_groups() {
             for row in self.view(group)?.range(EXTENTS, Bound::Included(&from), Bound::Unbounded) {
                 let (key, value) = row.map_err(MetadataError::from)?;

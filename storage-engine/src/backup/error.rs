@@ -100,6 +100,9 @@ pub enum BackupError {
     /// It was cancelled, or the store closes.
     #[error("it was stopped before its end; the next attempt goes on from here")]
     Stopped,
+    /// This node does not lead its cluster, or has not led it all the time.
+    #[error("the leader of the cluster has changed: back up again, which goes on from here")]
+    LeaderChanged,
     /// The passphrase does not open the key.
     #[error("the passphrase does not open the store key of this backup")]
     Passphrase,

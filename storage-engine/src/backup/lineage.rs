@@ -136,7 +136,8 @@ impl<'a> Lineage<'a> {
         let record = Record::load(self.store, &document_of(link.chain))?;
         // A restored store has the records of its original, but other drives.
         let drives = self.store.drives().members().roster.drives.clone();
-        let has_drive = drives.iter().any(|drive| name.starts_with(&format!("{drive}-")));
+        let has_drive = drives.iter().any(|drive| name.starts_with(&format!("{drive}-")))
+            || self.is_of_other_node(name);
         if !has_drive || !record.tokens.contains(&link.token) {
             return Err(BackupError::OtherCopy);
         }
@@ -170,7 +171,18 @@ impl<'a> Lineage<'a> {
             Some(own) => own == name,
             None => members.roster.is_many() && name.starts_with(&format!("{drive}-")),
         };
-        name == self.name || (0..).zip(&members.roster.drives).any(is_by)
+        name == self.name
+            || (0..).zip(&members.roster.drives).any(is_by)
+            || self.is_of_other_node(name)
+    }
+
+    /// Whether the name is that of another node of this cluster, or of a former one: any may have led.
+    fn is_of_other_node(&self, name: &str) -> bool {
+        self.store.cluster().is_some_and(|cluster| {
+            cluster.topology().drives.values().any(|known| {
+                known.node != cluster.node && name.starts_with(&format!("{}-", known.drive))
+            })
+        })
     }
 
     /// Whether the path leads to another directory that holds one of this store's drives.

@@ -28,7 +28,7 @@ use crate::metadata::tables::{
     PARTS, VERSIONS, parse_version_key, parts_prefix, version_key_stem, version_prefix,
 };
 use crate::metadata::{Applied, query};
-use crate::model::{Asker, WriteCondition};
+use crate::model::WriteCondition;
 use crate::multipart::part::toggle_digests;
 use crate::object::intake::{self, Reception, Taken};
 use crate::object::{ObjectError, find};
@@ -295,7 +295,7 @@ impl Restorer<'_> {
             let sealed = saved_seal.or_else(|| taken.recorded().sealed);
             let Taken { extents, small, written, .. } = taken;
             self.progress.advance(size);
-            written.hand_over();
+            let _epoch = written.hand_over();
             let (key, condition) = (key.clone(), WriteCondition::default());
             let put = PutVersion {
                 bucket,
@@ -357,7 +357,7 @@ impl Restorer<'_> {
             let (extras, Taken { extents, small, written, .. }) =
                 (WriteExtras { attributes: None, sealed }, taken);
             self.progress.advance(saved.size);
-            written.hand_over();
+            let _epoch = written.hand_over();
             let PartRow { size, etag, crc64, checksums, .. } = saved;
             let (key, bytes) = (key.clone(), PartBytes::New(extents));
             let part = NewPart { bucket, key, upload, number, size, etag, crc64, checksums, bytes };
@@ -452,8 +452,7 @@ impl Restorer<'_> {
         command: Command,
         small: Vec<SmallShard>,
     ) -> Result<Applied, BackupError> {
-        let applied =
-            self.store.log().propose(self.into.group, command, small, Asker::default()).await?;
+        let applied = self.store.propose_for_position(self.into.group, command, small).await?;
         if applied.outcome == Outcome::NoBucket {
             return Err(BackupError::store(ObjectError::NoSuchBucket(self.into.name.clone())));
         }

@@ -213,6 +213,10 @@ impl<'a, 'w> Packer<'a, 'w> {
     /// extent is damaged.
     fn needs_absent_drive(&self, group: GroupId, extent: Extent) -> bool {
         let store = &self.snapshot.store;
+        if store.cluster().is_some() {
+            // There such a read fails as temporary, and ends the backup.
+            return false;
+        }
         let members = Arc::clone(&store.drives().members());
         // An extent that was deleted since the snapshot has no row, and may have been on any drive.
         let slots = match extents::Extent::get(&store.view(group), group, extent.id) {

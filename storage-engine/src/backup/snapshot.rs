@@ -1,10 +1,12 @@
 //! The whole store at one position of the log.
 
-use coffer_types::{ExtentId, GroupId, Timestamp};
+use coffer_types::{ExtentId, GroupId, Timestamp, WriterEpoch};
 
 use super::BackupError;
 use crate::commit::{self, Hold};
 use crate::index::IndexView;
+use crate::metadata::cluster::topology;
+use crate::peers::LeaderTerm;
 use crate::store::Store;
 
 /// All groups between two batches of the log: it has every write that was acknowledged before it
@@ -12,8 +14,13 @@ use crate::store::Store;
 pub struct Snapshot {
     pub(super) store: Store,
     pub(super) time: Timestamp,
-    /// The first id that none of its extents has.
+    /// The first id that none of its extents has. In a cluster, whose nodes each have their own
+    /// ids, this is only about where later ones begin.
     pub(super) newer: ExtentId,
+    /// In a cluster, an epoch above all that its ids have.
+    pub(super) next_epoch: Option<WriterEpoch>,
+    /// The hold stops only this node's gc, so it is void when another node leads.
+    pub(super) term: LeaderTerm,
 }
 
 impl Snapshot {
@@ -25,14 +32,37 @@ impl Snapshot {
         if hold.is_some() {
             return Err(BackupError::Running);
         }
+        let term = store.leader_term().ok_or(BackupError::LeaderChanged)?;
         let machines = commit::lock(&store.local().log.machines);
-        let newer = store.extents().next_id();
-        *hold = Some(Hold::of(&machines.states.indexes(), newer, hold_max));
-        Ok(Self { store: store.clone(), time: store.world().clock.wall(), newer })
+        let mut newer = store.extents().next_id();
+        let mut next_epoch = None;
+        if store.cluster().is_some()
+            && let Some(topology) = topology(&store.view(GroupId::SYSTEM))?
+        {
+            newer.epoch = topology.next_epoch;
+            next_epoch = Some(topology.next_epoch);
+            // Otherwise what is written and deleted during the backup would be held, too.
+            store.maintenance().raise_epoch_floor(topology.next_epoch);
+        }
+        let unheld = next_epoch.map_or(newer, |epoch| ExtentId { epoch, counter: 0 });
+        *hold = Some(Hold::of(&machines.states.indexes(), unheld, hold_max));
+        Ok(Self { store: store.clone(), time: store.world().clock.wall(), newer, next_epoch, term })
+    }
+
+    /// Fails unless this node has led until now. A deposed leader may not know it yet, and would
+    /// take what its successor has collected for lost.
+    pub(super) async fn confirm_term(&self) -> Result<(), BackupError> {
+        match self.store.barrier().await {
+            Ok(barrier) if barrier.term == self.term.0 => Ok(()),
+            _ => Err(BackupError::LeaderChanged),
+        }
     }
 
     /// Works on the hold, unless the store has ended it.
     pub(super) fn held<T>(&self, work: impl FnOnce(&mut Hold) -> T) -> Result<T, BackupError> {
+        if self.store.leader_term() != Some(self.term) {
+            return Err(BackupError::LeaderChanged);
+        }
         let mut hold = self.store.hold();
         let hold = hold.as_mut().expect("only dropping the snapshot takes its hold away");
         hold.released().map_or_else(|| Ok(work(hold)), |why| Err(why.into()))

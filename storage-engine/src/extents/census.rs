@@ -1,15 +1,18 @@
 //! What the last count of all extents has found, and how far the mover is.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_types::Timestamp;
+use serde::{Deserialize, Serialize};
 
+use super::Extents;
 use crate::drive::members::Stamp;
 use crate::format::roster::Slot;
 
 /// What has one level of redundancy.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
     /// Versions and open uploads whose weakest extent has it. Empty ones have no extent.
     pub objects: u64,
@@ -20,7 +23,7 @@ pub struct Tally {
 }
 
 /// All extents, by how many more drives each could lose.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Redundancy {
     /// As many as the store is meant to.
     pub full: Tally,
@@ -40,7 +43,7 @@ impl Redundancy {
 }
 
 /// The progress of the mover, in bytes of the shards that it writes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Moving {
     /// Written so far.
     pub done: u64,
@@ -77,4 +80,16 @@ pub(crate) struct Census {
     pub(crate) moved: u64,
     /// Its last passes since the start, the newest first.
     pub(crate) history: Vec<Moved>,
+}
+
+impl Extents {
+    /// Whether [`Self::count_again`] was called since the last call. A member of a cluster passes
+    /// that on to the leader.
+    pub(crate) fn take_count_request(&self) -> bool {
+        let is_requested = self.needs_count.swap(false, Ordering::SeqCst);
+        if is_requested {
+            self.census().stamp = None;
+        }
+        is_requested
+    }
 }

@@ -5,7 +5,10 @@
 
 use std::time::Duration;
 
+use coffer_types::GroupId;
+
 use crate::documents::{self, DocumentError, PutDocument};
+use crate::metadata::query;
 use crate::model::Day;
 use crate::store::Store;
 
@@ -38,6 +41,9 @@ pub(crate) async fn set(store: &Store, length: Duration) -> Result<(), DayError>
     if day == Day::CALENDAR {
         return Ok(());
     }
+    if store.cluster().is_some() && recorded(store)?.is_none() {
+        record_if_unused(store, day).await?;
+    }
     match recorded(store)? {
         Some(created) if created == day => {}
         None if store.lifecycle().is_new_store => record(store, day).await?,
@@ -49,6 +55,19 @@ pub(crate) async fn set(store: &Store, length: Duration) -> Result<(), DayError>
     }
     store.lifecycle().day.get_or_init(|| day);
     Ok(())
+}
+
+/// No single start creates a cluster, so it counts as new while it has no bucket.
+async fn record_if_unused(store: &Store, day: Day) -> Result<(), DocumentError> {
+    store.barrier().await?;
+    if !query::bucket_names(&store.view(GroupId::SYSTEM))?.is_empty() {
+        return Ok(());
+    }
+    match record(store, day).await {
+        // Another node came first.
+        Err(DocumentError::Conflict { .. }) => Ok(()),
+        result => result,
+    }
 }
 
 fn recorded(store: &Store) -> Result<Option<Day>, DocumentError> {

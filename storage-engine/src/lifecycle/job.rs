@@ -12,6 +12,7 @@ use coffer_types::{BucketId, GroupId};
 
 use super::ProtectedPrefixes;
 use super::step::{Memory, RuledBucket, step};
+use crate::background::cluster::is_leader_change;
 use crate::metadata::MetadataError;
 use crate::metadata::command::Command;
 use crate::metadata::command::LifecycleCommand;
@@ -26,12 +27,15 @@ const SLEEP_MAX: Duration = Duration::from_mins(1);
 /// Steps of each bucket after which the job looks for other buckets with rules.
 const ROUNDS: usize = 32;
 
-/// Starts the job, once. It does not run on drives that are read-only.
+/// Starts the job, once. It runs only on the leader, and not on drives that are read-only.
 pub(crate) fn start(store: &Store, protected: ProtectedPrefixes) {
     if store.lifecycle().protected.set(protected).is_ok() && !store.drives().set().is_read_only() {
-        let job = Job { store: store.clone(), memories: BTreeMap::new() };
+        let own = store.clone();
+        let job = async move {
+            own.while_leading(|| Job { store: own.clone(), memories: BTreeMap::new() }.run()).await;
+        };
         let tasks = store.tasks().clone();
-        let task = async move { tasks.until_closing(Box::pin(job.run())).await };
+        let task = async move { tasks.until_closing(Box::pin(job)).await };
         store.world().runtime.spawn("lifecycle", Box::pin(task));
     }
 }
@@ -82,7 +86,9 @@ impl Job {
         if self.purge().await? || !busy.is_empty() {
             return Ok(Some(Duration::ZERO));
         }
-        Ok((!ids.is_empty()).then(|| wake.saturating_sub(clock.monotonic())))
+        // Rules that are set through another node do not wake the job.
+        let must_wake = !ids.is_empty() || self.store.cluster().is_some();
+        Ok(must_wake.then(|| wake.saturating_sub(clock.monotonic())))
     }
 
     /// A bucket that fails does not hold up the others.
@@ -117,7 +123,7 @@ impl Job {
     }
 
     fn report(&self, error: &MetadataError) {
-        if !self.store.is_closing() {
+        if !self.store.is_closing() && !is_leader_change(&self.store, error) {
             self.store.lifecycle().counters().failures += 1;
             tracing::warn!(%error, "lifecycle rules could not be applied; this will be retried");
         }

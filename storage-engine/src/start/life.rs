@@ -5,10 +5,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use coffer_types::NodeId;
+
 use super::StartReport;
 use super::assemble::{has_left, why_unusable};
 use super::history;
 use super::member::{LoadMember, Member};
+use crate::background::cluster::space::{self, DrainEstimate};
+use crate::background::cluster::throttle;
 use crate::background::{self, presence};
 use crate::drive::layout::member::{Content, MemberFolder};
 use crate::drive::members::Members;
@@ -143,6 +147,12 @@ fn known_slot(store: &Store, folder: MemberFolder<'_>) -> Result<Option<Slot>, D
         Content::Drive(found) => found,
     };
     let members = store.drives().members();
+    if store.cluster().is_some() && found.store == ours.store && found.node != ours.node {
+        return refuse(
+            root,
+            "belongs to another node of this cluster: return it, or name an empty directory",
+        );
+    }
     if (found.store, found.node) != (ours.store, ours.node) {
         return refuse(root, "belongs to another store: name an empty folder");
     }
@@ -191,6 +201,8 @@ async fn open(
     if history::goes_beyond(&ours.roster, &pool).map_err(DriveChangeError)? {
         return Err(parted(&store.drives().members(), folder.root));
     }
+    // It may have been away when the store became a member of a cluster.
+    pool.require_feature(ours.incompatible);
     pool.write_roster(&ours.roster).map_err(DriveRefused::io("write to", folder.root))?;
     let log = &store.local().log.segments;
     log.adopt_returned(&pool);
@@ -244,7 +256,8 @@ async fn join(
     let (slot, replaced) = seat_for(store, folder)?;
     store.drives().set().go_on_degraded().await?;
     let drive = open(store, folder, slot, true).await?;
-    let stored = status::object_bytes(store);
+    // A member's own parity applies only to its metadata.
+    let stored = if store.cluster().is_some() { 0 } else { status::object_bytes(store) };
     let joined = store.drives().set().change(|members, roster| {
         let parity_before = members.parity_for(roster);
         roster.drives.push(drive.pool().drive());
@@ -426,8 +439,11 @@ pub(crate) async fn cancel(store: &Store, root: &Path) -> Result<(), DriveChange
 /// Sets the share of its time that the mover works while clients are served.
 pub(crate) async fn set_pace(store: &Store, percent: u8) -> Result<(), DriveChangeError> {
     let refuse = |why: &str| Err(DriveChangeError(why.to_owned()));
+    if store.cluster().is_some() && percent <= 100 {
+        return throttle::set(store, percent).await.or_else(|error| refuse(&error.to_string()));
+    }
     let set = store.drives().set().change(|_, roster| {
-        if !roster.is_many() {
+        if !roster.is_many() && store.cluster().is_none() {
             return refuse("a store of one drive moves nothing: add another drive first");
         }
         if percent > 100 {
@@ -465,6 +481,18 @@ fn mark_draining(
             "cannot be drained, too few drives would be left: add one, and wait until `coffer status` says that the store is healthy",
         );
     }
+    if let Some(cluster) = store.extents().cluster() {
+        // Its shards may go to any node, and the parity that matters is the cluster's.
+        let view = cluster.view();
+        let estimate = space::estimate_drain(&view, |drive| drive.local == Some(slot));
+        check_capacity(&root.display().to_string(), &estimate)?;
+        return Ok(Drain {
+            bytes: store.drives().get(slot).map_or(0, |drive| drive.shards().live_bytes()),
+            parity_before: view.topology.parity,
+            parity_after: estimate.parity,
+            gains: Vec::new(),
+        });
+    }
     let drives = store.drives().serving();
     let left: Vec<_> = drives.iter().filter(|it| stays(&it.slot())).cloned().collect();
     let rooms = capacity::sizes(&left);
@@ -488,4 +516,22 @@ fn mark_draining(
     let lacked = || gains.iter().map(|(_, bytes)| bytes).sum();
     let bytes = store.drives().get(slot).map_or_else(lacked, |it| it.shards().live_bytes());
     Ok(Drain { bytes, parity_before, parity_after, gains })
+}
+
+/// Fails if the other nodes of the cluster cannot hold everything.
+pub(crate) fn check_node_drain(store: &Store, node: NodeId) -> Result<(), DriveChangeError> {
+    let Some(cluster) = store.extents().cluster() else { return Ok(()) };
+    check_capacity("the node", &space::estimate_drain(&cluster.view(), |drive| drive.node == node))
+}
+
+fn check_capacity(subject: &str, estimate: &DrainEstimate) -> Result<(), DriveChangeError> {
+    if estimate.stored <= estimate.capacity {
+        return Ok(());
+    }
+    Err(DriveChangeError(format!(
+        "{subject} cannot be drained, the other drives in service can hold about {} MiB of {} MiB: \
+         add a node or a drive, or delete something",
+        estimate.capacity >> 20,
+        estimate.stored.div_ceil(1 << 20),
+    )))
 }

@@ -11,10 +11,12 @@ use crate::drive::shards::Location;
 use crate::error::chain;
 use crate::extents::{Extent, Layout};
 use crate::format::crc64;
+use crate::format::roster::Slot;
 use crate::index::IndexView;
 use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::{ExtentRun, Row, VersionRow};
-use crate::metadata::{MetadataError, query};
+use crate::metadata::{MetadataError, cluster, query};
+use crate::model::topology::Topology;
 
 /// What a check looked at and found.
 #[derive(Clone, Debug, Default)]
@@ -39,6 +41,40 @@ pub struct CheckReport {
     pub notes: Vec<String>,
 }
 
+/// The drives of a loaded store, by the slots that the rows of extents give them.
+pub(crate) struct DrivesBySlot<'a> {
+    loaded: &'a Loaded,
+    /// `None` without peers.
+    pub(crate) topology: Option<Topology>,
+}
+
+impl<'a> DrivesBySlot<'a> {
+    pub(crate) fn of(loaded: &'a Loaded) -> Result<Self, MetadataError> {
+        let topology = loaded.states.views().next().map(|(_, system)| cluster::topology(&system));
+        Ok(Self { loaded, topology: topology.transpose()?.flatten() })
+    }
+
+    /// `None` if it is missing, or on another node.
+    pub(crate) fn get(&self, slot: Slot) -> Option<&'a Member> {
+        self.loaded.members.iter().find(|member| match &self.topology {
+            Some(topology) => {
+                topology.drives.get(&slot).is_some_and(|known| known.drive == member.pool.drive())
+            }
+            None => member.pool.slot() == slot,
+        })
+    }
+
+    /// The name of one of this node's drives; `None` if it is on another node.
+    fn name(&self, slot: Slot) -> Option<String> {
+        let roster = &self.loaded.identity.roster;
+        let local = match &self.topology {
+            Some(topology) => roster.slot(topology.drives.get(&slot)?.drive)?,
+            None => slot,
+        };
+        Some(roster.names([local]))
+    }
+}
+
 /// Reads and verifies the bytes of the versions that `which` selects.
 pub(crate) fn check_bytes(
     loaded: &Loaded,
@@ -48,6 +84,7 @@ pub(crate) fn check_bytes(
     let mut views = loaded.states.views();
     let Some((_, system)) = views.next() else { return Ok(()) };
     let names = query::bucket_names(&system)?;
+    let drives = DrivesBySlot::of(loaded)?;
     for (group, view) in views {
         for row in query::with_prefix(&view, VersionRow::TABLE, &[]) {
             let (key, value) = row?;
@@ -60,7 +97,7 @@ pub(crate) fn check_bytes(
             report.versions += 1;
             let whys: Vec<_> = runs
                 .iter()
-                .filter_map(|run| check_run(loaded, (group, &view), run, report).err())
+                .filter_map(|run| check_run(&drives, (group, &view), run, report).err())
                 .collect();
             if whys.is_empty() {
                 continue;
@@ -80,10 +117,11 @@ pub(crate) fn check_uploads(
     let mut views = loaded.states.views();
     let Some((_, system)) = views.next() else { return Ok(()) };
     let names = query::bucket_names(&system)?;
+    let drives = DrivesBySlot::of(loaded)?;
     views.try_for_each(|(group, view)| {
         query::open_parts(&names, &view, |part, runs| {
             if let Err(why) =
-                runs.iter().try_for_each(|run| check_run(loaded, (group, &view), run, report))
+                runs.iter().try_for_each(|run| check_run(&drives, (group, &view), run, report))
             {
                 report.problems.push(format!("{part}: {why}"));
             }
@@ -91,9 +129,10 @@ pub(crate) fn check_uploads(
     })
 }
 
-/// Reads all shards of a run's extent. Fails if too few of them are intact at some offset.
+/// Reads all shards of a run's extent. Fails if too few of them are intact at some offset. Those
+/// on other nodes count as intact.
 fn check_run(
-    loaded: &Loaded,
+    drives: &DrivesBySlot<'_>,
     (group, view): (GroupId, &IndexView),
     run: &ExtentRun,
     report: &mut CheckReport,
@@ -103,8 +142,8 @@ fn check_run(
         .map_or_else(|| (run.offset + run.len, Layout::only()), |it| (it.shard_len(), it.layout));
     let (mut flaws, mut flawed) = (Vec::new(), 0);
     for (slot, shard) in layout.shards() {
-        let Some(member) = loaded.members.iter().find(|member| member.pool.slot() == slot) else {
-            flaws.push((0..len, format!("{} is missing", loaded.identity.roster.names([slot]))));
+        let Some(member) = drives.get(slot) else {
+            flaws.extend(drives.name(slot).map(|name| (0..len, format!("{name} is missing"))));
             continue;
         };
         let own = check_shard(member, (run.extent, shard), len, report)?;

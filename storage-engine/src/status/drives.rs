@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use coffer_types::ExtentId;
 
+use crate::background::cluster::{self, space, throttle};
 use crate::background::keepers;
 use crate::drive::health::Fault;
 use crate::drive::{LocalDrive, capacity, placement};
@@ -145,8 +146,9 @@ pub(super) fn reports(store: &Store) -> Vec<DriveReport> {
 fn damaged_fragments(store: &Store, drive: &LocalDrive) -> u64 {
     let Ok(listed) = drive.shards().damaged(DAMAGED_MAX) else { return 1 };
     let is_orphan = |extent: ExtentId, group| {
-        extent.epoch < store.epoch()
-            && store.view(group).get(EXTENTS, &extent.to_bytes()).is_ok_and(|row| row.is_none())
+        store.cluster().map_or(extent.epoch < store.epoch(), |cluster| {
+            cluster.topology().is_closed(extent.epoch)
+        }) && store.view(group).get(EXTENTS, &extent.to_bytes()).is_ok_and(|row| row.is_none())
     };
     listed.iter().filter(|(key, location)| !is_orphan(key.extent, location.group)).count() as u64
 }
@@ -161,6 +163,26 @@ fn mark_slow(drives: &mut [DriveReport]) {
 }
 
 pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
+    let local = local_safety(store, drives);
+    let Some((shards, all)) = cluster::safety::read(store).zip(store.extents().cluster()) else {
+        return local;
+    };
+    // What concerns shards holds for the whole cluster, the rest for this node's metadata.
+    let view = all.view();
+    let redundancy = Some(store.extents().census().redundancy);
+    Safety {
+        parity: view.topology.parity,
+        is_safe: shards.is_full && drives.iter().all(|drive| drive.damaged == 0),
+        withheld_parity: None,
+        is_counted: shards.is_counted,
+        redundancy,
+        pace: throttle::percent(store),
+        usable: space::usable(&view),
+        ..local
+    }
+}
+
+fn local_safety(store: &Store, drives: &[DriveReport]) -> Safety {
     let (members, is_many) = (store.drives().members(), store.drives().is_many());
     let (census, parity) = (store.extents().census().clone(), members.parity_for(&members.roster));
     let is_counted =

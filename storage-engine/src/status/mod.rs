@@ -185,6 +185,9 @@ pub(crate) fn failure(store: &Store) -> Option<EngineFailure> {
 
 /// About how many bytes all extents have, without their copies and their parity.
 pub(crate) fn object_bytes(store: &Store) -> u64 {
+    if store.cluster().is_some() {
+        return read(store).map_or(0, |status| status.totals.bytes);
+    }
     let counted = store.drives().is_many().then(|| read(store).ok()).flatten();
     store.extents().live_bytes().min(counted.map_or(u64::MAX, |status| status.totals.bytes))
 }

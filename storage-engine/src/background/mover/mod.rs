@@ -9,15 +9,17 @@
 //! left to do follows from the rows and the drive indexes, so each start begins with a count. It has
 //! a thread, on which it may block.
 
-mod plan;
-mod tally;
-mod verify;
+pub(super) mod damage;
+pub(super) mod plan;
+pub(super) mod tally;
+pub(super) mod verify;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use coffer_types::{ExtentId, GroupId};
 
+use self::damage::KnownDamage;
 use self::plan::{Balance, Move, Plan, Shards, Situation, Urgency};
 use self::tally::{Level, Tallies};
 use super::{JobError, damaged, headless, roster};
@@ -28,7 +30,7 @@ use crate::format::roster::Slot;
 use crate::metadata::command::MovedExtent;
 use crate::metadata::{Command, MetadataError, query};
 use crate::planted::PlantedBug;
-use crate::ports::{DamagedFragment, ReadError, ShardKey};
+use crate::ports::ReadError;
 use crate::store::Store;
 
 /// One command swaps the extents of so many fragments.
@@ -36,7 +38,7 @@ const STEP_FRAGMENTS: u64 = 16;
 /// So many passes are remembered.
 const HISTORY: usize = 10;
 /// What could not be mended is looked at again after so many times the duration of a count.
-const RETRY: u32 = 10;
+pub(super) const RETRY: u32 = 10;
 
 /// Moves until the store closes.
 pub(super) async fn run(store: Store) {
@@ -62,7 +64,7 @@ pub(super) struct Mover {
     /// The members that it works for. It begins again when they change.
     stamp: Stamp,
     /// Shards that drives list as damaged, and that it has seen.
-    listed: BTreeSet<(Slot, ShardKey)>,
+    listed: KnownDamage,
     retry_at: Option<Duration>,
     was_paused: bool,
 }
@@ -89,7 +91,7 @@ impl Mover {
         if std::mem::replace(&mut self.stamp, stamp) != stamp {
             store.extents().doubt_unfinished();
         }
-        self.look_at_damage().await?;
+        self.listed.refresh(store).await?;
         // An error only keeps the drained drive from leaving; healing and moving go on.
         let verified = verify::metadata_for_drain(store).await;
         let is_paused = store.drive_ports().members().pace() == 0;
@@ -97,7 +99,8 @@ impl Mover {
         let is_due = self.retry_at.is_some_and(|at| is_resumed || at <= self.now());
         if is_due || !store.extents().is_counted() {
             let passed = self.pass().await;
-            self.end_pass();
+            let moving = store.extents().census().moving;
+            record_pass(store, moving);
             passed?;
         }
         if store.drive_ports().members().may_write().is_ok() {
@@ -105,16 +108,6 @@ impl Mover {
             roster::commit_update(store).await?;
         }
         verified
-    }
-
-    fn end_pass(&self) {
-        let mut census = self.store.extents().census();
-        if let Some(progress) = census.moving.take().filter(|moving| moving.done > 0) {
-            let Moving { done, expected, elapsed } = progress;
-            tracing::info!(bytes = done, expected, ?elapsed, "shards were moved");
-            census.history.insert(0, Moved { ended: self.store.world().clock.wall(), progress });
-            census.history.truncate(HISTORY);
-        }
     }
 
     /// Whether extents that are this urgent have to wait.
@@ -138,26 +131,6 @@ impl Mover {
 
     fn now(&self) -> Duration {
         self.store.world().clock.monotonic()
-    }
-
-    /// Reads again what reads, compaction and the scrub have listed. New damage asks for a count.
-    async fn look_at_damage(&mut self) -> Result<(), JobError> {
-        let mut listed = BTreeSet::new();
-        for drive in self.store.drive_ports().serving() {
-            for DamagedFragment { key, exists } in drive.damaged(damaged::SHARDS_MAX).await? {
-                let is_known = self.listed.contains(&(drive.slot(), key));
-                if exists && !is_known {
-                    self.store.extents().count_again();
-                }
-                if exists && (is_known || drive.recheck(key).await.unwrap_or(true)) {
-                    listed.insert((drive.slot(), key));
-                } else {
-                    drive.forget_damaged(key).await?;
-                }
-            }
-        }
-        self.listed = listed;
-        Ok(())
     }
 
     async fn pass(&mut self) -> Result<(), JobError> {
@@ -235,7 +208,7 @@ impl Mover {
     ) -> Result<(), JobError> {
         let shards = situation.shards(extent).await;
         let mut urgency = situation.urgency(&shards);
-        let is_readable = shards.spare.is_some() || self.is_readable(extent).await?;
+        let is_readable = shards.spare.is_some() || is_readable(&self.store, extent).await?;
         let holders = query::holders(&self.store.view(extent.group), extent.id)?;
         if holders.is_empty() {
             // It was deleted meanwhile.
@@ -268,18 +241,6 @@ impl Mover {
 
     fn row(&self, extent: &Extent) -> Result<Option<Extent>, MetadataError> {
         Extent::get(&self.store.view(extent.group), extent.group, extent.id)
-    }
-
-    /// Shards that are damaged in different stripes still make a whole extent.
-    async fn is_readable(&self, extent: &Extent) -> Result<bool, ReadError> {
-        let mut reader = self.store.extents().reader(extent.group, extent.whole());
-        loop {
-            match reader.next().await {
-                Some(Ok(_)) => {}
-                Some(Err(error @ ReadError::NotNow { .. })) => return Err(error),
-                end => return Ok(end.is_none()),
-            }
-        }
     }
 
     /// Moves the extents that are this urgent.
@@ -368,8 +329,32 @@ impl Mover {
     }
 }
 
+/// Shards that are damaged in different stripes still make a whole extent.
+pub(super) async fn is_readable(store: &Store, extent: &Extent) -> Result<bool, ReadError> {
+    let mut reader = store.extents().reader(extent.group, extent.whole());
+    loop {
+        match reader.next().await {
+            Some(Ok(_)) => {}
+            Some(Err(error @ ReadError::NotNow { .. })) => return Err(error),
+            end => return Ok(end.is_none()),
+        }
+    }
+}
+
+/// Logs a pass that has ended, and adds it to the history, if it has written anything.
+pub(super) fn record_pass(store: &Store, moving: Option<Moving>) {
+    let mut census = store.extents().census();
+    census.moving = None;
+    if let Some(progress) = moving.filter(|moving| moving.done > 0) {
+        let Moving { done, expected, elapsed } = progress;
+        tracing::info!(bytes = done, expected, ?elapsed, "shards were moved");
+        census.history.insert(0, Moved { ended: store.world().clock.wall(), progress });
+        census.history.truncate(HISTORY);
+    }
+}
+
 /// The bytes that have to be written for an extent to have a layout.
-fn bytes(extent: &Extent, layout: &Layout, shards: &Shards) -> u64 {
+pub(super) fn bytes(extent: &Extent, layout: &Layout, shards: &Shards) -> u64 {
     let new = layout.shards().filter(|shard| !shards.whole.contains(shard));
     new.count() as u64 * layout.geometry.shard_len(extent.len)
 }

@@ -12,7 +12,7 @@ use crate::store::Store;
 
 /// How soon an extent is moved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Urgency {
+pub(crate) enum Urgency {
     LastCopy,
     Reduced,
     /// It has its full parity.
@@ -20,38 +20,38 @@ pub(super) enum Urgency {
 }
 
 /// What the drives in service have of an extent.
-pub(super) struct Shards {
+pub(crate) struct Shards {
     /// Those that its row names, and that are whole.
-    pub(super) whole: Vec<(Slot, u16)>,
+    pub(crate) whole: Vec<(Slot, u16)>,
     /// Those that it does not name: of an earlier layout, or of a move that was interrupted.
-    pub(super) strays: Vec<(Slot, u16)>,
+    pub(crate) strays: Vec<(Slot, u16)>,
     /// How many more of them may go; `None` if too few are whole.
-    pub(super) spare: Option<usize>,
+    pub(crate) spare: Option<usize>,
 }
 
 impl Shards {
     /// Whether a move writes a shard to a drive that may have a damaged one of that number.
-    pub(super) fn are_replaced(&self, from: &Layout, to: &Layout) -> bool {
+    pub(crate) fn are_replaced(&self, from: &Layout, to: &Layout) -> bool {
         let mut written = to.shards().filter(|shard| !self.whole.contains(shard));
         written.any(|shard| self.strays.contains(&shard) || from.shards().any(|old| old == shard))
     }
 }
 
 /// An extent that is about to get another layout.
-pub(super) struct Move<'a> {
-    pub(super) extent: &'a Extent,
-    pub(super) to: Layout,
-    pub(super) shards: Shards,
+pub(crate) struct Move<'a> {
+    pub(crate) extent: &'a Extent,
+    pub(crate) to: Layout,
+    pub(crate) shards: Shards,
 }
 
 impl Move<'_> {
     /// Whether it releases more shards than it writes, and so relies on those that it keeps.
-    pub(super) fn drops_shards(&self) -> bool {
+    pub(crate) fn drops_shards(&self) -> bool {
         self.shards.whole.len() + self.shards.strays.len() > self.to.drives.len()
     }
 }
 
-pub(super) enum Plan {
+pub(crate) enum Plan {
     Stay,
     /// Write the shards of this layout that are not whole, and release all others.
     Move(Layout),
@@ -140,11 +140,11 @@ impl Situation {
 
 /// How many bytes each drive has more than its share, by size, of all that is stored.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Balance(BTreeMap<Slot, i128>);
+pub(crate) struct Balance(BTreeMap<Slot, i128>);
 
 impl Balance {
     /// From the slot, the stored bytes and the room of each drive.
-    fn of(drives: &[(Slot, u64, u64)], least: u64) -> Self {
+    pub(crate) fn of(drives: &[(Slot, u64, u64)], least: u64) -> Self {
         let drives = drives
             .iter()
             .map(|&(slot, live, room)| (slot, i128::from(live), i128::from(live + room)));
@@ -167,6 +167,35 @@ impl Balance {
         *from = to;
         Some(layout)
     }
+
+    /// Like [`Self::shift`], for the best pair of drives that `allows` accepts. That gets the new
+    /// layout, and the drive that would receive the shard.
+    pub(crate) fn shift_if(
+        &mut self,
+        extent: &Extent,
+        allows: impl Fn(&Layout, Slot) -> bool,
+    ) -> Option<Layout> {
+        let len = i128::from(extent.shard_len());
+        let drives = &extent.layout.drives;
+        let mut emptiest_first: Vec<_> = self.0.keys().copied().collect();
+        emptiest_first.sort_by_key(|slot| self.0[slot]);
+        for &to in emptiest_first.iter().filter(|slot| !drives.contains(slot)) {
+            for &from in emptiest_first.iter().rev() {
+                if -self.0[&to] * 2 <= len || self.0[&from] * 2 <= len {
+                    break;
+                }
+                let Some(index) = drives.iter().position(|slot| *slot == from) else { continue };
+                let mut layout = extent.layout.clone();
+                layout.drives[index] = to;
+                if allows(&layout, to) {
+                    *self.0.get_mut(&from)? -= len;
+                    *self.0.get_mut(&to)? += len;
+                    return Some(layout);
+                }
+            }
+        }
+        None
+    }
 }
 
 #[cfg(test)]
@@ -186,5 +215,10 @@ mod tests {
         drives.push((5, 0, 1_000 * 64));
         let mut balance = Balance::of(&drives, 0);
         assert_eq!((0..600).filter_map(|_| balance.shift(&extent)).count(), 500);
+
+        // Only the shard on drive 2 may move.
+        let mut balance = Balance::of(&drives, 0);
+        let shift = |_| balance.shift_if(&extent, |layout, to| layout.drives[2] == to);
+        assert_eq!((0..600).filter_map(shift).count(), 100);
     }
 }

@@ -9,7 +9,7 @@ use crate::extents::{Redundancy, Tally};
 
 /// How many more drives an extent could lose; the worst first.
 #[derive(Clone, Copy)]
-pub(super) enum Level {
+pub(crate) enum Level {
     Unreadable,
     LastCopy,
     Reduced,
@@ -19,14 +19,14 @@ pub(super) enum Level {
 /// By level. Objects are known by their positions in the log of their group, which takes one or two
 /// bytes for each.
 #[derive(Default)]
-pub(super) struct Tallies {
+pub(crate) struct Tallies {
     extents: [Tally; 4],
     objects: BTreeMap<GroupId, [RoaringTreemap; 4]>,
 }
 
 impl Tallies {
     /// Counts an extent, with the positions of all that refer to it.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         level: Level,
         len: u64,
@@ -39,7 +39,7 @@ impl Tallies {
     }
 
     /// An object counts once, at its worst level.
-    pub(super) fn sum(&self) -> Redundancy {
+    pub(crate) fn sum(&self) -> Redundancy {
         let mut all = self.extents;
         for levels in self.objects.values() {
             let mut worse = RoaringTreemap::new();

@@ -38,7 +38,7 @@ pub(super) async fn kept_shards(store: &Store, moves: &mut [Move<'_>]) -> Result
 
 /// Reads the indexes, the dumps and the log once for each drain. The drained drive keeps its copies
 /// until this is done, and until whatever it finds is repaired.
-pub(super) async fn metadata_for_drain(store: &Store) -> Result<(), JobError> {
+pub(crate) async fn metadata_for_drain(store: &Store) -> Result<(), JobError> {
     let members = store.drive_ports().members().clone();
     if !members.is_draining() || store.extents().is_metadata_verified() {
         return Ok(());

@@ -8,7 +8,7 @@
 //! exception: a shard of such an epoch that a start found after a scanned offset is a *suspect*.
 
 use std::collections::BTreeMap;
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
 
 use coffer_types::{ExtentId, GroupId, WriterEpoch};
 
@@ -77,6 +77,17 @@ impl ShardIndex {
         rows: usize,
     ) -> Result<Questions, ShardIndexError> {
         let first = WriterEpoch(self.reconciled().0.saturating_add(1));
+        self.extents_of_epochs(after, first..=closed, rows)
+    }
+
+    /// The same for any range of epochs.
+    pub(crate) fn extents_of_epochs(
+        &self,
+        after: Option<ShardKey>,
+        epochs: RangeInclusive<WriterEpoch>,
+        rows: usize,
+    ) -> Result<Questions, ShardIndexError> {
+        let (first, closed) = epochs.into_inner();
         let from = match after {
             Some(key) => Bound::Excluded(key.to_bytes()),
             None => Bound::Included(
@@ -139,6 +150,11 @@ impl ShardIndex {
             Ok(())
         })?;
         self.set_reconciled(epoch)
+    }
+
+    /// The epoch that was last given to [`Self::keep_unnamed`], or 0.
+    pub(crate) fn kept_epoch(&self) -> Result<WriterEpoch, ShardIndexError> {
+        Ok(epoch(&self.index.view(), KEPT)?)
     }
 
     /// Has all shards checked again: other drives may have gone on, and deleted, without this one.

@@ -1,0 +1,128 @@
+//! The background jobs of a cluster member.
+//!
+//! | Job | Runs on | Does |
+//! |---|---|---|
+//! | [`gc`] | the leader | commits `Collected` for garbage that no node reads any more |
+//! | [`rebalancer`] | the leader | counts, heals, drains and balances shards |
+//! | [`monitor`] | the leader | polls the nodes, and sends them the last count |
+//! | [`server`] | each node | responds to these three |
+//! | [`release`] | each node | releases its shards of collected extents |
+//! | [`orphans`] | each drive | proposes shards without a row for collection |
+//! | [`local`] | each node | looks after its own drives and their roster |
+//!
+//! Shards of committed extents are deleted in two places only: [`release`] acts on a committed
+//! command, and [`fence`] on a request of the current rebalancer. Both check this node's rows first.
+
+mod client;
+mod epochs;
+mod fence;
+mod gc;
+mod local;
+mod monitor;
+pub(super) mod orphans;
+mod protocol;
+mod rebalancer;
+mod release;
+pub(crate) mod safety;
+mod server;
+pub(crate) mod space;
+pub(crate) mod throttle;
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::{Either, join, select};
+
+use self::monitor::Monitor;
+use self::protocol::GroupPosition;
+use self::server::Server;
+use super::{sweep, until_closing};
+use crate::metadata::MetadataError;
+use crate::peers::ClusterView;
+use crate::remote::ClusterDrives;
+use crate::store::Store;
+
+/// A store that is part of a cluster. Cheap to clone.
+#[derive(Clone)]
+pub(super) struct MemberStore {
+    store: Store,
+    cluster: Arc<ClusterView>,
+    drives: Arc<ClusterDrives>,
+}
+
+impl MemberStore {
+    /// `None` without peers.
+    pub(super) fn of(store: &Store) -> Option<Self> {
+        let cluster = Arc::clone(store.cluster()?);
+        let drives = store.extents().cluster().expect("a member attaches its drives first");
+        Some(Self { store: store.clone(), cluster, drives: Arc::clone(drives) })
+    }
+
+    fn now(&self) -> Duration {
+        self.store.world().clock.monotonic()
+    }
+
+    /// The result of `work`, unless that takes longer than `timeout`.
+    async fn within<T>(&self, timeout: Duration, work: impl Future<Output = T>) -> Option<T> {
+        match select(pin!(work), pin!(self.store.sleep(timeout))).await {
+            Either::Left((result, _)) => Some(result),
+            Either::Right(_) => None,
+        }
+    }
+
+    /// Waits until new views of a group show the command at this position.
+    async fn until_visible(&self, position: GroupPosition) {
+        loop {
+            // Read first, so that an entry that is applied in between ends the wait.
+            let applied = self.cluster.applied().index;
+            if self.store.view(position.group).position().index >= position.index {
+                return;
+            }
+            self.cluster.until_applied(applied + 1).await;
+        }
+    }
+}
+
+/// How many extents one command of these jobs may name.
+fn extents_per_command(store: &Store) -> usize {
+    // The longest entry is a move between two layouts of 16 shards.
+    const ENTRY_MAX: usize = 256;
+    (store.limits().ordered_command_max() / ENTRY_MAX).max(1)
+}
+
+/// Whether a leader's job has failed as it does during any handover, which is not worth a warning.
+pub(crate) fn is_leader_change(store: &Store, error: &MetadataError) -> bool {
+    store.cluster().is_some() && matches!(error, MetadataError::Unavailable)
+}
+
+/// Starts all jobs but the orphan search, which starts with each drive.
+pub(super) fn start(member: &MemberStore) {
+    let store = &member.store;
+    let runtime = &store.world().runtime;
+    let server = Server::new(member);
+    runtime.spawn("maintenance", until_closing(store, Arc::clone(&server).listen()));
+    runtime.spawn_writer("roster", until_closing(store, local::run(member.clone())));
+    if store.drives().set().is_read_only() {
+        return;
+    }
+    runtime.spawn("release", until_closing(store, release::run(member.clone())));
+    runtime.spawn("gc", until_closing(store, collect_while_leading(Arc::clone(&server))));
+    runtime.spawn_writer("mover", until_closing(store, rebalance_while_leading(server)));
+}
+
+async fn collect_while_leading(server: Arc<Server>) {
+    let store = &server.member.store;
+    let job = || async {
+        join(gc::run(&server), sweep::run(store.clone())).await;
+    };
+    store.while_leading(job).await;
+}
+
+async fn rebalance_while_leading(server: Arc<Server>) {
+    let job = || async {
+        let monitor = Monitor::of_current_term();
+        join(monitor.run(&server), rebalancer::run(&server, &monitor)).await;
+    };
+    server.member.store.while_leading(job).await;
+}

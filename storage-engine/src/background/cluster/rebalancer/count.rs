@@ -1,0 +1,101 @@
+//! Adds up the redundancy of extents, and the work that they need.
+
+use std::collections::BTreeMap;
+
+use coffer_types::{ExtentId, GroupId};
+
+use super::nodes::Nodes;
+use super::plan::Planner;
+use crate::background::damaged;
+use crate::background::mover::plan::{Plan, Shards, Urgency};
+use crate::background::mover::tally::{Level, Tallies};
+use crate::background::mover::{bytes, is_readable};
+use crate::extents::Extent;
+use crate::metadata::{MetadataError, query};
+use crate::store::Store;
+use crate::store::maintenance::ClusterCount;
+
+#[derive(Default)]
+pub(super) struct Count {
+    pub(super) result: ClusterCount,
+    /// Bytes to write.
+    pub(super) work: BTreeMap<Urgency, u64>,
+    /// The first extents that are unreadable although all their drives respond, or were removed.
+    pub(super) lost: BTreeMap<ExtentId, GroupId>,
+    /// Whether a drive has stopped responding during the count.
+    pub(super) has_gaps: bool,
+    tallies: Tallies,
+}
+
+impl Count {
+    pub(super) fn new(nodes: &Nodes<'_>, planner: &Planner) -> Self {
+        let result = ClusterCount {
+            topology_epoch: nodes.topology.epoch,
+            nodes: nodes.revisions.clone(),
+            serving: nodes.responding.clone(),
+            tolerates: planner.nodes_tolerated_by_uploads(),
+            ..ClusterCount::default()
+        };
+        Self { result, ..Self::default() }
+    }
+
+    pub(super) async fn add(
+        &mut self,
+        store: &Store,
+        planner: &Planner,
+        extent: &Extent,
+        shards: &Shards,
+        plan: Plan,
+    ) -> Result<(), MetadataError> {
+        let out_of_reach = planner.out_of_reach(extent);
+        // `None` if that is unknown. Shards that are damaged in different stripes may suffice.
+        let readable = match shards.spare {
+            Some(_) => Some(true),
+            None if out_of_reach > extent.layout.geometry.parity.into() => None,
+            None => is_readable(store, extent).await.ok(),
+        };
+        let holders = query::holders(&store.view(extent.group), extent.id)?;
+        if holders.is_empty() {
+            // It was deleted meanwhile.
+            return Ok(());
+        }
+        let urgency = planner.urgency(shards);
+        match plan {
+            Plan::Move(to) if readable == Some(true) => {
+                *self.work.entry(urgency).or_default() += bytes(extent, &to, shards);
+            }
+            Plan::NoRoom => self.result.lacks_space = true,
+            Plan::Move(_) | Plan::Stay => {}
+        }
+        let level = match urgency {
+            _ if readable != Some(true) => Level::Unreadable,
+            Urgency::LastCopy => Level::LastCopy,
+            Urgency::Reduced => Level::Reduced,
+            Urgency::Safe => Level::Full,
+        };
+        let positions = holders.into_iter().map(|(_, position)| position);
+        self.tallies.add(level, extent.len, extent.group, positions);
+        let tolerates = planner.tolerance(shards).map_or(0, |tolerance| tolerance.nodes);
+        self.result.tolerates = self.result.tolerates.min(tolerates);
+        self.result.needs_rescue |= readable == Some(true) && shards.spare.is_none();
+        self.result.named.extend(&extent.layout.drives);
+        if readable == Some(false) && out_of_reach == 0 && self.lost.len() < damaged::SHARDS_MAX {
+            self.lost.insert(extent.id, extent.group);
+        }
+        Ok(())
+    }
+
+    pub(super) fn finish(mut self, nodes: &Nodes<'_>) -> Self {
+        self.result.redundancy = self.tallies.sum();
+        self.has_gaps = self.result.serving != nodes.responding;
+        self
+    }
+
+    /// Whether nothing is left to do for these extents.
+    pub(super) fn is_settled(&self) -> bool {
+        self.work.is_empty()
+            && self.result.redundancy.is_full()
+            && !self.result.lacks_space
+            && !self.has_gaps
+    }
+}

@@ -1,0 +1,274 @@
+//! The rebalancer of a cluster: it compares each extent's row with what the drives of all nodes
+//! hold, and heals, spreads, drains and balances. It runs on the leader, for one term.
+//!
+//! ```text
+//! count ─► last copies ─► reduced ─► the rest ─► count ─► remove drained drives
+//! ```
+//!
+//! It keeps nothing durable, and may be dropped at any point: the next leader begins with a count.
+//! It reaches drives only through the [fence](super::fence), except to read.
+
+mod count;
+mod drain;
+mod nodes;
+mod plan;
+mod swap;
+mod transfer;
+mod walk;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use coffer_types::WriterEpoch;
+
+use self::count::Count;
+use self::nodes::Nodes;
+use self::plan::Planner;
+use self::walk::Walk;
+use super::client::Client;
+use super::epochs::ClosedEpochs;
+use super::monitor::{Monitor, POLL_EVERY};
+use super::server::Server;
+use super::{MemberStore, extents_per_command, throttle};
+use crate::background::damaged;
+use crate::background::mover::plan::{Move, Plan, Urgency};
+use crate::background::mover::{RETRY, record_pass};
+use crate::error::{ErrorKind, chain};
+use crate::extents::Moving;
+use crate::format::roster::Slot;
+use crate::metadata::MetadataError;
+use crate::sync::lock;
+
+/// One command swaps the extents of so many fragments.
+const STEP_FRAGMENTS: u64 = 64;
+
+/// Why a pass has ended early.
+#[derive(Debug, thiserror::Error)]
+enum PassError {
+    #[error("the nodes or drives have changed")]
+    Interrupted,
+    #[error(transparent)]
+    Metadata(#[from] MetadataError),
+}
+
+/// Rebalances until it is dropped. It may block its thread.
+pub(super) async fn run(server: &Arc<Server>, monitor: &Monitor) {
+    let store = &server.member.store;
+    let mut rebalancer = Rebalancer {
+        server,
+        member: &server.member,
+        monitor,
+        client: &Client::new(server),
+        counted_epochs: ClosedEpochs::through(WriterEpoch(0)),
+        silent_since: BTreeMap::new(),
+        retry_at: None,
+        was_paused: false,
+    };
+    loop {
+        store.sleep(POLL_EVERY).await;
+        match rebalancer.turn().await {
+            Ok(()) => {}
+            Err(PassError::Metadata(error)) if error.kind() != ErrorKind::Unavailable => {
+                let error = chain(&error);
+                tracing::warn!(error, "extents could not be moved; this will be retried");
+                store.sleep(store.limits().look_every * RETRY).await;
+            }
+            Err(error) => tracing::debug!(%error, "the rebalancer begins again"),
+        }
+        record_pass(store, lock(&monitor.moving).take());
+    }
+}
+
+struct Rebalancer<'a> {
+    server: &'a Server,
+    member: &'a MemberStore,
+    monitor: &'a Monitor,
+    client: &'a Client,
+    /// The epochs whose extents were all counted.
+    counted_epochs: ClosedEpochs,
+    /// Since when each drive has not responded.
+    silent_since: BTreeMap<Slot, Duration>,
+    /// When to look again at what the last pass has left undone.
+    retry_at: Option<Duration>,
+    was_paused: bool,
+}
+
+impl<'a> Rebalancer<'a> {
+    async fn turn(&mut self) -> Result<(), PassError> {
+        if self.monitor.revisions().is_empty() {
+            // The first poll has not ended yet.
+            return Ok(());
+        }
+        let is_paused = self.is_paused(Urgency::Safe);
+        let is_resumed = std::mem::replace(&mut self.was_paused, is_paused) && !is_paused;
+        let is_due = self.retry_at.is_some_and(|due| is_resumed || due <= self.member.now());
+        let is_current = self.monitor.summary(self.member).is_some_and(|last| last.is_current);
+        if is_due || !is_current || self.closed_epochs_need_pass().await? {
+            self.pass().await?;
+        }
+        Ok(())
+    }
+
+    /// Counts the epochs that have closed: their last extents may have been committed after the
+    /// last count, with a layout from before it.
+    async fn closed_epochs_need_pass(&mut self) -> Result<bool, PassError> {
+        if ClosedEpochs::of(&self.member.cluster.topology()) == self.counted_epochs {
+            return Ok(false);
+        }
+        let mut nodes = self.connect().await?;
+        if nodes.view.drives.values().any(|drive| drive.is_draining) {
+            return Ok(true);
+        }
+        let closed = ClosedEpochs::of(&nodes.topology);
+        let walk = Walk::of_epochs(&self.member.store, &closed.since(&self.counted_epochs));
+        let count = self.count(&mut nodes, walk).await?;
+        self.counted_epochs = closed;
+        let published = lock(&self.monitor.count).as_ref().map_or(0, |last| last.tolerates);
+        Ok(!count.is_settled() || count.result.tolerates < published)
+    }
+
+    async fn pass(&mut self) -> Result<(), PassError> {
+        let began = self.member.now();
+        self.retry_at = Some(began);
+        let mut nodes = self.connect().await?;
+        let mut count = self.count_all(&mut nodes).await?;
+        let took = self.member.now().saturating_sub(began);
+        let mut due = count.work.clone();
+        due.retain(|urgency, _| !self.is_paused(*urgency));
+        if !due.is_empty() {
+            let expected = due.values().sum();
+            *lock(&self.monitor.moving) = Some(Moving { expected, ..Moving::default() });
+            for urgency in due.into_keys() {
+                self.move_all(&mut nodes, urgency).await?;
+            }
+            nodes = self.connect().await?;
+            count = self.count_all(&mut nodes).await?;
+        }
+        drain::remove_drained(&self.member.store, &nodes.topology, &count.result.named).await;
+        let is_done = count.is_settled() && nodes.are_all_targets();
+        // A node that was only catching up announces no change when it is done.
+        let factor = if count.has_gaps { 1 } else { RETRY };
+        let pause = took.max(self.member.store.limits().look_every) * factor;
+        self.retry_at = (!is_done).then(|| self.member.now() + pause);
+        Ok(())
+    }
+
+    async fn connect(&self) -> Result<Nodes<'a>, PassError> {
+        let nodes = Nodes::new(self.server, self.monitor, self.client);
+        // Afterwards the rows show all that any node had committed when it was last polled.
+        self.member.store.barrier().await?;
+        Ok(nodes)
+    }
+
+    /// Counts every extent, and publishes the result.
+    async fn count_all(&mut self, nodes: &mut Nodes<'_>) -> Result<Count, PassError> {
+        let count = self.count(nodes, Walk::of_all(&self.member.store)).await?;
+        tracing::debug!(result = ?count.result, work = ?count.work, "all extents were counted");
+        damaged::name_only(&self.member.store, &count.lost)?;
+        self.counted_epochs = ClosedEpochs::of(&nodes.topology);
+        *lock(&self.monitor.count) = Some(count.result.clone());
+        Ok(count)
+    }
+
+    async fn count(&mut self, nodes: &mut Nodes<'_>, mut walk: Walk) -> Result<Count, PassError> {
+        let store = &self.member.store;
+        let mut count = Count::new(nodes, &self.planner(nodes));
+        let mut balance = nodes.balance();
+        while let Some(page) = walk.next(store).await? {
+            let listing = nodes.list(&page).await?;
+            self.silent_since.retain(|slot, _| !nodes.responding.contains(slot));
+            let planner = self.planner(nodes);
+            for extent in &page {
+                let shards = listing.shards(extent);
+                let plan = planner.plan(extent, &shards, &mut balance);
+                count.add(store, &planner, extent, &shards, plan).await?;
+            }
+        }
+        Ok(count.finish(nodes))
+    }
+
+    fn planner(&mut self, nodes: &Nodes<'_>) -> Planner {
+        for (slot, drive) in &nodes.view.drives {
+            if !nodes.responding.contains(slot) {
+                let since = drive.away_since.unwrap_or_else(|| self.member.now());
+                let known = self.silent_since.entry(*slot).or_insert(since);
+                // It may have been back in between, without being asked.
+                *known = drive.away_since.unwrap_or(*known);
+            }
+        }
+        Planner::new(self.member, nodes, &self.silent_since)
+    }
+
+    /// Moves the extents that are this urgent.
+    async fn move_all(&mut self, nodes: &mut Nodes<'_>, urgency: Urgency) -> Result<(), PassError> {
+        let store = &self.member.store;
+        let step_len = STEP_FRAGMENTS * nodes.view.fragment_len() as u64;
+        let mut walk = Walk::of_all(store);
+        let mut balance = nodes.balance();
+        while let Some(page) = walk.next(store).await? {
+            let listing = nodes.list(&page).await?;
+            let mut left = page.iter();
+            while left.len() > 0 {
+                if self.is_paused(urgency) {
+                    return Ok(());
+                }
+                // Each step plans with the space that the last one has left.
+                let planner = self.planner(nodes);
+                let mut moves = Vec::new();
+                let mut len = 0;
+                while len < step_len
+                    && moves.len() < extents_per_command(store)
+                    && let Some(extent) = left.next()
+                {
+                    let shards = listing.shards(extent);
+                    if planner.urgency(&shards) == urgency
+                        && let Plan::Move(to) = planner.plan(extent, &shards, &mut balance)
+                    {
+                        len += extent.len;
+                        moves.push(Move { extent, to, shards });
+                    }
+                }
+                if !moves.is_empty() {
+                    self.step(nodes, moves, urgency).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn step(
+        &self,
+        nodes: &mut Nodes<'_>,
+        moves: Vec<Move<'_>>,
+        urgency: Urgency,
+    ) -> Result<(), PassError> {
+        let began = self.member.now();
+        let written = swap::execute(&self.member.store, nodes, moves).await?;
+        self.member.store.extents().census().moved += written;
+        lock(&self.monitor.moving).get_or_insert_default().done += written;
+        if urgency != Urgency::LastCopy && self.monitor.is_busy() {
+            self.rest(nodes, self.member.now().saturating_sub(began)).await?;
+        }
+        let elapsed = self.member.now().saturating_sub(began);
+        lock(&self.monitor.moving).get_or_insert_default().elapsed += elapsed;
+        Ok(())
+    }
+
+    /// Leaves the drives to clients for their share of the time.
+    async fn rest(&self, nodes: &Nodes<'_>, worked: Duration) -> Result<(), PassError> {
+        let began = self.member.now();
+        while let percent @ 1.. = u32::from(throttle::percent(&self.member.store))
+            && let end = began + worked * (100 - percent) / percent
+            && end > self.member.now()
+        {
+            nodes.check_unchanged()?;
+            self.member.store.sleep(end.saturating_sub(self.member.now()).min(POLL_EVERY)).await;
+        }
+        Ok(())
+    }
+
+    fn is_paused(&self, urgency: Urgency) -> bool {
+        urgency != Urgency::LastCopy && throttle::percent(&self.member.store) == 0
+    }
+}

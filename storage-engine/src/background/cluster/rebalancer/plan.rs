@@ -1,0 +1,196 @@
+//! What should happen to one extent of a cluster, given its row and what the drives hold.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use coffer_types::{ExtentId, NodeId, WriterEpoch};
+
+use super::nodes::Nodes;
+use crate::background::cluster::MemberStore;
+use crate::background::mover::plan::{Balance, Plan, Shards, Urgency};
+use crate::extents::{Extent, Layout, Targets};
+use crate::format::roster::Slot;
+use crate::remote::DriveView;
+
+/// What an extent can lose and still be read. Nodes matter more than drives.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Tolerance {
+    pub(super) nodes: usize,
+    drives: usize,
+}
+
+impl Tolerance {
+    /// From the node of each whole shard, and how many of these shards are spare.
+    fn new(holders: impl Iterator<Item = Option<NodeId>>, spare: usize) -> Self {
+        let mut by_node = BTreeMap::<_, usize>::new();
+        for node in holders {
+            *by_node.entry(node).or_default() += 1;
+        }
+        let mut counts: Vec<_> = by_node.into_values().collect();
+        counts.sort_unstable();
+        // The nodes with the most shards fail first.
+        let mut lost = 0;
+        let survived = counts.into_iter().rev().take_while(|count| {
+            lost += count;
+            lost <= spare
+        });
+        Self { nodes: survived.count(), drives: spare }
+    }
+}
+
+/// The drives at one moment.
+pub(super) struct Planner {
+    /// In it, only the drives that respond serve.
+    view: DriveView,
+    /// `None` if nothing can be written.
+    targets: Option<Targets>,
+    /// Drives that have failed, and may return soon.
+    awaited_drives: BTreeSet<Slot>,
+    /// The drives of nodes that are silent, and may return soon.
+    awaited_nodes: BTreeSet<Slot>,
+}
+
+impl Planner {
+    pub(super) fn new(
+        member: &MemberStore,
+        nodes: &Nodes<'_>,
+        silent_since: &BTreeMap<Slot, Duration>,
+    ) -> Self {
+        let mut view = DriveView::clone(&member.drives.view());
+        let responding_nodes: BTreeSet<_> =
+            nodes.responding.iter().filter_map(|slot| view.node_of(*slot)).collect();
+        let mut awaited_drives = BTreeSet::new();
+        let mut awaited_nodes = BTreeSet::new();
+        for (slot, drive) in &mut view.drives {
+            if nodes.responding.contains(slot) {
+                continue;
+            }
+            drive.is_serving = false;
+            drive.accepts_shards = false;
+            let is_overdue = silent_since.get(slot).is_some_and(|since| {
+                member.now().saturating_sub(*since) >= member.store.local().heal_after
+            });
+            if is_overdue || drive.is_draining {
+                continue;
+            }
+            if responding_nodes.contains(&drive.node) {
+                awaited_drives.insert(*slot);
+            } else {
+                awaited_nodes.insert(*slot);
+            }
+        }
+        // Until three nodes vote, only the founder takes shards. Those on others must not go there.
+        let may_move = view.topology.is_formed || view.topology.nodes.len() == 1;
+        let targets = member.store.extents().targets_with(&view, &[]).ok().filter(|_| may_move);
+        Self { view, targets, awaited_drives, awaited_nodes }
+    }
+
+    /// `None` if too few shards are whole.
+    pub(super) fn tolerance(&self, shards: &Shards) -> Option<Tolerance> {
+        let holders = shards.whole.iter().map(|(slot, _)| self.view.node_of(*slot));
+        Some(Tolerance::new(holders, shards.spare?))
+    }
+
+    fn tolerance_of(&self, layout: &Layout) -> Tolerance {
+        let holders = layout.drives.iter().map(|slot| self.view.node_of(*slot));
+        Tolerance::new(holders, layout.geometry.parity.into())
+    }
+
+    /// How many nodes the extents that are written from now on can lose. Large ones have the most
+    /// shards on a node.
+    pub(super) fn nodes_tolerated_by_uploads(&self) -> usize {
+        let any = ExtentId { epoch: WriterEpoch(0), counter: 0 };
+        let Some(targets) = &self.targets else { return 0 };
+        // If the cluster is full, whatever fits later survives one node.
+        targets.place(any, u64::MAX).map_or(1, |layout| self.tolerance_of(&layout).nodes)
+    }
+
+    fn is_full(&self, tolerance: Tolerance) -> bool {
+        tolerance.nodes > 0 && tolerance.drives >= self.view.topology.parity.into()
+    }
+
+    pub(super) fn urgency(&self, shards: &Shards) -> Urgency {
+        match self.tolerance(shards) {
+            Some(tolerance) if self.is_full(tolerance) => Urgency::Safe,
+            Some(Tolerance { drives: 1.., .. }) => Urgency::Reduced,
+            _ => Urgency::LastCopy,
+        }
+    }
+
+    /// How many shards of an extent are on drives that do not respond, but are still members.
+    pub(super) fn out_of_reach(&self, extent: &Extent) -> usize {
+        let drives = extent.layout.drives.iter().filter_map(|slot| self.view.drives.get(slot));
+        drives.filter(|drive| !drive.is_serving).count()
+    }
+
+    pub(super) fn plan(&self, extent: &Extent, shards: &Shards, balance: &mut Balance) -> Plan {
+        let Some(targets) = self.targets.as_ref().filter(|_| !self.waits(extent, shards)) else {
+            return Plan::Stay;
+        };
+        let is_whole = shards.whole.len() == extent.layout.drives.len();
+        let otherwise = match targets.mend(extent, &shards.whole) {
+            Some(same) if same == extent.layout && is_whole => Plan::Stay,
+            Some(layout) if self.is_gain(extent, shards, &layout) => return Plan::Move(layout),
+            Some(_) => Plan::Stay,
+            None => Plan::NoRoom,
+        };
+        if !is_whole {
+            return otherwise;
+        }
+        if !shards.strays.is_empty() {
+            return Plan::Move(extent.layout.clone());
+        }
+        let keeps_tolerance = |layout: &Layout, to: Slot| {
+            targets.rooms.iter().any(|(slot, _)| *slot == to)
+                && targets.allows(layout)
+                && self.tolerance_of(layout) >= self.tolerance_of(&extent.layout)
+        };
+        balance.shift_if(extent, keeps_tolerance).map_or(otherwise, Plan::Move)
+    }
+
+    /// Whether an extent is left alone until drives are back.
+    fn waits(&self, extent: &Extent, shards: &Shards) -> bool {
+        let drives = &extent.layout.drives;
+        let count = |set: &BTreeSet<Slot>| drives.iter().filter(|slot| set.contains(slot)).count();
+        let lacking = drives.len() - shards.whole.len();
+        if lacking == 0 {
+            // A layout that is chosen without a node may have to change again when it is back.
+            return !self.awaited_nodes.is_empty() && self.urgency(shards) == Urgency::Safe;
+        }
+        // Even a last copy waits for a node. Otherwise a restart would recode everything.
+        let on_nodes = count(&self.awaited_nodes);
+        lacking == on_nodes
+            || (lacking == on_nodes + count(&self.awaited_drives) && shards.spare > Some(0))
+    }
+
+    /// While too few drives respond for full redundancy, a move must not give up any.
+    fn is_gain(&self, extent: &Extent, shards: &Shards, layout: &Layout) -> bool {
+        let is_draining = |slot| self.view.drives.get(slot).is_some_and(|drive| drive.is_draining);
+        let before = self.tolerance(shards);
+        let after = self.tolerance_of(layout);
+        self.is_full(after)
+            || Some(after) > before
+            || (Some(after) == before && extent.layout.drives.iter().any(is_draining))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn nodes_tolerated(holders: &[u8], spare: usize) -> usize {
+        let holders = holders.iter().map(|node| Some(NodeId::from_bytes([*node; 16])));
+        Tolerance::new(holders, spare).nodes
+    }
+
+    #[test]
+    fn the_nodes_with_the_most_shards_fail_first() {
+        assert_eq!(nodes_tolerated(&[1, 1, 1, 1], 2), 0);
+        assert_eq!(nodes_tolerated(&[1, 2, 3], 1), 1);
+        assert_eq!(nodes_tolerated(&[1, 2], 0), 0);
+        assert_eq!(nodes_tolerated(&[1, 2, 3, 3], 2), 1);
+        assert_eq!(nodes_tolerated(&[1, 2, 3, 3], 1), 0);
+        assert_eq!(nodes_tolerated(&[1, 2, 3, 4, 5], 2), 2);
+        assert_eq!(nodes_tolerated(&[1, 1, 2, 2, 3, 3, 4, 4, 5, 5], 4), 2);
+    }
+}

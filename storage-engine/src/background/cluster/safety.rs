@@ -1,0 +1,131 @@
+//! What any node can say about the redundancy of the cluster's shards.
+//!
+//! Only the leader counts. A node trusts that count as long as nothing that it sees itself has
+//! changed, and otherwise assumes the worst about each node that it has lost since.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
+
+use super::MemberStore;
+use super::monitor::POLL_TIMEOUT;
+use crate::background::{damaged, keepers};
+use crate::format::roster::Slot;
+use crate::metadata::MetadataError;
+use crate::store::Store;
+use crate::store::maintenance::{ClusterCount, NodeRevision, ReceivedSummary, Summary};
+use crate::sync::lock;
+
+/// How well the shards of a cluster are protected.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ShardSafety {
+    /// Whether the last count holds for the nodes and drives as they are now.
+    pub is_counted: bool,
+    /// Whether all drives are in service, and everything has all its shards and copies.
+    pub is_full: bool,
+    /// How many more nodes may fail before something is unreadable. While a count is due, this is
+    /// a cautious estimate.
+    pub tolerates: usize,
+    /// Whether shards have to move, and no drive has space for them.
+    pub lacks_space: bool,
+}
+
+/// `None` without peers.
+pub(crate) fn read(store: &Store) -> Option<ShardSafety> {
+    let member = &MemberStore::of(store)?;
+    let is_sound = is_node_sound(member);
+    let received = lock(&store.maintenance().summary);
+    let Some(received @ ReceivedSummary { summary, .. }) = &*received else {
+        return Some(ShardSafety::default());
+    };
+    let is_counted = still_holds(member, received);
+    let tolerates =
+        summary.count.tolerates.saturating_sub(nodes_lost_since(member, &summary.count));
+    Some(ShardSafety {
+        is_counted,
+        is_full: is_counted
+            && is_sound
+            && summary.are_nodes_sound
+            && summary.count.redundancy.is_full(),
+        // What was written since may be on fewer nodes, and is only sure to survive one.
+        tolerates: if is_counted { tolerates } else { tolerates.min(1) },
+        lacks_space: summary.count.lacks_space,
+    })
+}
+
+fn still_holds(member: &MemberStore, received: &ReceivedSummary) -> bool {
+    let ReceivedSummary { summary, received_at } = received;
+    let topology = member.cluster.topology();
+    summary.is_current
+        && summary.term == member.cluster.leadership().term
+        && member.now() < *received_at + 2 * POLL_TIMEOUT
+        && summary.count.topology_epoch == topology.epoch
+        && summary.count.nodes.get(&member.cluster.node) == Some(&revision(member))
+}
+
+/// The number of nodes with a drive that was counted, and does not serve now.
+fn nodes_lost_since(member: &MemberStore, count: &ClusterCount) -> usize {
+    let view = member.drives.view();
+    let is_lost = |slot: &&Slot| match view.drives.get(slot) {
+        Some(drive) => !drive.is_serving,
+        // A drive that has left after a drain held nothing.
+        None => count.named.contains(slot),
+    };
+    let lost = count.serving.iter().filter(is_lost);
+    let nodes = lost.map(|slot| view.topology.drives.get(slot).map(|drive| drive.node));
+    nodes.collect::<BTreeSet<_>>().len()
+}
+
+/// Keeps the leader's summary, and copies it into the census, from which status reports are made.
+pub(super) fn receive(member: &MemberStore, summary: Summary) {
+    let store = &member.store;
+    if summary.term != member.cluster.leadership().term {
+        return;
+    }
+    let stamp = store.drives().members().stamp();
+    let received = ReceivedSummary { summary, received_at: member.now() };
+    let is_counted = still_holds(member, &received);
+    let count = &received.summary.count;
+    let view = member.drives.view();
+    let mut census = store.extents().census();
+    census.stamp = is_counted.then_some(stamp);
+    census.redundancy = count.redundancy;
+    census.named = count.named.iter().filter_map(|slot| view.drives.get(slot)?.local).collect();
+    census.lacks_room = count.lacks_space;
+    census.needs_rescue = count.needs_rescue;
+    census.moving = received.summary.moving;
+    drop(census);
+    *lock(&store.maintenance().summary) = Some(received);
+}
+
+pub(super) fn revision(member: &MemberStore) -> NodeRevision {
+    let store = &member.store;
+    let new = u64::from(store.extents().take_count_request());
+    NodeRevision {
+        start: store.epoch().0,
+        drives: member.drives.view().stamp,
+        findings: store.maintenance().findings.fetch_add(new, Ordering::SeqCst) + new,
+    }
+}
+
+/// Whether this node reaches all drives of the cluster, and its own are registered and hold all
+/// copies of its metadata.
+pub(super) fn is_node_sound(member: &MemberStore) -> bool {
+    let view = member.drives.view();
+    let members = member.store.drives().members();
+    let roster = &members.roster;
+    let is_settled = |slot| {
+        roster.is_draining(slot) || (roster.counts(slot) && view.cluster_slot(slot).is_some())
+    };
+    view.drives.values().all(|drive| drive.is_serving)
+        && roster.slots().all(|slot| members.serves(slot) && is_settled(slot))
+        && (!roster.is_many()
+            || (roster.parity >= members.parity_for(roster) && keepers::have_all(&member.store)))
+}
+
+/// Takes back this node's reports of damaged objects once all shards are whole. Blocks.
+pub(super) fn forget_healed(member: &MemberStore) -> Result<(), MetadataError> {
+    if read(&member.store).is_some_and(|safety| safety.is_full) {
+        damaged::name_only(&member.store, &BTreeMap::new())?;
+    }
+    Ok(())
+}

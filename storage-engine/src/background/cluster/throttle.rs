@@ -1,0 +1,51 @@
+//! The share of its time that the rebalancer of a cluster works while clients are served.
+//!
+//! Any node may lead, so this is a document and not part of a roster: [`VERSION`], then the
+//! percentage in one byte.
+
+use crate::documents::{self, DocumentError, PutDocument};
+use crate::store::Store;
+
+const KIND: &str = "rebalancer";
+const NAME: &str = "throttle";
+const VERSION: u8 = 1;
+
+/// In percent. Until one is set, that of this node's roster applies.
+pub(crate) fn percent(store: &Store) -> u8 {
+    let document = documents::access::get(store, KIND, NAME).ok().flatten();
+    document
+        .and_then(|document| parse(&document.bytes))
+        .unwrap_or_else(|| store.drives().members().pace())
+}
+
+/// Works on any node.
+pub(crate) async fn set(store: &Store, percent: u8) -> Result<(), DocumentError> {
+    store.barrier().await?;
+    let current = documents::access::get(store, KIND, NAME)?;
+    let put = PutDocument {
+        kind: KIND,
+        name: NAME.to_owned(),
+        expected_revision: Some(current.map_or(0, |document| document.revision)),
+        bytes: Some(vec![VERSION, percent].into()),
+        secret: false,
+    };
+    documents::access::put(store, &[put]).await.map(drop)
+}
+
+fn parse(bytes: &[u8]) -> Option<u8> {
+    match *bytes {
+        [VERSION, percent @ 0..=100] => Some(percent),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse;
+
+    #[test]
+    fn golden_bytes() {
+        assert_eq!(parse(&[1, 50]), Some(50));
+        assert_eq!([&[][..], &[1], &[1, 101], &[2, 50]].map(parse), [None; 4]);
+    }
+}
