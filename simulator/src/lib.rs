@@ -7,13 +7,17 @@
 //!        model: which answers are allowed         world: executor, clock, disk with faults
 //! ```
 //!
+//! `cluster` runs several nodes in one world, with a `network` between them.
+//!
 //! Everything is a function of one seed: a failing seed replays, event by event.
 
+mod cluster;
 mod disk;
 mod failure;
 mod fleet;
 mod limits;
 mod model;
+mod network;
 mod options;
 mod place;
 #[cfg(feature = "planted-bugs")]
@@ -28,6 +32,7 @@ mod summary;
 mod workload;
 mod world;
 
+pub use cluster::options::{ClusterFault, ClusterOptions, ClusterScenario};
 pub use disk::{Aim, Counts, Disk, DiskFaults, DiskImage, Fault, FaultKind, Fired, VolumeOptions};
 pub use failure::{Failure, FailureKind, keep_panics};
 pub use options::{RunOptions, Scenario};
@@ -37,4 +42,4 @@ pub use rng::Rng;
 pub use run::run;
 pub use scene::Phase;
 pub use summary::Summary;
-pub use world::{Restart, SimWorld, Stopped};
+pub use world::{LogContext, Restart, SimWorld, Stopped};

@@ -30,6 +30,21 @@ pub(crate) fn draw_for_drive(capacity: u64, rng: &mut Rng) -> Limits {
     }
 }
 
+/// Draws limits for the nodes of a cluster. Each of them repeats all checkpoints and index snapshots,
+/// so those are rarer.
+pub(crate) fn draw_for_node(rng: &mut Rng) -> Limits {
+    Limits {
+        checkpoint_commands: rng.between(40, 400),
+        checkpoint_bytes: 64 << 10,
+        checkpoint_log_bytes: *rng.pick(&[256 << 10, 1 << 20]),
+        held_log_max: *rng.pick(&[256 << 10, 1 << 20, 4 << 20]),
+        part_min: 0,
+        mark_after: Duration::from_secs(1),
+        trim_after: Duration::from_secs(15),
+        ..draw(rng)
+    }
+}
+
 /// Draws the limits of one run.
 #[allow(clippy::needless_update)] // what a run does not care about stays as on a real drive
 pub(crate) fn draw(rng: &mut Rng) -> Limits {

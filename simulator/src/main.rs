@@ -8,12 +8,17 @@
 )]
 
 use std::ops::{Range, RangeInclusive};
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::Parser;
-use coffer_simulator::{FailureKind, Place, RunOptions, Scenario, Summary, run};
+use coffer_simulator::{
+    ClusterFault, ClusterOptions, ClusterScenario, FailureKind, LogContext, Place, RunOptions,
+    Scenario, Summary, run,
+};
+use tracing_subscriber::fmt::format::Writer;
 
 /// A fifth of a run's time goes into allocating and freeing memory.
 #[global_allocator]
@@ -41,6 +46,24 @@ struct Arguments {
     /// With --scenario: uses the product's own limits, on drives of 100 MiB and more. Much slower.
     #[arg(long, requires = "scenario")]
     real_sizes: bool,
+    /// Runs a cluster, with these scenarios or else with all. --drives then counts for each node,
+    /// and --cuts is the number of faults in a row.
+    #[arg(long, num_args = 0.., value_delimiter = ',', conflicts_with_all = ["rot", "scenario", "places", "until_cuts"])]
+    cluster: Option<Vec<ClusterScenario>>,
+    /// With --cluster random: only these kinds of faults.
+    #[arg(long, value_delimiter = ',', requires = "cluster")]
+    faults: Vec<ClusterFault>,
+    /// With --cluster: how many nodes it begins with, such as `3` or `3..7`.
+    #[arg(long, value_parser = nodes, requires = "cluster")]
+    nodes: Option<RangeInclusive<u64>>,
+    /// With --cluster: writes what clients saw to SEED.jsonl in this directory, for the checker in
+    /// tests/linearizability.
+    #[arg(long, requires = "cluster")]
+    histories: Option<PathBuf>,
+    /// With --cluster: prints the faults and the log of all nodes, with a filter such as `info` or
+    /// `info,coffer_cluster=debug`. Meant for a single seed.
+    #[arg(long, requires = "cluster")]
+    log: Option<String>,
     /// Number of client operations in each run.
     #[arg(long, default_value_t = 200)]
     ops: u64,
@@ -73,6 +96,10 @@ struct Arguments {
     #[cfg(feature = "planted-bugs")]
     #[arg(long, default_value = "")]
     bug: String,
+    /// Runs the seeds with this bug planted.
+    #[cfg(feature = "planted-bugs")]
+    #[arg(long, value_parser = bug, conflicts_with = "planted")]
+    plant: Option<coffer_storage_engine::Planted>,
     /// After each run, damages one piece of stored data of every kind, one at a time, and checks
     /// how the store handles it.
     #[arg(long)]
@@ -110,10 +137,39 @@ fn drives(text: &str) -> Result<RangeInclusive<u64>, String> {
     }
 }
 
+fn nodes(text: &str) -> Result<RangeInclusive<u64>, String> {
+    let nodes = drives(text).ok().filter(|nodes| *nodes.start() >= 3 && *nodes.end() <= 32);
+    nodes.ok_or_else(|| "a cluster has 3 to 32 nodes".to_owned())
+}
+
+#[cfg(feature = "planted-bugs")]
+fn bug(name: &str) -> Result<coffer_storage_engine::Planted, String> {
+    let all = coffer_simulator::planted::all;
+    let bug = all().find(|bug| format!("{bug:?}") == name).map(coffer_storage_engine::Planted::one);
+    bug.ok_or_else(|| format!("choose from {:?}", all().collect::<Vec<_>>()))
+}
+
+fn write_history(directory: &Path, seed: u64, history: &str) {
+    let path = directory.join(format!("{seed}.jsonl"));
+    let written = std::fs::create_dir_all(directory).and_then(|()| std::fs::write(&path, history));
+    if let Err(error) = written {
+        eprintln!("cannot write {}: {error}", path.display());
+        std::process::exit(2);
+    }
+}
+
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     coffer_simulator::keep_panics();
-    if arguments.trace {
+    if let Some(filter) = &arguments.log {
+        let prefix: fn(&mut Writer<'_>) -> std::fmt::Result =
+            |line| write!(line, "{}", LogContext::current());
+        tracing_subscriber::fmt()
+            .with_env_filter(filter)
+            .with_ansi(false)
+            .with_timer(prefix)
+            .init();
+    } else if arguments.trace {
         tracing_subscriber::fmt().without_time().init();
     }
     let started = Instant::now();
@@ -160,7 +216,6 @@ fn every_place(arguments: &Arguments, started: Instant) -> Summary {
     summary
 }
 
-#[allow(clippy::needless_update)] // one field more with planted bugs
 fn run_options(arguments: &Arguments, places: &[Place]) -> RunOptions {
     RunOptions {
         operations: arguments.ops,
@@ -170,8 +225,15 @@ fn run_options(arguments: &Arguments, places: &[Place]) -> RunOptions {
         drives: arguments.drives.clone(),
         scenarios: arguments.scenario.clone().map(|it| it.0).unwrap_or_default(),
         real_sizes: arguments.real_sizes,
+        cluster: arguments.cluster.clone().map(|scenarios| ClusterOptions {
+            scenarios,
+            faults: arguments.faults.clone(),
+            nodes: arguments.nodes.clone(),
+            exports_history: arguments.histories.is_some(),
+        }),
         trace: arguments.trace,
-        ..RunOptions::default()
+        #[cfg(feature = "planted-bugs")]
+        planted: arguments.plant.unwrap_or_default(),
     }
 }
 
@@ -200,6 +262,9 @@ fn all_seeds(
             mine.begin(seed, started);
             let report = run(seed, &options);
             mine.end();
+            if let Some(directory) = &arguments.histories {
+                write_history(directory, seed, &report.history);
+            }
             let struck = |place: &Place| match place {
                 Place::Anywhere => report.cuts.values().sum(),
                 _ => report.cuts.get(place).copied().unwrap_or_default(),
@@ -297,9 +362,13 @@ fn tell(seed: u64, text: &str, options: &RunOptions) {
         places.push_str(if options.real_sizes { " --real-sizes" } else { "" });
     }
     let rot = if options.rot { " --rot" } else { "" };
+    let last = match &options.cluster {
+        Some(cluster) => format!("{} --log info", cluster.arguments(seed)),
+        None => "--trace".to_owned(),
+    };
     eprintln!("seed {seed} failed: {text}");
     eprintln!(
-        "  replay: cargo run -p coffer-simulator -- --seeds {seed} --ops {} --cuts {}{places}{rot} --trace",
+        "  replay: cargo run -p coffer-simulator -- --seeds {seed} --ops {} --cuts {}{places}{rot} {last}",
         options.operations, options.cuts
     );
 }

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 
+use crate::cluster::options::ClusterOptions;
 use crate::place::Place;
 
 /// What a run does.
@@ -22,6 +23,8 @@ pub struct RunOptions {
     pub scenarios: Vec<Scenario>,
     /// Scenarios use the product's own limits, on drives of 100 MiB and more.
     pub real_sizes: bool,
+    /// Runs several nodes instead of one store.
+    pub cluster: Option<ClusterOptions>,
     /// Prints every event.
     pub trace: bool,
     /// The bug to plant in the engine.
@@ -39,6 +42,7 @@ impl Default for RunOptions {
             drives: None,
             scenarios: Vec::new(),
             real_sizes: false,
+            cluster: None,
             trace: false,
             #[cfg(feature = "planted-bugs")]
             planted: coffer_storage_engine::Planted::default(),

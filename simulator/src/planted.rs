@@ -5,6 +5,7 @@ use std::fmt;
 
 use coffer_storage_engine::{Planted, PlantedBug};
 
+use crate::cluster::options::{ClusterOptions, ClusterScenario};
 use crate::failure::{Failure, FailureKind};
 use crate::options::{RunOptions, Scenario};
 use crate::run::run;
@@ -56,9 +57,27 @@ pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 5] = [
     (PlantedBug::RetentionByClockAlone, Scenario::Retention),
 ];
 
+/// Those that take a cluster.
+pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 11] = [
+    (PlantedBug::AcknowledgedBeforeQuorum, ClusterScenario::Random),
+    (PlantedBug::VoteNotFlushed, ClusterScenario::Election),
+    (PlantedBug::NoBarrier, ClusterScenario::Random),
+    (PlantedBug::BarrierIdReused, ClusterScenario::StaleLeader),
+    (PlantedBug::CommandResentEarly, ClusterScenario::Random),
+    (PlantedBug::ClosedEpochAccepted, ClusterScenario::SlowUpload),
+    (PlantedBug::DeposedMoverObeyed, ClusterScenario::StaleRebalancer),
+    (PlantedBug::LockedWriteInLaterTerm, ClusterScenario::StaleLeader),
+    (PlantedBug::ShardConfirmedAcrossRestart, ClusterScenario::SlowUpload),
+    (PlantedBug::RemoteReaderIgnored, ClusterScenario::Calm),
+    (PlantedBug::TooManyShardsOnNode, ClusterScenario::Random),
+];
+
 /// Every bug.
 pub fn all() -> impl Iterator<Item = PlantedBug> {
-    BUGS.into_iter().chain(DRIVE_BUGS).chain(SCENARIO_BUGS.map(|(bug, _)| bug))
+    BUGS.into_iter()
+        .chain(DRIVE_BUGS)
+        .chain(SCENARIO_BUGS.map(|(bug, _)| bug))
+        .chain(CLUSTER_BUGS.map(|(bug, _)| bug))
 }
 
 /// How a bug was found.
@@ -77,7 +96,11 @@ pub struct Hunt {
 pub fn hunt(bug: PlantedBug, options: &RunOptions) -> Hunt {
     let drives = DRIVE_BUGS.contains(&bug).then_some(2..=5);
     let scenarios = SCENARIO_BUGS.iter().filter(|it| it.0 == bug).map(|it| it.1).collect();
-    let options = RunOptions { planted: Planted::one(bug), drives, scenarios, ..options.clone() };
+    let cluster = CLUSTER_BUGS.iter().find(|(listed, _)| *listed == bug).map(|(_, scenario)| {
+        ClusterOptions { scenarios: vec![*scenario], ..ClusterOptions::default() }
+    });
+    let options =
+        RunOptions { planted: Planted::one(bug), drives, scenarios, cluster, ..options.clone() };
     let mut found = Hunt { bug, seeds: Vec::new(), failure: None };
     for trial in 0..TRIALS {
         let first = trial * SEEDS_MAX;

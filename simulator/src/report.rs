@@ -20,7 +20,7 @@ pub struct RunReport {
     pub cuts: BTreeMap<Place, u64>,
     /// Kills, failed flushes and failed writes.
     pub other_faults: BTreeMap<Fault, u64>,
-    /// What happened to drives.
+    /// What happened to drives and nodes.
     pub drive_events: BTreeMap<&'static str, u64>,
     /// What the disk did to data that was not flushed.
     pub disk_faults: Counts,
@@ -34,6 +34,8 @@ pub struct RunReport {
     pub rot: RotTable,
     /// A hash of all events, and how many there were.
     pub trace: (u64, u64),
+    /// What the clients of a cluster saw, one JSON object per line, if the options ask for it.
+    pub history: String,
     /// The promise that was broken, if any.
     pub failure: Option<Failure>,
 }
@@ -53,6 +55,7 @@ impl RunReport {
             rebuilt: 0,
             rot: RotTable::default(),
             trace: (0, 0),
+            history: String::new(),
             failure: None,
         }
     }

@@ -43,6 +43,9 @@ const STARTS_MAX: u64 = 200;
 /// Runs one seed to its end.
 pub fn run(seed: u64, options: &RunOptions) -> RunReport {
     forget_panic();
+    if let Some(cluster) = &options.cluster {
+        return crate::cluster::run(seed, options, cluster);
+    }
     if !options.scenarios.is_empty() {
         return scenario::run(seed, options);
     }

@@ -19,15 +19,16 @@ mod uploads;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+pub(crate) use self::process::describe;
 use self::rig::Rig;
 use crate::failure::{Failure, FailureKind, words};
 use crate::options::{RunOptions, Scenario};
 use crate::report::RunReport;
 
 /// The result of a step: an error is a violated invariant.
-type Checked<T = ()> = Result<T, Failure>;
+pub(crate) type Checked<T = ()> = Result<T, Failure>;
 
-fn wrong<T>(text: impl Into<String>) -> Checked<T> {
+pub(crate) fn wrong<T>(text: impl Into<String>) -> Checked<T> {
     Err(Failure::new(FailureKind::Wrong, text))
 }
 

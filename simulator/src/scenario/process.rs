@@ -73,7 +73,7 @@ pub(super) fn object_key(key: &str) -> ObjectKey {
 }
 
 /// An error with its causes.
-pub(super) fn describe(error: &(dyn std::error::Error + 'static)) -> String {
+pub(crate) fn describe(error: &(dyn std::error::Error + 'static)) -> String {
     let chain = std::iter::successors(Some(error), |error| error.source());
     chain.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }

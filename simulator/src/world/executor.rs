@@ -188,7 +188,8 @@ impl Executor {
         let micros = state.rng.between(1, RESUMPTION_MICROS);
         self.scene.advance(Duration::from_micros(micros));
         self.fire(&mut state);
-        if self.woken.list().is_empty() {
+        // A timer wakes no task if it belongs to a set of futures that nobody polls at the moment.
+        while self.woken.list().is_empty() {
             let first = state.timers.first_key_value().map(|((deadline, _), _)| *deadline);
             let patience_ends = started.saturating_add(PATIENCE);
             let Some(deadline) = first.filter(|deadline| *deadline < patience_ends) else {

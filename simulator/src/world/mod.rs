@@ -9,8 +9,12 @@
 //! A world outlives the processes that run in it: [`SimWorld::run`] returns [`Stopped`] when the
 //! power is cut, [`SimWorld::restart`] lets the next process see what the disk kept. Ports taken
 //! before a restart belong to the old process and fail every call.
+//!
+//! For a cluster, a world also carries several machines (`host`), whose processes end one by one.
 
 mod executor;
+mod host;
+mod process;
 mod runtime;
 #[cfg(test)]
 mod suites;
@@ -19,6 +23,9 @@ mod tests;
 
 pub use crate::disk::Restart;
 pub use executor::Stopped;
+pub(crate) use host::Host;
+pub use process::LogContext;
+pub(crate) use process::Process;
 
 use std::future::Future;
 use std::sync::Arc;

@@ -15,7 +15,7 @@ use crate::rng::Rng;
 use crate::scene::Scene;
 
 /// The most microseconds that a pool takes to begin a piece of blocking work.
-const POOL_MICROS: u64 = 2_000;
+pub(super) const POOL_MICROS: u64 = 2_000;
 /// The most microseconds of a pause.
 const PAUSE_MICROS: u64 = 200;
 

@@ -1,0 +1,306 @@
+//! What happens to a cluster while its clients work: random faults, or a sequence of faults that
+//! chance is too unlikely to produce. The seed picks the nodes and the timing.
+
+use std::time::Duration;
+
+use clap::ValueEnum;
+use coffer_storage_engine::ports::network::Service;
+use futures::future::try_join3;
+
+use super::faults::links;
+use super::operator::NodeCommand;
+use super::options::{ClusterFault, ClusterScenario};
+use super::requests::Method;
+use super::testbed::Testbed;
+use crate::disk::Restart;
+use crate::network::LinkFault;
+use crate::scenario::{Checked, wrong};
+
+pub(super) async fn play(testbed: &Testbed, scenario: ClusterScenario) -> Checked {
+    let rounds = match scenario {
+        ClusterScenario::Random => return testbed.random_faults().await,
+        ClusterScenario::Calm | ClusterScenario::StaleRebalancer | ClusterScenario::Snapshot => 1,
+        _ => testbed.options.cuts.div_ceil(2),
+    };
+    for _ in 0..rounds {
+        testbed.until_healthy().await?;
+        let leader = testbed.until_leader(&testbed.members()).await?;
+        match scenario {
+            ClusterScenario::Random => unreachable!("it has no rounds"),
+            ClusterScenario::Calm => testbed.serve_without_errors(15_000).await,
+            ClusterScenario::Failover => testbed.failover().await?,
+            ClusterScenario::Election => testbed.election(leader).await?,
+            ClusterScenario::StaleLeader => testbed.stale_leader(leader).await?,
+            ClusterScenario::SlowUpload => testbed.slow_upload().await?,
+            ClusterScenario::StaleRebalancer => testbed.stale_rebalancer(leader).await?,
+            ClusterScenario::Snapshot if testbed.chance(1, 2) => testbed.roll_back().await?,
+            ClusterScenario::Snapshot => testbed.fall_behind().await?,
+        }
+    }
+    Ok(())
+}
+
+impl Testbed {
+    /// Two sequences of passing faults and one of an operator's changes, all at the same time.
+    async fn random_faults(&self) -> Checked {
+        let mut kinds = self.cluster_options.faults.clone();
+        // A few kinds that meet each other often find more than all kinds, each of them rarely.
+        while kinds.is_empty() {
+            kinds.extend(ClusterFault::value_variants().iter().filter(|_| self.chance(1, 3)));
+        }
+        self.note("faults", &kinds);
+        let (changes, passing): (Vec<_>, Vec<_>) =
+            kinds.into_iter().partition(|kind| kind.needs_operator());
+        let count = self.options.cuts;
+        let all = try_join3(
+            self.inject_some(&passing, count),
+            self.inject_some(&passing, self.pick(&[0, count])),
+            self.inject_some(&changes, self.draw(1..=count.div_ceil(2).max(1))),
+        );
+        Box::pin(all).await.map(drop)
+    }
+
+    async fn inject_some(&self, kinds: &[ClusterFault], count: u64) -> Checked {
+        for _ in (0..count).filter(|_| !kinds.is_empty()) {
+            self.sleep_millis(0..=self.pick(&[500, 6_000])).await;
+            self.inject(self.pick(kinds)).await?;
+        }
+        Ok(())
+    }
+
+    /// Polls often enough to act within a round trip of the moment at which something is found.
+    async fn watch_for<T>(&self, mut find: impl FnMut() -> Option<T>) -> Option<T> {
+        let deadline = self.world.now() + Duration::from_secs(30);
+        loop {
+            let found = find();
+            if found.is_some() || self.world.now() > deadline {
+                return found;
+            }
+            self.sleep_millis(1..=4).await;
+        }
+    }
+
+    async fn until_leader(&self, among: &[usize]) -> Checked<usize> {
+        match self.watch_for(|| self.leader().filter(|leader| among.contains(leader))).await {
+            Some(leader) => Ok(leader),
+            None => wrong(format!("{among:?} elect no leader\n{}", self.describe())),
+        }
+    }
+
+    async fn serve_without_errors(&self, millis: u64) {
+        self.expect_availability(true);
+        self.stir().await;
+        self.sleep_millis(millis..=millis).await;
+        self.expect_availability(false);
+    }
+
+    async fn failover(&self) -> Checked {
+        let victim = self.victim();
+        let is_frozen = self.chance(1, 3);
+        self.stir().await;
+        if is_frozen {
+            self.event("pause", victim);
+            self.process(victim).set_paused(true);
+        } else {
+            self.event("node crash", victim);
+            self.process(victim).kill();
+        }
+        self.sleep_millis(5_000..=5_000).await;
+        for number in self.members_except(&[victim]) {
+            for method in [Method::Put, Method::Get] {
+                let key = self.random_key(method);
+                let response = self.within(2_000, self.call(number, method, &key)).await;
+                let late = || format!("{method:?} on n{number} stalls at {:.3?}", self.world.now());
+                response.unwrap_or_else(|| wrong(late()))?;
+            }
+        }
+        self.serve_without_errors(self.draw(2_000..=8_000)).await;
+        if is_frozen {
+            self.process(victim).set_paused(false);
+        } else {
+            self.start(victim, Restart::PowerCut);
+        }
+        Ok(())
+    }
+
+    /// Of three voters one is gone, so a new leader has the vote of the third. If that one came back
+    /// with an earlier term, it could vote in the same term again.
+    async fn election(&self, old: usize) -> Checked {
+        let others = self.members_except(&[old]);
+        self.event("node crash", old);
+        self.process(old).kill();
+        for number in &others {
+            self.process(*number).set_disk_delay(100_000);
+        }
+        let stats = |number: usize| self.node(number).map(|node| node.stats());
+        let has_won = |number: &usize| stats(*number).is_some_and(|stats| stats.is_leader);
+        let Some(winner) = self.watch_for(|| others.iter().copied().find(has_won)).await else {
+            return wrong(format!("{others:?} elect no leader\n{}", self.describe()));
+        };
+        let term = stats(winner).map(|stats| stats.term);
+        let voter = self.members_except(&[old, winner])[0];
+        let isolation = self.isolate(voter);
+        self.event("node crash", voter);
+        self.start(voter, Restart::PowerCut);
+        self.process(winner).set_disk_delay(0);
+        self.watch_for(|| self.node(voter)).await;
+        self.sleep_millis(500..=500).await;
+        let recovered = stats(voter).map(|stats| stats.term);
+        if recovered < term {
+            return wrong(format!(
+                "n{voter} has voted in term {term:?}, but restarts in {recovered:?}"
+            ));
+        }
+        drop(isolation);
+        self.start(old, Restart::PowerCut);
+        Ok(())
+    }
+
+    /// The leader is frozen, so that it does not notice by its own timers that it was replaced.
+    async fn stale_leader(&self, old: usize) -> Checked {
+        let others = self.members_except(&[old]);
+        let stalled = LinkFault::Stalled(Service::Consensus);
+        let key = self.random_key(Method::Update);
+        self.launch(old, Method::Update, &key, self.draw(1_000..=9_000));
+        self.stir().await;
+        let responses = self.network.impair(links(&others, &[old]), stalled);
+        self.launch(old, Method::Get, &key, 0);
+        self.sleep_millis(5..=self.pick(&[20, 700])).await;
+        let requests = self.network.impair(links(&[old], &others), stalled);
+        self.event("pause", old);
+        self.process(old).set_paused(true);
+
+        self.eventually(async || {
+            self.call(self.until_leader(&others).await?, Method::Update, &key).await
+        })
+        .await?;
+        self.note("the old leader resumes", old);
+        self.process(old).set_paused(false);
+        self.launch(old, Method::Get, &key, 0);
+        self.sleep_millis(0..=self.pick(&[5, 1_000])).await;
+        drop(responses);
+        self.sleep_millis(0..=500).await;
+        drop(requests);
+        self.sleep_millis(3_000..=6_000).await;
+        Ok(())
+    }
+
+    async fn slow_upload(&self) -> Checked {
+        let uploader = self.pick(&self.members());
+        let others = self.members_except(&[uploader]);
+        for _ in 0..3 {
+            self.launch(
+                uploader,
+                Method::Put,
+                &self.random_key(Method::Put),
+                self.draw(500..=10_000),
+            );
+        }
+        self.sleep_millis(0..=400).await;
+        if self.chance(1, 2) {
+            // For long enough that its writer epoch is closed, and its shards count as orphans.
+            let outgoing = links(&[uploader], &others);
+            let _pings = self.network.impair(outgoing, LinkFault::Stalled(Service::Membership));
+            self.stir().await;
+            self.pause(uploader, self.sleep_millis(6_000..=9_000)).await;
+        } else {
+            let receiver = self.pick(&others);
+            self.stir().await;
+            self.event("node crash", receiver);
+            self.start(receiver, Restart::PowerCut);
+        }
+        // Often, because the rebalancer soon repairs what was acknowledged with too few shards.
+        for _ in 0..20 {
+            self.sleep_millis(100..=500).await;
+            self.check_redundancy().await?;
+        }
+        Ok(())
+    }
+
+    async fn put_some(&self, count: usize, machines: &[usize]) -> Checked {
+        let put = async || {
+            self.call(self.pick(machines), Method::Put, &self.random_key(Method::Put)).await
+        };
+        for _ in 0..count {
+            self.eventually(put).await?;
+        }
+        Ok(())
+    }
+
+    async fn fall_behind(&self) -> Checked {
+        let victim = self.victim();
+        self.stir().await;
+        let isolation = self.isolate(victim);
+        // The log is kept for a minute after the snapshots of the founding.
+        self.sleep_millis(62_000..=62_000).await;
+        self.put_some(30, &self.members_except(&[victim])).await?;
+        drop(isolation);
+        self.interrupt_snapshot(victim).await;
+        Ok(())
+    }
+
+    async fn roll_back(&self) -> Checked {
+        let victim = self.victim();
+        self.stop(victim).await?;
+        let image = self.machine(victim).host.disk().image();
+        self.start(victim, Restart::Process);
+        self.until_healthy().await?;
+        self.put_some(10, &self.members()).await?;
+        self.event("node rolled back", victim);
+        self.process(victim).kill();
+        self.sleep_millis(10..=5_000).await;
+        self.machine(victim).host.disk().restore(&image);
+        self.machine(victim).is_rolled_back = true;
+        self.start(victim, Restart::Process);
+        self.interrupt_snapshot(victim).await;
+        self.until_healthy().await?;
+        self.machine(victim).is_rolled_back = false;
+        self.check_redundancy().await
+    }
+
+    /// Mostly cuts the power while a node fetches a snapshot, or reopens to install it.
+    async fn interrupt_snapshot(&self, number: usize) {
+        self.watch_for(|| self.node(number)).await;
+        match self.draw(0..=3) {
+            0 => return,
+            1 => self.sleep_millis(0..=1_500).await,
+            _ => _ = self.watch_for(|| self.node(number).is_none().then_some(())).await,
+        }
+        self.crash(number).await;
+    }
+
+    /// A drain moves shards away, and its cancellation moves them back.
+    async fn stale_rebalancer(&self, old: usize) -> Checked {
+        let others = self.members_except(&[old]);
+        self.put_some(10, &[old]).await?;
+        let extents = || self.node(old).and_then(|node| node.engine().inspect_extents().ok());
+        let before = extents().unwrap_or_default();
+        let outgoing = links(&[old], &others);
+        let delay = self.network.impair(outgoing.clone(), LinkFault::Delay { millis: 30 });
+        let drained = self.pick(&others);
+        self.command(NodeCommand::Drain, drained).await?;
+        self.watch_for(|| {
+            let mut extents = extents()?.into_iter();
+            extents
+                .find(|new| before.iter().any(|old| old.id == new.id && old.shards != new.shards))
+        })
+        .await;
+
+        self.event("delay", format_args!("the rebalancer of n{old}"));
+        let requests =
+            self.network.impair(outgoing.clone(), LinkFault::Stalled(Service::Maintenance));
+        self.sleep_millis(0..=1_000).await;
+        let heartbeats = self.network.impair(outgoing, LinkFault::Stalled(Service::Consensus));
+        self.until_leader(&others).await?;
+        drop([delay, heartbeats]);
+        self.command(NodeCommand::CancelDrain, drained).await?;
+        if self.has_left(drained) {
+            self.retire(drained).await;
+        }
+        self.sleep_millis(5_000..=15_000).await;
+        self.note("the old requests arrive", old);
+        drop(requests);
+        self.sleep_millis(200..=200).await;
+        self.check_redundancy().await
+    }
+}

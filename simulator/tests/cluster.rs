@@ -1,0 +1,24 @@
+//! Runs with several nodes. `make test` and `make soak` run many more seeds.
+
+use coffer_simulator::{ClusterFault, ClusterOptions, ClusterScenario, RunOptions, RunReport, run};
+
+fn play(seed: u64) -> RunReport {
+    let cluster = ClusterOptions {
+        scenarios: vec![ClusterScenario::Random],
+        faults: vec![ClusterFault::Partition, ClusterFault::PowerCut, ClusterFault::Join],
+        nodes: Some(3..=3),
+        exports_history: true,
+    };
+    let options = RunOptions { cuts: 2, drives: Some(1..=2), ..RunOptions::default() };
+    run(seed, &RunOptions { cluster: Some(cluster), ..options })
+}
+
+#[test]
+fn a_cluster_replays_event_by_event() {
+    let [first, again, other] = [1, 1, 2].map(play);
+    assert_eq!(first.failure, None);
+    assert!(first.drive_events.contains_key("node joined"));
+    assert_eq!(first.trace, again.trace);
+    assert_eq!(first.history, again.history);
+    assert_ne!(first.history, other.history);
+}
