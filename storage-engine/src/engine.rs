@@ -1,7 +1,14 @@
 //! The façade: the public API of the engine for the crates above. It contains no logic.
 
+mod cluster;
+mod consensus_log;
+mod drive_reports;
+#[doc(hidden)]
+pub mod inspection;
 mod keys;
 mod lifecycle;
+mod maintenance;
+pub mod membership;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -41,6 +48,7 @@ use crate::start::life;
 use crate::store::Store;
 use crate::{attributes, audit, bucket, documents, feed, multipart, object};
 
+pub use crate::background::cluster::safety::ShardSafety;
 pub use crate::drive::health::Fault;
 pub use crate::error::OpenError;
 pub use crate::extents::{Moved, Moving, Redundancy, Tally};

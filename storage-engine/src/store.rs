@@ -2,6 +2,7 @@
 
 pub(crate) mod cluster;
 pub(crate) mod lifecycle;
+pub(crate) mod maintenance;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -11,6 +12,7 @@ use coffer_types::{BucketId, GroupId, Rand, WriterEpoch};
 use tokio::sync::OnceCell;
 
 use crate::commit::{CheckpointState, DumpBook, Hold, LocalLog, OrderedLog};
+use crate::consensus_log::CopyLocations;
 use crate::damage::FailedReads;
 use crate::drive::buffers::Buffers;
 use crate::drive::drives::Drives;
@@ -62,6 +64,7 @@ pub(crate) struct Shared {
     pub(crate) hold: Mutex<Option<Hold>>,
     pub(crate) failed_reads: FailedReads,
     pub(crate) lifecycle: lifecycle::LifecycleState,
+    pub(crate) maintenance: maintenance::MaintenanceState,
     pub(crate) md5_pool: Md5Pool,
     pub(crate) epoch: WriterEpoch,
     pub(crate) next_bucket: AtomicU64,
@@ -82,6 +85,7 @@ pub(crate) struct Local {
     pub(crate) keeps_key: bool,
     /// What a check has found in the index of a group.
     pub(crate) damaged_index: OnceLock<String>,
+    pub(crate) consensus_copies: CopyLocations,
 }
 
 impl Store {
@@ -301,7 +305,7 @@ impl Store {
         }
         if let Some(log) = &self.shared.ordered {
             // Boxed, so that the futures of a store without peers stay small.
-            return Box::pin(self.propose_ordered(log, group, command, small)).await;
+            return Ok(Box::pin(self.propose_ordered(log, group, command, small)).await?.outcome);
         }
         let large = large_extents(&mut command, &small);
         let _pins = if self.drive_ports().is_many() {

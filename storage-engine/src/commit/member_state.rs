@@ -19,8 +19,6 @@ use crate::tasks::Tasks;
 pub(crate) struct MemberState {
     pub(crate) view: Arc<ClusterView>,
     pub(crate) consensus: Arc<dyn Consensus>,
-    /// Whether this start has accepted a loss, or gone on without a quorum of its drives.
-    pub(crate) may_have_lost_log: bool,
     /// The index of the last entry that was queued for the local log.
     pub(crate) appended: AtomicU64,
     /// The last term in which this process has stamped entries.

@@ -16,11 +16,13 @@
 pub mod backup;
 pub mod batch;
 pub mod command_header;
+pub mod consensus_entry;
 pub mod dump;
 pub mod entries;
 pub mod geometry;
 pub mod identity;
 pub mod log_end;
+pub mod marker;
 mod position;
 pub mod record;
 pub mod roster;

@@ -15,8 +15,6 @@ use crate::model::topology::{RaftPosition, Topology};
 
 pub(super) const LAST_ENTRY_KEY: &[u8] = b"p";
 pub(super) const TOPOLOGY_KEY: &[u8] = b"t";
-/// The keys of these rows.
-pub(crate) const ROW_KEYS: [&[u8]; 2] = [LAST_ENTRY_KEY, TOPOLOGY_KEY];
 
 /// The last entry of the consensus log that a group has applied.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,16 +37,12 @@ pub(crate) fn topology(system: &IndexView) -> Result<Option<Topology>, MetadataE
     query::get(system, TOPOLOGY_KEY)
 }
 
+/// A group's last entry. The highest of all groups is the position of the node.
 pub(crate) fn last_entry(view: &IndexView) -> Result<LastEntryRow, MetadataError> {
     Ok(query::get(view, LAST_ENTRY_KEY)?.unwrap_or_default())
 }
 
-/// A group's last entry. The highest of all groups is the position of the node.
-pub(crate) fn position(view: &IndexView) -> Result<RaftPosition, MetadataError> {
-    Ok(last_entry(view)?.position)
-}
-
 /// Whether a row must be left out of a store without peers.
 pub(crate) fn is_cluster_row(table: TableId, key: &[u8]) -> bool {
-    table == COMMANDS_SEEN && ROW_KEYS.contains(&key)
+    table == COMMANDS_SEEN && [LAST_ENTRY_KEY, TOPOLOGY_KEY].contains(&key)
 }

@@ -23,15 +23,13 @@ pub struct Admission {
     /// The topology as it will be after all admitted commands. An epoch counts as closed from the
     /// moment its closing is admitted, so no row of it can follow that in the log.
     projected: Arc<Topology>,
-    /// What that was before the last admitted command, if the command has changed it.
-    previous: Option<Arc<Topology>>,
 }
 
 impl Replica {
     /// Begins to admit commands. All entries of earlier terms must have been applied.
     pub fn admission(&self, term: u64) -> Admission {
         self.member.stamping_term.store(term, Ordering::SeqCst);
-        Admission { replica: self.clone(), projected: self.topology(), previous: None }
+        Admission { replica: self.clone(), projected: self.topology() }
     }
 
     /// The data of an entry that no leader admits, to recover a cluster that has none.
@@ -65,8 +63,8 @@ impl Admission {
         )
     }
 
-    /// Returns the data of the entry for a submitted command. Entries must be appended in the order
-    /// of their admission.
+    /// Returns the data of the entry for a submitted command. Each must be appended, in the order of
+    /// admission.
     pub fn admit(&mut self, submitted: &[u8]) -> Result<Bytes, Rejection> {
         let entry = ConsensusEntry::parse(submitted).or(Err(Rejection::Unsupported))?;
         let mut command = Command::decode(entry.command).or(Err(Rejection::Unsupported))?;
@@ -86,20 +84,11 @@ impl Admission {
             return Err(Rejection::Full);
         }
         let level = self.projected.level;
-        self.previous = None;
         if let Command::ChangeTopology(change) = command.innermost() {
-            self.previous = Some(Arc::clone(&self.projected));
             // The proposer learns of a failed condition from the outcome.
             let _ = Arc::make_mut(&mut self.projected).apply(change);
         }
         Ok(self.replica.stamp(ConsensusEntry { level, ..entry }))
-    }
-
-    /// Takes back the last admission, whose entry was not appended.
-    pub fn retract(&mut self) {
-        if let Some(previous) = self.previous.take() {
-            self.projected = previous;
-        }
     }
 
     fn is_any_node_full(&self) -> bool {

@@ -105,11 +105,6 @@ impl Replica {
         self.store.checkpoints().failure.get().cloned().or_else(of_drives)
     }
 
-    /// Whether this start has accepted a loss, or gone on without a quorum of its drives.
-    pub fn may_have_lost_log(&self) -> bool {
-        self.member.may_have_lost_log
-    }
-
     /// Commits a change of the topology, from any node. In the scope of a term it is bound to that.
     pub async fn change(&self, change: TopologyChange) -> Result<(), ChangeError> {
         self.store.change_topology(change).await

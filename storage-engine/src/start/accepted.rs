@@ -20,6 +20,7 @@ use crate::drive::log::recovery::{Damage, Damaged};
 use crate::drive::pool::SegmentInfo;
 use crate::drive::shards::Scanned;
 use crate::error::OpenError;
+use crate::format::identity::CLUSTER;
 use crate::format::segment::{SegmentState, Stream};
 use crate::index::{Position, dump};
 use crate::metadata::rows::{Row, StatsRow};
@@ -163,6 +164,7 @@ fn settle_files(loaded: &Loaded, Member { pool, shards }: &Member) -> Result<(),
 
 /// Makes durable what is served from now on.
 pub(super) fn settle(mut loaded: Loaded) -> Result<Loaded, OpenError> {
+    super::install::note_loss(&loaded)?;
     let keepers = loaded.segments.set().members().keepers();
     // Also for a group whose index ends before the gap, so that no later start reports the same
     // gap.
@@ -189,7 +191,10 @@ pub(super) fn settle(mut loaded: Loaded) -> Result<Loaded, OpenError> {
         let noted = layout::note_end(&*pool.world().file_system, pool.paths(), loaded.end.sequence);
         noted.map_err(|error| refused(&error))?;
         let before = WriterEpoch(u32::try_from(loaded.end.term).unwrap_or(u32::MAX));
-        shards.keep_unnamed(before).map_err(|error| refused(&error))?;
+        // A member gets the lost rows back from its cluster.
+        if loaded.identity.incompatible & CLUSTER == 0 {
+            shards.keep_unnamed(before).map_err(|error| refused(&error))?;
+        }
         shards.checkpoint_now().map_err(|error| refused(&error))?;
     }
     loaded.end.doubtful = None;

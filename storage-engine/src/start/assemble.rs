@@ -12,7 +12,7 @@ use crate::drive::drives::Absence;
 use crate::drive::health::Fault;
 use crate::drive::layout::member::{Content, MemberFolder};
 use crate::error::{OpenError, chain};
-use crate::format::identity::Identity;
+use crate::format::identity::{CLUSTER, Identity};
 use crate::format::roster::{Roster, Slot};
 use crate::format::store_key::StoreKey;
 use crate::limits::Limits;
@@ -90,6 +90,13 @@ impl<'a> Folders<'a> {
     fn add(&mut self, root: &Path, new: Identity) -> Result<(), OpenError> {
         for (other, known) in &self.drives {
             let both = format!("{} and {}", other.display(), root.display());
+            let is_member = (known.incompatible | new.incompatible) & CLUSTER != 0;
+            if known.store == new.store && known.node != new.node && is_member {
+                return refuse(&format!(
+                    "{both} belong to different nodes of a cluster: give each node only its own \
+                     drives"
+                ));
+            }
             if (known.store, known.node) != (new.store, new.node) {
                 return refuse(&format!(
                     "{both} belong to different stores: name the drives of one"

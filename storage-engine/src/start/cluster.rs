@@ -61,6 +61,9 @@ pub(super) fn prepare(
     let members = loaded.segments.set().members();
     let lacks_quorum = members.is_left_alone() || members.may_write().is_err();
     let is_degraded = config.protection.accept_degraded && lacks_quorum;
+    if is_degraded {
+        super::install::note_loss(loaded)?;
+    }
     tracing::debug!(?applied, epoch = topology.epoch, "opening as a member");
     let view = ClusterView::new(ViewSources {
         node: loaded.identity.node,
@@ -75,7 +78,6 @@ pub(super) fn prepare(
     Ok(Arc::new(MemberState {
         view: Arc::new(view),
         consensus: links.consensus,
-        may_have_lost_log: loaded.report.accepted_loss || is_degraded,
         appended: applied.index.into(),
         stamping_term: 0.into(),
         bucket_creation: RwLock::new(()),

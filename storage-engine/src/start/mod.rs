@@ -18,6 +18,7 @@ mod cluster;
 mod config;
 mod history;
 mod indexes;
+pub(crate) mod install;
 pub(crate) mod life;
 mod lineage;
 pub(crate) mod loss;
@@ -45,6 +46,7 @@ use self::member::LoadMember;
 use crate::background;
 use crate::bucket::BucketError;
 use crate::commit::{self, Checkpoints, DumpBook, LocalLog, LogApplier, Machines, OrderedLog};
+use crate::consensus_log::CopyLocations;
 use crate::damage::FailedReads;
 use crate::documents;
 use crate::drive::drives::{Absence, Drives};
@@ -71,6 +73,7 @@ use crate::ports::World;
 use crate::read_gate::ReadGate;
 use crate::replica::ClusterLinks;
 use crate::store::lifecycle::LifecycleState;
+use crate::store::maintenance::MaintenanceState;
 use crate::store::{Local, Shared, Store};
 use crate::tasks::{Tasks, apart, blocking};
 
@@ -81,7 +84,7 @@ pub(crate) use member::Member;
 pub(crate) use restored::format_for_restore;
 pub(crate) use retry::{open, open_with};
 pub(crate) use stop::close;
-pub(crate) use versions::{check_bytes, check_uploads};
+pub(crate) use versions::{DrivesBySlot, check_bytes, check_uploads};
 
 /// What a start has read, before it writes to the log.
 pub(crate) struct Loaded {
@@ -226,6 +229,7 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     let (Load { world, config, rebuild, only_checks, .. }, Assembled { key, members, absences }) =
         (load, drives);
     let pools: Vec<_> = members.iter().map(|member| Arc::clone(&member.pool)).collect();
+    let snapshot = install::apply_staged(&identity, &pools, only_checks)?;
     let set = DriveSet::new(identity.roster.clone(), &pools, config.protection.parity);
     let (is_many, segments) = (set.is_many(), Arc::new(LogSegments::new(set)));
     let replay = replay::Replay {
@@ -239,6 +243,11 @@ pub(crate) fn load(load: Load) -> Result<Loaded, OpenError> {
     };
     let replay::Replayed { states, end, mut losses } = replay.run(rebuild, &mut report)?;
     losses.extend(loss);
+    if let Some(indexes) = snapshot {
+        // The log lacks what the snapshot has, so every metadata drive needs a dump of it.
+        segments.note_retired(indexes);
+        report.rebuilt_indexes.clear();
+    }
     report.clock = clock::doubt(end.clock, world.clock.wall());
     let mut loaded = Loaded {
         world,
@@ -443,15 +452,7 @@ async fn serve(
     let node = identity.node;
     let open =
         OpenLog { world: world.clone(), limits: limits.clone(), segments, applier, node, end };
-    let log = match start_log(open).await {
-        Ok(log) => log,
-        Err(error) => {
-            let only = drives.first();
-            only.close().await;
-            only.pool().unlock();
-            return Err(error);
-        }
-    };
+    let log = start_log(open, &drives).await?;
     let (heal_after, keeps_key) = (config.protection.heal_after, config.given_key().is_none());
     let ordered = member.map(|member| OrderedLog::new(member, &log, limits.planted));
     let store = Store::new(Shared {
@@ -464,6 +465,7 @@ async fn serve(
         key,
         identity,
         hold: Mutex::default(),
+        maintenance: MaintenanceState::default(),
         md5_pool: Md5Pool::new(Arc::clone(&world.runtime)),
         world,
         limits,
@@ -471,7 +473,14 @@ async fn serve(
         log: ordered.clone().map_or(log.clone() as Arc<dyn MetadataLog>, |ordered| ordered),
         ordered,
         checkpoints: Arc::clone(&log.checkpoints),
-        local: Local { drives, log, heal_after, keeps_key, damaged_index: OnceLock::new() },
+        local: Local {
+            drives,
+            log,
+            heal_after,
+            keeps_key,
+            damaged_index: OnceLock::new(),
+            consensus_copies: CopyLocations::default(),
+        },
         dump_book,
         read_gate: ReadGate::new(),
         failed_reads: FailedReads::default(),
@@ -480,6 +489,7 @@ async fn serve(
         tasks,
         closed: OnceCell::new(),
     });
+    crate::cluster_drives::start(&store);
     Ok((store, loaded.report))
 }
 
@@ -535,12 +545,20 @@ fn is_replacing_drives(loaded: &Loaded, members: &Members) -> bool {
     is_majority(members) && loaded.joining.iter().any(is_new_drive)
 }
 
-async fn start_log(open: OpenLog<LogApplier>) -> Result<Arc<LocalLog>, OpenError> {
+/// This fails only with a single drive, which is then freed for the next attempt.
+async fn start_log(open: OpenLog<LogApplier>, drives: &Drives) -> Result<Arc<LocalLog>, OpenError> {
     let (machines, segments) = (Arc::clone(&open.applier.machines), Arc::clone(&open.segments));
     let checkpoints = Arc::clone(&commit::lock(&machines).checkpoints.state);
     let World { clock, runtime, .. } = open.world.clone();
-    let StartedLog::<Ticket> { handle, start } =
-        log::start(open).await.map_err(|it| refused(&it))?;
+    let StartedLog::<Ticket> { handle, start } = match log::start(open).await {
+        Ok(started) => started,
+        Err(error) => {
+            let only = drives.first();
+            only.close().await;
+            only.pool().unlock();
+            return Err(refused(&error));
+        }
+    };
     Ok(Arc::new(LocalLog {
         handle,
         segments,

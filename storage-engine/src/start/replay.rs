@@ -21,6 +21,7 @@ use crate::drive::log::recovery::{Damage, Entry, From, ReadBatch, Recovered, Rec
 use crate::drive::log::{LogEnd, LogPlace, LogSegments};
 use crate::drive::shards::{Scanned, ShardIndexError};
 use crate::error::OpenError;
+use crate::format::identity::CLUSTER;
 use crate::format::segment::Stream;
 use crate::index::{CheckpointError, Position};
 use crate::limits::Limits;
@@ -186,11 +187,15 @@ impl Replay<'_> {
 
     /// Groups whose index is from a drive that was away, and by how many commands it ends before the
     /// log begins. The replay meets no gap if the group has been idle since.
+    ///
+    /// A member of a cluster needs this with one drive too: its starts log nothing in idle groups.
     fn stale(&self, states: &StateMachines, end: &LogEnd) -> BTreeMap<GroupId, u64> {
         let lacks = |(group, position): (GroupId, Position)| {
             Some((group, end.tails.get(&group)?.1.checked_sub(position.index)?))
         };
-        states.positions().filter_map(lacks).filter(|it| it.1 > 0 && self.only.is_none()).collect()
+        let applies =
+            self.only.is_none() || self.members[0].pool.identity().incompatible & CLUSTER != 0;
+        states.positions().filter_map(lacks).filter(|it| it.1 > 0 && applies).collect()
     }
 
     /// Refuses to start if acknowledged changes are lost, unless the loss was accepted. A refusal

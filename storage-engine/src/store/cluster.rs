@@ -8,7 +8,8 @@ use futures::future::select;
 
 use super::Store;
 use crate::commit::{MemberState, OrderedLog};
-use crate::metadata::{Command, MetadataError, Outcome};
+use crate::metadata::{Applied, Command, MetadataError, Outcome};
+use crate::model::Asker;
 use crate::model::topology::{Topology, TopologyChange, TopologyError};
 use crate::peers::{Barrier, ClusterView, LeaderTerm};
 use crate::ports::SmallShard;
@@ -80,6 +81,19 @@ impl Store {
         self.member().map_or(0, |member| member.documents.of_kind(kind))
     }
 
+    /// Proposes a command whose caller needs its index.
+    pub(crate) async fn propose_for_position(
+        &self,
+        group: GroupId,
+        command: Command,
+        small: Vec<SmallShard>,
+    ) -> Result<Applied, MetadataError> {
+        match &self.shared.ordered {
+            Some(log) => self.propose_ordered(log, group, command, small).await,
+            None => self.log().propose(group, command, small, Asker::default()).await,
+        }
+    }
+
     /// Writes the shards that a command still lacks, and then submits it.
     pub(super) async fn propose_ordered(
         &self,
@@ -87,7 +101,7 @@ impl Store {
         group: GroupId,
         mut command: Command,
         small: Vec<SmallShard>,
-    ) -> Result<Outcome, MetadataError> {
+    ) -> Result<Applied, MetadataError> {
         let written = self.extents().prepare(group, &mut command, small, self.is_urgent).await?;
         let _pin = written.hand_over();
         let mut extents = Vec::new();
@@ -97,7 +111,7 @@ impl Store {
         if matches!(applied, Err(MetadataError::DriveFull)) {
             drop(self.extents().written(extents));
         }
-        Ok(applied?.outcome)
+        applied
     }
 
     /// Commits a change of the topology.

@@ -40,8 +40,6 @@ fn an_epoch_is_closed_from_the_admission_of_its_closing() {
     let close = Command::ChangeTopology(TopologyChange::CloseEpochs(vec![epoch]));
     let close = leader.submitted(0, &close);
     let mut admission = leader.replica.admission(2);
-    admission.admit(&close).expect("admitted");
-    admission.retract();
     assert!(admission.admit(&put).is_ok());
     assert_eq!(admission.admit(&orphans), Err(Rejection::Unsupported));
 

@@ -2,6 +2,7 @@
 
 mod harness;
 mod leader;
+mod snapshots;
 
 use std::time::Duration;
 
@@ -74,6 +75,29 @@ fn restarts_and_a_wrong_clock_leave_a_follower_with_the_same_tables() {
         assert_eq!(follower.replica.applied(), position);
     }
     assert_eq!(follower.tables(), leader.tables());
+}
+
+#[test]
+fn a_member_notices_the_loss_of_a_group_that_has_been_idle_since_a_snapshot() {
+    let world = founded();
+    let follower = Member::open(world.copied(1)).expect("opens");
+    let leader = Member::leading(world, 2);
+    leader.run(LeaderTerm(2).scope(leader.engine.create_bucket(bucket()))).expect("created");
+    let mut source = leader.engine.export_snapshot().expect("taken");
+    let sink = follower.engine.import_snapshot();
+    while let Some(part) = leader.run(source.next_part()).expect("read") {
+        follower.run(sink.write(part)).expect("written");
+    }
+    follower.run(sink.finish()).expect("complete");
+    follower.run(sink.commit()).expect("committed");
+
+    let world = Member::open(follower.world.after_kill()).expect("opens").world.after_kill();
+    for path in world.disk.names() {
+        if path.to_string_lossy().contains("group-1") {
+            world.disk.remove(&path);
+        }
+    }
+    assert!(matches!(Member::open(world), Err(OpenError::Lost(_))));
 }
 
 #[test]
