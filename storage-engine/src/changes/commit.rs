@@ -57,7 +57,7 @@ pub(crate) async fn commit(
     if rows > ROWS_MAX as usize || command.encode().len() + beside > store.limits().command_max() {
         return Err(CommitError::TooLarge);
     }
-    written.into_iter().for_each(Written::hand_over);
+    let _epochs: Vec<_> = written.into_iter().filter_map(Written::hand_over).collect();
     match store.propose_with(group, command, small).await? {
         Outcome::Batch { .. } => Ok(()),
         Outcome::WriteRefused { write, why } => Err(refused(write, refusal(*why, bucket))),

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use arc_swap::{ArcSwap, Guard};
-use coffer_types::ExtentId;
+use coffer_types::{DriveId, ExtentId};
 
 use super::LocalDrive;
 use super::health::Fault;
@@ -77,6 +77,16 @@ impl Drives {
 
     pub(crate) fn get(&self, slot: Slot) -> Option<Arc<LocalDrive>> {
         self.open.load().get(&slot).map(|drive| Arc::clone(&drive.local))
+    }
+
+    pub(crate) fn by_id(&self, id: DriveId) -> Option<Arc<LocalDrive>> {
+        self.get(self.members().roster.slot(id)?)
+    }
+
+    /// The least parity that this node wants of a cluster: its setting, or what it has by itself.
+    pub(crate) fn wanted_parity(&self) -> u8 {
+        let members = self.members();
+        members.asked_parity.max(members.roster.parity)
     }
 
     pub(crate) fn all(&self) -> Vec<Arc<LocalDrive>> {

@@ -20,6 +20,7 @@ use super::pool::SegmentPool;
 use super::read::{PIECE, Reader, THREADS_MAX};
 use super::shards::{ShardIndex, ShardIndexError};
 use crate::error::chain;
+use crate::format::batch::BatchBuilder;
 use crate::format::roster::Slot;
 use crate::limits::Limits;
 use crate::ports::{
@@ -120,6 +121,27 @@ impl LocalDrive {
             log: Arc::clone(&self.log),
             skip: Vec::new(),
         }
+    }
+
+    /// Makes small fragments durable in as few batches as possible: each batch is padded to a page.
+    pub(crate) async fn write_together(&self, fragments: Vec<Fragment>) -> Result<(), DriveError> {
+        let mut receipts = Vec::new();
+        let mut appended = Ok(());
+        let mut fragments = fragments.into_iter().peekable();
+        while appended.is_ok()
+            && let Some(first) = fragments.next()
+        {
+            let mut cost = BatchBuilder::cost(first.len());
+            let mut batch = vec![first];
+            while let Some(next) = fragments.next_if(|next| {
+                cost += BatchBuilder::cost(next.len());
+                cost <= self.limits.copy_batch_max()
+            }) {
+                batch.push(next);
+            }
+            appended = self.wait(self.bulk.append_all(batch)).await.map(|it| receipts.push(it));
+        }
+        appended.and(self.flush(receipts).await)
     }
 
     /// Whether its writers run.

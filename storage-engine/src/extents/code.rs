@@ -5,6 +5,7 @@ use std::sync::Mutex;
 
 use bytes::Bytes;
 use reed_solomon_simd::ReedSolomonEncoder;
+use reed_solomon_simd::engine::utils::xor;
 use reed_solomon_simd::engine::{DefaultEngine, Engine, GF_ORDER, GfElement, ShardsRefMut};
 use reed_solomon_simd::rate::{DefaultRateDecoder, RateDecoder};
 
@@ -56,6 +57,24 @@ impl Decoder {
         }
         units.into_values().collect()
     }
+}
+
+/// As [`Decoder::decode`], for one parity shard, which is the XOR of the data shards.
+pub(super) fn decode_single_parity(
+    geometry: Geometry,
+    mut units: BTreeMap<usize, Bytes>,
+) -> Vec<Bytes> {
+    let data = usize::from(geometry.data);
+    if let Some(parity) = units.remove(&data)
+        && let Some(missing) = (0..data).find(|index| !units.contains_key(index))
+    {
+        let mut restored = Vec::from(parity);
+        for unit in units.values() {
+            xor(restored.as_chunks_mut().0, unit.as_chunks().0);
+        }
+        units.insert(missing, restored.into());
+    }
+    units.into_values().collect()
 }
 
 /// The library's engine, which remembers error locator polynomials. One depends only on which units
@@ -125,6 +144,18 @@ mod tests {
                 0x335f_97c2_f778_b4e7
             ]
         );
+    }
+
+    #[test]
+    fn a_single_parity_shard_is_the_xor_of_the_others() {
+        for data in 2..=15 {
+            let geometry = Geometry::new(data, 1, 128);
+            let all = units(geometry);
+            for lost in 0..all.len() {
+                let left = all.iter().cloned().enumerate().filter(|(at, _)| *at != lost);
+                assert_eq!(decode_single_parity(geometry, left.collect()), all[..data.into()]);
+            }
+        }
     }
 
     #[test]

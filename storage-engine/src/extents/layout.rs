@@ -5,6 +5,7 @@ use std::ops::Bound;
 use coffer_types::{ExtentId, GroupId};
 
 use super::UNIT_MAX;
+use super::nodes::NodeMap;
 use crate::drive::placement;
 use crate::format::geometry::Geometry;
 use crate::format::roster::Slot;
@@ -129,6 +130,10 @@ pub(crate) struct Targets {
     pub(crate) rooms: Vec<(Slot, u64)>,
     unit: usize,
     small_max: u64,
+    /// In a cluster, the nodes over which shards are spread.
+    nodes: Option<NodeMap>,
+    /// The drives that copies go to first.
+    preferred: Vec<Slot>,
 }
 
 impl Targets {
@@ -139,7 +144,48 @@ impl Targets {
         limits: &Limits,
     ) -> Self {
         let (unit, small_max) = (UNIT_MAX.min(limits.fragment_max), limits.small_max as u64);
-        Self { parity, all, rooms, unit, small_max }
+        Self { parity, all, rooms, unit, small_max, nodes: None, preferred: Vec::new() }
+    }
+
+    pub(super) fn in_cluster(self, nodes: Option<NodeMap>, fragment_len: usize) -> Self {
+        Self { nodes, unit: UNIT_MAX.min(fragment_len), ..self }
+    }
+
+    /// A copy on the node that receives it saves a transfer. A drive with less than half the average
+    /// free space is not preferred, so that a node that gets most requests does not fill up alone.
+    pub(super) fn prefer_for_copies(&mut self, is_local: impl Fn(Slot) -> bool) {
+        let count = self.rooms.len() as u64;
+        let average: u64 = self.rooms.iter().map(|(_, free)| free / count).sum();
+        let local =
+            self.rooms.iter().filter(|(slot, free)| is_local(*slot) && *free >= average / 2);
+        self.preferred = local.map(|(slot, _)| *slot).collect();
+    }
+
+    /// Whether a layout is spread over nodes as [`Self::mend`] wants it.
+    pub(crate) fn allows(&self, layout: &Layout) -> bool {
+        self.nodes.as_ref().is_none_or(|nodes| nodes.is_even(layout, &self.all))
+    }
+
+    /// Whether too few drives have space for any new extent.
+    pub(super) fn is_full(&self) -> bool {
+        self.width_with_space() <= self.parity.into()
+    }
+
+    /// How many shards of one extent these drives can take.
+    fn width(&self, slots: impl ExactSizeIterator<Item = Slot>) -> usize {
+        match &self.nodes {
+            Some(nodes) => nodes.capacity(slots, self.parity.into()),
+            None => slots.len(),
+        }
+    }
+
+    fn width_with_space(&self) -> usize {
+        self.width(self.rooms.iter().map(|(slot, _)| *slot))
+    }
+
+    /// A layout of copies that keeps the `whole` ones.
+    pub(super) fn copies(&self, id: ExtentId, whole: &[(Slot, u16)]) -> Option<Layout> {
+        self.fill(Geometry::new(1, self.parity, self.unit), id, whole)
     }
 
     fn geometry(&self, drives: usize, len: u64) -> Geometry {
@@ -150,18 +196,19 @@ impl Targets {
 
     /// The layout of a new extent of up to this length; `None` if too few drives have room.
     pub(crate) fn place(&self, id: ExtentId, len: u64) -> Option<Layout> {
-        self.fill(self.geometry(self.rooms.len(), len), id, &[])
+        self.fill(self.geometry(self.width_with_space(), len), id, &[])
     }
 
     /// The layout that an extent should have, with as many of its `whole` shards as can stay; `None`
     /// if there is no room for it. It is coded anew only if it must be, or becomes twice as wide.
     pub(crate) fn mend(&self, extent: &Extent, whole: &[(Slot, u16)]) -> Option<Layout> {
-        let (old, best) = (extent.layout.geometry, self.geometry(self.all.len(), extent.len));
+        let old = extent.layout.geometry;
+        let best = self.geometry(self.width(self.all.iter().copied()), extent.len);
         let choices = [
             Some(best).filter(|best| best.data >= 2 * old.data),
             Some(old).filter(|old| old.parity == self.parity),
             Some(best),
-            Some(self.geometry(self.rooms.len(), extent.len)),
+            Some(self.geometry(self.width_with_space(), extent.len)),
         ];
         choices.into_iter().flatten().find_map(|geometry| self.fill(geometry, extent.id, whole))
     }
@@ -174,7 +221,14 @@ impl Targets {
             kept.push(own.map(|(slot, _)| *slot).find(stays));
         }
         let free = self.rooms.iter().copied().filter(|(slot, _)| !kept.contains(&Some(*slot)));
-        let mut free = placement::by_room(free, id.counter).into_iter();
+        let mut free = placement::by_room(free, id.counter);
+        if let Some(nodes) = &self.nodes {
+            if !geometry.is_coded() {
+                free.sort_by_key(|slot| !self.preferred.contains(slot));
+            }
+            return nodes.fill(geometry, &kept, free);
+        }
+        let mut free = free.into_iter();
         let drives = kept.iter().map(|kept| kept.or_else(|| free.next())).collect::<Option<_>>()?;
         Some(Layout { geometry, drives })
     }
@@ -206,8 +260,15 @@ mod tests {
             let (id, whole) =
                 (ExtentId { epoch: WriterEpoch(1), counter: 1 }, Vec::from_iter(layout.shards()));
             let rooms = all.clone().skip(full).map(|slot| (slot, 1)).collect();
-            let targets =
-                Targets { parity: now, all: all.collect(), rooms, unit: 64, small_max: 1 };
+            let targets = Targets {
+                parity: now,
+                all: all.collect(),
+                rooms,
+                unit: 64,
+                small_max: 1,
+                nodes: None,
+                preferred: Vec::new(),
+            };
             let new =
                 targets.mend(&Extent { group: GroupId(1), id, len: 999, crc64: 0, layout }, &whole);
             let written =

@@ -1,12 +1,15 @@
 //! Extents on drives: writing, reading and releasing them.
 //!
 //! Use cases know extents and runs of them. How those become shards, fragments and lanes, and on
-//! which drives, is decided here. Drives are reached only through the [`Drive`] port.
+//! which drives, is decided here. Drives are reached only through the [`Drive`] port, or in a
+//! cluster through [`ClusterDrives`].
 
 mod census;
+mod cluster;
 mod code;
 mod layout;
 mod leases;
+mod nodes;
 mod pieces;
 mod read;
 mod reinforce;
@@ -16,7 +19,7 @@ mod tests;
 mod write;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use coffer_types::{ExtentId, WriterEpoch};
 use futures::future::join_all;
@@ -26,6 +29,7 @@ use crate::drive::port_set::DrivePorts;
 use crate::index::Index;
 use crate::limits::Limits;
 use crate::ports::{Drive, DriveError, Runtime, WriteClass};
+use crate::remote::ClusterDrives;
 use crate::sync::lock;
 
 pub(crate) use census::Census;
@@ -45,7 +49,9 @@ const MISSED_MAX: usize = 1 << 20;
 /// The extents of a store.
 #[derive(Debug)]
 pub(crate) struct Extents {
+    /// The drives of this node, by the slots of its roster.
     drives: DrivePorts,
+    cluster: OnceLock<Arc<ClusterDrives>>,
     /// By group number.
     indexes: Vec<Index>,
     limits: Limits,
@@ -72,6 +78,7 @@ impl Extents {
     ) -> Arc<Self> {
         Arc::new(Self {
             drives,
+            cluster: OnceLock::new(),
             indexes: indexes.to_vec(),
             limits: limits.clone(),
             runtime: Arc::clone(runtime),
@@ -104,11 +111,15 @@ impl Extents {
 
     /// Fails if new extents would be refused now.
     pub(crate) fn admit(&self) -> Result<(), DriveError> {
-        self.drives.members().admit(WriteClass::Normal)
+        self.drives.members().admit(WriteClass::Normal)?;
+        self.cluster().map_or(Ok(()), |cluster| self.admit_in(&cluster.view()))
     }
 
     /// Where shards may go now.
     pub(crate) fn targets(&self) -> Result<Targets, DriveError> {
+        if let Some(cluster) = self.cluster() {
+            return self.targets_with(&cluster.view(), &[]);
+        }
         let members = self.drives.members();
         let (parity, all) = (members.parity(), members.target_slots().collect::<Vec<_>>());
         let open = all.iter().filter_map(|slot| self.drives.get(*slot));

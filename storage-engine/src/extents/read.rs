@@ -16,6 +16,7 @@ use futures::StreamExt;
 use futures::future::{Either, join_all, select};
 use futures::stream::{self, BoxStream};
 
+use super::cluster::ClusterReader;
 use super::code::Decoder;
 use super::{Extent, Extents, Layout, Pieces, UNIT_MAX};
 use crate::format::geometry::{COPY, Geometry, Stripe};
@@ -23,6 +24,7 @@ use crate::limits::BLOCK_LEN;
 use crate::metadata::rows::ExtentRun;
 use crate::planted::PlantedBug;
 use crate::ports::{Drive, Fault, ReadError, ShardRange};
+use crate::remote::ClusterDrives;
 
 /// How long one drive is waited for while others may answer.
 const PATIENCE: Duration = Duration::from_millis(250);
@@ -58,6 +60,10 @@ impl Extents {
         if let &[run @ ExtentRun { extent, offset, len }] = runs
             && len <= BLOCK_LEN as u64
         {
+            if let Some(cluster) = self.cluster() {
+                let reader = ClusterReader::new(self, cluster, group, run, None, true);
+                return Box::pin(reader.read_small()).await.map(Opened::Whole);
+            }
             if !self.drives.is_many() {
                 let read =
                     self.drives.first().read(ShardRange { extent, shard: COPY, offset, len }).await;
@@ -65,11 +71,12 @@ impl Extents {
                     return read.map(Opened::Whole);
                 }
             }
-            return Box::pin(self.reader(group, run).all()).await.map(Opened::Whole);
+            return Box::pin(self.local_reader(group, run).all()).await.map(Opened::Whole);
         }
         let leases: Vec<_> = runs.iter().map(|run| self.leases.hold(run.extent)).collect();
         let (extents, runs) = (Arc::clone(self), Vec::from(runs));
-        let readers = runs.into_iter().map(move |run| extents.reader(group, run)).peekable();
+        let readers =
+            runs.into_iter().map(move |run| extents.reader_for(group, run, true)).peekable();
         let pieces =
             stream::try_unfold((Box::new(readers), leases), |(mut readers, leases)| async {
                 while let Some(reader) = readers.peek_mut() {
@@ -85,6 +92,29 @@ impl Extents {
 
     /// A reader without a lease.
     pub(crate) fn reader(self: &Arc<Self>, group: GroupId, run: ExtentRun) -> RunReader {
+        self.reader_for(group, run, false)
+    }
+
+    fn reader_for(self: &Arc<Self>, group: GroupId, run: ExtentRun, is_client: bool) -> RunReader {
+        match self.cluster() {
+            Some(cluster) => {
+                RunReader::Cluster(ClusterReader::new(self, cluster, group, run, None, is_client))
+            }
+            None => RunReader::Local(self.local_reader(group, run)),
+        }
+    }
+
+    /// A reader of an upload's extent, which has no row yet.
+    pub(super) fn reader_of(
+        self: &Arc<Self>,
+        cluster: &Arc<ClusterDrives>,
+        extent: &Extent,
+    ) -> RunReader {
+        let run = extent.whole();
+        RunReader::Cluster(ClusterReader::new(self, cluster, extent.group, run, Some(extent), true))
+    }
+
+    fn local_reader(self: &Arc<Self>, group: GroupId, run: ExtentRun) -> LocalReader {
         let row =
             || Extent::get(&self.indexes[usize::from(group.0)].view(), group, run.extent).ok()?;
         let row = self.drives.is_many().then(row).flatten();
@@ -96,7 +126,7 @@ impl Extents {
             Some((Geometry::of_shard(shard).1, Arc::downgrade(&drive)))
         });
         let sources = Sources { geometry: layout.geometry, shard_len, shards: shards.collect() };
-        RunReader { extents: Arc::clone(self), left: run, sources, way: Way::Straight(None) }
+        LocalReader { extents: Arc::clone(self), left: run, sources, way: Way::Straight(None) }
     }
 
     /// What all drives have of an extent, even those that take no more writes.
@@ -142,7 +172,23 @@ impl Extents {
 }
 
 /// Reads one run.
-pub(crate) struct RunReader {
+pub(crate) enum RunReader {
+    Local(LocalReader),
+    Cluster(ClusterReader),
+}
+
+impl RunReader {
+    /// The next piece. Nothing may be asked after an error.
+    pub(crate) async fn next(&mut self) -> Option<Result<Bytes, ReadError>> {
+        match self {
+            Self::Local(reader) => reader.next().await,
+            Self::Cluster(reader) => reader.next().await,
+        }
+    }
+}
+
+/// Reads one run in a store without peers.
+pub(crate) struct LocalReader {
     extents: Arc<Extents>,
     left: ExtentRun,
     sources: Sources,
@@ -156,9 +202,8 @@ enum Way {
     Decoding(Box<Decoder>, VecDeque<Bytes>),
 }
 
-impl RunReader {
-    /// The next piece. Nothing may be asked after an error.
-    pub(crate) async fn next(&mut self) -> Option<Result<Bytes, ReadError>> {
+impl LocalReader {
+    async fn next(&mut self) -> Option<Result<Bytes, ReadError>> {
         while self.left.len > 0 {
             let piece = match &mut self.way {
                 Way::Straight(_) => self.straight().await,

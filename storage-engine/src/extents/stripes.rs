@@ -14,6 +14,7 @@ use crate::format::geometry::Geometry;
 use crate::format::roster::Slot;
 use crate::limits::BLOCK_LEN;
 use crate::ports::{Drive, DriveError, Fragment, LaneNumber, Receipt, ShardKey};
+use crate::remote::{ClusterDrives, ShardUpload};
 
 /// Writes some or all shards of an extent. One whose drive fails is left out from then on.
 pub(crate) struct Stripes {
@@ -22,6 +23,8 @@ pub(crate) struct Stripes {
     geometry: Geometry,
     /// The bytes that make one fragment of each shard.
     step: usize,
+    /// Whether only the last fragment of a shard may be shorter than the others.
+    is_step_fixed: bool,
     waiting: Pieces,
     encoder: Encoder,
     fragments: u32,
@@ -34,6 +37,34 @@ pub(crate) struct Stripes {
 struct Shard {
     index: usize,
     slot: Slot,
+    sink: Sink,
+}
+
+enum Sink {
+    Local(LocalSink),
+    /// `None` once it is flushed.
+    Cluster(Option<ShardUpload>),
+}
+
+impl Shard {
+    async fn append(&mut self, fragment: Fragment) -> Result<(), DriveError> {
+        match &mut self.sink {
+            Sink::Local(sink) => sink.append(fragment).await,
+            Sink::Cluster(upload) => {
+                Box::pin(upload.as_mut().ok_or_else(drive_has_left)?.append(fragment)).await
+            }
+        }
+    }
+
+    async fn flush(&mut self) -> Result<(), DriveError> {
+        match &mut self.sink {
+            Sink::Local(sink) => sink.flush().await,
+            Sink::Cluster(upload) => upload.take().ok_or_else(drive_has_left)?.finish().await,
+        }
+    }
+}
+
+struct LocalSink {
     /// Weak, because a drive that has failed cannot be opened again while anything holds it, and a
     /// client can keep an upload open for as long as it likes.
     drive: Weak<dyn Drive>,
@@ -42,7 +73,7 @@ struct Shard {
     _pin: DrivePin,
 }
 
-impl Shard {
+impl LocalSink {
     fn drive(&self) -> Result<Arc<dyn Drive>, DriveError> {
         self.drive.upgrade().ok_or_else(drive_has_left)
     }
@@ -66,20 +97,51 @@ fn drive_has_left() -> DriveError {
 impl Stripes {
     /// For the shards of its layout that are not `whole` yet.
     pub(super) fn new(extents: &Extents, extent: &Extent, whole: &[(Slot, u16)]) -> Self {
-        let (&Extent { id, group, .. }, geometry) = (extent, extent.layout.geometry);
-        let wanted = extent.layout.shards().enumerate().filter(|(_, shard)| !whole.contains(shard));
-        let shards = wanted.filter_map(|(index, (slot, _))| {
+        Self::with_sinks(extent, whole, extents.limits.fragment_max, |slot| {
             let PinnedDrive { drive, pin } = extents.drives.pin(slot)?;
             let (lane, receipts) = (drive.choose_lane(), Vec::new());
-            Some(Shard { index, slot, drive: Arc::downgrade(&drive), lane, receipts, _pin: pin })
+            Some(Sink::Local(LocalSink {
+                drive: Arc::downgrade(&drive),
+                lane,
+                receipts,
+                _pin: pin,
+            }))
+        })
+    }
+
+    /// The same for a new extent in a cluster.
+    pub(super) fn in_cluster(
+        cluster: &Arc<ClusterDrives>,
+        extent: &Extent,
+        whole: &[(Slot, u16)],
+        is_urgent: bool,
+    ) -> Self {
+        let view = cluster.view();
+        let stripes = Self::with_sinks(extent, whole, view.fragment_len(), |slot| {
+            let upload = cluster.upload(view.drives.get(&slot)?.address(), extent.id, is_urgent);
+            Some(Sink::Cluster(Some(upload.ok()?)))
         });
-        let step = step(geometry, extents.limits.fragment_max);
+        Self { is_step_fixed: true, ..stripes }
+    }
+
+    fn with_sinks(
+        extent: &Extent,
+        whole: &[(Slot, u16)],
+        fragment_len: usize,
+        open: impl Fn(Slot) -> Option<Sink>,
+    ) -> Self {
+        let (&Extent { id, group, .. }, geometry) = (extent, extent.layout.geometry);
+        let wanted = extent.layout.shards().enumerate().filter(|(_, shard)| !whole.contains(shard));
+        let shards =
+            wanted.filter_map(|(index, (slot, _))| Some(Shard { index, slot, sink: open(slot)? }));
+        let step = step(geometry, fragment_len);
         let (waiting, shards) = (Pieces::default(), shards.collect());
         Self {
             id,
             group,
             geometry,
             step,
+            is_step_fixed: geometry.is_coded(),
             waiting,
             encoder: Encoder::default(),
             fragments: 0,
@@ -117,7 +179,7 @@ impl Stripes {
     pub(super) async fn let_go(&mut self) {
         let waiting = std::mem::take(&mut self.waiting);
         self.encoder = Encoder::default();
-        if self.geometry.is_coded() {
+        if self.is_step_fixed {
             self.waiting.push(waiting.list.concat().into());
         } else if waiting.len > 0 {
             self.append(waiting, false).await;

@@ -7,10 +7,12 @@ use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
 use crc_fast::{CrcAlgorithm, Digest};
 
+use super::read::RunReader;
 use super::reinforce::DrivePins;
 use super::{Extent, Extents, Layout, Stripes};
 use crate::format::roster::Slot;
 use crate::metadata::command::NewExtent;
+use crate::peers::EpochPin;
 use crate::planted::PlantedBug;
 use crate::ports::{DriveError, ReadError, SmallShard};
 
@@ -23,26 +25,35 @@ pub(crate) struct ExtentWriter {
     open: Option<(Extent, Stripes, Digest)>,
     closed: Vec<(Extent, Option<Stripes>)>,
     written: Written,
+    is_urgent: bool,
 }
 
 /// Extents that were written and that no command has named yet. Dropping it releases them.
 pub(crate) struct Written {
     extents: Arc<Extents>,
-    ids: Vec<ExtentId>,
+    pub(super) ids: Vec<ExtentId>,
+    /// In a cluster, keeps their writer epoch open.
+    pub(super) epoch: Option<EpochPin>,
     pins: DrivePins,
 }
 
 impl Written {
     /// From here on the extents belong to a command. If it is refused, `apply` puts them into `gc`;
     /// if it never reaches the log, the next start finds them as orphans.
-    pub(crate) fn hand_over(mut self) {
+    ///
+    /// The caller keeps the result until the command returns: the leader of a cluster rejects
+    /// extents whose writer epoch has closed.
+    pub(crate) fn hand_over(mut self) -> Option<EpochPin> {
         self.ids.clear();
+        self.epoch.take()
     }
 }
 
 impl Drop for Written {
     fn drop(&mut self) {
-        if !self.ids.is_empty() {
+        if let Some(cluster) = self.extents.cluster() {
+            cluster.abandon(&self.ids);
+        } else if !self.ids.is_empty() {
             self.extents.drives.serving().iter().for_each(|drive| drive.abandon(self.ids.clone()));
         }
     }
@@ -52,12 +63,18 @@ impl Extents {
     /// A writer of extents that a command of this group will name.
     pub(crate) fn writer(self: &Arc<Self>, group: GroupId) -> ExtentWriter {
         self.note_request();
-        ExtentWriter { group, open: None, closed: Vec::new(), written: self.written(Vec::new()) }
+        ExtentWriter {
+            group,
+            open: None,
+            closed: Vec::new(),
+            written: self.written(Vec::new()),
+            is_urgent: false,
+        }
     }
 
     /// Extents that are released when the result is dropped.
     pub(crate) fn written(self: &Arc<Self>, ids: Vec<ExtentId>) -> Written {
-        Written { extents: Arc::clone(self), ids, pins: DrivePins::default() }
+        Written { extents: Arc::clone(self), ids, epoch: None, pins: DrivePins::default() }
     }
 
     /// Reads an extent from wherever it is, and queues the shards of its layout that are not
@@ -67,28 +84,8 @@ impl Extents {
         extent: &Extent,
         whole: &[(Slot, u16)],
     ) -> Result<Stripes, ReadError> {
-        let mut stripes = Stripes::new(self, extent, whole);
-        let mut reader = self.reader(extent.group, extent.whole());
-        let (mut crc, mut left) = (Digest::new(CrcAlgorithm::Crc64Nvme), extent.len);
-        let error = loop {
-            if stripes.is_idle() {
-                return Ok(stripes);
-            }
-            let piece = match reader.next().await {
-                Some(Ok(piece)) => piece,
-                Some(Err(error)) => break error,
-                None => return Ok(stripes),
-            };
-            crc.update(&piece);
-            left -= piece.len() as u64;
-            if left == 0 && crc.finalize() != extent.crc64 {
-                break ReadError::Corrupt { extent: extent.id, offset: 0 };
-            }
-            stripes.push([piece], left == 0).await;
-        };
-        // So that what was queued can be found, and released.
-        stripes.flush().await;
-        Err(error)
+        let stripes = Stripes::new(self, extent, whole);
+        self.reader(extent.group, extent.whole()).copy_into(stripes, extent).await
     }
 
     fn place(&self, id: ExtentId) -> Result<Layout, DriveError> {
@@ -138,7 +135,42 @@ impl Extents {
     }
 }
 
+impl RunReader {
+    /// Queues a whole extent. Its shards get their last fragments only if its checksum agrees.
+    pub(super) async fn copy_into(
+        mut self,
+        mut stripes: Stripes,
+        extent: &Extent,
+    ) -> Result<Stripes, ReadError> {
+        let (mut crc, mut left) = (Digest::new(CrcAlgorithm::Crc64Nvme), extent.len);
+        let error = loop {
+            if stripes.is_idle() {
+                return Ok(stripes);
+            }
+            let piece = match self.next().await {
+                Some(Ok(piece)) => piece,
+                Some(Err(error)) => break error,
+                None => return Ok(stripes),
+            };
+            crc.update(&piece);
+            left -= piece.len() as u64;
+            if left == 0 && crc.finalize() != extent.crc64 {
+                break ReadError::Corrupt { extent: extent.id, offset: 0 };
+            }
+            stripes.push([piece], left == 0).await;
+        };
+        // So that what was queued can be found, and released.
+        stripes.flush().await;
+        Err(error)
+    }
+}
+
 impl ExtentWriter {
+    /// In a cluster, an urgent writer may use the space that shards leave to the log.
+    pub(crate) fn urgent(self, is_urgent: bool) -> Self {
+        Self { is_urgent, ..self }
+    }
+
     /// Whether nothing was appended.
     pub(crate) fn is_empty(&self) -> bool {
         self.written.ids.is_empty()
@@ -151,10 +183,19 @@ impl ExtentWriter {
         payload: Vec<Bytes>,
         is_end: bool,
     ) -> Result<(), DriveError> {
-        let Written { extents, ids, .. } = &mut self.written;
-        let (mut extent, mut stripes, mut crc) = match self.open.take() {
-            Some(open) => open,
-            None => {
+        let Written { extents, ids, epoch, .. } = &mut self.written;
+        let cluster = extents.cluster_writer(self.is_urgent);
+        let (mut extent, mut stripes, mut crc) = match (self.open.take(), cluster) {
+            (Some(open), _) => open,
+            (None, Some(cluster)) => {
+                let id = Box::pin(cluster.new_id(epoch)).await?;
+                let layout = Box::pin(cluster.place(id, EXTENT_MAX)).await?;
+                let extent = Extent { group: self.group, id, len: 0, crc64: 0, layout };
+                ids.push(id);
+                let stripes = cluster.stripes(&extent, &[]);
+                (extent, stripes, Digest::new(CrcAlgorithm::Crc64Nvme))
+            }
+            (None, None) => {
                 let id = extents.next_id();
                 let extent =
                     Extent { group: self.group, id, len: 0, crc64: 0, layout: extents.place(id)? };
@@ -170,7 +211,10 @@ impl ExtentWriter {
         let last = is_end || extent.len + extents.limits.fragment_max as u64 > EXTENT_MAX;
         stripes.push(payload, last).await;
         stripes.let_go().await;
-        stripes.suffice().map_err(|error| extents.lost_shards(extent.id, error))?;
+        stripes.suffice().map_err(|error| match cluster {
+            Some(cluster) => cluster.lost_shards(),
+            None => extents.lost_shards(extent.id, error),
+        })?;
         if last {
             self.closed.push((Extent { crc64: crc.finalize(), ..extent }, Some(stripes)));
         } else {
@@ -180,7 +224,7 @@ impl ExtentWriter {
     }
 
     /// Makes an extent of a small body. The log writes it together with its command, and picks its
-    /// drives.
+    /// drives. In a cluster [`Extents::prepare`] writes it, under another id.
     pub(crate) fn small(&mut self, bytes: Bytes) -> SmallShard {
         let (id, len) = (self.written.extents.next_id(), bytes.len() as u64);
         let (crc64, layout) = (crate::format::crc64(&bytes), Layout::only());
@@ -193,10 +237,15 @@ impl ExtentWriter {
         debug_assert!(self.open.is_none(), "the last bytes end their extent");
         let mut all = Vec::with_capacity(self.closed.len());
         for (mut extent, stripes) in self.closed {
-            if let Some(stripes) = stripes {
+            if let Some(mut stripes) = stripes {
                 let Written { extents, pins, .. } = &mut self.written;
-                extents.pin(&extent, pins);
-                Box::pin(extents.complete(&mut extent, stripes, Vec::new())).await?;
+                if let Some(cluster) = extents.cluster_writer(self.is_urgent) {
+                    let durable = stripes.flush().await;
+                    Box::pin(cluster.complete(&mut extent, durable)).await?;
+                } else {
+                    extents.pin(&extent, pins);
+                    Box::pin(extents.complete(&mut extent, stripes, Vec::new())).await?;
+                }
             }
             all.push(extent.into_new());
         }

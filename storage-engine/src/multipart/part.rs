@@ -120,7 +120,7 @@ async fn commit_taken(
         bytes: PartBytes::New(extents),
         small,
     };
-    written.hand_over();
+    let _epoch = written.hand_over();
     let done = commit(store, open, part).await?.ok_or(ObjectError::Conflict)?;
     Ok(PartDone { encryption, ..done })
 }

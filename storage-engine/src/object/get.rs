@@ -224,7 +224,12 @@ fn failed(store: &Store, version: &DamagedVersion, error: ReadError) -> ObjectEr
     // As a text, so that it is quoted: a key may contain anything.
     let name = version.to_string();
     if let ReadError::NotNow { .. } = error {
-        tracing::warn!(version = name, %error, "bytes of an object cannot be read for now");
+        // A member logs once which nodes are away, instead of every read that this affects.
+        if store.extents().cluster().is_some() {
+            tracing::debug!(version = name, %error, "bytes of an object are out of reach");
+        } else {
+            tracing::warn!(version = name, %error, "bytes of an object cannot be read for now");
+        }
         return error.into();
     }
     tracing::error!(version = name, %error, "bytes of an object could not be read");

@@ -85,7 +85,7 @@ impl Taken {
         group: GroupId,
     ) -> Result<(), MetadataError> {
         let Some(SmallShard { mut bytes, .. }) = self.small.pop() else { return Ok(()) };
-        let mut writer = store.extents().writer(group);
+        let mut writer = store.extents().writer(group).urgent(store.is_urgent());
         while !bytes.is_empty() {
             let fragment = bytes.split_to(bytes.len().min(store.limits().fragment_max));
             writer.append(vec![fragment], bytes.is_empty()).await?;
@@ -190,8 +190,8 @@ impl<'s> Intake<'s> {
             let sealer = BodySealer::new(key.cipher(), store.frame_buffers().clone());
             Box::new(Sealing { key, sealer })
         });
-        let (waiting, writer) = (Pieces::default(), store.extents().writer(group));
-        Self { store, digests, waiting, writer, sealing }
+        let writer = store.extents().writer(group).urgent(store.is_urgent());
+        Self { store, digests, waiting: Pieces::default(), writer, sealing }
     }
 
     /// The plaintext to write at once: what fills a fragment, but at least one frame.

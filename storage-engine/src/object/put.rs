@@ -132,7 +132,7 @@ pub(super) async fn commit(
         class: put.class,
     })
     .with_extras(WriteExtras { attributes: put.options.attributes, sealed });
-    written.hand_over();
+    let _epoch = written.hand_over();
     match store.propose_with(to.group, command, small).await? {
         Outcome::Put { version, versioned, modified, etag, .. } => Ok(PutDone {
             version: versioned.then(|| version.into()),

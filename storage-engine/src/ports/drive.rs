@@ -8,12 +8,11 @@
 //! ```
 //!
 //! This port does not cover where bytes lie on a drive, how space is reclaimed, and how a drive
-//! starts. Each implementation does that itself: a local drive in this process, a remote one would
-//! do it on its own node.
+//! starts. Each implementation does that itself.
 //!
-//! Arguments and results are plain values, so that they can cross a network; a [`Receipt`] is the
-//! caller's end of one request. Methods that look at stored data return a future. The others do not
-//! wait for a peer: a remote drive returns the last state that it knows.
+//! Arguments and results are plain values; a [`Receipt`] is the caller's end of one request. Methods
+//! that look at stored data return a future. Ranges and errors also travel between the nodes of a
+//! cluster, so the order of their fields and variants must not change.
 //!
 //! The contract, which [`super::suite::drive`] checks:
 //! - Appended data cannot be read before a flush that covers it has succeeded. It can be read as
@@ -37,6 +36,7 @@ use bytes::Bytes;
 use coffer_types::{ExtentId, GroupId};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
 use super::Space;
@@ -210,6 +210,13 @@ impl Receipt {
         Self { lane, written }
     }
 
+    /// A receipt for no fragment, with which a caller can flush whatever a lane holds.
+    pub(crate) fn of_nothing(lane: LaneNumber) -> Self {
+        let (done, written) = oneshot::channel();
+        let _ = done.send(Ok(Unflushed::default()));
+        Self { lane, written }
+    }
+
     /// The lane to flush.
     pub fn lane(&self) -> LaneNumber {
         self.lane
@@ -242,7 +249,7 @@ impl Unflushed {
 }
 
 /// A shard of which a drive has something.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeldShard {
     /// Its number in its extent.
     pub shard: u16,
@@ -271,7 +278,7 @@ pub struct DamagedFragment {
 }
 
 /// A run of bytes of one shard.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardRange {
     /// The extent.
     pub extent: ExtentId,
@@ -320,7 +327,7 @@ pub struct DriveStatus {
 }
 
 /// Why a drive did not write or flush.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum DriveError {
     /// There is no room for this class of write.
     #[error("the drive is full")]
@@ -340,7 +347,7 @@ pub enum DriveError {
 }
 
 /// Why bytes could not be read.
-#[derive(Clone, Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum ReadError {
     /// The drive index has no entry for them.
     #[error("the drive has no shard of extent {extent:?} at {offset}")]

@@ -1,0 +1,74 @@
+//! Connects a member's drives to its cluster, and keeps the topology in step with them: each node
+//! registers its own drives, and the leader sets the parity.
+
+use std::sync::Arc;
+
+use crate::format::roster::Roster;
+use crate::model::topology::{DrivePhase, NodeDrive, Topology, TopologyChange};
+use crate::remote::{ClusterDrives, Context, first};
+use crate::store::Store;
+
+/// Does nothing without peers. On a member it must precede everything that touches extents.
+pub(crate) fn start(store: &Store) {
+    let Some(cluster) = store.cluster() else { return };
+    let drives = ClusterDrives::start(Context {
+        cluster: Arc::clone(cluster),
+        drives: Arc::clone(&store.local().drives),
+        world: store.world().clone(),
+        tasks: store.tasks().clone(),
+        limits: store.limits().clone(),
+    });
+    store.extents().attach(Arc::clone(&drives));
+    drives.spawn("cluster-drives", follow(store.clone(), Arc::clone(&drives)));
+}
+
+async fn follow(store: Store, drives: Arc<ClusterDrives>) {
+    let mut topologies = drives.peers().watch_topology();
+    let mut stamp = drives.view().stamp;
+    let mut last_rejection = None;
+    loop {
+        // Pings refresh this node's report too, but a node that is alone sends none.
+        drives.report();
+        let view = drives.view();
+        if std::mem::replace(&mut stamp, view.stamp) != view.stamp {
+            drives.request_cleanup();
+        }
+
+        let listed = node_drives(&store.drives().members().roster);
+        let registration = TopologyChange::SetDrives { node: drives.node(), drives: listed };
+        let mut registered = Topology::clone(&view.topology);
+        let rejection = registered.apply(&registration).err();
+        if let Some(error) = rejection
+            && last_rejection != rejection
+            && view.topology.nodes.contains_key(&drives.node())
+        {
+            tracing::error!(%error, "the drives of this node cannot join the cluster");
+        }
+        last_rejection = rejection;
+
+        let parity = drives.wanted_parity();
+        if registered != *view.topology {
+            propose(&store, registration).await;
+        } else if let Some(term) = store.leader_term().filter(|_| parity != view.topology.parity) {
+            term.scope(propose(&store, TopologyChange::SetParity(parity))).await;
+        }
+        first(topologies.changed(), store.sleep(store.limits().look_every)).await;
+    }
+}
+
+async fn propose(store: &Store, change: TopologyChange) {
+    tracing::debug!(?change, "the topology is behind the drives");
+    if let Err(error) = store.change_topology(change).await {
+        tracing::debug!(%error, "the topology could not be updated; this will be retried");
+    }
+}
+
+/// A drive that has left the roster counts as draining: only the rebalancer knows when no row names
+/// its slot any more.
+fn node_drives(roster: &Roster) -> Vec<NodeDrive> {
+    let listed = |(slot, drive)| {
+        let stays = roster.has(slot) && !roster.is_draining(slot);
+        NodeDrive { drive, phase: if stays { DrivePhase::Active } else { DrivePhase::Draining } }
+    };
+    (0..).zip(roster.drives.iter().copied()).map(listed).collect()
+}

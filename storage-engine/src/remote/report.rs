@@ -1,0 +1,80 @@
+//! What a node tells the others about its drives, with every ping. The encoding is postcard; later
+//! versions may append fields to [`NodeReport`].
+
+use std::time::Duration;
+
+use coffer_types::DriveId;
+use serde::{Deserialize, Serialize};
+
+use super::Context;
+use crate::drive::LocalDrive;
+use crate::limits::Limits;
+use crate::ports::Drive;
+
+/// The most space of a drive that shards leave to the log, beyond two segments.
+const HEADROOM_MAX: u64 = 1 << 30;
+/// A node cannot give up its only drive when that hangs, and it still responds to pings. So uploads
+/// avoid a drive on which a call has taken this long.
+const OVERDUE_AFTER: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct NodeReport {
+    pub(super) instance: Instance,
+    /// The least parity that the node's settings and roster ask for.
+    pub(super) parity: u8,
+    /// The drives in service.
+    pub(super) drives: Vec<DriveReport>,
+}
+
+/// Differs after every restart of the node and reopening of a drive, even if no peer saw it away.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Instance {
+    pub(super) start: u64,
+    roster_changes: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct DriveReport {
+    pub(super) id: DriveId,
+    pub(super) accepts_shards: bool,
+    pub(super) accepts_urgent_shards: bool,
+    pub(super) is_last_resort: bool,
+    pub(super) free_bytes: u64,
+    pub(super) live_bytes: u64,
+}
+
+impl NodeReport {
+    pub(super) fn of_this_node(context: &Context, start: u64, is_stopping: bool) -> Self {
+        let members = context.drives.members();
+        let report = |id: &DriveId| {
+            let drive = context.drives.by_id(*id).filter(|drive| members.serves(drive.slot()))?;
+            let is_writable = context.writable(*id).is_ok()
+                && drive.accepts_shards()
+                && !members.roster.is_draining(drive.slot());
+            Some(DriveReport {
+                id: *id,
+                accepts_shards: is_writable && has_headroom(&drive, &context.limits),
+                accepts_urgent_shards: is_writable,
+                is_last_resort: is_stopping
+                    || drive.pool().health().silence(context.now()) >= OVERDUE_AFTER,
+                free_bytes: drive.free_bytes().saturating_sub(headroom(&drive, &context.limits)),
+                live_bytes: drive.live_bytes(),
+            })
+        };
+        Self {
+            instance: Instance { start, roster_changes: members.stamp().0 },
+            parity: context.drives.wanted_parity(),
+            drives: members.roster.drives.iter().filter_map(report).collect(),
+        }
+    }
+}
+
+/// Whether a drive has space for shards. Every node logs every command, so a node that shards have
+/// filled completely would stop the writes of the whole cluster.
+pub(super) fn has_headroom(drive: &LocalDrive, limits: &Limits) -> bool {
+    drive.free_bytes() > headroom(drive, limits)
+}
+
+fn headroom(drive: &LocalDrive, limits: &Limits) -> u64 {
+    2 * limits.segment_len + (drive.pool().space().total / 32).min(HEADROOM_MAX)
+}
