@@ -76,7 +76,7 @@ impl Registries {
     }
 
     /// Stores the counts that are still in memory. Call it after the last request.
-    pub async fn flush_statistics(self) {
+    pub async fn flush_statistics(&self) {
         usage::flush(&self.shared).await;
     }
 
