@@ -1,0 +1,179 @@
+//! The connections that this node opens: one for each peer and class of traffic, made on first use.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use coffer_storage_engine::ports::network::{Channel, NetworkError, Peer, Service, encode};
+use coffer_types::NodeId;
+use futures::future::{BoxFuture, Shared, select_ok};
+use futures::{FutureExt, StreamExt, TryStreamExt};
+use quinn::{Connection, Endpoint};
+use tokio::time::{Instant, timeout};
+
+use super::frames::{self, Header, connection_error};
+use super::greeting::{Greeter, ProcessId};
+
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The least time between the starts of two failing attempts.
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
+/// A connection that leads to the wrong node is closed at this age, to resolve the name again.
+const WRONG_NODE_AGE: Duration = Duration::from_secs(2);
+/// How many addresses of one name are tried, all at once.
+const ADDRESSES_MAX: usize = 4;
+
+/// Each class has its own congestion window and queue, so that votes never wait behind shards.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Class {
+    Control,
+    Requests,
+    Forwarding,
+    Bulk,
+}
+
+impl Class {
+    fn of(service: Service) -> Self {
+        match service {
+            Service::Consensus | Service::Membership => Self::Control,
+            Service::Drives | Service::Reports => Self::Requests,
+            Service::Forwarding => Self::Forwarding,
+            Service::Shards | Service::Snapshot | Service::Maintenance => Self::Bulk,
+        }
+    }
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Route {
+    address: String,
+    /// A wiped node and its old id share an address, but must not share a connection's fate.
+    node: Option<NodeId>,
+    class: Class,
+}
+
+#[derive(Clone)]
+struct Link {
+    connection: Connection,
+    process: ProcessId,
+}
+
+/// A connection attempt, whose result all callers share.
+#[derive(Clone)]
+struct Attempt {
+    started: Instant,
+    result: Shared<BoxFuture<'static, Result<Link, NetworkError>>>,
+}
+
+impl Attempt {
+    fn is_current(&self) -> bool {
+        match self.result.peek() {
+            None => true,
+            Some(Ok(link)) => link.connection.close_reason().is_none(),
+            Some(Err(_)) => self.started.elapsed() < RETRY_INTERVAL,
+        }
+    }
+}
+
+pub(super) struct Outbound {
+    endpoint: Endpoint,
+    greeter: Greeter,
+    attempts: Mutex<BTreeMap<Route, Attempt>>,
+}
+
+impl Outbound {
+    pub(super) fn new(endpoint: Endpoint, greeter: Greeter) -> Arc<Self> {
+        Arc::new(Self { endpoint, greeter, attempts: Mutex::default() })
+    }
+
+    pub(super) async fn open(
+        self: Arc<Self>,
+        peer: Peer,
+        service: Service,
+    ) -> Result<Channel, NetworkError> {
+        let node = peer.member.map(|member| member.node);
+        let route = Route { address: peer.address, node, class: Class::of(service) };
+        let Attempt { started, result } = self.attempt(route);
+        let connection = result.await?.connection;
+        let (mut send, receive) =
+            connection.open_bi().await.map_err(|error| connection_error(&error))?;
+        frames::write(&mut send, vec![encode(&Header { service, to: peer.member })]).await?;
+        let Channel { sender, receiver } = frames::channel(send, receive);
+        let receiver = receiver.inspect_err(move |error| {
+            if *error == NetworkError::WrongNode && started.elapsed() >= WRONG_NODE_AGE {
+                connection.close(frames::CLOSED, b"wrong node");
+            }
+        });
+        Ok(Channel { sender, receiver: receiver.boxed() })
+    }
+
+    fn attempt(self: &Arc<Self>, route: Route) -> Attempt {
+        let mut attempts = self.attempts();
+        if let Some(attempt) = attempts.get(&route).filter(|attempt| attempt.is_current()) {
+            return attempt.clone();
+        }
+        attempts.retain(|_, attempt| attempt.is_current());
+        let result = Arc::clone(self).connect(route.address.clone()).boxed().shared();
+        // It goes on when its callers give up, or those with short timeouts would never connect.
+        tokio::spawn(result.clone());
+        let attempt = Attempt { started: Instant::now(), result };
+        attempts.insert(route, attempt.clone());
+        attempt
+    }
+
+    async fn connect(self: Arc<Self>, address: String) -> Result<Link, NetworkError> {
+        let candidates = self.resolve(&address).await?;
+        let first = select_ok(candidates.into_iter().map(|to| self.handshake(to).boxed()));
+        let silent = |_| no_route("no response; check that it runs and that UDP is not blocked");
+        let (link, _) = timeout(CONNECT_TIMEOUT, first).await.map_err(silent)??;
+        tracing::debug!(address, "connected to a node");
+        self.close_outdated(&address, link.process);
+        Ok(link)
+    }
+
+    /// The addresses of a name that this node's socket can send to; at least one.
+    async fn resolve(&self, address: &str) -> Result<Vec<SocketAddr>, NetworkError> {
+        let found = timeout(RESOLVE_TIMEOUT, tokio::net::lookup_host(address)).await;
+        let found = found.map_err(|_| no_route("the lookup of its name timed out"))?;
+        let local = self.endpoint.local_addr().map_err(no_route)?;
+        let is_dual_stack = local.is_ipv6() && local.ip().is_unspecified();
+        let is_usable = |to: &SocketAddr| is_dual_stack || to.is_ipv4() == local.is_ipv4();
+        let usable: Vec<_> =
+            found.map_err(no_route)?.filter(is_usable).take(ADDRESSES_MAX).collect();
+        if usable.is_empty() {
+            return Err(no_route("it has no address of the IP version of cluster.listen"));
+        }
+        if local.ip().is_loopback() && !usable.iter().any(|to| to.ip().is_loopback()) {
+            return Err(no_route("cluster.listen is a loopback address; set one that peers reach"));
+        }
+        Ok(usable)
+    }
+
+    async fn handshake(&self, to: SocketAddr) -> Result<Link, NetworkError> {
+        let connecting = self.endpoint.connect(to, "coffer").map_err(no_route)?;
+        let connection = connecting.await.map_err(|error| connection_error(&error))?;
+        let process = self.greeter.clone().greet(connection.clone()).await?;
+        Ok(Link { connection, process })
+    }
+
+    /// Closes the connections to an earlier process at an address. An idle one would otherwise
+    /// fail its next call, although the node is up again.
+    fn close_outdated(&self, address: &str, process: ProcessId) {
+        for (route, attempt) in self.attempts().iter() {
+            if let Some(Ok(link)) = attempt.result.peek()
+                && route.address == address
+                && link.process != process
+            {
+                link.connection.close(frames::CLOSED, b"restarted");
+            }
+        }
+    }
+
+    fn attempts(&self) -> MutexGuard<'_, BTreeMap<Route, Attempt>> {
+        self.attempts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn no_route(reason: impl std::fmt::Display) -> NetworkError {
+    NetworkError::Unreachable(reason.to_string())
+}
