@@ -5,6 +5,10 @@
 //!                                        People └─► ManagementApi ─► management port
 //! ```
 
+mod cluster_accounts;
+pub(crate) mod member;
+
+use std::future::ready;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -21,21 +25,26 @@ use coffer_runtime::{SystemClock, SystemRand, TokioRuntime, system_world};
 use coffer_s3_gateway::{GatewayConfig, OperationName, S3Gateway, Visitor};
 use coffer_storage_engine::{Engine, EngineConfig, Sizes, StartReport, StoreKeySource};
 use coffer_types::AccountId;
+use futures::future::BoxFuture;
 use http_body_util::BodyExt;
 use hyper::{Request, Response};
 use serde::Serialize;
 
+pub(crate) use self::cluster_accounts::ClusterAccounts;
+use self::member::Member;
 use crate::backup::Backups;
 use crate::config::{MailLogin, MailSettings, PackageSettings, Settings};
 use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
 use crate::host::{credentials, memory, open_files};
 use crate::http::body::{RequestBody, ResponseBody};
+use crate::nodes::ClusterAdmin;
 use crate::observability::access_log::{ErrorCode, Operation};
-use crate::observability::health::{BucketActivity, Lifecycle, Vitals};
+use crate::observability::health::{BucketActivity, ClusterVitals, Lifecycle, Vitals};
 use crate::observability::overview::Overviews;
 use crate::observability::process::{Maintenance, ServerProcess};
 use crate::observability::traffic::Counters;
+use crate::routes::cluster::Router;
 use crate::routes::s3::{Backend, Protocol};
 use crate::routes::shares::ShareSite;
 use crate::text_file::read_text;
@@ -45,7 +54,9 @@ pub(crate) struct OpenStore {
     /// The engine, to be closed at the end.
     pub(crate) engine: Engine,
     /// What answers S3 requests.
-    pub(crate) gateway: Gateway,
+    pub(crate) gateway: Arc<Gateway>,
+    /// Its part in a cluster; `None` without peers.
+    pub(crate) member: Option<Member>,
     /// Makes and reads backups.
     pub(crate) backups: Backups,
     /// Background jobs on objects.
@@ -72,23 +83,49 @@ pub(crate) struct OpenStore {
     pub(crate) took: Duration,
 }
 
+/// An open engine whose root account exists.
+struct Foundation {
+    engine: Engine,
+    access: Arc<Access>,
+    root_key: Credentials,
+    report: StartReport,
+    member: Option<Member>,
+}
+
 /// Opens the drive, makes sure that the accounts exist, and creates the gateway.
 pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let begun = Instant::now();
     let (engine, report) = Engine::open(engine_config(settings), system_world())
         .await
         .map_err(|error| Failure::of_start(&error))?;
-    configure_buckets(&engine, settings).await?;
-    engine.start_scrubbing(settings.scrub_every);
-    warn_of_shared_devices(&engine);
+    if let Err(failure) = configure_engine(&engine, settings).await {
+        // The setting is the cause to report, whether or not the store closes cleanly.
+        let _ = engine.close().await;
+        return Err(failure);
+    }
     // Without a start, nothing could be deleted from a full drive.
-    let (access, root_key) = accounts(settings, &engine.urgent(), &report).await?;
+    let urgent = engine.urgent();
+    let access = Arc::new(Access::load(&urgent).map_err(|error| Failure::from_error(&error))?);
+    let root_key = ensure_accounts(settings, &urgent, &access, &report).await?;
+    let foundation = Foundation { engine, access, root_key, report, member: None };
+    let store = assemble(settings, foundation, begun)?;
+    note_settings(&store.audit, store.root, &settings.shown).await;
+    Ok(OpenStore { took: begun.elapsed(), ..store })
+}
+
+/// Creates everything above the engine.
+fn assemble(
+    settings: &Settings,
+    foundation: Foundation,
+    begun: Instant,
+) -> Result<OpenStore, Failure> {
+    let Foundation { engine, access, root_key, report, member } = foundation;
     let store = coffer_access::Store::new(engine.clone(), Arc::clone(&access));
     store.start_lifecycle();
     let people = People::new(engine.clone(), Arc::clone(&access), system_world());
     people.block_new_buckets(settings.buckets.block_public_access);
     people.set_default_ownership(settings.buckets.object_ownership);
-    let root = access.root().expect("`accounts` ensures that there is one").id;
+    let root = access.root().expect("a foundation has one").id;
     let config = gateway_config(settings)?;
     let of_registries = registries_config(settings, &config, engine.clone())?;
     let registries =
@@ -97,7 +134,8 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let share_site =
         ShareSite::new(shares.clone(), Arc::clone(&config.budget), Arc::new(SystemClock::new()));
     let s3 = S3Gateway::new(config, store, Arc::clone(&access), people.clone());
-    let gateway = Gateway { s3, registries, share_site };
+    let router = member.as_ref().map(|member| Arc::clone(&member.router));
+    let gateway = Arc::new(Gateway { s3, registries, share_site, router });
     let audit = Arc::new(Audit::new(engine.clone(), Arc::clone(&access), settings.audit));
     let backups = Backups::new(engine.clone(), Arc::clone(&access), people.clone(), settings);
     let backups = backups.map_err(|error| Failure::from_error(&error))?;
@@ -105,15 +143,10 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     let jobs = jobs.map_err(|error| Failure::from_error(&error))?;
     let defaults = server_defaults(settings);
     let settings = settings.shown.clone();
-    let set = settings.iter().filter(|setting| setting.source.is_some());
-    let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
-    // A full drive has to start all the same.
-    if let Err(error) = audit.note_settings(root, set).await {
-        tracing::info!(%error, "the settings have changed; a later start writes that to the audit");
-    }
     Ok(OpenStore {
         engine,
         gateway,
+        member,
         backups,
         jobs,
         access,
@@ -129,14 +162,20 @@ pub(crate) async fn open(settings: &Settings) -> Result<OpenStore, Failure> {
     })
 }
 
-/// Passes on the settings that the engine applies to all buckets.
-async fn configure_buckets(engine: &Engine, settings: &Settings) -> Result<(), Failure> {
-    if let Some(day) = settings.buckets.lifecycle_day
-        && let Err(error) = engine.set_lifecycle_day(day).await
-    {
-        // The setting is the cause to report, whether or not the store closes cleanly.
-        let _ = engine.close().await;
-        return Err(Failure::from_error(&error));
+/// Writes to the audit log which of these settings have changed.
+async fn note_settings(audit: &Audit, root: AccountId, settings: &[Setting]) {
+    let set = settings.iter().filter(|setting| setting.source.is_some());
+    let set = set.map(|setting| (setting.key.clone(), setting.value.clone())).collect();
+    // A full drive has to start all the same.
+    if let Err(error) = audit.note_settings(root, set).await {
+        tracing::info!(%error, "the settings have changed; a later start writes that to the audit");
+    }
+}
+
+/// Passes on the settings that the engine takes once it is open.
+async fn configure_engine(engine: &Engine, settings: &Settings) -> Result<(), Failure> {
+    if let Some(day) = settings.buckets.lifecycle_day {
+        engine.set_lifecycle_day(day).await.map_err(|error| Failure::from_error(&error))?;
     }
     engine.encrypt_by_default(settings.buckets.encrypt_by_default);
     if settings.buckets.encrypt_by_default && settings.store_key.is_none() {
@@ -145,6 +184,8 @@ async fn configure_buckets(engine: &Engine, settings: &Settings) -> Result<(), F
              can be decrypted: move store.key off the drives and set store_key_file"
         );
     }
+    engine.start_scrubbing(settings.scrub_every);
+    warn_of_shared_devices(engine);
     Ok(())
 }
 
@@ -187,15 +228,15 @@ pub(crate) fn engine_config(settings: &Settings) -> EngineConfig {
 }
 
 /// Makes sure that the root account and the configured accounts exist. Returns the key of root.
-async fn accounts(
+async fn ensure_accounts(
     settings: &Settings,
     engine: &Engine,
+    access: &Access,
     report: &StartReport,
-) -> Result<(Arc<Access>, Credentials), Failure> {
-    let access = Access::load(engine).map_err(|error| Failure::from_error(&error))?;
+) -> Result<Credentials, Failure> {
     let mut given = settings.root.clone();
     if !report.formatted && !access.has_root() {
-        restore_root(settings, engine, &access).await?;
+        restore_root(settings, engine, access).await?;
         // The key that clients already have keeps working.
         let in_file =
             || engine.drive_folders().iter().find_map(|drive| credentials::read(drive).ok()?);
@@ -219,7 +260,7 @@ async fn accounts(
         .ensure_accounts(engine, settings.bootstrap_accounts.clone())
         .await
         .map_err(|error| Failure::from_error(&error))?;
-    Ok((Arc::new(access), valid))
+    Ok(valid)
 }
 
 /// The accounts' records are lost, but every bucket still names its owner. Of the owners that are
@@ -323,11 +364,30 @@ pub(crate) struct Gateway {
     s3: S3Gateway,
     pub(crate) registries: Registries,
     share_site: ShareSite,
+    router: Option<Arc<Router>>,
 }
 
 impl Backend for Gateway {
     fn has_registry_for<B>(&self, request: &Request<B>) -> bool {
         self.registries.mount(request).is_some() && request.extensions().get::<Visitor>().is_none()
+    }
+
+    fn router(&self) -> Option<&Router> {
+        self.router.as_deref()
+    }
+
+    fn needs_leader<B: 'static>(
+        &self,
+        request: &Request<B>,
+        protocol: Protocol,
+    ) -> BoxFuture<'static, bool> {
+        if protocol == Protocol::Registry
+            && let Some(mount) = self.registries.mount(request)
+        {
+            return Box::pin(self.registries.needs_leader(&mount, request));
+        }
+        // The leader counts the uses of share links, and throttles their passwords.
+        Box::pin(ready(protocol == Protocol::Share || self.s3.needs_leader(request)))
     }
 
     async fn call(
@@ -387,6 +447,9 @@ impl OpenStore {
             shares: self.shares.clone(),
             audit: Arc::clone(&self.audit),
             clock,
+            cluster: self.member.as_ref().map(|Member { node, network, .. }| {
+                ClusterAdmin::start(node.clone(), Arc::clone(network), Arc::clone(&process))
+            }),
             process,
             backups: Arc::new(self.backups.clone()),
             registries: self.gateway.registries.clone(),
@@ -417,6 +480,10 @@ impl OpenStore {
             jobs: Box::new(move || jobs.stats()),
             failure: Box::new(move || failing.failure()),
             status: Box::new(move || Ok(engine.status()?)),
+            cluster: self.member.as_ref().map(|member| ClusterVitals {
+                node: member.node.clone(),
+                accounts_settled: Arc::clone(&member.accounts_settled),
+            }),
             report: self.report.clone(),
             start_took: self.took,
         }

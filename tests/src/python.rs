@@ -26,8 +26,17 @@ pub fn client_script(name: &str, server: &Server) -> Script {
 /// A script of `tests/clients/packages/`. It is given the binary, because it starts, kills and
 /// repairs its servers by itself.
 pub fn package_script(name: &str) -> Script {
+    script_with_binary(&format!("packages/{name}"))
+}
+
+/// A script of `tests/clients/cluster/`, which starts its own nodes.
+pub fn cluster_script(name: &str) -> Script {
+    script_with_binary(&format!("cluster/{name}"))
+}
+
+fn script_with_binary(path: &str) -> Script {
     let venv = installed("venv");
-    let script = isolated(&venv.join("bin/python")).arg(&format!("packages/{name}"));
+    let script = isolated(&venv.join("bin/python")).arg(path);
     script.env("AWS", &venv.join("bin/aws")).env("COFFER", Path::new(coffer().get_program()))
 }
 

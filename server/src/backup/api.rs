@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 
 use super::key_file::TargetKey;
 use super::messages::{self, JobOutcome};
-use super::service::{Backups, Service, now};
+use super::service::{Backups, Service};
 use super::{BRIEF_RETRY, jobs, s3};
 use crate::config::{self, Location};
 
@@ -52,7 +52,7 @@ impl Backups {
         + 'static,
     ) -> Result<BackupJob, BackupRequestError> {
         let service = Arc::clone(&self.0);
-        self.0.jobs.begin(title.clone(), now(), async move |progress| {
+        self.0.begin_job(title.clone(), async move |progress| {
             service.book.audit(&allowed, title).await;
             work(&service, allowed, progress).await
         })

@@ -5,10 +5,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use coffer_access::{Access, AccessError, BackupBook, LastBackup, People, Remote};
-use coffer_mgmt_api::JobState;
+use coffer_mgmt_api::{BackupJob, JobState};
+use coffer_mgmt_server::BackupRequestError;
 use coffer_runtime::SystemClock;
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::backup::{BackupError, BackupOptions, Progress, Repository, Which};
+use coffer_storage_engine::replica::LeaderTerm;
 use coffer_types::{Clock, Timestamp};
 use tokio::sync::Semaphore;
 
@@ -48,6 +50,32 @@ struct History {
     last: BTreeMap<String, LastBackup>,
     /// What went wrong with the last backup to the usual target.
     failure: Option<String>,
+    /// In a cluster: the term that this node led when the above were read.
+    term: Option<LeaderTerm>,
+}
+
+impl History {
+    /// Reads what earlier runs, or earlier leaders, have recorded.
+    fn load(engine: &Engine, settings: &BackupSettings) -> Result<Self, AccessError> {
+        let term = engine.leader_term();
+        let mut history = Self { last: LastBackup::all(engine)?, failure: None, term };
+        // To a follower, a backup that is still running looks the same.
+        let is_unfinished = |target: &Location| {
+            term.is_some()
+                && history.last.get(&target.to_string()).is_some_and(|last| last.unfinished)
+        };
+        history.failure = history.default_target(settings).filter(is_unfinished).map(|target| {
+            format!("the last backup to {target} has failed or was interrupted: run it again")
+        });
+        Ok(history)
+    }
+
+    fn default_target(&self, settings: &BackupSettings) -> Option<Location> {
+        settings
+            .target
+            .clone()
+            .or_else(|| Location::parse(self.last.iter().max_by_key(|(_, last)| last.made)?.0).ok())
+    }
 }
 
 pub(super) fn now() -> Timestamp {
@@ -63,7 +91,7 @@ impl Backups {
     ) -> Result<Self, AccessError> {
         let set = settings.shown.iter().filter(|setting| setting.source.is_some());
         let service = Service {
-            history: Mutex::new(History { last: LastBackup::all(&engine)?, failure: None }),
+            history: Mutex::new(History::load(&engine, &settings.backup)?),
             book: BackupBook::new(engine.clone(), Arc::clone(&access), people),
             jobs: Jobs::default(),
             listings: Semaphore::new(4),
@@ -72,11 +100,6 @@ impl Backups {
             engine,
             access,
         };
-        let is_unfinished = |target: &_| service.last(target).is_some_and(|last| last.unfinished);
-        let unfinished = service.default_target().filter(is_unfinished);
-        service.history().failure = unfinished.map(|target| {
-            format!("the last backup to {target} has failed or was interrupted: run it again")
-        });
         Ok(Self(Arc::new(service)))
     }
 
@@ -101,7 +124,7 @@ impl Backups {
                 let work = async move |progress: &Progress| {
                     service.back_up(&target, options, progress).await
                 };
-                if self.0.jobs.begin(title, now(), work).is_ok() {
+                if self.0.begin_job(title, work).is_ok() {
                     tried = Some((Instant::now(), made));
                 }
             }
@@ -134,8 +157,25 @@ impl Backups {
 impl Service {
     /// The target of the settings, or else that of the last backup.
     pub(super) fn default_target(&self) -> Option<Location> {
-        self.settings.target.clone().or_else(|| {
-            Location::parse(self.history().last.iter().max_by_key(|(_, last)| last.made)?.0).ok()
+        self.history().default_target(&self.settings)
+    }
+
+    /// Begins a job. In a cluster it belongs to the caller's term, and ends with that.
+    pub(super) fn begin_job(
+        &self,
+        title: String,
+        work: impl AsyncFnOnce(&Progress) -> Result<JobOutcome, BackupError> + Send + 'static,
+    ) -> Result<BackupJob, BackupRequestError> {
+        let (engine, term) = (self.engine.clone(), LeaderTerm::current());
+        self.jobs.begin(title, now(), async move |progress| {
+            let Some(term) = term else { return work(progress).await };
+            tokio::select! {
+                biased;
+                () = engine.until_term_ends(term) => Err(BackupError::Store(
+                    "the leader of the cluster has changed: run the job again".to_owned(),
+                )),
+                outcome = term.scope(Box::pin(work(progress))) => outcome,
+            }
         })
     }
 
@@ -193,6 +233,7 @@ impl Service {
             return Err(BackupError::Store(text.to_owned()));
         }
         let repository = self.repository(target)?;
+        self.engine.barrier().await.map_err(|error| BackupError::Store(error.to_string()))?;
         let snapshot = self.engine.snapshot(self.settings.hold_max)?;
         // After the snapshot: a store that is restored from it has no reason for an alarm.
         if let Some(last) = self.last(target) {
@@ -263,6 +304,12 @@ impl Service {
     }
 
     fn history(&self) -> MutexGuard<'_, History> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+        let mut history = self.history.lock().unwrap_or_else(PoisonError::into_inner);
+        // Memory is current only within one term of this node; otherwise another makes the backups.
+        let is_current = history.term.is_some() && history.term == self.engine.leader_term();
+        if !is_current && let Ok(loaded) = History::load(&self.engine, &self.settings) {
+            *history = loaded;
+        }
+        history
     }
 }

@@ -6,6 +6,7 @@ mod offline;
 mod output;
 mod progress;
 mod prompt;
+mod recover;
 mod remote;
 mod serve;
 mod table;
@@ -29,7 +30,7 @@ use self::remote::{
 use crate::config::{self, CA_VARIABLE, DEFAULT_DRIVE, Flags, Loaded};
 use crate::failure::Failure;
 use crate::host::stdio::{EXIT_FLUSH_TIMEOUT, StreamWriter};
-use crate::host::{open_files, shell};
+use crate::host::{cluster_key, open_files, shell};
 use crate::http::tls::Certificate;
 use crate::observability::logging;
 
@@ -47,7 +48,7 @@ enum Command {
         #[command(flatten)]
         args: Box<ServeArgs>,
         /// Serve from a new temporary directory that is deleted at exit; for tests
-        #[arg(long, conflicts_with = "drives")]
+        #[arg(long, conflicts_with_all = ["drives", "cluster_peer"])]
         ephemeral: bool,
     },
     /// Create, configure, export and import buckets
@@ -83,6 +84,9 @@ enum Command {
     /// List, add and drain drives, and throttle rebuilds and rebalancing
     #[command(subcommand)]
     Drive(Box<DriveCommand>),
+    /// List, drain and remove the nodes of a cluster, or recover it
+    #[command(subcommand)]
+    Node(Box<remote::NodeCommand>),
     /// Manage package repositories for cargo, npm, PyPI, OCI images, plain files and custom formats
     Registry(Box<remote::RegistryArgs>),
     /// Log in to a Zig repository, and sign and publish packages
@@ -182,6 +186,18 @@ struct ServeArgs {
     /// 127.0.0.1:9001]
     #[arg(long, value_name = "ADDRESS")]
     management_listen: Option<String>,
+    /// Node of the cluster; repeatable, in the same order on all nodes
+    #[arg(long, value_name = "HOST:PORT")]
+    cluster_peer: Vec<String>,
+    /// UDP listen address for traffic between nodes [default: 127.0.0.1:9002]
+    #[arg(long, value_name = "ADDRESS")]
+    cluster_listen: Option<String>,
+    /// Address of this node as its peers name it [default: the UDP listen address]
+    #[arg(long, value_name = "HOST:PORT")]
+    cluster_advertise: Option<String>,
+    /// File with the cluster key, as 64 hexadecimal digits; reloaded when it changes
+    #[arg(long, value_name = "FILE")]
+    cluster_key_file: Option<String>,
     /// Accept only requests signed for this region [default: any]
     #[arg(long)]
     region: Option<String>,
@@ -244,6 +260,10 @@ impl ServeArgs {
             one("s3.region", self.region),
             many("s3.domains", self.domain),
             one("management.listen", self.management_listen),
+            many("cluster.peers", self.cluster_peer),
+            one("cluster.listen", self.cluster_listen),
+            one("cluster.advertise", self.cluster_advertise),
+            one("cluster.key_file", self.cluster_key_file),
             one("tls.cert", self.tls_cert),
             one("tls.key", self.tls_key),
             one("log.format", self.log_format),
@@ -319,6 +339,7 @@ fn dispatch(command: Command, log: &StreamWriter) -> Result<(), Failure> {
         }),
         Command::Status(args) => remote::status(&args),
         Command::Drive(command) => command.run(),
+        Command::Node(command) => command.run(log),
         Command::Scrub(args) => remote::scrub(&args),
         Command::Registry(args) => args.run(),
         Command::Package(args) => args.run(),
@@ -393,6 +414,9 @@ fn config_check(flags: &Flags) -> Result<(), Failure> {
     if let Some(files) = loaded.settings.tls.clone() {
         Certificate::load(files)
             .map_err(|error| Failure::found(Failure::from_error(&error).to_string()))?;
+    }
+    if let Some(cluster) = &loaded.settings.cluster {
+        cluster_key::read(&cluster.key_file).map_err(|error| Failure::found(error.to_string()))?;
     }
     let mut lines = vec![match &loaded.file {
         Some(file) => format!("{} is valid. Effective settings:", file.display()),

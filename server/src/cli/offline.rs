@@ -13,7 +13,7 @@ use crate::cli::serve;
 use crate::cli::terminal::one_line;
 use crate::config::Settings;
 use crate::failure::Failure;
-use crate::host::owner;
+use crate::host::{new_store, owner};
 use crate::units::count;
 use crate::wiring::{self, CheckReport};
 
@@ -44,6 +44,12 @@ pub(crate) fn reset_store_key(
     yes: bool,
     discard_encrypted: bool,
 ) -> Result<(), Failure> {
+    if new_store::any_is_in_a_cluster(&settings.drives) {
+        return Err(Failure::failed(
+            "this store is a member of a cluster, whose nodes share one store key; nothing was \
+             changed. Copy store.key or the store key file from another node",
+        ));
+    }
     if !yes {
         return Err(Failure::usage(
             "this deletes all users, access keys, share links and encryption keys, and the upstream \

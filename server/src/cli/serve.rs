@@ -7,6 +7,9 @@
 //! The ports are bound first, so that a second start fails before it touches the drive, and so that
 //! probes are answered while a long log is replayed.
 
+mod member;
+mod running;
+
 use std::io::IsTerminal;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -14,18 +17,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use coffer_access::{People, Secret};
-use coffer_types::{AccountId, Rand};
+use coffer_access::Secret;
+use coffer_types::Rand;
 use rustix::fs::{Access, access};
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
-use crate::cli::banner::{self, Console, RootKeySource, StartupInfo};
+use self::running::Running;
+use crate::cli::banner::{self, Console, StartupInfo};
 use crate::config::{self, Flags, ListenerLimits, Loaded, Settings};
 use crate::failure::Failure;
 use crate::host::address_file::Endpoints;
-use crate::host::drive_files::DriveFiles;
 use crate::host::ephemeral::EphemeralDrive;
 use crate::host::open_files::{self, Shares};
 use crate::host::shutdown::{
@@ -160,12 +163,18 @@ struct Ports {
 
 /// Both ports while they accept connections.
 struct Listening {
-    endpoints: Endpoints,
-    requests: Arc<Counters>,
-    s3_handler: Arc<S3Handler<Gateway>>,
-    api: Arc<ManagementHandler<Gateway>>,
+    handlers: Handlers,
     s3: PortTask,
     management: PortTask,
+}
+
+/// What serves the ports, with or without an open store.
+struct Handlers {
+    endpoints: Endpoints,
+    lifecycle: Arc<Lifecycle>,
+    requests: Arc<Counters>,
+    s3: Arc<S3Handler<Gateway>>,
+    management: Arc<ManagementHandler<Gateway>>,
 }
 
 /// The task that serves a port, and the means to stop it.
@@ -197,7 +206,9 @@ async fn listen(
     let s3 = tokio::spawn(ports.s3.serve(Arc::clone(&s3_handler), connections, stopping_s3));
     let s3 = PortTask { stop: stop_s3, task: s3 };
     let management = PortTask { stop: stop_management, task: management };
-    Ok(Listening { endpoints, requests, s3_handler, api, s3, management })
+    let lifecycle = Arc::clone(lifecycle);
+    let handlers = Handlers { endpoints, lifecycle, requests, s3: s3_handler, management: api };
+    Ok(Listening { handlers, s3, management })
 }
 
 fn install_signal_handlers(
@@ -218,56 +229,25 @@ async fn serve(
 ) -> Result<(), Failure> {
     let limits = settings.limits;
     let lifecycle = Arc::new(Lifecycle::begin().ephemeral(is_ephemeral));
-    let Listening { endpoints, requests, s3_handler, api, s3, management } =
-        listen(settings, shares, &lifecycle, log).await?;
+    let listening = listen(settings, shares, &lifecycle, log).await?;
+    if let Some(cluster) = &settings.cluster {
+        return member::serve(settings, cluster, listening, stop).await;
+    }
+    let Listening { handlers, s3, management } = listening;
 
-    let opened = wiring::open(settings).await?;
-    let drives = &opened.engine.drive_folders();
-    let drive = drives.first().unwrap_or(&settings.drives[0]);
-    let (handlers, maintenance) = opened.management(&endpoints, &lifecycle, requests);
-    api.open(handlers);
-    let vitals = opened.vitals();
-    let OpenStore { engine, gateway, backups, jobs, people, root, root_key, report, took, .. } =
-        opened;
-    let key = RootKeySource::of(settings, is_ephemeral.then_some(&root_key));
-    let (own, is_configured) = (engine.clone(), settings.root.is_some());
-    let files = DriveFiles { engine: own, endpoints: endpoints.clone(), root_key, is_configured };
-    let remove_files = files.keep()?;
-    stop.enable_graceful_stop();
-    let registries = gateway.registries.clone();
-    let expiry = tokio::spawn(registries.clone().keep_up());
-    s3_handler.open(gateway);
-    lifecycle.serving(vitals); // last: clients send requests as soon as it is ready
-    let out = print_banner(&StartupInfo {
-        drive,
-        others: drives.len().saturating_sub(1),
-        endpoints: &endpoints,
-        console: console_access(&people, root, &endpoints.management).await,
-        key,
-        is_ephemeral,
-        exposed: exposed(settings),
-        exec: supervisor::exec(),
-        program: &std::env::args().next().unwrap_or_else(|| "coffer".to_owned()),
-        report: &report,
-        took,
-    });
+    let store = wiring::open(settings).await?;
+    let engine = store.engine.clone();
+    let mut running = Running::start(settings, store, &handlers, &stop)?;
+    let out = running.announce(settings, &handlers).await;
     supervisor::ready(Arc::clone(&lifecycle));
-    let schedule = tokio::spawn(backups.clone().follow_schedule());
 
     let signal = stop.wait().await;
     tracing::info!(signal, "stopping: running requests finish first");
     lifecycle.stop();
     supervisor::stopping();
-    schedule.abort();
-    expiry.abort();
-    backups.stop();
-    jobs.stop().await;
+    running.stop_jobs().await;
     drain(s3, limits.shutdown_grace).await;
-    drop(s3_handler);
-    registries.flush_statistics().await;
-    maintenance.finish().await;
-    // While the drives are still locked: later, they could be the files of the next server.
-    remove_files.await;
+    running.finish().await;
     let closed = engine.close().await;
     drain(management, CUT_GRACE).await;
     closed.map_err(|error| Failure::from_error(&error))?;
@@ -323,17 +303,18 @@ fn client_resolver(settings: &Settings, tls: bool) -> Arc<ClientResolver> {
 
 /// What the start message says about the console at this URL. It has a link only for a terminal,
 /// and only as long as nobody can sign in with a password.
-async fn console_access(people: &People, root: AccountId, url: &str) -> Console {
+async fn console_access(store: &OpenStore, url: &str) -> Console {
     if !console_assets::is_built() {
         return Console::Missing;
     }
-    if people.has_users(root) {
+    if store.people.has_users(store.root) {
         return Console::SignIn;
     }
-    if !std::io::stdout().is_terminal() {
+    // Only a leader can create a link.
+    if !std::io::stdout().is_terminal() || store.member.is_some() {
         return Console::Command;
     }
-    match people.welcome_link().await {
+    match store.people.welcome_link().await {
         Ok(link) => {
             let url = coffer_mgmt_server::sign_in_url(url, &link);
             Console::Link(Secret::new(url.expose()))

@@ -9,6 +9,7 @@
 mod access_key;
 mod backup;
 mod buckets;
+mod cluster;
 mod env;
 mod error;
 mod file;
@@ -28,6 +29,7 @@ use std::path::{Path, PathBuf};
 
 pub(crate) use access_key::parse_credentials;
 pub(crate) use backup::{BackupSettings, Location};
+pub(crate) use cluster::ClusterSettings;
 pub(crate) use error::ValueError;
 pub(crate) use layers::{Origin, Problem};
 pub(crate) use mail::{MailLogin, MailSettings};
@@ -135,7 +137,9 @@ fn override_for_ephemeral(layers: &mut Layers, drive: &Path) {
     let Some(drive) = drive.to_str() else {
         return layers.problem(origin, "the temporary directory (TMPDIR) is not valid UTF-8");
     };
-    for key in ["drives", "create_store", "parity", "backup.target", "backup.schedule"] {
+    for key in
+        ["drives", "create_store", "parity", "backup.target", "backup.schedule", "cluster.peers"]
+    {
         let is_set = layers.written(key).is_some();
         if is_set {
             layers.warning(layers.origin(key), format!("{key} is ignored with --ephemeral"));

@@ -12,6 +12,7 @@ use zeroize::Zeroizing;
 
 use super::BackupSettings;
 use super::buckets::BucketSettings;
+use super::cluster::ClusterSettings;
 use super::mail::MailSettings;
 
 /// Certificate and key of the listeners.
@@ -120,6 +121,8 @@ pub(crate) struct Settings {
     pub(crate) management_url: Option<Endpoint>,
     /// Host names that the management port answers to, in lower case, including the one in its URL.
     pub(crate) management_names: Vec<String>,
+    /// The cluster, if there are peers.
+    pub(crate) cluster: Option<ClusterSettings>,
     /// The package registries.
     pub(crate) packages: PackageSettings,
     /// The SMTP relay, if there is one.

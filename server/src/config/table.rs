@@ -145,6 +145,28 @@ pub(crate) const SETTINGS: &[Setting] = &[
             "Without scheme or port. `localhost` and IP addresses are always allowed; other names \
              get 421, which prevents DNS rebinding.",
         ),
+    many("cluster.peers", Some("--cluster-peer"))
+        .about("Nodes of the cluster, each as host:port")
+        .details(
+            "To found a cluster, give at least three nodes the same list. Only the first of them \
+             may have a store already. Later nodes use the same list, and need not be in it. \
+             Without peers, no UDP port is opened.",
+        ),
+    one("cluster.listen", Some("--cluster-listen"), "127.0.0.1:9002")
+        .about("UDP listen address for traffic between nodes")
+        .details("An IP address and port. A wildcard address needs `cluster.advertise`."),
+    one("cluster.advertise", Some("--cluster-advertise"), "")
+        .about("Address of this node as its peers name it")
+        .details(
+            "`host:port`; by default `cluster.listen`. Names are resolved for each connection.",
+        ),
+    one("cluster.key_file", Some("--cluster-key-file"), "")
+        .about("File with the cluster key, which authenticates nodes")
+        .details(
+            "Required with `cluster.peers`. Up to 16 lines of 64 hexadecimal digits (`openssl rand \
+             -hex 32`): a node presents the first key and accepts all. The file is read again \
+             every second. Anyone who has a key and reaches the port has full access to the store.",
+        ),
     many("trusted_proxies", None)
         .about("Reverse proxies whose X-Forwarded headers are trusted")
         .details("Addresses and CIDR ranges, such as `10.0.0.2` or `10.0.0.0/8`."),

@@ -22,7 +22,7 @@ use super::file::WrittenAccount;
 use super::layers::{Layers, Origin, Problem};
 use super::settings::{ListenerLimits, LogFormat, PackageSettings, Settings, TlsFiles};
 use super::table::{ROOT_ACCESS_VARIABLE, ROOT_SECRET_VARIABLE, STORE_KEY_VARIABLE};
-use super::{BackupSettings, MailSettings, parse_credentials, shown, value};
+use super::{BackupSettings, ClusterSettings, MailSettings, parse_credentials, shown, value};
 use crate::failure::unreadable;
 use crate::text_file::{read_bytes, read_text};
 
@@ -33,7 +33,11 @@ pub(super) fn settings(
     accounts: Vec<WrittenAccount>,
     file: Option<&Path>,
 ) -> Result<(Settings, Vec<Problem>), Vec<Problem>> {
+    let cluster = ClusterSettings::parse(&mut layers);
     let mut warnings = layers.take_warnings();
+    if let Some(cluster) = &cluster {
+        warn_if_readable(&cluster.key_file, "it holds the cluster key", &mut warnings);
+    }
     if let Some(file) = file.filter(|_| !accounts.is_empty()) {
         warn_if_readable(file, "it holds secret keys", &mut warnings);
     }
@@ -66,13 +70,9 @@ pub(super) fn settings(
         buckets: BucketSettings::parse(&mut layers),
         management_listen: layers.value("management.listen", value::address),
         management_names: names(&mut layers, "management.names", management_url.as_ref()),
-        packages: PackageSettings {
-            names: names(&mut layers, "packages.names", None),
-            keep_deleted: layers.value("packages.keep_deleted", positive_span),
-            keep_unused: layers.value("packages.keep_unused", positive_span),
-            cache_size: layers.value("packages.cache_size", value::size),
-        },
+        packages: packages(&mut layers),
         mail: MailSettings::parse(&mut layers),
+        cluster,
         management_url,
         trusted_proxies: trusted_proxies(&mut layers, &mut warnings),
         tls: tls(&mut layers),
@@ -94,6 +94,15 @@ pub(super) fn settings(
         layers.problem(origin, text);
     }
     if layers.has_problems() { Err(layers.into_problems()) } else { Ok((settings, warnings)) }
+}
+
+fn packages(layers: &mut Layers) -> PackageSettings {
+    PackageSettings {
+        names: names(layers, "packages.names", None),
+        keep_deleted: layers.value("packages.keep_deleted", positive_span),
+        keep_unused: layers.value("packages.keep_unused", positive_span),
+        cache_size: layers.value("packages.cache_size", value::size),
+    }
 }
 
 /// A user who writes `12 m` means months, and `0` no limit: neither may erase the audit.

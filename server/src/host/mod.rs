@@ -2,6 +2,7 @@
 //! server's own files on the drives.
 
 pub(crate) mod address_file;
+pub(crate) mod cluster_key;
 pub(crate) mod credentials;
 pub(crate) mod drive_files;
 pub(crate) mod ephemeral;

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use coffer_storage_engine::drive::OsFileSystem;
 use coffer_storage_engine::drive::layout::DrivePaths;
 use coffer_storage_engine::drive::mount_table::{self, Mount};
-use coffer_storage_engine::format::identity::Identity;
+use coffer_storage_engine::format::identity::{CLUSTER, Identity};
 use coffer_storage_engine::format::roster::Roster;
 use coffer_storage_engine::ports::FileSystem;
 
@@ -74,6 +74,12 @@ pub(crate) fn drives_to_open(settings: &Settings) -> Result<Vec<PathBuf>, Failur
         )));
     }
     Ok(named.clone())
+}
+
+/// Whether one of these drives belongs to a node of a cluster.
+pub(crate) fn any_is_in_a_cluster(drives: &[PathBuf]) -> bool {
+    let identities = in_parallel(drives.to_vec(), |drive| read_identity(&drive));
+    identities.flatten().any(|identity| identity.incompatible & CLUSTER != 0)
 }
 
 /// A directory that cannot be read, or does not respond, is left for the engine to judge.

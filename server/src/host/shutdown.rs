@@ -33,6 +33,9 @@ const SAME_SIGNAL: Duration = Duration::from_secs(1);
 pub(crate) enum Stage {
     /// Connections are accepted.
     Running,
+    /// Connections are accepted, but each response closes its connection. Clients then move to
+    /// other nodes of the cluster, and do not send requests into a connection that is being closed.
+    Leaving,
     /// No new connections are accepted; running requests finish.
     Draining,
     /// Connections are dropped.
@@ -67,6 +70,11 @@ impl ShutdownControl {
 }
 
 impl ShutdownWatch {
+    /// Whether the stage is beyond [`Stage::Running`].
+    pub(crate) fn has_begun(&self) -> bool {
+        *self.0.borrow() > Stage::Running
+    }
+
     /// Completes when the stage is at least this one, or the sender is gone.
     pub(crate) async fn reached(&mut self, least: Stage) {
         // An error means that the sender is gone, which is the end as well.

@@ -26,6 +26,44 @@ pub(crate) fn full(bytes: impl Into<Bytes>) -> ResponseBody {
     Full::new(bytes.into()).map_err(|never| match never {}).boxed_unsync()
 }
 
+/// The source of a request's body.
+#[derive(Debug)]
+pub(crate) enum InboundBody {
+    /// The client's connection.
+    Direct(Incoming),
+    /// Another node of the cluster.
+    Forwarded(UnsyncBoxBody<Bytes, BoxError>),
+}
+
+impl Body for InboundBody {
+    type Data = Bytes;
+    type Error = BoxError;
+
+    fn poll_frame(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
+        match self.get_mut() {
+            Self::Direct(body) => Pin::new(body).poll_frame(cx).map_err(Into::into),
+            Self::Forwarded(body) => Pin::new(body).poll_frame(cx),
+        }
+    }
+
+    fn is_end_stream(&self) -> bool {
+        match self {
+            Self::Direct(body) => body.is_end_stream(),
+            Self::Forwarded(body) => body.is_end_stream(),
+        }
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        match self {
+            Self::Direct(body) => body.size_hint(),
+            Self::Forwarded(body) => body.size_hint(),
+        }
+    }
+}
+
 /// The period over which an upload must reach the minimum rate. Here and for the idle time, only
 /// the time spent waiting for the client counts.
 const RATED_SPAN: Duration = Duration::from_secs(60);
@@ -73,7 +111,7 @@ impl Progress {
 /// sends too little. Time in which the server does not read, because memory is short, does not
 /// count.
 #[derive(Debug)]
-pub(crate) struct RequestBody<B = Incoming> {
+pub(crate) struct RequestBody<B = InboundBody> {
     inner: B,
     body_limits: BodyLimits,
     timer: Option<Pin<Box<Sleep>>>,

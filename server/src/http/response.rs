@@ -79,6 +79,11 @@ impl S3Error {
         closes: true,
     };
 
+    /// The cluster cannot serve the request at the moment.
+    pub(crate) fn unavailable(message: &'static str) -> Self {
+        Self { message, ..Self::STARTING }
+    }
+
     /// The response with this error, for a package tool or for an S3 client. For HEAD, hyper leaves
     /// the body out.
     pub(crate) fn into_response(self, id: RequestId, is_registry: bool) -> Response<ResponseBody> {

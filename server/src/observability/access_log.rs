@@ -30,6 +30,10 @@ pub(crate) struct Operation(pub(crate) &'static str);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ErrorCode(pub(crate) &'static str);
 
+/// Marks the response to a forwarded request, which the node that served it logs and counts.
+#[derive(Clone, Copy)]
+pub(crate) struct ServedElsewhere;
+
 /// The path segment after this prefix is the secret of a share link.
 const SHARE_PATH: &str = "/s/";
 
@@ -54,6 +58,7 @@ pub(crate) struct Exchange {
     progress: Arc<Progress>,
     sent: u64,
     error: Option<String>,
+    is_served_elsewhere: bool,
 }
 
 impl Exchange {
@@ -90,6 +95,7 @@ impl Exchange {
             progress: Arc::default(),
             sent: 0,
             error: None,
+            is_served_elsewhere: false,
         }
     }
 
@@ -103,6 +109,7 @@ impl Exchange {
     pub(crate) fn record_response<B>(&mut self, response: &mut Response<B>) {
         self.status = Some(response.status());
         let extensions = response.extensions_mut();
+        self.is_served_elsewhere = extensions.get::<ServedElsewhere>().is_some();
         let op = extensions.get::<Operation>().map(|op| op.0);
         self.op = op.or_else(|| extensions.get::<Line>().map(|line| line.name)).unwrap_or(self.op);
         self.registry_code = extensions.get::<ErrorCode>().map(|code| code.0);
@@ -155,6 +162,9 @@ impl Ending for Exchange {
 
 impl Drop for Exchange {
     fn drop(&mut self) {
+        if self.is_served_elsewhere {
+            return;
+        }
         let status = self.status.map_or(CLIENT_GONE, |status| status.as_u16());
         let (took, received) = (self.begun.elapsed(), self.progress.received());
         let ended = FinishedRequest { operation: self.op, status, took, received, sent: self.sent };

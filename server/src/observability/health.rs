@@ -14,16 +14,22 @@
 //! With several drives the store is degraded while some are away or anything lacks shards or copies.
 //! It has failed, but is alive, for as long as more are away than its parity covers.
 //!
+//! A node of a cluster is degraded while the cluster is not healthy. It has failed, but is alive,
+//! while it has no leader or is behind.
+//!
 //! The probes for `live` and `ready` read no file, and wait for no lock that is held during file
 //! access, so a slow drive does not look like a dead process.
 
 mod checks;
+mod cluster;
 
-use std::sync::OnceLock;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use arc_swap::ArcSwapOption;
 use coffer_access::job::JobStats;
+use coffer_cluster::Node;
 use coffer_mgmt_api::Drives;
 use coffer_package_registries::{DeclarativeStats, RegistryMetrics};
 use coffer_storage_engine::StartReport;
@@ -35,6 +41,8 @@ use hyper::{Response, StatusCode};
 use serde::{Serialize, Serializer};
 
 use self::checks::Check;
+use self::cluster::ClusterHealth;
+pub(crate) use self::cluster::ClusterVitals;
 use crate::http::body::{BoxError, ResponseBody};
 use crate::http::response;
 
@@ -63,6 +71,8 @@ pub(crate) struct Vitals {
     pub(crate) registries: Box<dyn Fn() -> RegistryMetrics + Send + Sync>,
     /// What declarative repositories have done.
     pub(crate) declarative: Box<dyn Fn() -> DeclarativeStats + Send + Sync>,
+    /// This node's part in its cluster; `None` without peers.
+    pub(crate) cluster: Option<ClusterVitals>,
     /// What the start found.
     pub(crate) report: StartReport,
     /// How long the start took.
@@ -79,7 +89,8 @@ pub(crate) struct BucketActivity {
 /// The state of this process, from its start to its end.
 pub(crate) struct Lifecycle {
     begun: Instant,
-    vitals: OnceLock<Vitals>,
+    vitals: ArcSwapOption<Vitals>,
+    has_reopened: AtomicBool,
     stopping: AtomicBool,
     /// How many requests ended in a panic.
     panics: AtomicUsize,
@@ -131,6 +142,9 @@ pub(crate) struct Health {
     pub(crate) protection: Option<Drives>,
     /// How backups stand.
     pub(crate) backup: Option<BackupHealth>,
+    /// The cluster as this node sees it; absent without peers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) cluster: Option<ClusterHealth>,
 }
 
 /// One entry for each damage, so that scripts can count them. The real texts may name keys.
@@ -197,7 +211,8 @@ impl Lifecycle {
     pub(crate) fn begin() -> Self {
         Self {
             begun: Instant::now(),
-            vitals: OnceLock::new(),
+            vitals: ArcSwapOption::empty(),
+            has_reopened: AtomicBool::new(false),
             stopping: AtomicBool::new(false),
             panics: AtomicUsize::new(0),
             is_ephemeral: false,
@@ -209,9 +224,25 @@ impl Lifecycle {
         Self { is_ephemeral, ..self }
     }
 
-    /// The engine is open. Called once.
+    /// The engine is open.
     pub(crate) fn serving(&self, vitals: Vitals) {
-        assert!(self.vitals.set(vitals).is_ok(), "an engine opens once");
+        self.vitals.store(Some(Arc::new(vitals)));
+    }
+
+    /// The engine closes to install a snapshot, so the process is starting again.
+    pub(crate) fn reopening(&self) {
+        self.has_reopened.store(true, Ordering::Relaxed);
+        self.vitals.store(None);
+    }
+
+    /// Whether this process has had another engine before.
+    pub(crate) fn has_reopened(&self) -> bool {
+        self.has_reopened.load(Ordering::Relaxed)
+    }
+
+    /// This node, with its status and counters, while its engine is open; `None` without peers.
+    pub(crate) fn node(&self) -> Option<Node> {
+        Some(self.vitals.load_full()?.cluster.as_ref()?.node.clone())
     }
 
     /// No new work from now on.
@@ -237,13 +268,15 @@ impl Lifecycle {
 
     /// Whether requests can be served.
     pub(crate) fn is_ready(&self) -> bool {
-        self.vitals.get().is_some_and(|vitals| (vitals.failure)().is_none())
-            && !self.stopping.load(Ordering::Relaxed)
+        self.vitals.load_full().is_some_and(|vitals| {
+            (vitals.failure)().is_none()
+                && vitals.cluster.as_ref().is_none_or(ClusterVitals::is_ready)
+        }) && !self.stopping.load(Ordering::Relaxed)
     }
 
     /// Whether the engine has failed and a restart would help.
     pub(crate) fn needs_restart(&self) -> bool {
-        let failure = self.vitals.get().and_then(|vitals| (vitals.failure)());
+        let failure = self.vitals.load_full().and_then(|vitals| (vitals.failure)());
         failure.is_some_and(|failure| failure.restart_mends)
             && !self.stopping.load(Ordering::Relaxed)
     }
@@ -256,9 +289,9 @@ impl Lifecycle {
     /// The engine's statistics, if it is open and they can be read, and the number of damages. Both
     /// come from one reading, because a reading takes a lock that writes need.
     pub(crate) fn engine_status(&self) -> (Option<EngineStatus>, usize) {
-        let Some(vitals) = self.vitals.get() else { return (None, 0) };
+        let Some(vitals) = self.vitals.load_full() else { return (None, 0) };
         let status = (vitals.status)();
-        let damaged = self.damage(vitals, &status).len();
+        let damaged = self.damage(&vitals, &status).len();
         (status.ok(), damaged)
     }
 
@@ -278,32 +311,34 @@ impl Lifecycle {
 
     /// How backups stand, once the engine is open.
     pub(crate) fn backup(&self) -> Option<BackupHealth> {
-        self.vitals.get().map(|vitals| (vitals.backup)())
+        self.vitals.load_full().map(|vitals| (vitals.backup)())
     }
 
     /// Totals of the jobs on objects, once the engine is open.
     pub(crate) fn jobs(&self) -> Option<JobStats> {
-        self.vitals.get().map(|vitals| (vitals.jobs)())
+        self.vitals.load_full().map(|vitals| (vitals.jobs)())
     }
 
     /// What bucket settings have done, once the engine is open.
     pub(crate) fn bucket_activity(&self) -> Option<BucketActivity> {
-        self.vitals.get().map(|vitals| (vitals.bucket_activity)())
+        self.vitals.load_full().map(|vitals| (vitals.bucket_activity)())
     }
 
     /// The activity of all repositories, once the engine is open.
     pub(crate) fn registries(&self) -> Option<RegistryMetrics> {
-        self.vitals.get().map(|vitals| (vitals.registries)())
+        self.vitals.load_full().map(|vitals| (vitals.registries)())
     }
 
     /// What declarative repositories have done, once the engine is open.
     pub(crate) fn declarative(&self) -> Option<DeclarativeStats> {
-        self.vitals.get().map(|vitals| (vitals.declarative)())
+        self.vitals.load_full().map(|vitals| (vitals.declarative)())
     }
 
     /// Collects everything.
     pub(crate) fn health(&self) -> Health {
-        let vitals = self.vitals.get();
+        let vitals = self.vitals.load_full();
+        let vitals = vitals.as_deref();
+        let cluster = vitals.and_then(|vitals| vitals.cluster.as_ref()).map(ClusterVitals::health);
         let status = vitals.map(|vitals| (vitals.status)());
         let damage = vitals.zip(status.as_ref());
         let damage = damage.map(|(vitals, status)| self.damage(vitals, status)).unwrap_or_default();
@@ -318,9 +353,13 @@ impl Lifecycle {
             State::Stopping
         } else if vitals.is_none() {
             State::Starting
-        } else if has_failed {
+        } else if has_failed || cluster.as_ref().is_some_and(|cluster| !cluster.ready) {
             State::Failed
-        } else if write_refusal.is_some() || !damage.is_empty() || is_exposed {
+        } else if write_refusal.is_some()
+            || !damage.is_empty()
+            || is_exposed
+            || cluster.as_ref().is_some_and(|cluster| !cluster.healthy)
+        {
             State::Degraded
         } else {
             State::Serving
@@ -338,6 +377,7 @@ impl Lifecycle {
             store: status.as_ref().map(StoreHealth::of),
             protection,
             backup: self.backup(),
+            cluster,
         };
         health.checks = checks::run(&health);
         let failing = health.checks.iter().filter(|check| check.status == checks::Status::Fail);
@@ -432,6 +472,7 @@ pub(crate) mod tests {
             bucket_activity: Box::new(BucketActivity::default),
             registries: Box::new(RegistryMetrics::default),
             declarative: Box::new(DeclarativeStats::default),
+            cluster: None,
             report: StartReport { replayed_commands: 42, damage, ..StartReport::default() },
             start_took: Duration::from_millis(7),
         }

@@ -26,7 +26,10 @@ pub(crate) fn begin(
 ) -> Result<(), TryInitError> {
     // The protocol library logs every rejected request as an error, and the access log has them
     // already. Its signature module logs strings to sign, which can contain a customer key.
-    let filter = EnvFilter::new(format!("s3s=off,{level},s3s::ops::signature=off"));
+    // The QUIC library warns of single packets, which anyone can send.
+    let filter = EnvFilter::new(format!(
+        "s3s=off,quinn_proto=off,quinn_udp=off,{level},s3s::ops::signature=off"
+    ));
     let lines = log.clone();
     let lines = fmt::layer().with_writer(move || lines.clone());
     match format {

@@ -11,7 +11,7 @@ use coffer_mgmt_server::Process;
 use coffer_runtime::SystemClock;
 use coffer_storage_engine::Engine;
 use coffer_types::Clock;
-use tokio::task::JoinHandle;
+use tokio::task::{JoinHandle, JoinSet};
 
 use crate::observability::health::Lifecycle;
 use crate::observability::overview::Overviews;
@@ -43,7 +43,9 @@ impl ServerProcess {
     ) -> Self {
         let clock = SystemClock::new();
         let (wall, monotonic) = (clock.wall(), clock.monotonic());
-        let first = Sample { wall, monotonic, totals: Totals::new(), stored: None };
+        // The counters outlive a store that is reopened, and its history has their earlier counts.
+        let totals = if lifecycle.has_reopened() { requests.totals() } else { Totals::new() };
+        let first = Sample { wall, monotonic, totals, stored: None };
         Self {
             overviews,
             settings,
@@ -53,6 +55,18 @@ impl ServerProcess {
             clock,
             history: History::begin(first).into(),
         }
+    }
+
+    /// The overview of this node alone.
+    pub(crate) fn local_overview(&self) -> Overview {
+        let traffic = self.history().last_minute(|| self.sample());
+        let growth = self.history().growth();
+        self.overviews.read(traffic, growth)
+    }
+
+    /// The charts of this node alone.
+    pub(crate) fn local_metrics(&self, list: &ListMetrics) -> Metrics {
+        self.history().metrics(list)
     }
 
     /// Takes samples until the sender of `stop` is dropped. It blocks, on a drive that hangs for good.
@@ -100,13 +114,11 @@ impl Process for ServerProcess {
     }
 
     fn overview(&self, _: &Authorized<action::GetOverview, Server>) -> Overview {
-        let traffic = self.history().last_minute(|| self.sample());
-        let growth = self.history().growth();
-        self.overviews.read(traffic, growth)
+        self.local_overview()
     }
 
     fn metrics(&self, _: &Authorized<action::ListMetrics, Server>, list: &ListMetrics) -> Metrics {
-        self.history().metrics(list)
+        self.local_metrics(list)
     }
 
     fn settings(&self, _: &Authorized<action::ListSettings, Server>) -> Settings {
@@ -119,6 +131,8 @@ pub(crate) struct Maintenance {
     audit: Arc<Audit>,
     stop: mpsc::SyncSender<()>,
     recording: JoinHandle<()>,
+    /// Dropping it ends the periodic upkeep of the audit log.
+    _upkeep: JoinSet<()>,
 }
 
 impl Maintenance {
@@ -127,13 +141,14 @@ impl Maintenance {
         let (stop, stopped) = mpsc::sync_channel(0);
         let recording = tokio::task::spawn_blocking(move || process.record(&engine, &stopped));
         let kept = Arc::clone(&audit);
-        tokio::spawn(async move {
+        let mut upkeep = JoinSet::new();
+        upkeep.spawn(async move {
             loop {
                 tokio::time::sleep(AUDIT_EVERY).await;
                 keep(&kept).await;
             }
         });
-        Self { audit, stop, recording }
+        Self { audit, stop, recording, _upkeep: upkeep }
     }
 
     /// Writes what is only in memory. Call it before the engine closes.

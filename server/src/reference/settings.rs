@@ -52,6 +52,7 @@ fn section_of(key: &str) -> &'static str {
     match key.split('.').next().unwrap_or(key) {
         "s3" | "management" | "trusted_proxies" | "tls" => "Network",
         "encryption" | "lifecycle" => "Buckets",
+        "cluster" => "Cluster",
         "log" => "Logging",
         "audit" => "Audit log",
         "backup" => "Backup",

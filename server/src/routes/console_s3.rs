@@ -50,6 +50,14 @@ pub(crate) fn to_s3_request<B>(mut request: Request<B>, visitor: Visitor) -> Req
     request
 }
 
+/// The method and target that the gateway will see, to decide where the request runs.
+pub(crate) fn outline<B>(request: &Request<B>) -> Request<()> {
+    let mut outline = Request::new(());
+    *outline.method_mut() = request.method().clone();
+    *outline.uri_mut() = below(request.uri());
+    outline
+}
+
 /// Adds what keeps a response from being more than bytes. Only media keep their type: browsers take
 /// a script or a style from nothing else than its own type.
 pub(crate) fn add_security_headers(status: StatusCode, headers: &mut HeaderMap) {

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use coffer_access::TlsVersion;
 use hyper::body::{Body, Bytes, Incoming};
-use hyper::header::{CONTENT_LENGTH, EXPECT};
+use hyper::header::{CONNECTION, CONTENT_LENGTH, EXPECT, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, Version};
@@ -218,6 +218,7 @@ impl<H: Handler> Connection<H> {
             TokioIo::new(TimedIo::new(stream, self.limits.idle_timeout, Arc::clone(&slot)));
         let (handler, watched_slot) = (Arc::clone(&self.handler), Arc::clone(&slot));
         let reset = self.reset.clone();
+        let stopping = &self.stopping.clone();
         let service = service_fn(move |mut request: Request<Incoming>| {
             if let Some(version) = tls_version {
                 request.extensions_mut().insert(version);
@@ -228,7 +229,10 @@ impl<H: Handler> Connection<H> {
             }
             let reset = (request.version() == Version::HTTP_10).then(|| reset.clone());
             async move {
-                let response = handler.handle(request, peer, &running).await;
+                let mut response = handler.handle(request, peer, &running).await;
+                if stopping.has_begun() {
+                    response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+                }
                 if let Some(reset) = reset.filter(|_| !has_known_length(&response)) {
                     reset.arm();
                 }

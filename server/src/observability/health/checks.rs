@@ -54,7 +54,7 @@ pub(super) fn run(health: &Health) -> Vec<Check> {
         .then(|| format!("problems found: {}; `coffer status` lists them", health.damaged));
     let backup = health.backup.as_ref().filter(|backup| backup.failing);
     let backup = backup.map(|_| "the last backup failed, is corrupt or is overdue".to_owned());
-    vec![
+    let mut checks = vec![
         process,
         Check::new("drives", drives.and_then(offline_drives), drives.and_then(slow_drives)),
         Check::new("redundancy", drives.and_then(reduced_redundancy), None),
@@ -63,7 +63,11 @@ pub(super) fn run(health: &Health) -> Vec<Check> {
         Check::new("writes", health.write_refusal.clone(), None),
         Check::new("integrity", damage, None),
         Check::new("backup", None, backup),
-    ]
+    ];
+    if let Some(cluster) = &health.cluster {
+        checks.push(Check::new("cluster", cluster.problem.clone(), None));
+    }
+    checks
 }
 
 fn offline_drives(all: &Drives) -> Option<String> {

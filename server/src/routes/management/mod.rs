@@ -3,10 +3,12 @@
 //! below `/s3/` the S3 API, for the console.
 
 mod basic_health;
+mod cluster;
 
 use std::net::SocketAddr;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
+use arc_swap::ArcSwapOption;
 use coffer_access::Client;
 use coffer_mgmt_server::ManagementApi;
 use coffer_s3_gateway::Visitor;
@@ -17,7 +19,7 @@ use hyper::{HeaderMap, Method, Request, Response, StatusCode};
 
 use crate::config::BodyLimits;
 use crate::http::allowed_hosts::{AllowedHosts, HostError};
-use crate::http::body::{BoxError, CountedBody, RequestBody, ResponseBody};
+use crate::http::body::{BoxError, CountedBody, InboundBody, RequestBody, ResponseBody};
 use crate::http::connections::{PendingBody, RunningRequest};
 use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Handler;
@@ -25,6 +27,7 @@ use crate::http::response::{self, RequestIds};
 use crate::observability::access_log::Exchange;
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
+use crate::routes::cluster::Router;
 use crate::routes::s3::{Backend, S3Handler};
 use crate::routes::status_page::{self, Addresses};
 use crate::routes::{console_assets, console_s3};
@@ -53,7 +56,14 @@ pub(crate) struct ManagementHandler<F> {
     addresses: Addresses,
     config: ManagementConfig,
     requests: RequestIds,
-    api: OnceLock<ManagementApi>,
+    open: ArcSwapOption<OpenApi>,
+}
+
+/// The API of a store while that is open.
+struct OpenApi {
+    api: ManagementApi,
+    /// `None` without peers.
+    router: Option<Arc<Router>>,
 }
 
 /// The settings of the management handler.
@@ -80,32 +90,42 @@ impl<F: Backend> ManagementHandler<F> {
         config: ManagementConfig,
     ) -> Self {
         let requests = RequestIds::from(config.first_request);
-        Self { s3, lifecycle, metrics, addresses, config, requests, api: OnceLock::new() }
+        Self { s3, lifecycle, metrics, addresses, config, requests, open: ArcSwapOption::empty() }
     }
 
-    /// Lets requests through to the API. Called once.
-    pub(crate) fn open(&self, api: ManagementApi) {
-        assert!(self.api.set(api).is_ok(), "an API opens once");
+    /// Lets requests through to the API.
+    pub(crate) fn open(&self, api: ManagementApi, router: Option<Arc<Router>>) {
+        self.open.store(Some(Arc::new(OpenApi { api, router })));
     }
 
+    /// Returns 503 again, while the store is reopened.
+    pub(crate) fn close(&self) {
+        self.open.store(None);
+    }
+
+    /// `running` is `None` for a request that another node has forwarded.
     async fn call(
         &self,
-        request: Request<Incoming>,
+        request: Request<InboundBody>,
         client: Client,
         known: Result<(), HostError>,
-        running: &RunningRequest,
+        running: Option<&RunningRequest>,
     ) -> Response<ResponseBody> {
         let id = self.requests.next();
         let exchange = Exchange::management(&request, id, client);
-        let response = match (known, self.api.get()) {
-            (Err(not), _) => coffer_mgmt_server::not_here(id, not.status(), not.to_string()),
-            (Ok(()), None) => coffer_mgmt_server::starting(id),
-            (Ok(()), Some(api)) => {
-                let body_limits = self.config.body_limits;
+        let response = match (known, self.open.load_full()) {
+            (Err(not), _) => boxed(coffer_mgmt_server::not_here(id, not.status(), not.to_string())),
+            (Ok(()), None) => boxed(coffer_mgmt_server::starting(id)),
+            (Ok(()), Some(open)) => {
                 let progress = Arc::clone(exchange.progress());
-                let watched =
-                    |body| PendingBody::new(RequestBody::new(body, body_limits, progress), running);
-                api.answer(request.map(watched), id, client).await
+                let request = request.map(|body| {
+                    let body = RequestBody::new(body, self.config.body_limits, progress);
+                    match running {
+                        Some(running) => PendingBody::new(body, running).boxed_unsync(),
+                        None => body.boxed_unsync(),
+                    }
+                });
+                open.route(request, id, client).await
             }
         };
         logged(response, exchange)
@@ -114,16 +134,17 @@ impl<F: Backend> ManagementHandler<F> {
     /// Passes a request on to the S3 gateway, if a signed-in user sent it.
     async fn forward_to_s3(
         &self,
-        request: Request<Incoming>,
+        api: Option<&ManagementApi>,
+        request: Request<InboundBody>,
         client: Client,
     ) -> Response<ResponseBody> {
         let id = self.requests.next();
-        let visitor = match self.api.get() {
+        let visitor = match api {
             None => Err(Box::new(coffer_mgmt_server::starting(id))),
             Some(api) => api.visitor(&request, id, client),
         };
         match visitor {
-            Err(refusal) => logged(*refusal, Exchange::management(&request, id, client)),
+            Err(refusal) => logged(boxed(*refusal), Exchange::management(&request, id, client)),
             Ok((visitor, session)) => {
                 // Without a body there is nothing to guard, and the console reads the headers.
                 let reads_headers = request.method() == Method::HEAD;
@@ -172,6 +193,7 @@ impl<F: Backend> Handler for ManagementHandler<F> {
         running: &RunningRequest,
     ) -> Response<ResponseBody> {
         let client = self.config.client_resolver.client(&mut request, peer);
+        let request = request.map(InboundBody::Direct);
         let known = self.config.names.check(request.uri(), request.headers());
         let path = request.uri().path();
         let mut response = match known {
@@ -179,10 +201,10 @@ impl<F: Backend> Handler for ManagementHandler<F> {
                 if path.starts_with(coffer_mgmt_api::ROOT)
                     && needs_signature(request.headers()) =>
             {
-                self.call(request, client, Ok(()), running).await
+                self.call(request, client, Ok(()), Some(running)).await
             }
             known if path.starts_with(coffer_mgmt_api::ROOT) => {
-                self.call(request, client, known, running).await
+                self.call(request, client, known, Some(running)).await
             }
             Err(not) if !OPEN_PATHS.contains(&path) => {
                 response::with_type(not.status(), "text/plain; charset=utf-8", format!("{not}\n"))
@@ -193,7 +215,7 @@ impl<F: Backend> Handler for ManagementHandler<F> {
             {
                 basic_health::response(&self.lifecycle)
             }
-            _ if console_s3::matches_path(path) => self.forward_to_s3(request, client).await,
+            _ if console_s3::matches_path(path) => self.route_to_s3(request, client).await,
             _ => self.respond(request.method(), path, request.headers()),
         };
         for (name, value) in SECURITY_HEADERS {
@@ -204,15 +226,17 @@ impl<F: Backend> Handler for ManagementHandler<F> {
 }
 
 /// Writes the access log line when the response has been sent.
-fn logged<B>(mut response: Response<B>, mut exchange: Exchange) -> Response<ResponseBody>
+fn logged(mut response: Response<ResponseBody>, mut exchange: Exchange) -> Response<ResponseBody> {
+    exchange.record_response(&mut response);
+    response.map(|body| CountedBody::new(body, exchange).boxed_unsync())
+}
+
+fn boxed<B>(response: Response<B>) -> Response<ResponseBody>
 where
     B: Body<Data = Bytes> + Send + 'static,
     BoxError: From<B::Error>,
 {
-    exchange.record_response(&mut response);
-    response.map(|body| {
-        CountedBody::new(body.map_err(BoxError::from).boxed_unsync(), exchange).boxed_unsync()
-    })
+    response.map(|body| body.map_err(BoxError::from).boxed_unsync())
 }
 
 /// Whether the API accepts this request only with a valid signature, which covers the host name and

@@ -11,18 +11,20 @@
 use std::future::Future;
 use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
+use arc_swap::ArcSwapOption;
 use coffer_access::Client;
 use coffer_package_registries::is_registry_path;
 use coffer_s3_gateway::Visitor;
 use coffer_types::RequestId;
-use futures::FutureExt;
+use futures::future::BoxFuture;
+use futures::{FutureExt, TryFutureExt};
 use hyper::body::Incoming;
 use hyper::{HeaderMap, Method, Request, Response, header};
 
 use crate::config::BodyLimits;
-use crate::http::body::{CountedBody, Progress, RequestBody, ResponseBody, TooSlow};
+use crate::http::body::{CountedBody, InboundBody, Progress, RequestBody, ResponseBody, TooSlow};
 use crate::http::connections::RunningRequest;
 use crate::http::forwarded::ClientResolver;
 use crate::http::listener::Handler;
@@ -30,6 +32,7 @@ use crate::http::response::{self, REQUEST_ID_HEADER, RequestIds, S3Error};
 use crate::observability::access_log::{Exchange, Operation};
 use crate::observability::health::{self, Lifecycle};
 use crate::observability::metrics::Metrics;
+use crate::routes::cluster::{Origin, Port, Router};
 use crate::routes::shares::{self, ShareErrorCode};
 
 /// The body of a response; that of a probe leaves no line in the log.
@@ -47,6 +50,16 @@ pub(crate) enum Protocol {
 pub(crate) trait Backend: Send + Sync + 'static {
     /// Whether the path or the host name of a request is that of a registry.
     fn has_registry_for<B>(&self, request: &Request<B>) -> bool;
+
+    /// Decides where requests run; `None` without peers.
+    fn router(&self) -> Option<&Router>;
+
+    /// Whether only the leader of a cluster may handle a request.
+    fn needs_leader<B: 'static>(
+        &self,
+        request: &Request<B>,
+        protocol: Protocol,
+    ) -> BoxFuture<'static, bool>;
 
     /// Handles one request. Its id is in the extensions.
     fn call(
@@ -73,7 +86,7 @@ pub(crate) struct S3HandlerConfig {
 
 /// The S3 port.
 pub(crate) struct S3Handler<F> {
-    backend: OnceLock<F>,
+    backend: ArcSwapOption<F>,
     lifecycle: Arc<Lifecycle>,
     metrics: Arc<Metrics>,
     config: S3HandlerConfig,
@@ -88,19 +101,35 @@ impl<F: Backend> S3Handler<F> {
         metrics: Arc<Metrics>,
     ) -> Self {
         let requests = RequestIds::from(config.first_request);
-        Self { backend: OnceLock::new(), lifecycle, metrics, config, requests }
+        Self { backend: ArcSwapOption::empty(), lifecycle, metrics, config, requests }
     }
 
-    /// Lets requests through. Called once.
-    pub(crate) fn open(&self, backend: F) {
-        assert!(self.backend.set(backend).is_ok(), "the handler opens once");
+    /// Lets requests through.
+    pub(crate) fn open(&self, backend: impl Into<Arc<F>>) {
+        self.backend.store(Some(backend.into()));
+    }
+
+    /// Returns 503 again, while the store is reopened.
+    pub(crate) fn close(&self) {
+        self.backend.store(None);
+    }
+
+    /// Whether only the leader of a cluster may handle a request. If in doubt, it is.
+    pub(crate) fn needs_leader<B: 'static>(
+        &self,
+        request: &Request<B>,
+    ) -> BoxFuture<'static, bool> {
+        match self.backend.load().as_deref() {
+            Some(backend) => backend.needs_leader(request, self.protocol(request)),
+            None => std::future::ready(true).boxed(),
+        }
     }
 
     /// On the host name of a bucket or a repository, every path belongs to it.
     fn protocol<B>(&self, request: &Request<B>) -> Protocol {
         let path = request.uri().path();
         // The host names of repositories are not known while the store starts.
-        let is_registry = match self.backend.get() {
+        let is_registry = match self.backend.load().as_deref() {
             Some(backend) => backend.has_registry_for(request),
             None => is_registry_path(path),
         };
@@ -118,11 +147,12 @@ impl<F: Backend> S3Handler<F> {
 
     async fn respond(
         &self,
-        request: Request<Incoming>,
+        request: Request<InboundBody>,
+        client: Client,
         id: RequestId,
         progress: &Arc<Progress>,
     ) -> Response<ResponseBody> {
-        let backend = self.backend.get();
+        let backend = self.backend.load_full();
         let protocol = self.protocol(&request);
         let refuse = |error: S3Error| error.into_response(id, protocol == Protocol::Registry);
         if head_bytes(&request) > self.config.header_bytes {
@@ -134,7 +164,21 @@ impl<F: Backend> S3Handler<F> {
             request.map(|body| RequestBody::new(body, body_limits, Arc::clone(progress)));
         request.extensions_mut().insert(id);
         // In a box, because it is large: otherwise each connection would hold and copy its bytes.
-        let answer = Box::pin(backend.call(request, protocol));
+        let answer = match backend.router() {
+            None => backend.call(request, protocol).boxed(),
+            Some(router) => {
+                // The barrier may reveal a new repository, so the protocol is determined again.
+                let serve = |request| {
+                    let protocol = self.protocol(&request);
+                    backend.call(request, protocol).boxed()
+                };
+                let origin = Origin { port: Port::S3, client };
+                router
+                    .route(request, origin, |request| self.needs_leader(request), serve)
+                    .unwrap_or_else(|error| refuse(S3Error::unavailable(error.message())))
+                    .boxed()
+            }
+        };
         // A panic ends this request only. An index that was damaged while it is open is one cause.
         let Ok(response) = AssertUnwindSafe(answer).catch_unwind().await else {
             self.lifecycle.note_panic();
@@ -158,13 +202,13 @@ impl<F: Backend> S3Handler<F> {
     /// Handles a request of this client, counts it, and logs it.
     pub(crate) async fn serve(
         &self,
-        mut request: Request<Incoming>,
+        mut request: Request<InboundBody>,
         client: Client,
     ) -> Response<Counted> {
         let id = self.requests.next();
         let mut exchange = Exchange::begin(Arc::clone(&self.metrics), &request, id, client);
         request.extensions_mut().insert(client);
-        let mut response = self.respond(request, id, exchange.progress()).await;
+        let mut response = self.respond(request, client, id, exchange.progress()).await;
         if !response.headers().contains_key(REQUEST_ID_HEADER) {
             response.headers_mut().insert(REQUEST_ID_HEADER, response::id_value(id));
         }
@@ -204,7 +248,7 @@ impl<F: Backend> Handler for S3Handler<F> {
         let client = self.config.client_resolver.client(&mut request, peer);
         match self.probe(&request) {
             Some(answer) => answer.map(|body| CountedBody::new(body, None)),
-            None => self.serve(request, client).await,
+            None => self.serve(request.map(InboundBody::Direct), client).await,
         }
     }
 }

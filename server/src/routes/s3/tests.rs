@@ -43,6 +43,14 @@ impl Backend for Dummy {
         false
     }
 
+    fn router(&self) -> Option<&Router> {
+        None
+    }
+
+    fn needs_leader<B: 'static>(&self, _: &Request<B>, _: Protocol) -> BoxFuture<'static, bool> {
+        unreachable!("only a router asks")
+    }
+
     async fn call(&self, request: Request<RequestBody>, _: Protocol) -> Response<ResponseBody> {
         let path = request.uri().path().to_owned();
         let mut response = match path.as_str() {

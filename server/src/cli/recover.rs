@@ -1,0 +1,64 @@
+//! `coffer node recover`: makes a stopped node the only voter of a new cluster, after the majority
+//! of the old one was lost for good.
+
+use clap::Args;
+use coffer_cluster::{RecoverOptions, Recovery};
+use coffer_runtime::system_world;
+
+use super::output::print;
+use super::{DriveArgs, load_for_drive, offline};
+use crate::failure::Failure;
+use crate::host::owner;
+use crate::host::stdio::StreamWriter;
+use crate::{units, wiring};
+
+#[derive(Args)]
+pub(crate) struct RecoverArgs {
+    #[command(flatten)]
+    drive: DriveArgs,
+    /// ID or address of another surviving node, which rejoins with its data; repeatable
+    #[arg(long, value_name = "NODE")]
+    keep: Vec<String>,
+    /// Confirm that all other nodes are lost for good; without it, only report what would be lost
+    #[arg(long)]
+    yes: bool,
+}
+
+impl RecoverArgs {
+    pub(crate) fn run(self, log: &StreamWriter) -> Result<(), Failure> {
+        let settings = load_for_drive(&self.drive.flags().without_root_key(), log)?.0.settings;
+        settings.drives.iter().try_for_each(|drive| owner::check_drive(drive))?;
+        let options = RecoverOptions { keep: self.keep, confirmed: self.yes };
+        // The world belongs to the runtime, so it is created inside.
+        let recover = async {
+            let config = wiring::engine_config(&settings);
+            Box::pin(coffer_cluster::recover(config, system_world(), options)).await
+        };
+        let recovery = offline::block_on(recover)?.map_err(|error| Failure::of_start(&error))?;
+        print(&describe(&recovery))?;
+        let Some(cluster) = recovery.cluster else {
+            return Err(Failure::usage(
+                "nothing was changed. If a majority of the nodes can be started again, do that \
+                 instead. Otherwise stop all nodes, name the other survivors with --keep, and add \
+                 --yes",
+            ));
+        };
+        print(&format!(
+            "This node is now the only voter of the new cluster {cluster}.\nStart it and the nodes \
+             that were kept, then add empty nodes until there are at least three. Wipe the other \
+             nodes before they are started again.\n"
+        ))
+    }
+}
+
+fn describe(recovery: &Recovery) -> String {
+    let Recovery { dropped, extents, unreadable_extents, unreadable_bytes, .. } = recovery;
+    let dropped = if dropped.is_empty() { "none".to_owned() } else { dropped.join(", ") };
+    format!(
+        "Nodes to give up: {dropped}\nData that is unreadable without them: {} \
+         ({unreadable_extents} of {})\nWrites that had not reached this node are lost, even if \
+         they were acknowledged.\n",
+        units::bytes(*unreadable_bytes),
+        units::count(*extents, "extent"),
+    )
+}

@@ -1,0 +1,106 @@
+//! The section `cluster`: this node's peers, its UDP port, and the cluster key.
+
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+
+use super::error::ValueError;
+use super::layers::Layers;
+use super::value;
+
+/// The most nodes of a cluster.
+const PEERS_MAX: usize = 32;
+
+/// The settings of a node of a cluster.
+#[derive(Clone, Debug)]
+pub(crate) struct ClusterSettings {
+    /// Whom to contact first, each as `host:port`; never empty.
+    pub(crate) peers: Vec<String>,
+    pub(crate) listen: SocketAddr,
+    /// This node as its peers name it.
+    pub(crate) advertise: String,
+    /// Only a server reads the file, so other commands need no access to it.
+    pub(crate) key_file: PathBuf,
+}
+
+impl ClusterSettings {
+    /// `None` without peers.
+    pub(super) fn parse(layers: &mut Layers) -> Option<Self> {
+        let peers = peers(layers);
+        let listen = layers.value("cluster.listen", value::address);
+        let advertise = layers.optional("cluster.advertise", node_address);
+        if peers.is_empty() {
+            for key in ["cluster.listen", "cluster.advertise", "cluster.key_file"] {
+                if layers.written(key).is_some_and(|entry| !entry.texts.concat().is_empty()) {
+                    let text = format!("{key} is ignored without cluster.peers");
+                    layers.warning(layers.origin(key), text);
+                }
+            }
+            return None;
+        }
+        if listen.port() == 0 {
+            let text = "cluster.listen needs a fixed port, because peers connect to it";
+            layers.problem(layers.origin("cluster.listen"), text);
+        }
+        if listen.ip().is_unspecified() && advertise.is_none() {
+            let text = format!(
+                "cluster.listen is the wildcard {listen}, which peers cannot connect to: set \
+                 cluster.advertise (--cluster-advertise) to this node's host:port"
+            );
+            layers.problem(layers.origin("cluster.listen"), text);
+        }
+        let Some(key_file) = layers.path("cluster.key_file") else {
+            let text = "cluster.peers needs cluster.key_file (--cluster-key-file): create the file \
+                        with `openssl rand -hex 32`, and copy it to all nodes";
+            layers.problem(layers.origin("cluster.peers"), text);
+            return None;
+        };
+        let advertise = advertise.unwrap_or_else(|| listen.to_string());
+        Some(Self { peers, listen, advertise, key_file })
+    }
+}
+
+fn peers(layers: &mut Layers) -> Vec<String> {
+    let peers = layers.each("cluster.peers", node_address);
+    let origin = layers.origin("cluster.peers");
+    if peers.len() > PEERS_MAX {
+        layers.problem(origin, format!("cluster.peers: a cluster has at most {PEERS_MAX} nodes"));
+    } else if let Some(at) = (1..peers.len()).find(|at| peers[..*at].contains(&peers[*at])) {
+        layers.problem(origin, format!("cluster.peers names {} twice: remove one", peers[at]));
+    }
+    peers
+}
+
+/// `host:port` in one spelling, because nodes compare addresses as text.
+fn node_address(text: &str) -> Result<String, ValueError> {
+    let invalid =
+        || ValueError::unexpected(text, "one node's host and port, such as node1.example.com:9002");
+    let lower_case = text.trim().to_ascii_lowercase();
+    if let Ok(address) = value::address(&lower_case) {
+        let is_node = address.port() != 0 && !address.ip().is_unspecified();
+        return is_node.then(|| address.to_string()).ok_or_else(invalid);
+    }
+    let (host, port) = lower_case.rsplit_once(':').ok_or_else(invalid)?;
+    let port = port.parse::<u16>().ok().filter(|port| *port != 0).ok_or_else(invalid)?;
+    let is_name = value::is_host_name(host.strip_suffix('.').unwrap_or(host))
+        && host.parse::<IpAddr>().is_err();
+    is_name.then(|| format!("{host}:{port}")).ok_or_else(invalid)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_have_one_spelling() {
+        for (text, expected) in [
+            (" Node1.Example.com:9002", "node1.example.com:9002"),
+            ("localhost:9002", "127.0.0.1:9002"),
+            ("[0:0::1]:9002", "[::1]:9002"),
+        ] {
+            assert_eq!(node_address(text).expect("valid"), expected);
+        }
+        for text in ["a", ":1", "a:0", "a:65536", "0.0.0.0:1", "::1:2", "udp://a:1", "a:1,b:1"] {
+            assert!(node_address(text).is_err(), "{text}");
+        }
+    }
+}

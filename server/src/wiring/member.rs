@@ -1,0 +1,57 @@
+//! Opens the store of a node of a cluster.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Instant;
+
+use coffer_access::Access;
+use coffer_cluster::{Node, NodeConfig};
+use coffer_runtime::system_world;
+use coffer_storage_engine::ports::network::Network;
+
+use super::{Foundation, OpenStore, cluster_accounts};
+use crate::config::{ClusterSettings, Settings};
+use crate::failure::Failure;
+use crate::routes::cluster::Router;
+
+/// What an open store has in addition if it belongs to a cluster.
+#[derive(Clone)]
+pub(crate) struct Member {
+    pub(crate) node: Node,
+    pub(crate) router: Arc<Router>,
+    pub(super) network: Arc<dyn Network>,
+    /// Set once the configured keys work, or it is clear that they will not.
+    pub(super) accounts_settled: Arc<AtomicBool>,
+}
+
+/// Founds, joins or reopens. A node that is not a member yet waits here for its peers.
+pub(crate) async fn start_node(
+    settings: &Settings,
+    cluster: &ClusterSettings,
+    network: Arc<dyn Network>,
+) -> Result<Node, Failure> {
+    let mut config = NodeConfig::new(cluster.peers.clone(), cluster.advertise.clone());
+    config.settings_digest = Some(cluster_accounts::digest(settings));
+    config.lifecycle_day = settings.buckets.lifecycle_day;
+    let node = Node::start(config, super::engine_config(settings), system_world(), network);
+    Box::pin(node).await.map_err(|error| Failure::of_start(&error))
+}
+
+/// Builds the layers above the engine. Only a cluster without a root account needs a leader for it.
+pub(crate) async fn open(
+    settings: &Settings,
+    node: &Node,
+    network: Arc<dyn Network>,
+    begun: Instant,
+) -> Result<OpenStore, Failure> {
+    let engine = node.engine().clone();
+    super::configure_engine(&engine, settings).await?;
+    let access = Access::load(&engine.urgent()).map_err(|error| Failure::from_error(&error))?;
+    let access = Arc::new(access);
+    let root_key = cluster_accounts::root_key(settings, node, &access).await?;
+    let router = Arc::new(Router::new(node.clone(), Arc::clone(&network), Arc::clone(&access)));
+    let member = Member { node: node.clone(), router, network, accounts_settled: Arc::default() };
+    let report = node.report().clone();
+    let foundation = Foundation { engine, access, root_key, report, member: Some(member) };
+    super::assemble(settings, foundation, begun)
+}
