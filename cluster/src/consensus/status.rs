@@ -8,13 +8,10 @@ use coffer_types::NodeId;
 /// This node's part in the consensus.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct RaftState {
-    pub(crate) raft_id: u64,
     pub(crate) term: u64,
     pub(crate) leader: Option<NodeId>,
     /// It leads, and has applied the first entry of its term.
     pub(crate) is_leader: bool,
-    pub(crate) committed: u64,
-    pub(crate) applied: u64,
     /// The monotonic time at which the latest barrier that has passed began.
     pub(crate) caught_up_at: Option<Duration>,
     pub(crate) need: Option<Need>,

@@ -119,12 +119,9 @@ impl Driver {
         let others = self.members.iter().filter(|(id, _)| is_leader && **id != self.id());
         let log = self.node.store();
         RaftState {
-            raft_id: self.id(),
             term: self.term(),
             leader,
             is_leader,
-            committed: self.committed(),
-            applied: self.applied.index,
             caught_up_at: self.barriers.caught_up_at,
             need: self.need(),
             followers: others.map(|(id, member)| (member.node, self.follower(*id))).collect(),
@@ -142,8 +139,6 @@ impl Driver {
     }
 
     fn follower(&self, id: u64) -> Follower {
-        Follower {
-            is_caught_up: self.recent_status(id).is_some_and(|status| status.is_caught_up),
-        }
+        Follower { is_caught_up: self.recent_status(id).is_some_and(|status| status.is_caught_up) }
     }
 }
