@@ -9,6 +9,7 @@ mod browse;
 mod buckets;
 mod cli;
 mod clients;
+mod cluster;
 mod console;
 mod declarative;
 mod drives;

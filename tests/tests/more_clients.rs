@@ -5,8 +5,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use coffer_tests::{
-    Launch, client_if_any, client_program, client_script, installed, package_script, skip,
-    with_client, with_server,
+    Launch, client_if_any, client_program, client_script, cluster_script, installed,
+    package_script, skip, with_client, with_server,
 };
 
 const LIMIT: Duration = Duration::from_mins(5);
@@ -165,4 +165,35 @@ fn declarative_lists() {
 #[test]
 fn declarative_replication() {
     package_script("declarative_slow_replication.py").passes(6, 2 * LIMIT);
+}
+
+#[test]
+fn cluster_failures_under_full_load() {
+    let script = cluster_script("failures.py").arg("FullLoad").arg("TransfersOnSeveralDrives");
+    script.passes(4, Duration::from_mins(90));
+}
+
+#[test]
+fn cluster_bad_cases() {
+    cluster_script("bad_cases.py").passes(13, 2 * LIMIT);
+}
+
+#[test]
+fn cluster_drives_fill_up_and_change() {
+    cluster_script("shards.py").passes(4, 2 * LIMIT);
+}
+
+#[test]
+fn cluster_restarts() {
+    cluster_script("operations.py").arg("Restarts").passes(4, 2 * LIMIT);
+}
+
+#[test]
+fn s3_suites_on_a_cluster() {
+    cluster_script("s3_suites.py").passes(4, 2 * LIMIT);
+}
+
+#[test]
+fn cluster_manual() {
+    cluster_script("manual.py").passes(1, LIMIT);
 }

@@ -1,0 +1,49 @@
+//! Clusters of real processes. The scripts are in `tests/clients/cluster/`, and start their own
+//! nodes.
+
+use std::time::Duration;
+
+use coffer_tests::cluster_script;
+
+const LIMIT: Duration = Duration::from_mins(10);
+
+#[test]
+fn founding() {
+    cluster_script("founding.py").passes(5, LIMIT);
+}
+
+#[test]
+fn porcupine_accepts_the_history_of_real_processes_and_rejects_a_stale_read() {
+    if let Some(checker) = coffer_tests::client_if_any("linearizability", "bin/linearizability") {
+        cluster_script("histories.py").env("CHECKER", &checker).passes(5, LIMIT);
+    }
+}
+
+#[test]
+fn clients_go_on_while_nodes_fail() {
+    cluster_script("failures.py").arg("Failover").arg("Transfers").passes(3, LIMIT);
+}
+
+#[test]
+fn a_node_that_is_cut_off_serves_nothing_and_catches_up() {
+    if cluster_script("namespaces.py").start().wait().is_ok_and(|status| status.success()) {
+        cluster_script("failures.py").arg("CutOff").passes(2, LIMIT);
+    } else {
+        coffer_tests::skip("network namespaces need root and iproute2");
+    }
+}
+
+#[test]
+fn everything_works_through_any_node() {
+    cluster_script("any_node.py").passes(16, LIMIT);
+}
+
+#[test]
+fn forwarding_and_settings() {
+    cluster_script("forwarding.py").passes(8, LIMIT);
+}
+
+#[test]
+fn key_rotation_and_handover() {
+    cluster_script("operations.py").arg("UnderLoad").passes(2, LIMIT);
+}
