@@ -59,17 +59,17 @@ pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 5] = [
 
 /// Those that take a cluster.
 pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 11] = [
-    (PlantedBug::AcknowledgedBeforeQuorum, ClusterScenario::Random),
+    (PlantedBug::AcknowledgedBeforeQuorum, ClusterScenario::StaleLeader),
     (PlantedBug::VoteNotFlushed, ClusterScenario::Election),
     (PlantedBug::NoBarrier, ClusterScenario::Random),
     (PlantedBug::BarrierIdReused, ClusterScenario::StaleLeader),
-    (PlantedBug::CommandResentEarly, ClusterScenario::Random),
+    (PlantedBug::CommandResentEarly, ClusterScenario::StaleLeader),
     (PlantedBug::ClosedEpochAccepted, ClusterScenario::SlowUpload),
     (PlantedBug::DeposedMoverObeyed, ClusterScenario::StaleRebalancer),
     (PlantedBug::LockedWriteInLaterTerm, ClusterScenario::StaleLeader),
     (PlantedBug::ShardConfirmedAcrossRestart, ClusterScenario::SlowUpload),
     (PlantedBug::RemoteReaderIgnored, ClusterScenario::Calm),
-    (PlantedBug::TooManyShardsOnNode, ClusterScenario::Random),
+    (PlantedBug::TooManyShardsOnNode, ClusterScenario::Calm),
 ];
 
 /// Every bug.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use coffer_cluster::Node;
 
-use super::invariants::Inventory;
+use super::inventory::Inventory;
 use super::objects::VERSIONED;
 use super::requests::Method;
 use super::testbed::Testbed;
@@ -102,6 +102,9 @@ impl Testbed {
         for _ in 0..self.check_node_ready(self.pick(&survivors))?.status().tolerates {
             let lost = self.pick(&survivors);
             survivors.retain(|number| *number != lost);
+        }
+        if self.chance(1, 6) {
+            self.check_offline(self.pick(&survivors)).await?;
         }
         self.note("last blackout; survivors:", &survivors);
         for number in self.members() {

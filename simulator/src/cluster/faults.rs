@@ -1,6 +1,8 @@
 //! Faults that pass by themselves. Any number of them may overlap, and none may lose data.
 
+use clap::ValueEnum;
 use coffer_storage_engine::ports::network::Service;
+use futures::future::try_join3;
 use tokio::sync::OwnedMutexGuard;
 
 use super::options::ClusterFault;
@@ -29,6 +31,42 @@ fn both_ways(some: &[usize], others: &[usize]) -> Vec<Link> {
 }
 
 impl Testbed {
+    /// In each round, up to two sequences of passing faults overlap with a change by the operator.
+    pub(super) async fn random_faults(&self) -> Checked {
+        let mut kinds = self.cluster_options.faults.clone();
+        // A few kinds that meet each other often find more than all kinds, each of them rarely.
+        while kinds.is_empty() {
+            kinds.extend(ClusterFault::value_variants().iter().filter(|_| self.chance(1, 3)));
+        }
+        self.note("faults", &kinds);
+        let (changes, passing): (Vec<_>, Vec<_>) =
+            kinds.into_iter().partition(|kind| kind.needs_operator());
+        for _ in 0..self.options.cuts.div_ceil(2) {
+            let change = (!changes.is_empty()).then(|| self.pick(&changes));
+            if matches!(change, Some(ClusterFault::Drive | ClusterFault::Replace)) {
+                // The cluster is taken at its word: data is destroyed as soon as it is healthy.
+                self.until_healthy().await?;
+            }
+            let round = try_join3(
+                async {
+                    if let Some(change) = change { self.inject(change).await } else { Ok(()) }
+                },
+                self.inject_some(&passing, 2),
+                self.inject_some(&passing, self.draw(0..=2)),
+            );
+            Box::pin(round).await?;
+        }
+        Ok(())
+    }
+
+    async fn inject_some(&self, kinds: &[ClusterFault], count: u64) -> Checked {
+        for _ in (0..count).filter(|_| !kinds.is_empty()) {
+            self.sleep_millis(0..=self.pick(&[500, 2_000, 6_000])).await;
+            self.inject(self.pick(kinds)).await?;
+        }
+        Ok(())
+    }
+
     /// A machine; in half of the cases the leader.
     pub(super) fn victim(&self) -> usize {
         self.leader().filter(|_| self.chance(1, 2)).unwrap_or_else(|| self.pick(&self.members()))
@@ -58,7 +96,7 @@ impl Testbed {
     }
 
     /// Lets one fault begin and end.
-    pub(super) async fn inject(&self, fault: ClusterFault) -> Checked {
+    async fn inject(&self, fault: ClusterFault) -> Checked {
         self.stir().await;
         let victim = self.victim();
         match fault {
@@ -92,6 +130,8 @@ impl Testbed {
             ClusterFault::PowerCut => self.crash(victim).await,
             ClusterFault::Blackout => self.blackout().await,
             ClusterFault::Restart => self.restart(victim).await?,
+            ClusterFault::Backup => self.back_up().await?,
+            ClusterFault::Full => self.fill_drives().await?,
             ClusterFault::Drive => self.fail_drive().await?,
             ClusterFault::Join => self.join().await?,
             ClusterFault::Drain => self.drain().await?,

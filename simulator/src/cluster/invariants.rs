@@ -2,67 +2,14 @@
 //! directly, and believe no status.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use coffer_storage_engine::Engine;
-use coffer_storage_engine::engine::inspection::{DriveShards, ExtentPlacement, GroupDigest};
-use coffer_storage_engine::replica::Topology;
-use coffer_types::{DriveId, NodeId};
+use coffer_storage_engine::engine::inspection::{ExtentPlacement, GroupDigest};
 
+use super::inventory::Inventory;
 use super::testbed::Testbed;
 use crate::failure::{Failure, FailureKind};
 use crate::scenario::{Checked, wrong};
-
-/// Where shards should be and where they are, at one moment.
-pub(super) struct Inventory {
-    pub(super) topology: Arc<Topology>,
-    pub(super) extents: Vec<ExtentPlacement>,
-    /// The drives that can be read now.
-    pub(super) drives: BTreeMap<DriveId, DriveShards>,
-}
-
-impl Inventory {
-    /// Whether a drive has its shard of an extent; `None` if the drive cannot be read.
-    pub(super) fn has_shard(&self, extent: &ExtentPlacement, slot: u16) -> Option<bool> {
-        let shards = self.drives.get(&self.topology.drives[&slot].drive)?;
-        Some(shards.get(&extent.id).into_iter().flatten().any(|held| {
-            held.shard == extent.shards[&slot]
-                && held.is_whole
-                && held.len == Some(extent.shard_len)
-        }))
-    }
-
-    /// Whether an extent can be read without any one node. Drives that cannot be read are assumed
-    /// to have their shards: they are the fault that the redundancy is for.
-    pub(super) fn survives_a_node(&self, extent: &ExtentPlacement) -> bool {
-        let mut by_node = BTreeMap::<NodeId, usize>::new();
-        for slot in
-            extent.shards.keys().filter(|slot| self.has_shard(extent, **slot) != Some(false))
-        {
-            *by_node.entry(self.topology.drives[slot].node).or_default() += 1;
-        }
-        let most = by_node.values().copied().max().unwrap_or_default();
-        by_node.values().sum::<usize>() - most >= extent.needed
-    }
-
-    pub(super) fn describe_slot(&self, slot: u16) -> String {
-        let node = self.topology.nodes.get(&self.topology.drives[&slot].node);
-        format!("slot {slot} of {}", node.map_or("a removed node", |node| &node.address))
-    }
-
-    pub(super) fn describe(&self, extent: &ExtentPlacement) -> String {
-        let shard = |slot: &u16| {
-            let state = match self.has_shard(extent, *slot) {
-                Some(true) => "present",
-                Some(false) => "MISSING",
-                None => "offline",
-            };
-            format!("{} {state}", self.describe_slot(*slot))
-        };
-        let shards: Vec<_> = extent.shards.keys().map(shard).collect();
-        format!("{:?} needs {} of: {}", extent.id, extent.needed, shards.join(", "))
-    }
-}
 
 /// The first digest that was seen at each index of a group.
 type Digests = BTreeMap<u64, GroupDigest>;
@@ -70,7 +17,7 @@ type Digests = BTreeMap<u64, GroupDigest>;
 impl Testbed {
     pub(super) fn inventory(&self, engine: &Engine) -> Option<Inventory> {
         let intact =
-            self.members().into_iter().filter(|number| !self.machine(*number).is_rolled_back);
+            self.members().into_iter().filter(|number| !self.machine(*number).has_lost_shards);
         let nodes = intact.filter_map(|number| self.node(number));
         Some(Inventory {
             topology: engine.topology()?,
@@ -127,7 +74,7 @@ impl Testbed {
         Ok(())
     }
 
-    /// Every extent that has a row must survive the loss of any one node.
+    /// Every extent must have all the shards that its row names, and survive the loss of any one node.
     pub(super) async fn check_redundancy(&self) -> Checked {
         // Old rows name shards that were rightly released. The newest rows are on a node that runs
         // if a barrier passes and no process ends meanwhile.
@@ -145,18 +92,33 @@ impl Testbed {
             return Ok(());
         };
         self.ledger.count("shards inspected");
-        for extent in &inventory.extents {
-            if inventory.survives_a_node(extent) {
-                self.unspread.borrow_mut().remove(&extent.id);
-            } else if !self.unspread.borrow().contains(&extent.id) {
-                let extent = inventory.describe(extent);
-                let text = format!(
-                    "at {:.3?}, one node's loss would lose data: {extent}",
-                    self.world.now()
-                );
-                return Err(Failure::new(FailureKind::Lost, text));
-            }
+        inventory.extents.iter().try_for_each(|extent| self.check_extent(&inventory, extent))?;
+        let earlier = self.last_inventory.take();
+        if let Some(late) = earlier.and_then(|earlier| inventory.late_extent(&earlier)) {
+            return wrong(format!(
+                "committed after its epoch was closed: {}",
+                inventory.describe(late)
+            ));
         }
+        self.last_inventory.replace(Some(inventory));
         Ok(())
+    }
+
+    fn check_extent(&self, inventory: &Inventory, extent: &ExtentPlacement) -> Checked {
+        let mut unspread = self.unspread.borrow_mut();
+        let problem =
+            if extent.shards.keys().any(|slot| inventory.has_shard(extent, *slot) == Some(false)) {
+                "a row names a shard that its drive does not have"
+            } else if inventory.survives_a_node(extent) {
+                unspread.remove(&extent.id);
+                return Ok(());
+            } else if unspread.contains(&extent.id) {
+                return Ok(());
+            } else {
+                "the loss of one node would lose data"
+            };
+        let text =
+            format!("at {:.3?}, {problem}: {}", self.world.now(), inventory.describe(extent));
+        Err(Failure::new(FailureKind::Lost, text))
     }
 }

@@ -29,6 +29,8 @@ pub(super) struct Records {
     pub(super) last_value: Value,
     /// No request that began after this moment may fail.
     pub(super) available_since: Option<Duration>,
+    /// A drive has been full, so writes may be rejected for that.
+    pub(super) may_be_full: bool,
     pub(super) starts: u64,
     pub(super) events: BTreeMap<&'static str, u64>,
     pub(super) violation: Option<Failure>,

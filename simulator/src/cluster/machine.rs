@@ -26,6 +26,8 @@ const RESTART_DELAY: Duration = Duration::from_secs(2);
 pub(super) struct Machine {
     pub(super) host: Host,
     pub(super) process: Process,
+    /// Those of the current process.
+    pub(super) ports: Option<World>,
     pub(super) drives: Vec<PathBuf>,
     pub(super) fates: Fates,
     pub(super) state: SharedState,
@@ -37,8 +39,8 @@ pub(super) struct Machine {
     pub(super) control: Arc<tokio::sync::Mutex<()>>,
     /// It has left the cluster or was destroyed, and is never started again.
     pub(super) is_retired: bool,
-    /// Its drives were replaced by an old copy, so they lack shards until the cluster is healthy.
-    pub(super) is_rolled_back: bool,
+    /// A fault has damaged or removed shards on its drives, and they are not repaired yet.
+    pub(super) has_lost_shards: bool,
     drives_made: usize,
 }
 
@@ -70,13 +72,14 @@ impl Machine {
             process: host.boot(world, Restart::Process),
             fates: Fates::on(host.disk()),
             host,
+            ports: None,
             drives: Vec::new(),
             state: SharedState::default(),
             terminate: Arc::default(),
             leader_lock: Arc::default(),
             control: Arc::default(),
             is_retired: false,
-            is_rolled_back: false,
+            has_lost_shards: false,
             drives_made: 0,
         }
     }
@@ -99,7 +102,7 @@ impl Machine {
         self.leader_lock = Arc::default();
         let ports = self.host.ports(world, &self.process);
         let file_system = Arc::new(FatedFileSystem(ports.file_system, self.fates.clone()));
-        World { file_system, ..ports }
+        self.ports.insert(World { file_system, ..ports }).clone()
     }
 
     /// The node, if it has started and its process has not ended.
@@ -149,6 +152,7 @@ impl Supervisor {
             Err(StartError::Removed) => return Some(Exit::Removed),
             Err(error) => return Some(Exit::Failed(format!("at the start: {}", describe(&error)))),
         };
+        node.engine().start_scrubbing(None);
         self.publish(&node);
         let exit = match select(pin!(node.until_exit()), pin!(self.terminate.notified())).await {
             // A node that learns of its removal only when it returns reports a failed start.

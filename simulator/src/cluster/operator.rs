@@ -1,6 +1,4 @@
 //! What an operator does: founding a cluster, and changing its nodes and drives.
-//!
-//! The cluster is taken at its word: data is destroyed as soon as the status says that it is healthy.
 
 use std::path::Path;
 
@@ -169,8 +167,6 @@ impl Testbed {
     }
 
     pub(super) async fn replace(&self) -> Checked {
-        self.until_healthy().await?;
-        self.stir().await;
         let number = self.victim();
         self.event("node destroyed", number);
         self.retire(number).await;
@@ -182,12 +178,10 @@ impl Testbed {
     }
 
     pub(super) async fn fail_drive(&self) -> Checked {
-        self.until_healthy().await?;
         let number = self.victim();
         let drives = self.machine(number).drives.clone();
         let root = self.pick(&drives);
         let fate = self.pick(&[Fate::Gone, Fate::Dead, Fate::ReadOnly, Fate::Unflushed]);
-        self.stir().await;
         self.event("drive failed", format_args!("{} {fate:?}", root.display()));
         self.machine(number).state.lock().may_fail = true;
         self.machine(number).fates.lock().insert(root.clone(), fate);

@@ -36,6 +36,8 @@ pub enum ClusterScenario {
     StaleRebalancer,
     /// A node misses more than the log keeps, or returns with an old copy of its drives.
     Snapshot,
+    /// Shards rot on one node, and a scrub finds them.
+    Rot,
 }
 
 /// A kind of random fault, or of change that an operator makes.
@@ -61,6 +63,10 @@ pub enum ClusterFault {
     Blackout,
     /// A node stops cleanly and starts again.
     Restart,
+    /// The leader makes a backup.
+    Backup,
+    /// The drives of a node are full.
+    Full,
     /// A drive fails, and returns or is replaced.
     Drive,
     /// A node is added.
@@ -74,7 +80,7 @@ pub enum ClusterFault {
 impl ClusterFault {
     /// Whether it changes nodes or drives. Such changes follow each other.
     pub(super) fn needs_operator(self) -> bool {
-        matches!(self, Self::Drive | Self::Join | Self::Drain | Self::Replace)
+        matches!(self, Self::Full | Self::Drive | Self::Join | Self::Drain | Self::Replace)
     }
 }
 

@@ -92,9 +92,11 @@ impl Request {
         self.ledger.count("request failed");
         let must_succeed =
             self.ledger.lock().available_since.is_some_and(|since| since <= self.called);
+        let is_explained = kind == ErrorKind::Unavailable
+            || (kind == ErrorKind::Full && self.ledger.lock().may_be_full);
         if kind == ErrorKind::Corrupt {
             self.violate(FailureKind::Lost, &error);
-        } else if kind != ErrorKind::Unavailable || must_succeed {
+        } else if !is_explained || must_succeed {
             self.violate(FailureKind::Wrong, &format!("no fault explains {kind:?}: {error}"));
         }
         false

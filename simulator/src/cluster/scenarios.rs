@@ -3,13 +3,11 @@
 
 use std::time::Duration;
 
-use clap::ValueEnum;
 use coffer_storage_engine::ports::network::Service;
-use futures::future::try_join3;
 
 use super::faults::links;
 use super::operator::NodeCommand;
-use super::options::{ClusterFault, ClusterScenario};
+use super::options::ClusterScenario;
 use super::requests::Method;
 use super::testbed::Testbed;
 use crate::disk::Restart;
@@ -19,7 +17,10 @@ use crate::scenario::{Checked, wrong};
 pub(super) async fn play(testbed: &Testbed, scenario: ClusterScenario) -> Checked {
     let rounds = match scenario {
         ClusterScenario::Random => return testbed.random_faults().await,
-        ClusterScenario::Calm | ClusterScenario::StaleRebalancer | ClusterScenario::Snapshot => 1,
+        ClusterScenario::Calm
+        | ClusterScenario::StaleRebalancer
+        | ClusterScenario::Snapshot
+        | ClusterScenario::Rot => 1,
         _ => testbed.options.cuts.div_ceil(2),
     };
     for _ in 0..rounds {
@@ -35,39 +36,13 @@ pub(super) async fn play(testbed: &Testbed, scenario: ClusterScenario) -> Checke
             ClusterScenario::StaleRebalancer => testbed.stale_rebalancer(leader).await?,
             ClusterScenario::Snapshot if testbed.chance(1, 2) => testbed.roll_back().await?,
             ClusterScenario::Snapshot => testbed.fall_behind().await?,
+            ClusterScenario::Rot => testbed.rot_and_scrub().await?,
         }
     }
     Ok(())
 }
 
 impl Testbed {
-    /// Two sequences of passing faults and one of an operator's changes, all at the same time.
-    async fn random_faults(&self) -> Checked {
-        let mut kinds = self.cluster_options.faults.clone();
-        // A few kinds that meet each other often find more than all kinds, each of them rarely.
-        while kinds.is_empty() {
-            kinds.extend(ClusterFault::value_variants().iter().filter(|_| self.chance(1, 3)));
-        }
-        self.note("faults", &kinds);
-        let (changes, passing): (Vec<_>, Vec<_>) =
-            kinds.into_iter().partition(|kind| kind.needs_operator());
-        let count = self.options.cuts;
-        let all = try_join3(
-            self.inject_some(&passing, count),
-            self.inject_some(&passing, self.pick(&[0, count])),
-            self.inject_some(&changes, self.draw(1..=count.div_ceil(2).max(1))),
-        );
-        Box::pin(all).await.map(drop)
-    }
-
-    async fn inject_some(&self, kinds: &[ClusterFault], count: u64) -> Checked {
-        for _ in (0..count).filter(|_| !kinds.is_empty()) {
-            self.sleep_millis(0..=self.pick(&[500, 6_000])).await;
-            self.inject(self.pick(kinds)).await?;
-        }
-        Ok(())
-    }
-
     /// Polls often enough to act within a round trip of the moment at which something is found.
     async fn watch_for<T>(&self, mut find: impl FnMut() -> Option<T>) -> Option<T> {
         let deadline = self.world.now() + Duration::from_secs(30);
@@ -87,7 +62,7 @@ impl Testbed {
         }
     }
 
-    async fn serve_without_errors(&self, millis: u64) {
+    pub(super) async fn serve_without_errors(&self, millis: u64) {
         self.expect_availability(true);
         self.stir().await;
         self.sleep_millis(millis..=millis).await;
@@ -127,18 +102,24 @@ impl Testbed {
     /// with an earlier term, it could vote in the same term again.
     async fn election(&self, old: usize) -> Checked {
         let others = self.members_except(&[old]);
+        let stats = |number: usize| self.node(number).map(|node| node.stats());
+        let old_term = stats(old).map(|stats| stats.term);
         self.event("node crash", old);
         self.process(old).kill();
         for number in &others {
             self.process(*number).set_disk_delay(100_000);
         }
-        let stats = |number: usize| self.node(number).map(|node| node.stats());
-        let has_won = |number: &usize| stats(*number).is_some_and(|stats| stats.is_leader);
-        let Some(winner) = self.watch_for(|| others.iter().copied().find(has_won)).await else {
+        // The voter knows of the new leader first: that one has to commit an entry before it says so.
+        let has_voted = |number: &usize| {
+            stats(*number).is_some_and(|stats| {
+                Some(stats.term) > old_term && stats.has_leader && !stats.is_leader
+            })
+        };
+        let Some(voter) = self.watch_for(|| others.iter().copied().find(has_voted)).await else {
             return wrong(format!("{others:?} elect no leader\n{}", self.describe()));
         };
-        let term = stats(winner).map(|stats| stats.term);
-        let voter = self.members_except(&[old, winner])[0];
+        let term = stats(voter).map(|stats| stats.term);
+        let winner = self.members_except(&[old, voter])[0];
         let isolation = self.isolate(voter);
         self.event("node crash", voter);
         self.start(voter, Restart::PowerCut);
@@ -188,26 +169,36 @@ impl Testbed {
     async fn slow_upload(&self) -> Checked {
         let uploader = self.pick(&self.members());
         let others = self.members_except(&[uploader]);
-        for _ in 0..3 {
+        for longest in [1_000, 5_000, 10_000] {
             self.launch(
                 uploader,
                 Method::Put,
                 &self.random_key(Method::Put),
-                self.draw(500..=10_000),
+                self.draw(500..=longest),
             );
         }
         self.sleep_millis(0..=400).await;
-        if self.chance(1, 2) {
-            // For long enough that its writer epoch is closed, and its shards count as orphans.
-            let outgoing = links(&[uploader], &others);
-            let _pings = self.network.impair(outgoing, LinkFault::Stalled(Service::Membership));
-            self.stir().await;
-            self.pause(uploader, self.sleep_millis(6_000..=9_000)).await;
-        } else {
-            let receiver = self.pick(&others);
-            self.stir().await;
-            self.event("node crash", receiver);
-            self.start(receiver, Restart::PowerCut);
+        self.stir().await;
+        // Long enough for its writer epoch to be closed, and for its shards to count as orphans.
+        let silence = self.sleep_millis(6_000..=10_000);
+        match self.draw(0..=3) {
+            0 => self.pause(uploader, silence).await,
+            1 => {
+                self.event("delay", format_args!("all but the shards of n{uploader}"));
+                let [pings, _commands] = [Service::Membership, Service::Consensus].map(|service| {
+                    self.network.impair(links(&[uploader], &others), LinkFault::Stalled(service))
+                });
+                silence.await;
+                // Garbage is collected once the node responds again. Its commands arrive after that.
+                drop(pings);
+                self.sleep_millis(1_000..=5_000).await;
+                self.check_redundancy().await?;
+            }
+            _ => {
+                let receiver = self.pick(&others);
+                self.event("node crash", receiver);
+                self.start(receiver, Restart::PowerCut);
+            }
         }
         // Often, because the rebalancer soon repairs what was acknowledged with too few shards.
         for _ in 0..20 {
@@ -217,7 +208,7 @@ impl Testbed {
         Ok(())
     }
 
-    async fn put_some(&self, count: usize, machines: &[usize]) -> Checked {
+    pub(super) async fn put_some(&self, count: usize, machines: &[usize]) -> Checked {
         let put = async || {
             self.call(self.pick(machines), Method::Put, &self.random_key(Method::Put)).await
         };
@@ -250,11 +241,11 @@ impl Testbed {
         self.process(victim).kill();
         self.sleep_millis(10..=5_000).await;
         self.machine(victim).host.disk().restore(&image);
-        self.machine(victim).is_rolled_back = true;
+        self.machine(victim).has_lost_shards = true;
         self.start(victim, Restart::Process);
         self.interrupt_snapshot(victim).await;
         self.until_healthy().await?;
-        self.machine(victim).is_rolled_back = false;
+        self.machine(victim).has_lost_shards = false;
         self.check_redundancy().await
     }
 
@@ -297,10 +288,10 @@ impl Testbed {
         if self.has_left(drained) {
             self.retire(drained).await;
         }
-        self.sleep_millis(5_000..=15_000).await;
+        self.sleep_millis(11_000..=15_000).await;
         self.note("the old requests arrive", old);
         drop(requests);
-        self.sleep_millis(200..=200).await;
+        self.sleep_millis(120..=120).await;
         self.check_redundancy().await
     }
 }

@@ -16,6 +16,7 @@ use futures::FutureExt;
 use futures::future::{Either, select};
 use tokio::sync::{Notify, oneshot};
 
+use super::inventory::Inventory;
 use super::ledger::Ledger;
 use super::machine::{Machine, Supervisor};
 use super::options::{ClusterOptions, ClusterScenario};
@@ -47,6 +48,7 @@ pub(super) struct Testbed {
     pub(super) burst: Notify,
     /// Extents from before the founding that have not been seen on several nodes yet.
     pub(super) unspread: RefCell<BTreeSet<ExtentId>>,
+    pub(super) last_inventory: RefCell<Option<Inventory>>,
     limits: Limits,
     drives: RangeInclusive<u64>,
     machines: RefCell<Vec<Machine>>,
@@ -81,6 +83,7 @@ impl Testbed {
             heal_after: Duration::from_secs(heal_after),
             burst: Notify::new(),
             unspread: RefCell::default(),
+            last_inventory: RefCell::default(),
             limits,
             drives: options.drives.clone().unwrap_or(drives),
             machines: RefCell::default(),
