@@ -175,12 +175,27 @@ fn cluster_failures_under_full_load() {
 
 #[test]
 fn cluster_bad_cases() {
-    cluster_script("bad_cases.py").passes(13, 2 * LIMIT);
+    cluster_script("bad_cases.py").passes(14, 2 * LIMIT);
+}
+
+#[test]
+fn cluster_outlasts_a_full_node() {
+    cluster_script("full_node.py").passes(1, LIMIT);
 }
 
 #[test]
 fn cluster_drives_fill_up_and_change() {
     cluster_script("shards.py").passes(4, 2 * LIMIT);
+}
+
+#[test]
+fn a_released_store_grows_into_a_cluster() {
+    cluster_script("growth.py").passes(1, Duration::from_mins(30));
+}
+
+#[test]
+fn cluster_collects_and_heals() {
+    cluster_script("maintenance.py").arg("Space").arg("Healing").passes(7, 2 * LIMIT);
 }
 
 #[test]

@@ -1,0 +1,70 @@
+"""Another program takes all space on the leader's drive, so that its logs cannot grow."""
+
+import contextlib
+import subprocess
+import threading
+import unittest
+from pathlib import Path
+
+from failures import BUCKET, SMALL, content, get, prepare, put
+from nodes import Cluster, Request, wait
+
+DRIVE_MIB = 160
+
+
+@contextlib.contextmanager
+def filled(drive):
+    """Takes all free space, and also what the node frees in response."""
+    ballast, done = drive / "ballast", threading.Event()
+
+    def fill():
+        while not done.wait(0.02):
+            with ballast.open("ab", buffering=0) as file, contextlib.suppress(OSError):
+                while file.tell() < DRIVE_MIB << 20:
+                    file.write(bytes(1 << 20))
+
+    thread = threading.Thread(target=fill)
+    thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        thread.join()
+        ballast.unlink()
+
+
+class FullNode(unittest.TestCase):
+    def test_only_deletes_pass_until_it_has_space_and_it_misses_none(self):
+        with Cluster(3, start=False) as cluster, contextlib.ExitStack() as mounts:
+            full, other, _ = cluster.nodes
+            drive = Path(full.drives[0])
+            drive.mkdir()
+            mount = ["mount", "-t", "tmpfs", "-o", f"size={DRIVE_MIB}m", "none", drive]
+            if subprocess.run(mount, check=False).returncode != 0:
+                self.skipTest("a small drive needs the right to mount")
+            mounts.callback(subprocess.run, ["umount", "--lazy", drive], check=True)
+            cluster.start()
+            prepare(cluster)
+            cluster.announce("full", "space")
+            kept, *deleted = map(str, range(100))
+            for key in [kept, *deleted]:
+                put(other, key, content(key, SMALL)).expect(200)
+
+            with filled(drive):
+                wait("uploads are rejected", lambda: b"is full" in put(other, "new", b"x").body)
+                wait("it is reported", lambda: "is full" in str(other.status().get("warnings")))
+                for key in deleted:
+                    delete = Request("DELETE", f"/{BUCKET}/{key}")
+                    wait("it is deleted", lambda it=delete: other.signed(it).status == 204)
+                self.assertEqual(get(other, kept).expect(200).body, content(kept, SMALL))
+
+            wait("uploads work", lambda: put(full, "new", b"x").status == 200)
+            full.kill()
+            cluster.start()
+            self.assertEqual(get(full, kept).expect(200).body, content(kept, SMALL))
+            for key in deleted:
+                get(full, key).expect(404)
+
+
+if __name__ == "__main__":
+    unittest.main()
