@@ -163,6 +163,7 @@ mod tests {
         let node = NodeId::from_bytes([1; 16]);
         Greeting::Member(Introduction {
             id: MemberId { cluster: ClusterId::from_bytes([store; 16]), node },
+            advertise: "b".to_owned(),
             store: StoreId::from_bytes([store; 16]),
             level,
             term: 1,

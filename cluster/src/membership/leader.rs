@@ -57,10 +57,27 @@ async fn take_step(view: &View<'_>) -> bool {
         return false;
     }
     match commit(member, change.clone()).await {
-        Ok(()) => tracing::info!(?change, "the topology has changed"),
+        Ok(()) => log_change(&change),
         Err(error) => tracing::debug!(?change, %error, "the topology was not changed"),
     }
     member.topology().epoch != view.topology.epoch
+}
+
+fn log_change(change: &TopologyChange) {
+    match change {
+        TopologyChange::SetAddress { node, address } => {
+            tracing::info!(%node, address, "a node has moved");
+        }
+        TopologyChange::SetPhase { node, .. } => tracing::info!(%node, "a node has joined"),
+        TopologyChange::SetRole { node, role, .. } => {
+            tracing::info!(%node, ?role, "a node has a new role");
+        }
+        TopologyChange::RemoveNode { node } => tracing::info!(%node, "removed a drained node"),
+        TopologyChange::RaiseLevel(level) => {
+            tracing::info!(cluster_level = level, "all nodes are upgraded");
+        }
+        _ => {}
+    }
 }
 
 struct View<'a> {

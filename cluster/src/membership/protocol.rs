@@ -42,6 +42,7 @@ pub(crate) struct Candidate {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Introduction {
     pub(crate) id: MemberId,
+    pub(crate) advertise: String,
     pub(crate) store: StoreId,
     pub(crate) level: u32,
     pub(crate) term: u64,

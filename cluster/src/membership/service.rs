@@ -51,6 +51,7 @@ fn introduce(member: &Member, caller: Option<NodeId>) -> Introduction {
     let leader = state.leader.filter(|_| condition == Condition::Working);
     Introduction {
         id: member.id,
+        advertise: member.config.advertise.clone(),
         store: member.engine.store_id(),
         level: member.topology().level,
         term: state.term,

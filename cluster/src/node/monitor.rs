@@ -7,12 +7,13 @@ use std::time::Duration;
 use coffer_storage_engine::engine::membership::SnapshotSink;
 use coffer_types::ClusterId;
 
+use super::recover::LEAP;
 use crate::consensus::Need;
 use crate::error::{Exit, StartError};
 use crate::membership::catch_up::CatchUp;
 use crate::membership::client::members;
 use crate::membership::member::Member;
-use crate::membership::protocol::{Condition, Standing};
+use crate::membership::protocol::{Condition, Introduction, Standing};
 use crate::tasks::lock;
 
 const CHECK_EVERY: Duration = Duration::from_millis(250);
@@ -98,35 +99,41 @@ async fn fetch_snapshot(member: &Member) -> Result<Option<SnapshotSink>, StartEr
     Ok(None)
 }
 
-/// While there is no leader, looks for news that pings cannot bring: `recover` has replaced the
-/// cluster, or this node was removed and so were all that it knows.
-pub(super) async fn find_successor(member: Arc<Member>) {
+/// While there is no leader, looks for news that pings cannot bring: all nodes have new addresses,
+/// `recover` has replaced the cluster, or this node was removed and so were all that it knows.
+pub(super) async fn search_peers(member: Arc<Member>) {
     loop {
         member.sleep(SEARCH_EVERY).await;
-        if member.raft.state().caught_up_at.is_some_and(|at| member.now() < at + SEARCH_EVERY) {
-            continue;
+        if member.raft.state().caught_up_at.is_none_or(|at| member.now() >= at + SEARCH_EVERY) {
+            let survey = member.client.survey(member.known_addresses(), Some(member.id.node)).await;
+            members(&survey).for_each(|(address, other)| learn_from(&member, address, other));
         }
-        let survey = member.client.survey(member.known_addresses(), Some(member.id.node)).await;
-        for (address, other) in members(&survey) {
-            // Positions leap at a recovery, which tells the new cluster from the old one.
-            if other.store != member.engine.store_id()
-                || other.applied <= member.replica.applied().index
-            {
-                continue;
-            }
-            let is_same_cluster = other.id.cluster == member.id.cluster;
-            match other.standing {
-                Standing::Member { raft_id } if raft_id > member.raft_id => {
-                    lock(&member.findings).superseded_in = Some(other.id.cluster);
-                }
-                Standing::Removed if is_same_cluster => lock(&member.findings).is_removed = true,
-                // Not recorded on the drives: the operator may yet prefer the old cluster.
-                Standing::Removed => member.request_exit(Exit::Failed(format!(
-                    "the cluster was recovered on {address} without this node: empty its \
-                     directories to let it join as a new node"
-                ))),
-                _ => {}
+    }
+}
+
+fn learn_from(member: &Member, address: &str, other: &Introduction) {
+    let is_same_cluster = other.id.cluster == member.id.cluster;
+    // The leap of a recovery tells a successor from a predecessor, and from a cluster that was founded
+    // on a copy of the same store.
+    let is_successor = other.store == member.engine.store_id()
+        && other.applied > member.replica.applied().index + LEAP / 2;
+    match other.standing {
+        _ if !is_same_cluster && !is_successor => {}
+        Standing::Member { raft_id } if raft_id > member.raft_id => {
+            lock(&member.findings).superseded_in = Some(other.id.cluster);
+        }
+        Standing::Removed if is_same_cluster => lock(&member.findings).is_removed = true,
+        // Not recorded on the drives: the operator may yet prefer the old cluster.
+        Standing::Removed => member.request_exit(Exit::Failed(format!(
+            "the cluster was recovered on {address} without this node: empty its directories to let \
+             it join as a new node"
+        ))),
+        _ if is_same_cluster && !member.is_up(other.id.node) => {
+            if let Some(peer) = lock(&member.peers).get_mut(&other.id.node) {
+                peer.moved_to = Some(other.advertise.clone());
+                member.raft.set_address(other.id.node, other.advertise.clone());
             }
         }
+        _ => {}
     }
 }

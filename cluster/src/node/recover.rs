@@ -26,7 +26,7 @@ use crate::membership::changes::resolve;
 use crate::membership::client::Client;
 
 /// More commands and terms than the lost nodes can have been ahead.
-const LEAP: u64 = 1 << 36;
+pub(super) const LEAP: u64 = 1 << 36;
 
 /// What [`recover`] is to do.
 #[derive(Clone, Debug, Default)]
