@@ -173,6 +173,7 @@ pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
     Safety {
         parity: view.topology.parity,
         is_safe: shards.is_full && drives.iter().all(|drive| drive.damaged == 0),
+        write_tolerance: cluster::safety::write_tolerance(&view),
         withheld_parity: None,
         is_counted: shards.is_counted,
         redundancy,

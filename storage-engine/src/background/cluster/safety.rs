@@ -11,6 +11,7 @@ use super::monitor::POLL_TIMEOUT;
 use crate::background::{damaged, keepers};
 use crate::format::roster::Slot;
 use crate::metadata::MetadataError;
+use crate::remote::DriveView;
 use crate::store::Store;
 use crate::store::maintenance::{ClusterCount, NodeRevision, ReceivedSummary, Summary};
 use crate::sync::lock;
@@ -50,6 +51,17 @@ pub(crate) fn read(store: &Store) -> Option<ShardSafety> {
         tolerates: if is_counted { tolerates } else { tolerates.min(1) },
         lacks_space: summary.count.lacks_space,
     })
+}
+
+/// How many more drives may fail before writes stop, if each takes its whole node with it. Writes
+/// need a majority of the voters, and two nodes for their shards.
+pub(crate) fn write_tolerance(view: &DriveView) -> usize {
+    let serving = || view.drives.values().filter(|drive| drive.is_serving);
+    let targets: BTreeSet<_> =
+        serving().filter(|drive| !drive.is_draining).map(|drive| drive.node).collect();
+    let voting = view.topology.voters().filter(|node| serving().any(|drive| drive.node == *node));
+    let majority = view.topology.voters().count() / 2 + 1;
+    voting.count().saturating_sub(majority).min(targets.len().saturating_sub(2))
 }
 
 fn still_holds(member: &MemberStore, received: &ReceivedSummary) -> bool {

@@ -21,14 +21,14 @@ pub(crate) struct DrainEstimate {
 pub(crate) fn usable(view: &DriveView) -> u64 {
     let parity = view.topology.parity;
     let targets = view.drives.values().filter(|drive| drive.is_serving && !drive.is_draining);
-    placement::usable(shard_capacities(targets, parity, |drive| drive.free_bytes), parity)
+    placement::usable(shard_capacities(targets, parity, free_for_shards), parity)
 }
 
 pub(crate) fn estimate_drain(
     view: &DriveView,
     leaves: impl Fn(&DriveInfo) -> bool,
 ) -> DrainEstimate {
-    let size = |drive: &DriveInfo| drive.free_bytes + drive.live_bytes;
+    let size = |drive: &DriveInfo| free_for_shards(drive) + drive.live_bytes;
     let parity = view.topology.parity;
     let width = shard_capacities(view.drives.values(), parity, size).len();
     // No extent has fewer parity bytes than the widest geometry, so this is an upper bound.
@@ -41,7 +41,14 @@ pub(crate) fn estimate_drain(
     let is_configured = parity > placement::parity(view.drives.len(), 0);
     let parity = placement::parity(staying().count(), if is_configured { parity } else { 0 });
     let capacities = shard_capacities(staying().filter(|drive| drive.is_serving), parity, size);
-    DrainEstimate { stored, capacity: placement::usable(capacities, parity), parity }
+    // New shards are written before the old ones are released, so a drain needs space to work in.
+    let capacity = placement::usable(capacities, parity) / 10 * 9;
+    DrainEstimate { stored, capacity, parity }
+}
+
+/// A drive stops taking shards while it still has space for the log.
+fn free_for_shards(drive: &DriveInfo) -> u64 {
+    if drive.accepts_shards { drive.free_bytes } else { 0 }
 }
 
 /// Merges the drives of each node into at most `parity`, each of which takes one shard of an extent.

@@ -247,12 +247,14 @@ impl<'a> Rebalancer<'a> {
         let written = swap::execute(&self.member.store, nodes, moves).await?;
         self.member.store.extents().census().moved += written;
         lock(&self.monitor.moving).get_or_insert_default().done += written;
-        if urgency != Urgency::LastCopy && self.monitor.is_busy() {
-            self.rest(nodes, self.member.now().saturating_sub(began)).await?;
-        }
+        let rested = if urgency != Urgency::LastCopy && self.monitor.is_busy() {
+            self.rest(nodes, self.member.now().saturating_sub(began)).await
+        } else {
+            Ok(())
+        };
         let elapsed = self.member.now().saturating_sub(began);
         lock(&self.monitor.moving).get_or_insert_default().elapsed += elapsed;
-        Ok(())
+        rested
     }
 
     /// Leaves the drives to clients for their share of the time.
