@@ -233,7 +233,7 @@ class Members(unittest.TestCase):
     def test_a_drain_that_does_not_fit_is_rejected(self):
         with Cluster(4, start=False) as cluster, ExitStack() as mounts:
             cluster.announce("full", "space")
-            for node, size in zip(cluster.nodes, [160, 160, 288, 288], strict=True):
+            for node, size in zip(cluster.nodes, [160, 192, 192, 192], strict=True):
                 os.mkdir(node.drives[0])
                 mount = ["mount", "-t", "tmpfs", "-o", f"size={size}m", "none", node.drives[0]]
                 if subprocess.run(mount, check=False).returncode != 0:
