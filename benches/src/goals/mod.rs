@@ -10,6 +10,7 @@ mod backup_section;
 mod before_section;
 mod browser_section;
 mod checksums_section;
+mod cluster_section;
 mod console_section;
 mod drives_section;
 mod encryption_section;
@@ -278,6 +279,12 @@ pub const GOALS: &[Goal] = &[
     goal("drives-heal", "one of six replaced: objects per server CPU-second", AtLeast(1.0), "GB"),
     goal("drives-heal-p99", "PUT 4 KiB during healing: times the p99 without", AtMost(1.5), "x"),
     goal("drives-add", "a sixth drive added to five: times the ideal bytes", AtMost(1.2), "x"),
+    goal("cluster-put-cpu", "PUT 4 KiB, three nodes: times the CPU of one", AtMost(5.0), "x"),
+    goal("cluster-put-latency", "the same, one client: times the median latency", AtMost(6.0), "x"),
+    goal("cluster-get-cpu", "GET 4 KiB, three nodes: times the CPU of one", AtMost(2.0), "x"),
+    goal("cluster-get-64m", "GET 64 MiB: times the CPU of one with three drives", AtMost(5.0), "x"),
+    goal("cluster-frozen-put", "PUT 4 KiB, a follower frozen: times the p99", AtMost(2.0), "x"),
+    goal("cluster-frozen-get", "GET 4 KiB, a follower frozen: times the p99", AtMost(2.0), "x"),
     goal(
         "rebuild-20m",
         "`coffer rebuild-index` with 20 M objects of 100 bytes: highest resident memory",
@@ -397,6 +404,7 @@ impl Bench {
             ("backups", backup_section::NAMES, backup_section::measure),
             ("packages", packages_section::NAMES, packages_section::measure),
             ("several drives", drives_section::NAMES, drives_section::measure),
+            ("a cluster", cluster_section::NAMES, cluster_section::measure),
             ("indexes built anew", rebuild_section::NAMES, rebuild_section::measure),
         ];
         for (title, names, section) in sections {
@@ -445,6 +453,7 @@ mod tests {
             backup_section::NAMES,
             packages_section::NAMES,
             drives_section::NAMES,
+            cluster_section::NAMES,
             rebuild_section::NAMES,
         ]
         .concat();

@@ -51,6 +51,12 @@ impl Drive {
         Ok(Self { folder, credentials, settings: BTreeMap::new() })
     }
 
+    /// Another empty drive with the same keys and settings, for a node of the same cluster.
+    pub(super) fn sibling(&self, base: &Path) -> anyhow::Result<Self> {
+        let credentials = self.credentials.clone();
+        Ok(Self { credentials, settings: self.settings.clone(), ..Self::new(base)? })
+    }
+
     /// The same drive, with a setting that its server gets as an environment variable.
     pub(super) fn with_setting(mut self, variable: &'static str, value: String) -> Self {
         self.settings.insert(variable, value);
@@ -218,6 +224,10 @@ impl Server {
 
     pub(super) fn pids(&self) -> Vec<u32> {
         vec![self.child.id()]
+    }
+
+    pub(super) fn signal(&self, signal: Signal) -> anyhow::Result<()> {
+        Ok(kill_process(Pid::from_child(&self.child), signal)?)
     }
 
     pub(super) fn usage(&self) -> anyhow::Result<Usage> {
