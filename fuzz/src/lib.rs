@@ -10,6 +10,7 @@
 
 #[allow(clippy::manual_is_multiple_of, reason = "the file is older than the check")]
 pub mod chunks;
+pub mod cluster;
 pub mod declarative;
 pub mod dump;
 mod gateway;
