@@ -25,14 +25,19 @@ pub(crate) fn start(store: &Store) {
 async fn follow(store: Store, drives: Arc<ClusterDrives>) {
     let mut topologies = drives.peers().watch_topology();
     let mut stamp = drives.view().stamp;
+    let mut last_resorts = 0;
     let mut last_rejection = None;
     loop {
         // Pings refresh this node's report too, but a node that is alone sends none.
         drives.report();
         let view = drives.view();
-        if std::mem::replace(&mut stamp, view.stamp) != view.stamp {
+        let avoided = view.drives.values().filter(|drive| drive.is_last_resort).count();
+        // The rebalancer then counts what was placed without the drives that are back.
+        if view.stamp != stamp || avoided < last_resorts {
             drives.request_cleanup();
         }
+        stamp = view.stamp;
+        last_resorts = avoided;
 
         let listed = node_drives(&store.drives().members().roster);
         let registration = TopologyChange::SetDrives { node: drives.node(), drives: listed };

@@ -154,6 +154,8 @@ impl LinkTask {
         let failed = calls.len() + lock(&self.pending).len();
         if failed > 0 {
             self.mark_slow(AVOID_FOR);
+            // A write may still arrive, even after a later link has abandoned its extent.
+            self.context.cluster.epochs.rotate();
         }
         tracing::debug!(peer = %self.node, traffic = ?self.traffic, failed, %error, "a drive link has ended");
         // This also fails the calls of senders that had a place in the queue when it was closed.

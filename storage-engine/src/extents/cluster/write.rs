@@ -262,8 +262,6 @@ impl ClusterWriter<'_> {
         targets.rooms.retain(|(slot, _)| !is_last_resort(slot));
         if layout.drives.iter().any(is_last_resort) {
             layout = layout_for(&targets).unwrap_or(layout);
-            // The rebalancer widens the layout again once it has counted the epoch.
-            self.cluster.request_cleanup();
         }
 
         let slow = self.cluster.slow_nodes();
