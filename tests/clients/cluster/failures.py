@@ -116,7 +116,7 @@ class Clients:
 class Outages(unittest.TestCase):
     """The steps that the short and the long tests share."""
 
-    CLIENTS, PAUSE = 2, 0.2
+    CLIENTS, PAUSE = 2, 0.5
 
     def setUp(self):
         self.cluster = self.enterContext(Cluster(3))
