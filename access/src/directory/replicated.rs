@@ -47,7 +47,7 @@ impl Access {
     }
 
     /// Whether the store is a member of a cluster.
-    pub(crate) fn is_replicated(&self) -> bool {
+    pub fn is_replicated(&self) -> bool {
         self.replicated.is_some()
     }
 

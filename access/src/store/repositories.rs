@@ -109,6 +109,11 @@ impl RepositoryReader {
         Ok(Self { engine, repository: Arc::clone(repository), bucket: BucketRef::from(&bucket) })
     }
 
+    /// A number that changes whenever one of its objects does, and with other writes too.
+    pub fn log_position(&self) -> Result<u64, BucketError> {
+        Ok(self.engine.moment(&self.bucket)?.position)
+    }
+
     /// The repository.
     pub fn repository(&self) -> &Arc<Repository> {
         &self.repository

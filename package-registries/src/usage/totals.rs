@@ -12,8 +12,10 @@ use super::tally::{Counts, Series, Shard};
 use crate::failure::Failure;
 use crate::store::{Asker, Reader};
 
-/// After this time the cache is loaded again, to include what other nodes have counted.
+/// After this time the cache is loaded again.
 const CACHE_LIFETIME: Duration = Duration::from_mins(10);
+/// In a cluster, only a load includes what other nodes have counted.
+const CLUSTER_CACHE_LIFETIME: Duration = Duration::from_secs(30);
 
 /// A live view, which is not filtered by permission. Its methods hold a lock, so their closures
 /// must not use it.
@@ -58,20 +60,22 @@ impl Totals {
 /// The totals of the caller's repository. The caller must be checked for each package shown.
 pub(crate) async fn totals(caller: &Asker) -> Result<Totals, Failure> {
     let usage = Usage::of(&caller.shared, &caller.repository);
-    if !is_fresh(&usage, caller.shared.now()) {
+    let lifetime =
+        if caller.shared.access.is_replicated() { CLUSTER_CACHE_LIFETIME } else { CACHE_LIFETIME };
+    if !is_fresh(&usage, caller.shared.now(), lifetime) {
         // Exclusive, so that concurrent requests wait for one load.
         let _transfer = usage.transfer.write().await;
         let now = caller.shared.now();
-        if !is_fresh(&usage, now) {
+        if !is_fresh(&usage, now, lifetime) {
             Box::pin(load(&usage, &caller.read(None)?, now)).await?;
         }
     }
     Ok(Totals(usage))
 }
 
-fn is_fresh(usage: &Usage, now: Timestamp) -> bool {
+fn is_fresh(usage: &Usage, now: Timestamp, lifetime: Duration) -> bool {
     let loaded = usage.memory().cache.loaded;
-    loaded.is_some_and(|it| Day::of(it) == Day::of(now) && now < it.plus(CACHE_LIFETIME))
+    loaded.is_some_and(|it| Day::of(it) == Day::of(now) && now < it.plus(lifetime))
 }
 
 async fn load(usage: &Usage, reader: &Reader, now: Timestamp) -> Result<(), Failure> {

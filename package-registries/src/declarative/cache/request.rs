@@ -11,7 +11,8 @@ use hyper::HeaderMap;
 use super::state::{Caches, IdHasher, package_id, repository_id};
 use super::store::{Capacity, Entry, Key};
 use crate::declarative::loaded::Loaded;
-use crate::store::Asker;
+use crate::failure::Failure;
+use crate::store::{Asker, Reader};
 
 /// What an entry takes beside its value: its key in four maps.
 const ENTRY_OVERHEAD: u64 = 512;
@@ -21,18 +22,28 @@ const ENTRY_OVERHEAD: u64 = 512;
 pub(crate) struct Generation {
     invalidations: u64,
     permissions: u64,
-    /// Only the leader's own commits invalidate entries, so they are valid within one term. A
-    /// request without a term bypasses the caches.
-    term: Option<u64>,
+    validity: Validity,
+}
+
+/// How long entries can be trusted. Only a node's own commits invalidate them.
+#[derive(Clone, Copy)]
+enum Validity {
+    /// For this term, in which this node makes all commits.
+    Term(u64),
+    /// Until the log moves past this position, since the commits come from another node.
+    Position(u64),
 }
 
 impl Generation {
-    pub(crate) fn now(asker: &Asker) -> Self {
-        Self {
+    pub(crate) fn now(asker: &Asker, reader: &Reader) -> Result<Self, Failure> {
+        Ok(Self {
             invalidations: asker.shared.state::<Caches>().generation.load(Ordering::Acquire),
             permissions: asker.shared.access.revision(),
-            term: asker.shared.access.task_term(),
-        }
+            validity: match asker.shared.access.task_term() {
+                Some(term) => Validity::Term(term),
+                None => Validity::Position(reader.0.log_position()?),
+            },
+        })
     }
 }
 
@@ -61,7 +72,7 @@ struct Settings {
 
 impl RequestCache<'_> {
     pub(crate) fn get(&self, kind: CacheKind, key: &str) -> Option<Value> {
-        if !self.settings(kind).is_enabled || self.generation.term.is_none() {
+        if !self.settings(kind).is_enabled {
             return None;
         }
         let (shared, key) = (&self.asker.shared, self.key(kind, key));
@@ -86,7 +97,7 @@ impl RequestCache<'_> {
         if value.has_stream() {
             return Err(NotCacheable);
         }
-        if !is_enabled || self.generation.term.is_none() {
+        if !is_enabled {
             return Ok(());
         }
         let (config, key) = (&self.asker.shared.config, self.key(kind, key));
@@ -128,7 +139,10 @@ impl RequestCache<'_> {
     fn key(&self, kind: CacheKind, key: &str) -> Key {
         let mut hasher =
             IdHasher::default().part(self.loaded.etag.as_str()).part(kind.name()).part(key);
-        hasher = hasher.part(self.generation.term.unwrap_or_default().to_le_bytes());
+        hasher = match self.generation.validity {
+            Validity::Term(term) => hasher.part("term").part(term.to_le_bytes()),
+            Validity::Position(position) => hasher.part("position").part(position.to_le_bytes()),
+        };
         if kind == CacheKind::Response {
             let vary = &self.loaded.schema.caching.response.vary_headers;
             hasher = vary.iter().fold(hasher, |hasher, name| self.add_header(hasher, name));

@@ -69,8 +69,8 @@ struct Routed<'r> {
 /// Serves the schema, its OpenAPI document, or one of its routes.
 pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer, Failure> {
     let (asker, head) = (&call.asker, call.head);
-    let generation = Generation::now(asker);
     let reader = asker.read(None)?;
+    let generation = Generation::now(asker, &reader)?;
     let loaded = loaded::current(call.shared, &reader).await?;
     match call.path {
         [only] if only == "schema" => {
@@ -107,8 +107,8 @@ pub(crate) async fn serve(call: &Call<'_>, body: &mut Inbound) -> Result<Answer,
     routed.run(RequestBody::Http(body)).await
 }
 
-/// Whether any node of a cluster can run a route. The leader has the locks, the caches and the
-/// health of upstreams.
+/// Whether any node of a cluster can run a route. The leader has the locks, and the health of
+/// upstreams.
 pub(crate) fn is_local(route: &Route) -> bool {
     !route.writes && !route.steps.iter().any(|step| matches!(step.op, Op::ProxyFetch { .. }))
 }
@@ -120,8 +120,8 @@ pub(crate) async fn call_route(
     request: RouteRequest<'_>,
 ) -> Result<Answer, Failure> {
     let RouteRequest { route, fields, query, body } = request;
-    let generation = Generation::now(asker);
     let reader = asker.read(None)?;
+    let generation = Generation::now(asker, &reader)?;
     let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(query).finish();
     let routed = Routed {
         asker,
