@@ -30,6 +30,8 @@ pub(crate) const CHART: &str = r#"<path d="M2.5 2.5v11h11M5 10l2.5-3.5 2.3 2L13.
 pub(crate) const CLOCK: &str = r#"<circle cx="8" cy="8" r="6"/><path d="M8 4.5V8l2.3 1.5"/>"#;
 pub(crate) const SLIDERS: &str = r#"<path d="M2.5 5h11M2.5 11h11M6 3v4M10 9v4"/>"#;
 pub(crate) const DRIVE: &str = r#"<path d="M2 9l2-5.5h8L14 9v3.5H2zM2 9h12M11.5 10.8h.01"/>"#;
+pub(crate) const NODES: &str =
+    r#"<path d="M2 2.5h12V7H2zM2 9h12v4.5H2zM4.5 4.8h.01M4.5 11.3h.01"/>"#;
 pub(crate) const PLUS: &str = r#"<path d="M8 3v10M3 8h10"/>"#;
 pub(crate) const THEME: &str =
     r#"<path d="M12.8 9.8A5.5 5.5 0 0 1 6.2 3.2a5.5 5.5 0 1 0 6.6 6.6z"/>"#;

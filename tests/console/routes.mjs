@@ -18,6 +18,7 @@ export const ROUTES = [
   ["sessions", "/sessions", "Sessions"],
   ["metrics", "/traffic", "Metrics"],
   ["audit", "/audit", "Audit log"],
+  ["nodes", "/nodes", "Nodes"],
   ["drives", "/drives", "Drives"],
   ["backups", "/backups", "Backups"],
   ["settings", "/settings", "Settings"],

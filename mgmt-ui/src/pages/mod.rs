@@ -15,6 +15,7 @@ pub(crate) mod keyboard;
 pub(crate) mod keys;
 pub(crate) mod manual;
 pub(crate) mod metrics;
+pub(crate) mod nodes;
 pub(crate) mod not_found;
 pub(crate) mod overview;
 pub(crate) mod packages;

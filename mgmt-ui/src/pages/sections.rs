@@ -2,13 +2,13 @@
 
 use coffer_mgmt_api::{
     Endpoint, GetBackupState, GetMe, GetOverview, GetPackage, ListAccessKeys, ListAuditEntries,
-    ListDrives, ListKmsKeys, ListMetrics, ListPolicies, ListSessions, ListSettings, ListUsers,
-    Needs,
+    ListDrives, ListKmsKeys, ListMetrics, ListNodes, ListPolicies, ListSessions, ListSettings,
+    ListUsers, Needs,
 };
 
 use super::{
-    audit, backups, buckets, connect, drives, encryption, jobs, keys, metrics, packages, people,
-    policies, settings, shares,
+    audit, backups, buckets, connect, drives, encryption, jobs, keys, metrics, nodes, packages,
+    people, policies, settings, shares,
 };
 use crate::session::Session;
 use crate::{icon, manual, text};
@@ -51,6 +51,7 @@ pub(crate) const ACCESS: &[Section] = &[
 pub(crate) const SERVER: &[Section] = &[
     of::<ListMetrics>(metrics::PATH, icon::CHART, text::metrics, "m"),
     of::<ListAuditEntries>(audit::PATH, icon::CLOCK, text::audit, "a"),
+    of::<ListNodes>(nodes::PATH, icon::NODES, text::nodes, "v"),
     of::<ListDrives>(drives::PATH, icon::DRIVE, text::drives, "d"),
     of::<GetBackupState>(backups::PATH, icon::COPY, text::backups, "r"),
     of::<ListSettings>(settings::PATH, icon::SLIDERS, text::settings, "s"),

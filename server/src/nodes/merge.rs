@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use coffer_cluster::{ClusterStatus, NodeState};
+use coffer_cluster::ClusterStatus;
 use coffer_mgmt_api::{Forecast, Metrics, Need, Overview, Period, State, TimeRange};
 use coffer_types::Timestamp;
 
@@ -55,10 +55,6 @@ pub(super) fn add_cluster_alerts(overview: &mut Overview, status: &ClusterStatus
         alerts.push(
             "the cluster has no leader: a majority of its voters must be connected".to_owned(),
         );
-    }
-    for node in status.nodes.iter().filter(|node| node.state == NodeState::Away) {
-        let address = &node.address;
-        alerts.push(format!("node {address} is away: start it, or remove it if it is lost"));
     }
     alerts.extend(status.warnings.iter().cloned());
     if !status.healthy {

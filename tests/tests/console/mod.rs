@@ -12,9 +12,10 @@ mod proxy;
 mod shares;
 mod stage;
 
+use std::path::Path;
 use std::time::Duration;
 
-use coffer_tests::{Launch, client_if_any, coffer};
+use coffer_tests::{Launch, client_if_any, coffer, installed};
 
 use crate::console::proxy::Proxy;
 use crate::console::stage::{Stage, browser};
@@ -30,6 +31,7 @@ const DECLARATIVE_TESTS: usize = 6;
 const ZIG_TESTS: usize = 4;
 const SITE_TESTS: usize = 6;
 const DRIVE_TESTS: usize = 2;
+const NODE_TESTS: usize = 2;
 const BACKUP_TESTS: usize = 1;
 const HAPPENED_TESTS: usize = 4;
 const KEYBOARD_TESTS: usize = 2;
@@ -156,6 +158,17 @@ fn drives() {
     let script = browser.script("drives", "drives", stage.server()).env("FOLDER", &folder);
     stage.announce(&["a drive is out of service", "will be retried", "prepared in advance"]);
     stage.play(script, DRIVE_TESTS);
+}
+
+#[test]
+fn nodes() {
+    let Some(browser) = browser() else { return };
+    let mut stage = Stage::seeded();
+    let script = browser
+        .script("nodes", "nodes", stage.server())
+        .env("PYTHON", &installed("venv").join("bin/python"))
+        .env("COFFER", Path::new(coffer().get_program()));
+    stage.play(script, NODE_TESTS);
 }
 
 #[test]

@@ -142,7 +142,8 @@ fn levels(count: Redundancy) -> AnyView {
     parts::table(columns, levels.into_iter().map(row).collect())
 }
 
-fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
+/// The state of a drive in words.
+pub(crate) fn state_badge(drive: &DriveInfo) -> AnyView {
     let (mood, state) = match drive.state {
         DriveState::InService if drive.slow => (Mood::Warning, text::slow()),
         DriveState::InService => (Mood::Good, text::in_service()),
@@ -152,7 +153,11 @@ fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
         DriveState::Hung => (Mood::Bad, text::hung()),
         DriveState::Failed => (Mood::Bad, text::failed()),
     };
-    let (mut beside, path) = (vec![parts::badge(mood, state)], drive.path.clone());
+    parts::badge(mood, state)
+}
+
+fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
+    let (mut beside, path) = (vec![state_badge(&drive)], drive.path.clone());
     if drive.leaving {
         beside.push(parts::badge(Mood::Plain, text::leaving()));
         if page.session.may::<CancelDrain>() && drive.state.serves() {

@@ -69,6 +69,9 @@ fn state(overview: &Overview) -> (String, Mood, String) {
         State::Degraded if matches!(overview.needs.first(), Some(Need::Drives { .. })) => {
             (text::redundancy_degraded(), Mood::Warning, text::degraded())
         }
+        State::Degraded if matches!(overview.needs.first(), Some(Need::Nodes { .. })) => {
+            (text::cluster_degraded(), Mood::Warning, text::degraded())
+        }
         State::Degraded => (text::something_is_damaged(), Mood::Warning, text::degraded()),
         State::Failed => (text::nothing_is_written(), Mood::Bad, text::failed()),
         State::Stopping => (text::it_is_stopping(), Mood::Plain, text::stopping()),

@@ -3,7 +3,7 @@
 use coffer_mgmt_api::Need;
 use leptos::prelude::*;
 
-use crate::pages::{backups, drives, keys};
+use crate::pages::{backups, drives, keys, nodes};
 use crate::parts::{self, Dialog, Mood};
 use crate::{format, text};
 
@@ -34,6 +34,7 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
             (text::writes_refused(), parts::words(why), text::what_to_do())
         }
         Need::Drives { why } => (text::not_protected(), parts::words(why), text::show_drives()),
+        Need::Nodes { why } => (text::cluster_alert(), parts::words(why), text::show_nodes()),
         Need::Damaged { count, .. } => {
             (text::damaged(format::count(*count)), shown(text::damaged_why()), text::what_to_do())
         }
@@ -51,6 +52,7 @@ fn note(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
     };
     let page = match need {
         Need::KeysUnused { .. } => Some(keys::PATH),
+        Need::Nodes { .. } => Some(nodes::PATH),
         Need::Drives { .. } => Some(drives::PATH),
         Need::OneCopy | Need::Backup { .. } => Some(backups::PATH),
         _ => None,
@@ -74,7 +76,11 @@ pub(super) fn explain(need: Need, help: RwSignal<Option<Need>>) -> AnyView {
         Need::DriveFull { .. } => (text::free_space(), free_space()),
         Need::NotEncrypted => (text::set_up_tls(), tls()),
         // Its way out is a page.
-        Need::KeysUnused { .. } | Need::Drives { .. } | Need::OneCopy | Need::Backup { .. } => {
+        Need::KeysUnused { .. }
+        | Need::Drives { .. }
+        | Need::Nodes { .. }
+        | Need::OneCopy
+        | Need::Backup { .. } => {
             return ().into_any();
         }
     };

@@ -1,0 +1,35 @@
+//! Texts about the nodes of a cluster.
+
+texts! {
+    nodes = "Nodes";
+    nodes_why = "The servers that share this store.";
+    show_nodes = "View nodes";
+    cluster = "Cluster";
+    cluster_alert = "Cluster alert.";
+    cluster_degraded = "Degraded: the cluster is not healthy";
+    no_peers = "This server is not part of a cluster.";
+    no_peers_why = "With three or more nodes, the store stays available when one fails.";
+    no_leader = "No leader.";
+    no_leader_why = "This node rejects requests until it reaches a majority of the voters.";
+    nodes_tolerated(count) = "Nodes that can fail without an outage: {count}.";
+    add_nodes = "How to add nodes";
+    node_named(name) = "Node {name}";
+    this_node = "This node";
+    node_id = "ID";
+    node_role = "Role";
+    node_leader = "Leader";
+    node_voter = "Voter";
+    node_learner = "Learner";
+    node_joining = "Joining";
+    node_up = "Up";
+    node_away = "Away";
+    node_applied = "Log position";
+    node_clock = "Clock offset";
+    node_free = "Free";
+    drain_node_why(size) = "Its {size} of data and parity move to the other nodes. It then leaves \
+        the cluster and stops. You can cancel until then.";
+    remove_node = "Remove";
+    remove_node_named(name) = "Remove {name}";
+    remove_node_why = "Remove only a node that is lost: it can never rejoin with its data. The \
+        other nodes rebuild what it stored. Rotate the cluster key afterwards.";
+}
