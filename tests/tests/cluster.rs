@@ -21,13 +21,13 @@ fn porcupine_accepts_the_history_of_real_processes_and_rejects_a_stale_read() {
 
 #[test]
 fn clients_go_on_while_nodes_fail() {
-    cluster_script("failures.py").arg("Failover").arg("Transfers").passes(3, LIMIT);
+    cluster_script("failures.py").arg("Failover.test_each_node_is_killed").passes(1, LIMIT);
 }
 
 #[test]
 fn a_node_that_is_cut_off_serves_nothing_and_catches_up() {
     if cluster_script("namespaces.py").start().wait().is_ok_and(|status| status.success()) {
-        cluster_script("failures.py").arg("CutOff").passes(2, LIMIT);
+        cluster_script("failures.py").arg("CutOff.test_the_leader").passes(1, LIMIT);
     } else {
         coffer_tests::skip("network namespaces need root and iproute2");
     }
@@ -36,6 +36,11 @@ fn a_node_that_is_cut_off_serves_nothing_and_catches_up() {
 #[test]
 fn everything_works_through_any_node() {
     cluster_script("any_node.py").passes(16, LIMIT);
+}
+
+#[test]
+fn a_backup_restores_to_one_machine() {
+    cluster_script("maintenance.py").arg("Backup").passes(1, LIMIT);
 }
 
 #[test]

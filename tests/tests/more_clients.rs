@@ -169,8 +169,17 @@ fn declarative_replication() {
 
 #[test]
 fn cluster_failures_under_full_load() {
-    let script = cluster_script("failures.py").arg("FullLoad").arg("TransfersOnSeveralDrives");
-    script.passes(4, Duration::from_mins(90));
+    let script = cluster_script("failures.py").arg("FullLoad").arg("Failover").arg("Transfers");
+    script.arg("TransfersOnSeveralDrives").passes(7, Duration::from_mins(90));
+}
+
+#[test]
+fn cluster_follower_is_cut_off() {
+    if cluster_script("namespaces.py").start().wait().is_ok_and(|status| status.success()) {
+        cluster_script("failures.py").arg("CutOff.test_a_follower").passes(1, LIMIT);
+    } else {
+        skip("network namespaces need root and iproute2");
+    }
 }
 
 #[test]
@@ -200,12 +209,22 @@ fn cluster_collects_and_heals() {
 
 #[test]
 fn cluster_restarts() {
-    cluster_script("operations.py").arg("Restarts").passes(4, 2 * LIMIT);
+    cluster_script("operations.py").arg("Restarts").passes(5, 2 * LIMIT);
 }
 
 #[test]
 fn s3_suites_on_a_cluster() {
     cluster_script("s3_suites.py").passes(4, 2 * LIMIT);
+}
+
+#[test]
+fn cluster_state_across_elections() {
+    cluster_script("leader_state.py").passes(4, 2 * LIMIT);
+}
+
+#[test]
+fn package_suites_on_a_cluster() {
+    cluster_script("package_suites.py").passes(40, 2 * LIMIT);
 }
 
 #[test]
