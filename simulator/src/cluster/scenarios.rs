@@ -225,8 +225,19 @@ impl Testbed {
         // The log is kept for a minute after the snapshots of the founding.
         self.sleep_millis(62_000..=62_000).await;
         self.put_some(30, &self.members_except(&[victim])).await?;
+        let leader = self.until_leader(&self.members_except(&[victim])).await?;
+        let loses_leader = self.chance(1, 2);
+        if loses_leader {
+            // Of three nodes, its successor can commit nothing until the victim has a snapshot.
+            self.event("node crash", leader);
+            self.process(leader).kill();
+        }
         drop(isolation);
         self.interrupt_snapshot(victim).await;
+        if loses_leader {
+            self.put_some(1, &self.members_except(&[leader])).await?;
+            self.start(leader, Restart::PowerCut);
+        }
         Ok(())
     }
 
