@@ -302,7 +302,7 @@ impl LogSegments {
         retired.get(&group).copied().unwrap_or(0)
     }
 
-    pub(super) fn note_retired(&self, last: impl IntoIterator<Item = (GroupId, u64)>) {
+    pub(crate) fn note_retired(&self, last: impl IntoIterator<Item = (GroupId, u64)>) {
         self.retired.lock().unwrap_or_else(PoisonError::into_inner).extend(last);
     }
 
