@@ -26,9 +26,17 @@ pub(super) const KEY_GRACE: Duration = Duration::from_secs(3);
 /// Random for each process, so that peers notice a restart.
 pub(super) type ProcessId = [u8; 16];
 
+/// One end of a connection.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Process {
+    pub(super) id: ProcessId,
+    /// Its node as peers name it.
+    pub(super) address: String,
+}
+
 #[derive(Serialize, Deserialize)]
 struct Greeting {
-    process: ProcessId,
+    process: Process,
     /// One for each key of the sender.
     proofs: Vec<[u8; 32]>,
 }
@@ -36,7 +44,7 @@ struct Greeting {
 /// This node's side of the greetings.
 #[derive(Clone)]
 pub(super) struct Greeter {
-    pub(super) process: ProcessId,
+    pub(super) process: Process,
     pub(super) keys: watch::Receiver<ClusterKeys>,
 }
 
@@ -45,13 +53,13 @@ type Greetings = BoxStream<'static, Result<Bytes, NetworkError>>;
 impl Greeter {
     /// Exchanges the first greetings, and supervises the connection from then on. A client learns
     /// only here that its key was rejected, because its handshake ends before the server's.
-    pub(super) async fn greet(mut self, connection: Connection) -> Result<ProcessId, NetworkError> {
+    pub(super) async fn greet(mut self, connection: Connection) -> Result<Process, NetworkError> {
         let mut send = connection.open_uni().await.map_err(|error| connection_error(&error))?;
         self.send(&connection, &mut send).await?;
         let receive = connection.accept_uni().await.map_err(|error| connection_error(&error))?;
         let mut greetings = frames::receiver(receive);
         let first = next(&mut greetings).await?;
-        let process = first.process;
+        let process = first.process.clone();
         tokio::spawn(async move {
             let Err(error) = self.supervise(&connection, &mut send, &mut greetings, first).await;
             let address = connection.remote_address();
@@ -100,7 +108,7 @@ impl Greeter {
         let challenge = challenge(connection, connection.side())?;
         let proofs = self.keys.borrow_and_update().proofs(&challenge);
         let proofs = proofs.into_iter().map(Into::into).collect();
-        frames::write(send, vec![encode(&Greeting { process: self.process, proofs })]).await
+        frames::write(send, vec![encode(&Greeting { process: self.process.clone(), proofs })]).await
     }
 }
 

@@ -14,6 +14,7 @@ use tokio::time::{Instant, timeout};
 
 use super::frames::{self, Header, connection_error};
 use super::greeting::Greeter;
+use super::outbound::Outbound;
 
 /// Connections that are not authenticated yet.
 const HANDSHAKES_MAX: usize = 256;
@@ -46,7 +47,12 @@ impl Inbound {
     }
 
     /// Accepts connections until the endpoint is closed.
-    pub(super) async fn accept(self: Arc<Self>, endpoint: Endpoint, greeter: Greeter) {
+    pub(super) async fn accept(
+        self: Arc<Self>,
+        endpoint: Endpoint,
+        greeter: Greeter,
+        outbound: Arc<Outbound>,
+    ) {
         let handshakes = Arc::new(Semaphore::new(HANDSHAKES_MAX));
         while let Some(incoming) = endpoint.accept().await {
             // One more round trip, so that a forged source address gets no slot and no log line.
@@ -58,10 +64,10 @@ impl Inbound {
                 incoming.refuse();
                 continue;
             };
-            let (this, greeter) = (Arc::clone(&self), greeter.clone());
+            let (this, address) = (Arc::clone(&self), incoming.remote_address());
+            let handshake = handshake(incoming, greeter.clone(), Arc::clone(&outbound));
             tokio::spawn(async move {
-                let address = incoming.remote_address();
-                let result = timeout(HANDSHAKE_TIMEOUT, handshake(incoming, greeter)).await;
+                let result = timeout(HANDSHAKE_TIMEOUT, handshake).await;
                 drop(permit);
                 match result.unwrap_or(Err(NetworkError::Closed)) {
                     Ok(connection) => this.serve(connection).await,
@@ -124,8 +130,12 @@ impl Inbound {
     }
 }
 
-async fn handshake(incoming: Incoming, greeter: Greeter) -> Result<Connection, NetworkError> {
+async fn handshake(
+    incoming: Incoming,
+    greeter: Greeter,
+    outbound: Arc<Outbound>,
+) -> Result<Connection, NetworkError> {
     let connection = incoming.await.map_err(|error| connection_error(&error))?;
-    greeter.greet(connection.clone()).await?;
+    outbound.note_caller(greeter.greet(connection.clone()).await?);
     Ok(connection)
 }

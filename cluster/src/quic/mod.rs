@@ -25,7 +25,7 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use tokio::sync::watch;
 
-use self::greeting::Greeter;
+use self::greeting::{Greeter, Process};
 use self::inbound::Inbound;
 pub use self::keys::{ClusterKeys, KeyFileError};
 use self::outbound::Outbound;
@@ -46,10 +46,11 @@ impl QuicNetwork {
     pub fn bind(listen: SocketAddr, advertise: &str, keys: ClusterKeys) -> io::Result<Arc<Self>> {
         let keys = watch::Sender::new(keys);
         let endpoint = endpoint::bind(listen, advertise, keys.subscribe())?;
-        let greeter = Greeter { process: endpoint::random(), keys: keys.subscribe() };
+        let process = Process { id: endpoint::random(), address: advertise.to_owned() };
+        let greeter = Greeter { process, keys: keys.subscribe() };
         let inbound = Arc::<Inbound>::default();
-        tokio::spawn(Arc::clone(&inbound).accept(endpoint.clone(), greeter.clone()));
-        let outbound = Outbound::new(endpoint.clone(), greeter);
+        let outbound = Outbound::new(endpoint.clone(), greeter.clone());
+        tokio::spawn(Arc::clone(&inbound).accept(endpoint.clone(), greeter, Arc::clone(&outbound)));
         Ok(Arc::new(Self { endpoint, keys, inbound, outbound }))
     }
 

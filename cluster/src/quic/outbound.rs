@@ -13,7 +13,7 @@ use quinn::{Connection, Endpoint};
 use tokio::time::{Instant, timeout};
 
 use super::frames::{self, Header, connection_error};
-use super::greeting::{Greeter, ProcessId};
+use super::greeting::{Greeter, Process, ProcessId};
 
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -79,11 +79,13 @@ pub(super) struct Outbound {
     endpoint: Endpoint,
     greeter: Greeter,
     attempts: Mutex<BTreeMap<Route, Attempt>>,
+    /// For each address, the process that last connected to this node.
+    callers: Mutex<BTreeMap<String, ProcessId>>,
 }
 
 impl Outbound {
     pub(super) fn new(endpoint: Endpoint, greeter: Greeter) -> Arc<Self> {
-        Arc::new(Self { endpoint, greeter, attempts: Mutex::default() })
+        Arc::new(Self { endpoint, greeter, attempts: Mutex::default(), callers: Mutex::default() })
     }
 
     pub(super) async fn open(
@@ -152,8 +154,18 @@ impl Outbound {
     async fn handshake(&self, to: SocketAddr) -> Result<Link, NetworkError> {
         let connecting = self.endpoint.connect(to, "coffer").map_err(no_route)?;
         let connection = connecting.await.map_err(|error| connection_error(&error))?;
-        let process = self.greeter.clone().greet(connection.clone()).await?;
+        let process = self.greeter.clone().greet(connection.clone()).await?.id;
         Ok(Link { connection, process })
+    }
+
+    /// A peer has connected. If it has restarted with another IP address or key, it cannot reset
+    /// its old connections, and they would be used until they time out.
+    pub(super) fn note_caller(&self, Process { id, address }: Process) {
+        let mut callers = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
+        // Only once, in case a misconfigured node keeps connecting under another's address.
+        if callers.insert(address.clone(), id) != Some(id) {
+            self.close_outdated(&address, id);
+        }
     }
 
     /// Closes the connections to an earlier process at an address. An idle one would otherwise

@@ -53,6 +53,21 @@ fn key_files_allow_comments_and_windows_text() {
     assert_eq!(ClusterKeys::parse(&many), Err(KeyFileError::TooMany));
 }
 
+#[test]
+fn the_derived_key_pair_never_changes() {
+    assert_eq!(keys("a").fingerprints(), ["4a44c2dc"]);
+}
+
+#[tokio::test]
+async fn a_node_that_restarts_elsewhere_ends_the_channels_to_its_old_process() {
+    let (client, old) = (node("a"), node("a"));
+    let mut channel = client.open(&peer(&old), Service::Shards).await.expect("open");
+    assert_eq!(echo(&mut channel).await, Ok(7));
+    let new = QuicNetwork::bind(([127, 0, 0, 1], 0).into(), &peer(&old).address, keys("a"));
+    assert_eq!(call(&new.expect("bound"), &peer(&client), Service::Shards).await, Ok(7));
+    assert!(matches!(echo(&mut channel).await, Err(NetworkError::Unreachable(_))));
+}
+
 #[tokio::test]
 async fn frames_arrive_whole_and_the_stream_ends_with_its_sender() {
     let (client, server) = (node("a"), node("a"));
