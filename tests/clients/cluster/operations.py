@@ -113,6 +113,22 @@ class Restarts(unittest.TestCase):
                 node.process.terminate()
             self.assertEqual([node.exit_code() for node in cluster.nodes], [0] * 3)
 
+    def test_only_requests_that_a_frozen_leader_has_begun_fail(self):
+        with Cluster(3) as cluster:
+            cluster.announce("is away")
+            leader, follower = cluster.leader(), cluster.followers()[0]
+            files = Files(follower)
+            upload = files.upload("tool", "1.0.0", b"late")
+            begun = follower.begin(upload._replace(headers={"Expect": "100-continue"}))
+            self.assertIn(b"100 Continue", begun.socket.recv(100))
+            leader.freeze()
+            begun.send(upload.body)
+            published = files.published("tool", "1.0.0")
+            self.assertIn(b"may have taken effect", begun.answer().expect(503).body)
+            leader.thaw()
+            cluster.wait_healthy()
+            self.assertEqual(leader.ask("GET", upload.path).body, published)
+
     def test_the_root_key_changes_once_all_nodes_agree(self):
         new = Key("NEWROOTACCESSKEY", secrets.token_hex(20))
 
