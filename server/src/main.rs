@@ -14,6 +14,7 @@ mod config;
 mod failure;
 mod host;
 mod http;
+mod nodes;
 mod observability;
 #[cfg(test)]
 mod reference;
