@@ -9,7 +9,7 @@ SHELL := /usr/bin/env bash
 .PHONY: help run release package toolchain build-tests test test-rust test-clients test-console \
         pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
         bench check fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
-        test-image test-deploy
+        test-image test-deploy soak-cluster
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
 
@@ -38,6 +38,8 @@ TEST_THREADS ?= $(shell echo $$(($(JOBS) + 1)))
 TEST_SEEDS           ?= 200
 TEST_DRIVE_SEEDS     ?= 80
 TEST_SCENARIO_SEEDS  ?= 48
+TEST_CLUSTER_SEEDS   ?= 3
+SOAK_CLUSTER_SEEDS   ?= 2000
 SOAK_SCENARIO_SEEDS  ?= 1600
 SOAK_DRIVE_SEEDS     ?= 2000
 SOAK_ROT_SEEDS       ?= 100
@@ -170,6 +172,10 @@ SUMMARY    := 2>&1 | $(TARGET)/debug/xtask summary
 simulate = if nice -n 19 $(TARGET)/debug/simulator --jobs 1 $(2); then \
 	  echo 'PASSED: simulator, $(1)'; else echo 'FAILED: simulator, $(1)'; fi
 
+# Porcupine, an outside checker, judges the histories of simulated and real clusters.
+CHECKER   := $(TOOLS)/bin/linearizability
+HISTORIES := $(TARGET)/histories
+
 # Tests of the simulator that keep one core busy for minutes.
 LONG_SIMULATIONS := every_place_is_struck nothing_acknowledged_is_lost_and_nothing_torn \
                     rot_is_named_never_served_and_takes_nothing_with_it
@@ -181,6 +187,7 @@ test: tools build-tests
 	@{ { $(call simulate,power cuts,--seeds 120..$(TEST_SEEDS)); \
 	     $(call simulate,several drives,--seeds 0..$(TEST_DRIVE_SEEDS) --drives 1..8); \
 	     $(call simulate,scenarios,--seeds 0..$(TEST_SCENARIO_SEEDS) --scenario all); \
+	     $(call simulate,cluster,--seeds 0..$(TEST_CLUSTER_SEEDS) --cluster --nodes 3); \
 	   } > $(TARGET)/seeds.log 2>&1 & \
 	  { nice -n 19 $(CARGO_TEST) --test histories --test rot -- --exact $(LONG_SIMULATIONS) \
 	      || echo 'BROKEN: long simulations'; \
@@ -257,7 +264,7 @@ test-all: check test $(SLOW_TESTS)
 # The clients of the black-box tests. Their versions are pinned; a changed pin rebuilds the client.
 tools: $(VENV)/.installed $(TOOLS)/js/.installed $(TOOLS)/console/.installed \
        $(TOOLS)/bin/rclone $(TOOLS)/bin/mc $(TOOLS)/pypi/.installed $(TOOLS)/npm/.installed \
-       $(TOOLS)/zig-0.15.2/.installed
+       $(TOOLS)/zig-0.15.2/.installed $(CHECKER)
 
 ifdef MICROMAMBA
 $(TOOLS)/bin/rclone:
@@ -330,6 +337,10 @@ $(TOOLS)/go/%: tests/clients/go/%/go.mod tests/clients/go/%/go.sum
 	cd tests/clients/go/$* && CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=readonly' \
 	  go build -ldflags='-s -w' -o $@ tool
 
+$(CHECKER): $(wildcard tests/linearizability/*.go tests/linearizability/go.*)
+	@$(call without,go); \
+	cd tests/linearizability && CGO_ENABLED=0 GOFLAGS='-buildvcs=false -mod=readonly' go build -o $@ .
+
 # The conformance suite of the OCI distribution specification, and further clients for images.
 $(TOOLS)/oci/.installed: tests/clients/packages/go-programs.txt
 	@$(call without,go); \
@@ -342,14 +353,25 @@ $(TOOLS)/oci/.installed: tests/clients/packages/go-programs.txt
 SOAK := cargo run --locked --release --package coffer-simulator --features planted-bugs -- --jobs $(JOBS)
 
 # Simulated power cuts, at least a twentieth of them in each place; then drives that come and go;
-# then full, copy-on-write and changing drives; then bit rot; then each planted bug; then fuzzing.
+# then full, copy-on-write and changing drives; then bit rot; then each planted bug; then clusters;
+# then fuzzing.
 soak: toolchain
 	$(SOAK) --seeds 0..1000000000 --cuts 8 --until-cuts $$(($(SOAK_CUTS) / 20)) --cuts-in-all $(SOAK_CUTS)
 	$(SOAK) --seeds 0..$(SOAK_DRIVE_SEEDS) --cuts 8 --drives 1..8
 	$(SOAK) --seeds 0..$(SOAK_SCENARIO_SEEDS) --scenario all
 	$(SOAK) --seeds 0..$(SOAK_ROT_SEEDS) --ops 150 --cuts 2 --rot
 	$(SOAK) --seeds 0..200 --planted
-	$(MAKE) --no-print-directory fuzz
+	$(MAKE) --no-print-directory soak-cluster fuzz
+
+# Porcupine must accept every history of the real code, and reject one without read barriers.
+soak-cluster: toolchain $(CHECKER)
+	rm -rf $(HISTORIES)
+	$(SOAK) --seeds 0..$(SOAK_CLUSTER_SEEDS) --cluster --histories $(HISTORIES)/correct
+	@$(call without,go); $(CHECKER) $(HISTORIES)/correct/*
+	@echo 'Now with the planted bug NoBarrier, which both checkers must report:'
+	$(SOAK) --seeds 0..200 --cluster random --plant NoBarrier --histories $(HISTORIES)/stale \
+	  > /dev/null 2>&1 && exit 1 || [[ $$? == 3 ]]
+	@$(call without,go); $(CHECKER) $(HISTORIES)/stale/* && exit 1 || [[ $$? == 1 ]]
 
 # No sanitizer: Coffer has no `unsafe` of its own, and a sanitizer needs a nightly toolchain. All
 # targets are built first, then one runs on each core; its log is shown when it ends. If a target
