@@ -29,13 +29,13 @@ const CRATES: [LayeredCrate; 2] = [
 
 const ENGINE_LAYERS: Layers = &[
     // Values, and what needs nothing but them.
-    &["damage", "encryption", "error", "limits", "model", "planted", "read_gate", "switch", "sync"],
+    &["damage", "encryption", "error", "limits", "model", "planted", "read_gate", "switch", "sync", "watch"],
     // Bytes on disk, the world as traits, and what needs only these.
-    &["format", "md5", "ports", "shadow", "tasks"],
+    &["format", "md5", "peers", "ports", "shadow", "tasks"],
     // What holds rows and bytes.
     &["drive", "index"],
     // What rows mean, where bytes go, and how a change becomes durable.
-    &["commit", "extents", "metadata"],
+    &["commit", "consensus_log", "extents", "metadata", "remote"],
     // What every use case works on.
     &["store"],
     // Use cases, and what runs in the background.
@@ -45,12 +45,14 @@ const ENGINE_LAYERS: Layers = &[
         "background",
         "bucket",
         "changes",
+        "cluster_drives",
         "documents",
         "feed",
         "keys",
         "lifecycle",
         "multipart",
         "object",
+        "replica",
         "status",
     ],
     // Opening a store, and checking one that is closed.
@@ -67,7 +69,7 @@ const SERVER_LAYERS: Layers = &[
     &["host"],
     &["http"],
     &["observability"],
-    &["backup", "routes"],
+    &["backup", "nodes", "routes"],
     &["wiring"],
     &["cli"],
 ];
