@@ -4,8 +4,9 @@ import json
 import unittest
 
 from archives import as_json, b64
-from formats import JSON, Cargo, Files, Npm, Pypi, for_each_format
+from formats import JSON, Cargo, Files, Npm, Pypi
 from store import BUCKET, ROOT, Case, Key, Request
+from zig import also_for_zig
 
 OTHER = Key("OTHERACCOUNTSKEY", "secret-of-the-other-account")
 PASSWORD = "correct horse battery"
@@ -67,16 +68,17 @@ class Intruders(Case):
         registry(*create, "--take-over", key=self.user("ops", administers))
         self.assertEqual(repository.read("secret", "1").body, published)
 
-    @for_each_format
+    @also_for_zig
     def test_a_slow_upload_obeys_the_terms_at_its_end(self, repository):
+        tool = repository.PACKAGE
         self.store.registry("set", repository.name, "--replace", "true")
-        slow = repository.upload("tool", "1.0.0", repository.artifact("tool", "1.0.0", b"evil"))
+        slow = repository.upload(tool, "1.0.0", repository.artifact(tool, "1.0.0", b"evil"))
         wire = self.store.begin(slow._replace(headers={**slow.headers, "Expect": "100-continue"}))
         self.assertIn(b" 100 ", wire.socket.recv(100))
         self.store.registry("set", repository.name, "--replace", "false")
-        published = repository.published("tool", "1.0.0")
+        published = repository.published(tool, "1.0.0")
         repository.complaint(wire.send(slow.body).answer())
-        self.assertEqual(repository.read("tool", "1.0.0").body, published)
+        self.assertEqual(repository.read(tool, "1.0.0").body, published)
 
     def test_a_bucket_with_a_public_repository_is_not_called_private(self):
         repository = Files(self.store, "--bucket", "shown")

@@ -5,8 +5,9 @@ import unittest
 
 import archives
 from archives import digest, pattern
-from formats import Files, Npm, Oci, Pypi, for_each_format
+from formats import Files, Npm, Oci, Pypi
 from store import Case, until
+from zig import also_for_zig
 
 MIB = 1 << 20
 
@@ -83,19 +84,20 @@ class Mistakes(Case):
         tarball = archives.tgz([(f"package/{path}", data) for path, data in files.items()])
         self.store.send(repository.upload("tool", "1.0.0", tarball)).expect(200, 201)
 
-    @for_each_format
+    @also_for_zig
     def test_purging_frees_what_was_deleted_and_nothing_else(self, repository):
+        tool = repository.PACKAGE
         name, registry = repository.name, self.store.registry
-        kept = repository.published("tool", "1.0.0")
+        kept = repository.published(tool, "1.0.0")
         before = self.store.live_bytes()
-        gone = repository.published("tool", "2.0.0", name, 2 * MIB)
-        registry("remove", name, "tool", digest(gone) if repository.FORMAT == "oci" else "2.0.0")
+        gone = repository.published(tool, "2.0.0", name, 2 * MIB)
+        registry("remove", name, tool, digest(gone) if repository.FORMAT == "oci" else "2.0.0")
         self.assertGreater(self.store.live_bytes(), before + MIB)
         registry("purge", name, code=2)
         registry("purge", name, "--yes")
         until("the space is back", lambda: self.store.live_bytes() < before + MIB)
-        registry("restore", name, "tool", "2.0.0", code=1)
-        self.assertEqual(repository.read("tool", "1.0.0").body, kept)
+        registry("restore", name, tool, "2.0.0", code=1)
+        self.assertEqual(repository.read(tool, "1.0.0").body, kept)
         self.assertIn("purged", self.store.coffer("audit", "--json", "--target", name))
         repository.verify()
 

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from archives import digest, pattern
 from formats import Files, Oci, for_each_format
 from store import Case, until
+from zig import also_for_zig
 
 MANY = 50
 
@@ -27,16 +28,17 @@ def at_once(store, requests):
 
 
 class Publishers(Case):
-    @for_each_format
+    @also_for_zig
     def test_of_one_version_one_wins(self, repository):
-        artifacts = [repository.artifact("tool", "1.0.0", pattern(n, 9000)) for n in range(MANY)]
-        answers = at_once(self.store, [repository.upload("tool", "1.0.0", x) for x in artifacts])
+        tool = repository.PACKAGE
+        artifacts = [repository.artifact(tool, "1.0.0", pattern(n, 9000)) for n in range(MANY)]
+        answers = at_once(self.store, [repository.upload(tool, "1.0.0", x) for x in artifacts])
         won = [artifact for artifact, answer in zip(artifacts, answers) if answer.status < 300]
-        self.assertEqual(won, [repository.read("tool", "1.0.0").body])
+        self.assertEqual(won, [repository.read(tool, "1.0.0").body])
         for answer in answers:
             if answer.status >= 300:
                 self.assertRegex(repository.complaint(answer.expect(400, 409)), "already")
-        self.assertEqual(repository.versions("tool"), ["1.0.0"])
+        self.assertEqual(repository.versions(tool), ["1.0.0"])
         repository.verify()
 
     @for_each_format
@@ -46,17 +48,18 @@ class Publishers(Case):
             answer.expect(200, 201)
         self.assertEqual(repository.versions("tool"), ["1.0.0"])
 
-    @for_each_format
+    @also_for_zig
     def test_of_many_versions_none_is_lost(self, repository):
+        tool = repository.PACKAGE
         versions = sorted(f"1.{number}.0" for number in range(MANY))
-        artifacts = {x: repository.artifact("tool", x, pattern(x, 9000)) for x in versions}
+        artifacts = {x: repository.artifact(tool, x, pattern(x, 9000)) for x in versions}
         for answer in at_once(
-            self.store, [repository.upload("tool", *x) for x in artifacts.items()]
+            self.store, [repository.upload(tool, *x) for x in artifacts.items()]
         ):
             answer.expect(200, 201)
-        self.assertEqual(repository.versions("tool"), versions)
+        self.assertEqual(repository.versions(tool), versions)
         for version, artifact in artifacts.items():
-            self.assertEqual(digest(repository.read("tool", version).body), digest(artifact))
+            self.assertEqual(digest(repository.read(tool, version).body), digest(artifact))
         repository.verify()
 
     def test_of_those_who_replace_what_they_have_read_one_wins(self):
@@ -146,19 +149,20 @@ class Collection(Case):
         uploads = lambda: self.store.s3().list_multipart_uploads(Bucket="packages")
         until("its parts are gone", lambda: "Uploads" not in uploads())
 
-    @for_each_format
+    @also_for_zig
     def test_what_is_deleted_goes_for_good(self, repository):
-        kept, name = repository.published("tool", "1.0.0"), repository.name
+        tool = repository.PACKAGE
+        kept, name = repository.published(tool, "1.0.0"), repository.name
         live = self.store.live_bytes()
-        data = repository.published("tool", "2.0.0", seed=name, size=2 << 20)
-        self.store.registry("remove", name, "tool", "2.0.0")
+        data = repository.published(tool, "2.0.0", seed=name, size=2 << 20)
+        self.store.registry("remove", name, tool, "2.0.0")
         if isinstance(repository, Oci):
-            self.store.ask("DELETE", repository.download("tool", digest(data))).expect(202)
+            self.store.ask("DELETE", repository.download(tool, digest(data))).expect(202)
         until("the space is back", lambda: self.store.live_bytes() < live + 2**20)
-        self.store.registry("restore", name, "tool", "2.0.0", code=1)
-        shown = json.loads(self.store.registry("package", name, "tool", "--json"))
+        self.store.registry("restore", name, tool, "2.0.0", code=1)
+        shown = json.loads(self.store.registry("package", name, tool, "--json"))
         self.assertEqual([row["version"] for row in shown["versions"]], ["1.0.0"])
-        self.assertEqual(repository.read("tool", "1.0.0").body, kept)
+        self.assertEqual(repository.read(tool, "1.0.0").body, kept)
         repository.verify()
 
 

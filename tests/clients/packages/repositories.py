@@ -7,6 +7,7 @@ import unittest
 from archives import as_json, b64, pattern, sha256
 from formats import JSON, Cargo, Files, Npm, Oci, for_each_format
 from store import BUCKET, ROOT, Case, Key, Request, until
+from zig import also_for_zig
 
 
 def bypass(store):
@@ -70,15 +71,16 @@ class Commands(Case):
         about = [x for x in entries if "PublishPackage" in x and f"{name}/needle" in x]
         self.assertEqual(len(about), 2, about)
 
-    @for_each_format
+    @also_for_zig
     def test_verify_finds_what_went_past_the_format(self, repository):
-        data = repository.published("tool", "1.0.0")
+        tool = repository.PACKAGE
+        data = repository.published(tool, "1.0.0")
         repository.verify()
         self.addCleanup(bypass(self.store))
-        path = f"/{BUCKET}/{repository.key('tool', '1.0.0')}"
+        path = f"/{BUCKET}/{repository.key(tool, '1.0.0')}"
         for harm in [Request("PUT", path, data[:-1] + b"!"), Request("DELETE", path)]:
             self.store.signed(harm).expect(200, 204)
-            self.assertIn("tool", self.store.registry("verify", repository.name, code=3))
+            self.assertIn(tool, self.store.registry("verify", repository.name, code=3))
 
     def test_the_very_name_is_found_among_a_thousand_that_contain_it(self):
         repository = Files(self.store)
@@ -235,17 +237,21 @@ class Addresses(Case):
         )
         self.store.registry("create", "b", "--format", "npm", "--host", "npm.example.com", code=1)
 
-    @for_each_format
+    @also_for_zig
     def test_what_has_not_changed_is_not_sent_again(self, repository):
-        repository.published("tool", "1.0.0")
+        tool = repository.PACKAGE
+        if repository.FORMAT == "zig":
+            # The URLs of private packages expire, and so differ in each response.
+            self.store.registry("set", repository.name, "--public", "true")
+        repository.published(tool, "1.0.0")
         is_tag = isinstance(repository, Oci)
-        path = repository.download("tool", "1.0.0") if is_tag else repository.index("tool")
+        path = repository.download(tool, "1.0.0") if is_tag else repository.index(tool)
         if isinstance(repository, Files):
-            path = repository.download("tool", "1.0.0")
+            path = repository.download(tool, "1.0.0")
         known = self.store.ask("GET", path, headers=repository.ACCEPT).expect(200).headers["ETag"]
         again = Request("GET", path, headers={"If-None-Match": known, **repository.ACCEPT})
         self.store.send(again).expect(304)
-        self.store.registry("remove", repository.name, "tool", "1.0.0")
+        self.store.registry("remove", repository.name, tool, "1.0.0")
         self.store.send(again).expect(200, 404)
 
     def test_files_have_checksums_and_conditions(self):

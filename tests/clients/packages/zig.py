@@ -5,7 +5,7 @@ import json
 import zlib
 
 from archives import as_json, pattern, sha256, tgz
-from formats import Repository
+from formats import Repository, for_each_format
 from store import ROOT, Request
 
 BOUNDARY = "----ZionPackageUpload"
@@ -169,3 +169,14 @@ class Zig(Repository):
     def sentence(self, answer):
         assert answer.json()["documentation_url"], answer
         return answer.json()["message"]
+
+
+def also_for_zig(test):
+    """Like `for_each_format`, for a test that takes its package's name from the repository."""
+
+    def run(case):
+        for_each_format(test)(case)
+        with case.subTest(Zig.FORMAT):
+            test(case, Zig(case.store, "--uploads-per-day", "0"))
+
+    return run
