@@ -10,6 +10,7 @@ use coffer_package_search::{Downloads, Hit, Index, View};
 use coffer_package_types::SearchHit;
 use coffer_storage_engine::object::ETag;
 use coffer_types::Timestamp;
+use futures::future::join_all;
 
 use super::curation::Curation;
 use super::document::{self, Loaded, Stamp};
@@ -24,6 +25,15 @@ use crate::usage::{Counts, Totals};
 const PACKAGES_PER_SECOND_OF_DELAY: usize = 10_000;
 /// An estimate for an entry of `stamps`.
 const STAMP_BYTES: usize = 72;
+/// After a start the records are not cached, and a drive serves several reads faster together.
+const CONCURRENT_READS: usize = 16;
+
+/// A package's stored object, compared with the one that was indexed.
+enum Read {
+    Unchanged,
+    /// `None` if the package is gone.
+    Changed(Option<Box<Loaded>>),
+}
 
 pub(super) type Stamps = BTreeMap<Box<str>, Stamp>;
 
@@ -125,13 +135,17 @@ impl Catalog {
         let pending = changes.pending();
         let mut upcoming =
             pending.keys().filter(|package| !self.stamps.contains_key(*package)).count();
-        for (position, (package, mark)) in pending.into_iter().enumerate() {
-            upcoming -= usize::from(!self.stamps.contains_key(&package));
-            self.update_package(sources, &package, upcoming).await?;
-            changes.acknowledge(&package, mark, now);
-            if position % 8 == 7 {
-                coffer_http_common::yield_now().await;
+        let pending: Vec<_> = pending.into_iter().collect();
+        for batch in pending.chunks(CONCURRENT_READS) {
+            let reads: Vec<_> = batch.iter().map(|(name, _)| self.read(sources, name)).collect();
+            for ((package, mark), read) in batch.iter().zip(join_all(reads).await) {
+                upcoming -= usize::from(!self.stamps.contains_key(package));
+                if let Read::Changed(loaded) = read? {
+                    self.replace(sources, package, loaded.map(|loaded| *loaded), upcoming);
+                }
+                changes.acknowledge(package, *mark, now);
             }
+            coffer_http_common::yield_now().await;
         }
         if self.needs_downloads(sources) {
             let copy = |package: &str, counts| self.index.set_downloads(package, downloads(counts));
@@ -166,25 +180,30 @@ impl Catalog {
         Ok(())
     }
 
-    async fn update_package(
-        &mut self,
-        sources: &Sources<'_>,
-        package: &str,
-        upcoming: usize,
-    ) -> Result<(), Failure> {
+    async fn read(&self, sources: &Sources<'_>, package: &str) -> Result<Read, Failure> {
         let reader = &sources.reader;
         // A record can be large, and is unchanged while its commit is still under way.
         if let Some(stamp) = self.stamps.get(package)
             && let Some(info) = reader.head(&[RECORDS, package].concat()).await?
             && Stamp::of(&info.etag) == *stamp
         {
-            return Ok(());
+            return Ok(Read::Unchanged);
         }
         let loaded = document::load(reader, sources.caller.format(), package).await?;
+        Ok(Read::Changed(loaded.map(Box::new)))
+    }
+
+    fn replace(
+        &mut self,
+        sources: &Sources<'_>,
+        package: &str,
+        loaded: Option<Loaded>,
+        upcoming: usize,
+    ) {
         self.index.remove(package);
         let Some(Loaded { stamp, document }) = loaded else {
             self.stamps.remove(package);
-            return Ok(());
+            return;
         };
         self.stamps.insert(package.into(), stamp);
         if let Some(mut document) = document {
@@ -195,7 +214,6 @@ impl Catalog {
             document.metrics.downloads = downloads(sources.downloads.get(package));
             self.index.insert(&document, upcoming);
         }
-        Ok(())
     }
 }
 
