@@ -66,7 +66,7 @@ fn repository_settings() {
 
 #[test]
 fn guests() {
-    package_script("guests.py").passes(9, LIMIT);
+    package_script("guests.py").passes(13, LIMIT);
 }
 
 #[test]

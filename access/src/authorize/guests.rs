@@ -89,6 +89,11 @@ impl Access {
             && decision.allows_packages(action.name(), repository, Extent::Every, &facts)
     }
 
+    /// Whether a user, enabled or not, chose their own name by registering.
+    pub fn is_self_registered(&self, user: &UserId) -> bool {
+        self.glance().users.get(user).is_some_and(|user| user.registration.is_some())
+    }
+
     /// The registration of an enabled user; `None` if an administrator created the user.
     pub fn registration(&self, user: &UserId) -> Option<Registration> {
         self.glance().users.get(user).filter(|user| user.active)?.registration.clone()

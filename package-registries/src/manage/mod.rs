@@ -15,7 +15,7 @@ mod upkeep;
 mod usage;
 
 use coffer_access::{ApiHeaders, Principal, Sent};
-use coffer_types::RepositoryName;
+use coffer_types::{PackageFormat, RepositoryName};
 
 pub use self::check::Check;
 pub use self::community::Community;
@@ -47,6 +47,20 @@ impl Caller {
 
 impl Registries {
     fn asker(&self, caller: &Caller, name: &RepositoryName) -> Result<Asker, Failure> {
+        let caller = self.caller_of_any_account(caller, name)?;
+        let repository = &caller.repository;
+        // Its schema decides what a declarative repository shows to the public, and may list nothing.
+        if repository.format == PackageFormat::Declarative && repository.terms.is_public {
+            caller.require_owner_account()?;
+        }
+        Ok(caller)
+    }
+
+    fn caller_of_any_account(
+        &self,
+        caller: &Caller,
+        name: &RepositoryName,
+    ) -> Result<Asker, Failure> {
         let none = || format!("there is no repository {name}: see `coffer registry list`");
         let repository = self.shared.access.repository(name.as_str());
         let repository = repository.ok_or_else(|| Failure::not_found(none()))?;

@@ -144,6 +144,7 @@ impl Registries {
         new: NewRepository,
     ) -> Result<Arc<Repository>, Failure> {
         let NewRepository { name, format, bucket, prefix, take_over, terms, schema } = new;
+        let lacks_signatures = format == PackageFormat::Zig && terms.settings.signatures.is_none();
         let allows_private = terms.allow_private_upstream;
         require_declarative(format, schema.is_some(), "a schema")?;
         require_declarative(format, allows_private.is_some(), PRIVATE_UPSTREAMS)?;
@@ -180,6 +181,13 @@ impl Registries {
         if mark(&writer, creation.as_ref()).await? {
             if !is_empty(&writer).await? {
                 asker.admit_takeover(&bucket, take_over)?;
+                // The default could silently be weaker than what the old repository enforced.
+                if lacks_signatures {
+                    return Err(Failure::invalid(
+                        "the settings of the old repository are not stored with its packages: add \
+                         --signatures off, optional, required or trusted",
+                    ));
+                }
             }
             if let Some(creation) = &mut creation {
                 creation.adopt(&asker, &writer, take_over).await?;
@@ -200,7 +208,7 @@ impl Registries {
         name: &RepositoryName,
         new: NewTerms,
     ) -> Result<Arc<Repository>, Failure> {
-        let asker = self.asker(caller, name)?;
+        let asker = self.caller_of_any_account(caller, name)?;
         let (format, private) = (asker.repository.format, new.allow_private_upstream);
         // An administrator of the store decides this alone, also for another account's repository.
         if let Some(is_allowed) = private.filter(|_| !new.has_terms()) {

@@ -7,11 +7,34 @@
 use coffer_types::PackageFormat;
 use tokio::sync::MutexGuard;
 
-use super::roles::{ACCOUNT, ANONYMOUS, member_id};
+use super::roles::{ACCOUNT, ANONYMOUS, member_id, not_an_owner};
 use super::{Document, Edit, namespace};
 use crate::failure::{Failure, Kind};
+use crate::store::Writer;
 
 const COUNTERS: &str = ".coffer/community/package-counts/";
+
+impl Writer {
+    /// Like [`Self::edit`], to add a version. A package that was published anonymously and has no
+    /// owner needs no role: it is open to all who could create it now.
+    pub(crate) async fn edit_for_upload(&self, package: &str) -> Result<Edit<'_>, Failure> {
+        let mut edit = self.edit_without_role(package).await?;
+        let record = &edit.record;
+        let is_open = record.owners.is_empty() && record.creator.as_deref() == Some(ANONYMOUS);
+        if edit.role.is_none() && !is_open {
+            return Err(not_an_owner("change", package, record));
+        }
+        if let Some(caller) = self.asker.as_ref().filter(|_| is_open && !edit.is_new()) {
+            namespace::require_free_or_member(caller, &mut edit.commit, namespace_of(package))
+                .await?;
+        }
+        Ok(edit)
+    }
+}
+
+fn namespace_of(package: &str) -> &str {
+    package.split('/').next().unwrap_or_default()
+}
 
 impl<'w> Edit<'w> {
     /// Adds these changes to the commit. The returned turn must be held until it is done.
@@ -21,7 +44,7 @@ impl<'w> Edit<'w> {
         if writer.repository().format != PackageFormat::Zig || has_versions == self.had_versions {
             return Ok(None);
         }
-        let namespace = self.package.split('/').next().unwrap_or_default();
+        let namespace = namespace_of(&self.package);
         let creator = writer.asker.as_ref().filter(|_| self.is_new());
         if let Some(caller) = creator {
             let id = member_id(caller).unwrap_or(ANONYMOUS);

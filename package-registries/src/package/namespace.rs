@@ -88,11 +88,28 @@ pub(super) async fn admit(
     } else {
         claim.members.save(commit).await?;
     }
-    // A user also owns what others create under their name.
+    // A user also owns what others create under their name, unless they chose it themselves: a
+    // visitor could register the name of an organization.
+    let is_visitor = |owner: &Owner| {
+        owner.user.as_ref().is_some_and(|id| caller.shared.access.is_self_registered(id))
+    };
     let namesake = claim.members.data.into_iter().find(|it| it.name.eq_ignore_ascii_case(name));
-    owners.extend(namesake.filter(|it| it.user.as_ref() != caller.user_id()));
+    owners.extend(namesake.filter(|it| it.user.as_ref() != caller.user_id() && !is_visitor(it)));
     owners.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(owners)
+}
+
+/// Checks that a namespace is still free, or that the caller is a member.
+pub(super) async fn require_free_or_member(
+    caller: &Asker,
+    commit: &mut Commit<'_>,
+    name: &str,
+) -> Result<(), Failure> {
+    let claim = Claim::load(caller, commit.writer, name).await?;
+    if !claim.members.data.is_empty() {
+        claim.require_member(caller)?;
+    }
+    claim.members.require_unchanged(commit)
 }
 
 /// The members of a namespace. `name` must be canonical.

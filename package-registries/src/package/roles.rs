@@ -7,7 +7,7 @@ use coffer_types::{PackageFormat, UserId};
 use super::Edit;
 use crate::failure::{Failure, Kind, quoted};
 use crate::record::{Owner, Record};
-use crate::store::{Asker, Writer};
+use crate::store::Asker;
 
 /// The most owners of a package, the most collaborators, and the most members of a namespace.
 pub(super) const MEMBERS_MAX: usize = 100;
@@ -92,20 +92,6 @@ pub(super) fn remove_user(users: &mut Vec<Owner>, name: &str) -> bool {
 impl Record {
     pub(crate) fn roles(&self) -> PackageOwners {
         PackageOwners { owners: self.owner_names(), collaborators: self.collaborator_names() }
-    }
-}
-
-impl Writer {
-    /// Like [`Self::edit`], to add a version. That needs no role in a package that was published
-    /// anonymously and has no owner.
-    pub(crate) async fn edit_for_upload(&self, package: &str) -> Result<Edit<'_>, Failure> {
-        let edit = self.edit_without_role(package).await?;
-        let record = &edit.record;
-        let is_open = record.owners.is_empty() && record.creator.as_deref() == Some(ANONYMOUS);
-        if edit.role.is_none() && !is_open {
-            return Err(not_an_owner("change", package, record));
-        }
-        Ok(edit)
     }
 }
 

@@ -4,6 +4,7 @@ import re
 import unittest
 
 import declarative
+import rights
 from formats import Npm
 from store import Case, Request
 from zig import Zig
@@ -13,6 +14,8 @@ PUBLIC = ("--public", "true")
 
 
 class Guests(Case):
+    SETTINGS = rights.Matrix.SETTINGS
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -103,6 +106,36 @@ class Guests(Case):
                 zig.api("GET", f"packages/team/lib/{route}/7.7.7", key=key).expect(404)
         for route in ["package", "relations", "comments", "stars", "downloads"]:
             self.manage(f"repositories/{zig.name}/{route}?name=team%2Fembargoed").expect(404)
+
+    def test_a_visitor_does_not_own_what_others_publish_under_their_name(self):
+        squatter = key_of(register(self.zig, "company"))
+        self.zig.release("company/sdk", "1.0.0")
+        self.zig.try_release("company/sdk", "1.0.1", key=squatter).expect(403)
+
+    def test_claiming_a_namespace_closes_its_anonymous_packages(self):
+        self.zig.release("later/lib", "1.0.0", key=None)
+        self.zig.api("PUT", "namespaces/later/members/root").expect(200)
+        for key in [None, self.token, self.store.user("outsider", "readwrite")]:
+            self.zig.try_release("later/lib", "2.0.0", key=key).expect(403)
+        self.zig.release("later/lib", "2.0.0")
+
+    def test_other_accounts_cannot_list_a_public_declarative_repository(self):
+        repository = declarative.Repository(self.store, public=True)
+        repository.publish("acme/unlisted/1.0.0/linux").expect(201)
+        name = repository.name
+        paths = [f"{route}?repository={name}" for route in ["packages", "packages/search"]]
+        for path in [*paths, f"repositories/{name}/discovery"]:
+            self.assertIn(b"unlisted", self.store.manage("GET", path).expect(200).body)
+            self.store.manage("GET", path, key=rights.OTHER).expect(403)
+
+    def test_taking_packages_over_does_not_silently_admit_unsigned_ones(self):
+        old = Zig(self.store)
+        old.release("team/lib", "1.0.0")
+        self.store.registry("delete", old.name, "--objects", "keep")
+        create = ["create", old.name, "--format", "zig", "--take-over"]
+        self.assertIn("--signatures", self.store.registry(*create, code=1))
+        self.store.registry(*create, "--signatures", "required")
+        self.assertIn("sign", old.complaint(old.try_release("team/lib", "2.0.0")))
 
     def test_a_claimed_namespace_is_not_a_free_username(self):
         self.zig.api("PUT", "namespaces/acme/members/root").expect(200)

@@ -147,7 +147,7 @@ impl RepositoryImportArgs {
                 "the objects are imported, but the repository was not created: {error}. Discard \
                  them with `coffer empty {bucket} --prefix {prefix}` and import again. Or keep them \
                  with `coffer registry create {name} --format {} --bucket {bucket} --prefix {prefix} \
-                 --take-over`, which does not apply the exported settings, such as --signatures",
+                 --take-over`, and repeat the exported settings as flags, such as --signatures",
                 exported.format
             ))
         })
