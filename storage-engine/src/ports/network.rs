@@ -64,8 +64,11 @@ pub trait Network: Send + Sync + Debug + 'static {
 
     /// Opens a channel. This takes no round trip once the peer is connected, so a rejection may
     /// appear only as an error of the channel.
-    fn open(&self, to: &Peer, service: Service)
-    -> BoxFuture<'static, Result<Channel, NetworkError>>;
+    fn open(
+        &self,
+        to: &Peer,
+        service: Service,
+    ) -> BoxFuture<'static, Result<Channel, NetworkError>>;
 
     /// The channels that peers open for a service. This ends any earlier stream of that service.
     /// Channels are rejected while there is none.

@@ -29,7 +29,18 @@ const CRATES: [LayeredCrate; 2] = [
 
 const ENGINE_LAYERS: Layers = &[
     // Values, and what needs nothing but them.
-    &["damage", "encryption", "error", "limits", "model", "planted", "read_gate", "switch", "sync", "watch"],
+    &[
+        "damage",
+        "encryption",
+        "error",
+        "limits",
+        "model",
+        "planted",
+        "read_gate",
+        "switch",
+        "sync",
+        "watch",
+    ],
     // Bytes on disk, the world as traits, and what needs only these.
     &["format", "md5", "peers", "ports", "shadow", "tasks"],
     // What holds rows and bytes.
