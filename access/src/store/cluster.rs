@@ -20,7 +20,7 @@ impl Store {
             match self.access.refresh() {
                 Ok(()) => job().await,
                 Err(error) => {
-                    tracing::error!(%error, "cannot start background work: restart this node")
+                    tracing::error!(%error, "cannot start background work: restart this node");
                 }
             }
         };

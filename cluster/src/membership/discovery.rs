@@ -13,7 +13,7 @@ use futures::StreamExt;
 use futures::future::{Either, select};
 
 use super::client::{Client, Survey, advice, members};
-use super::protocol::{Candidate, Greeting, Request};
+use super::protocol::{Candidate, Greeting, Introduction, Request};
 use super::waiting::Waiting;
 use crate::config::{NODES_MIN, NodeConfig};
 use crate::error::StartError;
@@ -99,7 +99,7 @@ fn decide(config: &NodeConfig, has_store: bool, survey: &Survey) -> Result<Decis
         }
         StartError::check_level(first.level, config.max_level)?;
         let led = members(survey).map(|(_, member)| member).filter(|one| one.leader.is_some());
-        let leader = led.max_by_key(|member| member.term).and_then(|member| member.leader_peer());
+        let leader = led.max_by_key(|member| member.term).and_then(Introduction::leader_peer);
         let no_leader = || Decision::Wait(format!("the cluster of {address} to elect a leader"));
         return Ok(leader.map_or_else(no_leader, Decision::Join));
     }

@@ -75,7 +75,8 @@ impl Testbed {
     /// Waits until no other fault controls a machine's process. `None` if it is retired by then.
     pub(super) async fn control(&self, number: usize) -> Option<OwnedMutexGuard<()>> {
         let control = std::sync::Arc::clone(&self.machine(number).control);
-        Some(control.lock_owned().await).filter(|_| !self.machine(number).is_retired)
+        let guard = control.lock_owned().await;
+        (!self.machine(number).is_retired).then_some(guard)
     }
 
     /// Waits for as long as a fault lasts: around each of the timeouts that the nodes have.
@@ -101,7 +102,7 @@ impl Testbed {
         let victim = self.victim();
         match fault {
             ClusterFault::Partition => {
-                self.impair("partition", victim, LinkFault::Cut, false).await
+                self.impair("partition", victim, LinkFault::Cut, false).await;
             }
             ClusterFault::OneWay => self.impair("one-way cut", victim, LinkFault::Cut, true).await,
             ClusterFault::Delay => {

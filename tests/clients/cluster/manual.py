@@ -57,7 +57,7 @@ class Manual(unittest.TestCase):
         return folder
 
     def test_every_command_works_and_every_alert_has_its_metric(self):
-        blocks = re.findall(r"```sh\n(.*?)```", (DOCS / "cluster.md").read_text(), re.S)
+        blocks = re.findall(r"```sh\n(.*?)```", (DOCS / "cluster.md").read_text(), re.DOTALL)
         blocks.insert(1, "coffer bucket create survivor")
         blocks.append('coffer bucket list > buckets; curl -sf "$COFFER_ENDPOINT/metrics" > metrics')
         folder = self.run_script("\n".join(blocks))

@@ -34,7 +34,7 @@ const GUEST_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) struct Links {
     shared: Arc<Shared>,
     /// By raft id.
-    links: BTreeMap<u64, Link>,
+    peers: BTreeMap<u64, Link>,
     _listener: TaskGuard,
 }
 
@@ -69,17 +69,17 @@ impl Links {
             }
         });
         let listener = shared.spawn("raft-receive", listen);
-        Self { shared: Arc::clone(shared), links: BTreeMap::new(), _listener: listener }
+        Self { shared: Arc::clone(shared), peers: BTreeMap::new(), _listener: listener }
     }
 
     /// Keeps a channel open to every member, even without messages: its hello stops an old copy.
     pub(super) fn maintain(&mut self, driver: &Driver, now: Duration) {
         let members = driver.members();
-        self.links
+        self.peers
             .retain(|id, link| members.contains_key(id) || now < link.heard_at + GUEST_TIMEOUT);
         for (&id, member) in members {
             let address = self.address(member.node, &member.address);
-            if self.links.get(&id).is_none_or(|link| link.is_due(now) || link.address != address) {
+            if self.peers.get(&id).is_none_or(|link| link.is_due(now) || link.address != address) {
                 self.open(driver, id, member.node, address, now);
             }
         }
@@ -87,7 +87,7 @@ impl Links {
 
     /// Makes sure that responses can reach a sender.
     pub(super) fn heard_from(&mut self, hello: &Hello, driver: &Driver, now: Duration) {
-        if let Some(link) = self.links.get_mut(&hello.from) {
+        if let Some(link) = self.peers.get_mut(&hello.from) {
             link.heard_at = now;
             // A channel to its earlier process may take long to fail.
             let start = hello.starts.latest();
@@ -126,18 +126,18 @@ impl Links {
             budget: Arc::new(Semaphore::new(QUEUE_BYTES)),
             _task: task,
         };
-        self.links.insert(id, link);
+        self.peers.insert(id, link);
     }
 
     pub(super) fn send(&mut self, messages: Vec<Outgoing>) {
         for Outgoing { to, message } in messages {
-            let Some(link) = self.links.get_mut(&to) else { continue };
+            let Some(link) = self.peers.get_mut(&to) else { continue };
             link.frame = append(&message, mem::take(&mut link.frame));
             if link.frame.len() >= MESSAGE_BYTES {
                 link.finish_frame();
             }
         }
-        self.links.values_mut().filter(|link| !link.frame.is_empty()).for_each(Link::finish_frame);
+        self.peers.values_mut().filter(|link| !link.frame.is_empty()).for_each(Link::finish_frame);
     }
 }
 

@@ -88,12 +88,13 @@ async fn verify_kept(
 
 /// Of two places of a shard, a start keeps the one that the drive index has: perhaps the damaged one.
 async fn checkpoint_replaced(nodes: &Nodes<'_>, group: GroupId, moves: &mut Vec<Move<'_>>) {
-    let mut drives = BTreeMap::new();
+    let mut drives = Vec::new();
     for planned in &*moves {
         if planned.shards.are_replaced(&planned.extent.layout, &planned.to) {
             drives.extend(planned.to.drives.iter().map(|slot| (*slot, ())));
         }
     }
+    let drives = drives.into_iter().collect();
     send_or_cancel(nodes, group, drives, |()| Operation::Checkpoint, moves).await;
 }
 
