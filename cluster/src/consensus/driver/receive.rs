@@ -106,6 +106,8 @@ impl Driver {
             // Dropping only the entries would make the leader resend them at once.
             MessageType::MsgAppend if self.is_backlogged() => return,
             MessageType::MsgTimeoutNow if !self.can_lead() => return,
+            // The only voter would win before it has flushed its log. It campaigns by itself.
+            MessageType::MsgTimeoutNow if self.node.raft.prs().is_singleton() => return,
             _ => {}
         }
         if let Err(error) = self.node.step(message) {

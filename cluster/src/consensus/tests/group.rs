@@ -167,8 +167,13 @@ impl Group {
             let _ = passed.reply.send(passed.barrier);
         }
         if let Some(index) = output.read {
-            self.act(id, |node| node.driver.fetched(node.drives.entries_from(index)));
+            self.fetch(id, index);
         }
+    }
+
+    /// Outside `act`, where each instance would have its own closure type, without end.
+    fn fetch(&mut self, id: u64, index: u64) {
+        self.act(id, |node| node.driver.fetched(node.drives.entries_from(index)));
     }
 
     pub(super) fn flush(&mut self, id: u64) -> bool {
