@@ -161,6 +161,7 @@ fn a_new_drive_gets_a_copy_without_a_write() {
     let mut fixture = Fixture::new(1);
     fixture.write(1, 1, "a").unwrap();
     let runtime = &fixture.world.runtime;
+    fixture.world.ports.file_system.create_dir(Path::new("/added")).unwrap();
     runtime.run(fixture.engine.add_drive(Path::new("/added"))).unwrap();
     runtime.run(fixture.log.rebalance()).unwrap();
     runtime.run_for(Duration::from_secs(1));

@@ -102,7 +102,9 @@ impl State {
 
     /// Whether this is the write or flush that is to find no space.
     fn lacks_space(&mut self, path: &Path) -> bool {
-        if !path.parent().is_some_and(|folder| folder.ends_with("seg")) {
+        if !path.parent().is_some_and(|folder| folder.ends_with("seg"))
+            && !path.to_string_lossy().contains("consensus.redb")
+        {
             return false;
         }
         let lacks = self.calls_with_space == Some(0);
@@ -288,8 +290,8 @@ impl MemoryDisk {
         state.names.values().for_each(|file| lock(file).blocks.clear());
     }
 
-    /// After this many more writes and flushes of segments, one fails for lack of space. A flush loses
-    /// what it should have flushed.
+    /// After this many more writes and flushes of segments or the consensus log, one fails for lack of
+    /// space. A flush loses what it should have flushed.
     pub(crate) fn lack_space_after(&self, calls: u32) {
         self.state().calls_with_space = Some(calls);
     }
