@@ -349,3 +349,8 @@ impl Store {
         &self.shared.closed
     }
 }
+
+/// Whether a leader's job has failed as it does during any handover, which is not worth a warning.
+pub(crate) fn is_leader_change(store: &Store, error: &MetadataError) -> bool {
+    store.cluster().is_some() && matches!(error, MetadataError::Unavailable)
+}

@@ -23,12 +23,11 @@ use std::time::Duration;
 
 use coffer_types::GroupId;
 
-use super::cluster::is_leader_change;
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Command, Outcome};
 use crate::metadata::query;
 use crate::model::all_groups;
-use crate::store::Store;
+use crate::store::{Store, is_leader_change};
 
 /// How long to wait when there was nothing to sweep.
 const PAUSE: Duration = Duration::from_secs(1);

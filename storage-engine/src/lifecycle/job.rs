@@ -12,14 +12,13 @@ use coffer_types::{BucketId, GroupId};
 
 use super::ProtectedPrefixes;
 use super::step::{Memory, RuledBucket, step};
-use crate::background::cluster::is_leader_change;
 use crate::metadata::MetadataError;
 use crate::metadata::command::Command;
 use crate::metadata::command::LifecycleCommand;
 use crate::metadata::lifecycle::{buckets_with_rules, purges};
 use crate::metadata::query;
 use crate::metadata::rows::{NameRow, Row};
-use crate::store::Store;
+use crate::store::{Store, is_leader_change};
 
 /// The longest sleep while a bucket has rules. After it the job notices a clock that has jumped, and
 /// keys that a change has made due at once.

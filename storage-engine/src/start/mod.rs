@@ -431,10 +431,7 @@ async fn serve(
     let epoch = WriterEpoch(u32::try_from(term).map_err(|error| refused(&error))?);
     begin_term(&loaded, term, &config).await;
     let dump_book = load_dumps(&loaded.segments)?;
-    if let ([Member { pool, shards }], false) = (&loaded.members[..], set.is_many()) {
-        let room = room::Room { pool, shards, log: &loaded.segments, dumps: &dump_book };
-        room.make(&mut loaded.states).await;
-    }
+    free_space_on_only_drive(&mut loaded, &dump_book).await;
     let Loaded { world, limits, identity, key, members, segments, states, end, .. } = loaded;
     let start = |it: Member| LocalDrive::start(&limits, &it.pool, &it.shards, &segments, term);
     let drives = Drives::new(Arc::clone(&set), members.into_iter().map(start), loaded.absences);
@@ -491,6 +488,14 @@ async fn serve(
     });
     crate::cluster_drives::start(&store);
     Ok((store, loaded.report))
+}
+
+async fn free_space_on_only_drive(loaded: &mut Loaded, dumps: &DumpBook) {
+    let is_many = loaded.segments.set().is_many();
+    if let ([Member { pool, shards }], false) = (&loaded.members[..], is_many) {
+        let room = room::Room { pool, shards, log: &loaded.segments, dumps };
+        room.make(&mut loaded.states).await;
+    }
 }
 
 /// Tells the drives of this start. If they are too few, the store only reads.

@@ -91,11 +91,6 @@ fn extents_per_command(store: &Store) -> usize {
     (store.limits().ordered_command_max() / ENTRY_MAX).max(1)
 }
 
-/// Whether a leader's job has failed as it does during any handover, which is not worth a warning.
-pub(crate) fn is_leader_change(store: &Store, error: &MetadataError) -> bool {
-    store.cluster().is_some() && matches!(error, MetadataError::Unavailable)
-}
-
 /// Starts all jobs but the orphan search, which starts with each drive.
 pub(super) fn start(member: &MemberStore) {
     let store = &member.store;
