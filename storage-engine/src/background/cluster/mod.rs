@@ -38,7 +38,6 @@ use self::monitor::Monitor;
 use self::protocol::GroupPosition;
 use self::server::Server;
 use super::{sweep, until_closing};
-use crate::metadata::MetadataError;
 use crate::peers::ClusterView;
 use crate::remote::ClusterDrives;
 use crate::store::Store;
