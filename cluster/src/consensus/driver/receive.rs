@@ -86,7 +86,7 @@ impl Driver {
         }
     }
 
-    pub(super) fn step(&mut self, message: Message) {
+    pub(super) fn step(&mut self, mut message: Message) {
         let log = &self.node.raft.raft_log;
         match message.msg_type {
             // A heartbeat commits only what the leader has seen this node flush.
@@ -102,6 +102,11 @@ impl Driver {
                 if message.term == self.term() && message.index > log.last_index() =>
             {
                 return;
+            }
+            // A leader that gave up its vote may be alone in knowing that this is committed, and says
+            // so only when it rejects a candidate. The library would ignore that from a lower term.
+            MessageType::MsgRequestPreVoteResponse if message.reject => {
+                message.term = message.term.max(self.term());
             }
             // Dropping only the entries would make the leader resend them at once.
             MessageType::MsgAppend if self.is_backlogged() => return,
