@@ -9,7 +9,7 @@ SHELL := /usr/bin/env bash
 .PHONY: help run release package toolchain build-tests test test-rust test-clients test-console \
         pictures record-packages test-more-clients test-small-drive test-install test-all soak fuzz \
         bench check fmt clippy tidy doc deny ruff biome shellcheck tools clean-tools image \
-        test-image test-deploy soak-cluster
+        test-image test-deploy soak-cluster vet
 
 export PATH := $(HOME)/.cargo/bin:$(PATH):/usr/local/go/bin
 
@@ -95,7 +95,11 @@ toolchain:
 
 # --- Checking --------------------------------------------------------------------------------
 
-check: fmt ruff biome shellcheck deny clippy doc tidy
+check: fmt ruff biome shellcheck vet deny clippy doc tidy
+
+vet:
+	@$(call without,go); cd tests/linearizability; gofmt -d . | (! grep .); \
+	CGO_ENABLED=0 go vet -mod=readonly .
 
 biome: $(TOOLS)/lint/.installed
 	@$(call without,npm); \
