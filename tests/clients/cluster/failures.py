@@ -150,6 +150,8 @@ class Outages(unittest.TestCase):
             self.assertNotIsInstance(error, ClientError, "a surviving node failed a request")
             self.assertTrue(any(began - 1 < kill < ended for kill in kills), error)
         if calls:
+            for clients in (retrying, once):
+                print(f"{clients.name}: {len(clients.failures)} of {clients.calls()} calls failed")
             self.assertLess(len(once.failures), once.calls() / 1000)
         retrying.verify(self.cluster.nodes)
         once.verify(self.cluster.nodes)
