@@ -223,7 +223,13 @@ impl Copies {
         runtime.pause().await;
         if planted.is(PlantedBug::AnswerBeforeFlush) {
             let file = Arc::clone(file);
-            runtime.spawn_blocking("late-flush", Box::new(move || drop(file.sync_data())));
+            // Without a delay, a fair scheduler would still flush before the response.
+            let delay = runtime.sleep(std::time::Duration::from_millis(5));
+            let flush = async move {
+                delay.await;
+                drop(file.sync_data());
+            };
+            runtime.spawn("late-flush", Box::pin(flush));
         } else if !planted.is(PlantedBug::SkippedFlush) {
             pool.timed(|| file.sync_data())?;
         }
