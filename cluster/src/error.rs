@@ -119,4 +119,17 @@ pub enum ChangeError {
     /// The topology or the free space does not allow it.
     #[error("{0}")]
     Impossible(String),
+    /// A removed node cannot return with its shards, and these objects may need them.
+    #[error(
+        "{0} objects cannot be read without the nodes and drives that are away, and a removal is \
+         final: bring back what you can and wait until the data is rebuilt or, to give these \
+         objects up, run `coffer node remove` with --accept-loss"
+    )]
+    WouldLoseData(u64),
+    /// A node that cannot write its log can neither finish a drain nor count as away.
+    #[error(
+        "the node {0} cannot write its log: repair its drives, or stop it and then use `coffer \
+         node remove`"
+    )]
+    Broken(String),
 }

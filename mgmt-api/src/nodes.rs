@@ -38,10 +38,13 @@ pub struct CancelNodeDrain {
 /// Removes a dead node for good. Its data is rebuilt from the other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct RemoveNode {
     /// The ID or the cluster address of the node.
     pub node: String,
+    /// Remove it even if objects cannot be read without it.
+    #[serde(default)]
+    pub accept_loss: bool,
 }
 
 /// The node that a change applies to.

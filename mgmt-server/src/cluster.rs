@@ -64,6 +64,8 @@ pub enum NodeChange<'a> {
     CancelDrain(&'a Authorized<action::CancelNodeDrain, Server>),
     /// Removes a dead node.
     Remove(&'a Authorized<action::RemoveNode, Server>),
+    /// The same, even if objects are lost with it.
+    RemoveAcceptingLoss(&'a Authorized<action::RemoveNode, Server>),
 }
 
 /// Why membership did not change. Each message says what to do.

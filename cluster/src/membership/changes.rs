@@ -2,6 +2,7 @@
 //! them against who is up; the topology checks the rest when it applies them.
 
 use std::fmt::Display;
+use std::time::Duration;
 
 use coffer_storage_engine::replica::{
     self, NodeInfo, Phase, Topology, TopologyChange, TopologyError,
@@ -11,10 +12,13 @@ use coffer_types::NodeId;
 use super::client::{CHANGE_TIMEOUT, advice};
 use super::member::Member;
 use super::pings::{AWAY_AFTER, PING_EVERY};
-use super::protocol::{Admission, Applicant, Operation, Request, Standing};
+use super::protocol::{Admission, Applicant, Condition, Operation, Request, Standing};
 use crate::config::NODES_MIN;
 use crate::error::{ChangeError, StartError};
 use crate::tasks::timeout;
+
+/// How long a removal waits for the leader's count of the remaining shards.
+const COUNT_TIMEOUT: Duration = Duration::from_secs(7);
 
 fn unavailable(reason: impl Display) -> ChangeError {
     ChangeError::Unavailable(reason.to_string())
@@ -80,8 +84,9 @@ pub(super) async fn perform(
 ) -> Result<NodeId, ChangeError> {
     let work = async {
         let topology = member.topology();
+        let removes = matches!(operation, Operation::Remove | Operation::RemoveAcceptingLoss);
         // A wiped node shares its address with its former self, which is the one to remove.
-        let is_meant = |node| member.is_up(node) != (operation == Operation::Remove);
+        let is_meant = |node| member.is_up(node) != removes;
         let node = resolve(&topology, name, is_meant)?;
         let info = &topology.nodes[&node];
         let is_draining = info.phase == Phase::Draining;
@@ -90,7 +95,12 @@ pub(super) async fn perform(
             Operation::CancelDrain if is_draining => {
                 TopologyChange::SetPhase { node, phase: Phase::Active }
             }
-            Operation::Remove => check_removal(member, &topology, node).await?,
+            Operation::Remove => {
+                let change = check_removal(member, &topology, node).await?;
+                check_no_loss(member, node).await?;
+                change
+            }
+            Operation::RemoveAcceptingLoss => check_removal(member, &topology, node).await?,
             Operation::Drain | Operation::CancelDrain => return Ok(node),
         };
         commit(member, change).await?;
@@ -152,6 +162,7 @@ fn check_drain(
     if !member.is_up(node) {
         return Err(ChangeError::NotUp(topology.nodes[&node].address.clone()));
     }
+    check_not_broken(member, topology, node)?;
     if staying.filter(|(other, _)| member.is_up(**other)).count() < NODES_MIN {
         return Err(ChangeError::TooFewUp);
     }
@@ -170,9 +181,36 @@ async fn check_removal(
     // Until then, a node may only seem to be away because it has not been pinged yet.
     member.sleep((member.started_at + AWAY_AFTER).saturating_sub(member.now())).await;
     if stays_up(member, node).await {
+        check_not_broken(member, topology, node)?;
         return Err(ChangeError::StillUp(topology.nodes[&node].address.clone()));
     }
     Ok(change)
+}
+
+fn check_not_broken(member: &Member, topology: &Topology, node: NodeId) -> Result<(), ChangeError> {
+    let records = member.records(topology);
+    if records[&node].current().is_some_and(|report| report.condition == Condition::Failed) {
+        return Err(ChangeError::Broken(topology.nodes[&node].address.clone()));
+    }
+    Ok(())
+}
+
+/// Fails unless everything can be read without a node that is away. Other nodes that are away do
+/// not count either: they may be the ones that never return.
+async fn check_no_loss(member: &Member, node: NodeId) -> Result<(), ChangeError> {
+    if member.topology().slots_of(node).next().is_none() {
+        return Ok(());
+    }
+    let until = member.now() + COUNT_TIMEOUT;
+    while member.now() < until {
+        match member.engine.unreadable_objects() {
+            _ if member.is_up(node) => return Err(unavailable("the node has just returned")),
+            Some(0) => return Ok(()),
+            Some(objects) => return Err(ChangeError::WouldLoseData(objects)),
+            None => member.sleep(PING_EVERY).await,
+        }
+    }
+    Err(unavailable("the leader is still checking that all data can be read without the node"))
 }
 
 /// Whether a node is up for longer than one that has just died would seem to be.

@@ -137,4 +137,5 @@ pub(crate) enum Operation {
     Drain,
     CancelDrain,
     Remove,
+    RemoveAcceptingLoss,
 }

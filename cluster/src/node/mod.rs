@@ -125,9 +125,14 @@ impl Node {
         changes::request(&self.member, Operation::CancelDrain, node).await
     }
 
-    /// Gives up a node that is away, and its shards, for good.
+    /// Gives up a node that is away, and its shards, for good. Fails if objects may need them.
     pub async fn remove(&self, node: &str) -> Result<NodeId, ChangeError> {
         changes::request(&self.member, Operation::Remove, node).await
+    }
+
+    /// The same as [`Self::remove`], even if objects are lost with the node.
+    pub async fn remove_accepting_loss(&self, node: &str) -> Result<NodeId, ChangeError> {
+        changes::request(&self.member, Operation::RemoveAcceptingLoss, node).await
     }
 
     /// Passes leadership on before a stop, so that the others need no election timeout.

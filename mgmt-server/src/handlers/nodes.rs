@@ -47,7 +47,12 @@ impl Handled for CancelNodeDrain {
 impl Handled for RemoveNode {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ChangedNode>, Failure> {
         let allowed = asked.may(action::RemoveNode, Server)?;
-        change(api, NodeChange::Remove, &allowed, &asked.what.node).await
+        let kind = if asked.what.accept_loss {
+            NodeChange::RemoveAcceptingLoss
+        } else {
+            NodeChange::Remove
+        };
+        change(api, kind, &allowed, &asked.what.node).await
     }
 }
 

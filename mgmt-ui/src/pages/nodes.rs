@@ -118,7 +118,7 @@ fn action(node: &NodeInfo, page: Page) -> Option<AnyView> {
             title: text::remove_node_named(name),
             effect: text::remove_node_why(),
             button: text::remove_node(),
-            request: Question::of(&(), &RemoveNode { node: id }),
+            request: Question::of(&(), &RemoveNode { node: id, accept_loss: false }),
         },
         _ => return None,
     };

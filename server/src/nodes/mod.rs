@@ -80,6 +80,7 @@ impl ClusterService for ClusterAdmin {
                 NodeChange::Drain(_) => self.node.drain(node).await,
                 NodeChange::CancelDrain(_) => self.node.cancel_drain(node).await,
                 NodeChange::Remove(_) => self.node.remove(node).await,
+                NodeChange::RemoveAcceptingLoss(_) => self.node.remove_accepting_loss(node).await,
             };
             result.map_err(|error| match error {
                 ChangeError::UnknownNode(_) => NodeChangeError::UnknownNode(error.to_string()),

@@ -13,6 +13,12 @@ impl Engine {
         safety::read(&self.store).unwrap_or_default()
     }
 
+    /// How many objects of a cluster cannot be read without the nodes and drives that are away.
+    /// `None` until the leader has counted them.
+    pub fn unreadable_objects(&self) -> Option<u64> {
+        safety::unreadable_objects(&self.store)
+    }
+
     /// Fails if the other nodes lack the space for this node's shards.
     pub fn check_node_drain(&self, node: NodeId) -> Result<(), DriveChangeError> {
         life::check_node_drain(&self.store, node)

@@ -38,6 +38,9 @@ pub(crate) enum NodeCommand {
     Remove {
         /// The node's ID or cluster address
         node: String,
+        /// Continue even if objects cannot be read without the node
+        #[arg(long)]
+        accept_loss: bool,
         #[command(flatten)]
         confirmation: Confirmation,
         #[command(flatten)]
@@ -77,11 +80,11 @@ impl NodeCommand {
                     drain.run(session)
                 })
             }
-            Self::Remove { node, confirmation, args } => {
+            Self::Remove { node, accept_loss, confirmation, args } => {
                 confirmation
                     .ask(&format!("Remove node {node}? It can never rejoin with its data."))?;
                 Session::run(args.server, args.json, |session| {
-                    let removed = session.call(&(), &RemoveNode { node })?;
+                    let removed = session.call(&(), &RemoveNode { node, accept_loss })?;
                     let id = &removed.id;
                     session.report(
                         &removed,

@@ -53,6 +53,23 @@ pub(crate) fn read(store: &Store) -> Option<ShardSafety> {
     })
 }
 
+/// How many objects cannot be read from the drives that serve now; `None` until a count shows it.
+pub(crate) fn unreadable_objects(store: &Store) -> Option<u64> {
+    let member = &MemberStore::of(store)?;
+    let received = lock(&store.maintenance().summary);
+    let received = received.as_ref()?;
+    let count = &received.summary.count;
+    let unreadable = count.redundancy.unreadable;
+    let lost = nodes_lost_since(member, count);
+    if unreadable.extents > 0 {
+        return (lost == 0 && still_holds(member, received)).then_some(unreadable.objects.max(1));
+    }
+    // A large cluster counts for long, and the usual case of one dead node need not wait for that.
+    let is_recent = received.summary.term == member.cluster.leadership().term
+        && count.topology_epoch == member.cluster.topology().epoch;
+    (is_recent && lost <= count.tolerates.min(1)).then_some(0)
+}
+
 /// How many more drives may fail before writes stop, if each takes its whole node with it. Writes
 /// need a majority of the voters, and two nodes for their shards.
 pub(crate) fn write_tolerance(view: &DriveView) -> usize {
