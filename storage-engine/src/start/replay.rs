@@ -193,9 +193,12 @@ impl Replay<'_> {
         let lacks = |(group, position): (GroupId, Position)| {
             Some((group, end.tails.get(&group)?.1.checked_sub(position.index)?))
         };
-        let applies =
-            self.only.is_none() || self.members[0].pool.identity().incompatible & CLUSTER != 0;
+        let applies = self.only.is_none() || self.is_in_cluster();
         states.positions().filter_map(lacks).filter(|it| it.1 > 0 && applies).collect()
+    }
+
+    fn is_in_cluster(&self) -> bool {
+        self.members.iter().any(|member| member.pool.identity().incompatible & CLUSTER != 0)
     }
 
     /// Refuses to start if acknowledged changes are lost, unless the loss was accepted. A refusal
@@ -303,6 +306,9 @@ impl Replay<'_> {
         let mut segments = BTreeMap::new();
         let (mut judged, mut lost, mut certain) = (0, false, None);
         let lineage = Lineage::of(states);
+        // A node of a cluster records its loss only after the replay. If a checkpoint passed the gap
+        // and this start ended early, the next one would serve rows that differ from the others'.
+        let may_pass_loss = self.accept_loss && !self.only_checks && !self.is_in_cluster();
         let mut each = |batch: &ReadBatch<'_>| {
             let place = batch.end;
             if let Some(group) = lineage.contradicted_by(batch) {
@@ -322,7 +328,7 @@ impl Replay<'_> {
                 // must find the loss again.
                 lost |= stepping || !applied.lacks(&batch.damage[judged..]).is_empty();
                 judged = batch.damage.len();
-                certain = (!lost || (self.accept_loss && !self.only_checks)).then_some(end);
+                certain = (!lost || may_pass_loss).then_some(end);
             }
             Ok(())
         };
