@@ -10,12 +10,6 @@ pub enum StartError {
     /// The store could not be opened or formatted.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// A member's log is damaged.
-    #[error(
-        "{0}. This node is a member of a cluster: if the others are intact, --accept-loss loses \
-         nothing, because the node then gets everything from them before it serves"
-    )]
-    LostLog(OpenError),
     /// A snapshot could not be stored.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),

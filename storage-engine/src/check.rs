@@ -43,7 +43,11 @@ pub async fn rebuild_index(config: EngineConfig, world: World) -> Result<Vec<Str
         return rebuilt;
     }
     // The log itself has to record where it continues, so the store is opened and closed once.
-    let (store, report) = start::open(config, world).await?;
+    let (store, report) = match start::open(config, world).await {
+        // Only its cluster can replace what a member has lost, and the first error says how.
+        Err(OpenError::Member) => return rebuilt,
+        opened => opened?,
+    };
     start::close(&store).await.map_err(|error| refused(&error))?;
     Ok(told(report))
 }

@@ -51,9 +51,6 @@ pub(super) async fn start(
                     return opened.run(config, client).await;
                 }
                 Err(OpenError::NotMember) => {}
-                Err(error @ OpenError::Lost(_)) if stored.is_clustered => {
-                    return Err(StartError::LostLog(error));
-                }
                 Err(error) => return Err(error.into()),
             }
             if stored.is_clustered {

@@ -30,9 +30,19 @@ use crate::model::BucketStats;
 /// How many damaged versions one refusal names.
 const NAMED: usize = 10;
 
+/// What accepting a loss means for a node of a cluster.
+pub(super) const MEMBER_ADVICE: &str = "This node is a member of a cluster: if the others are intact, \
+    --accept-loss loses nothing, because the node then gets everything from them before it serves";
+
 /// The same refusal, with what would be left if the loss was accepted, and with what to do.
 pub(super) fn explain(lost: &str, load_anyway: Load) -> OpenError {
-    let left = load(load_anyway).and_then(|loaded| left(&loaded));
+    let loaded = load(load_anyway);
+    if loaded.as_ref().is_ok_and(|loaded| loaded.identity.incompatible & CLUSTER != 0) {
+        return OpenError::Lost(format!(
+            "{lost}. No data was changed. Run `coffer serve` once with --accept-loss. {MEMBER_ADVICE}"
+        ));
+    }
+    let left = loaded.and_then(|loaded| left(&loaded));
     let left = match left {
         Ok(left) => format!("With --accept-loss, {left}"),
         Err(error) => format!("What is left is unknown ({error})"),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use super::accepted::MEMBER_ADVICE;
 use super::history;
 use super::loss::Loss;
 use super::member::{LoadMember, Member};
@@ -345,11 +346,12 @@ pub(super) fn has_left(root: &Path) -> String {
 /// Whether the drives that are there have all that was acknowledged. Returns the loss if that is
 /// not known, and accepted.
 pub(super) fn check_quorum(
-    roster: &Roster,
+    identity: &Identity,
     found: &Assembled,
     config: &EngineConfig,
     only_checks: bool,
 ) -> Result<Option<Loss>, OpenError> {
+    let roster = &identity.roster;
     let missing: Vec<_> =
         roster.counted().filter(|slot| found.absences.contains_key(slot)).collect();
     let told = |slot: &Slot| format!("{} ({})", roster.names([*slot]), found.absences[slot].why);
@@ -358,6 +360,14 @@ pub(super) fn check_quorum(
     if missing.len() > roster.parity.into() {
         if is_accepted && config.accept_loss && !found.members.is_empty() {
             return Ok(Some(Loss::Drives(roster.names(missing))));
+        }
+        if identity.incompatible & CLUSTER != 0 {
+            return refuse(&format!(
+                "too many drives are missing, the node can do without {}: {told}. Bring them back; \
+                 if they are lost for good, run `coffer serve` once with --accept-degraded \
+                 --accept-loss. {MEMBER_ADVICE}",
+                roster.parity
+            ));
         }
         return refuse(&format!(
             "too many drives are missing, the store can do without {}: {told}. Bring them back; if \

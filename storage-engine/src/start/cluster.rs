@@ -41,6 +41,23 @@ pub(super) fn check_membership(loaded: &Loaded, has_peers: bool) -> Result<(), O
     }
 }
 
+/// Fails if a member's identity was rebuilt from its segments. These lack the ids of the store and
+/// the node, so its cluster would not know it.
+pub(super) fn check_identity(loaded: &Loaded) -> Result<(), OpenError> {
+    let node = &loaded.identity.node;
+    let knows_it =
+        |topology: Topology| topology.nodes.contains_key(node) || topology.removed.contains(node);
+    if stored_topology(loaded)?.is_none_or(knows_it) {
+        return Ok(());
+    }
+    Err(OpenError::Refused(
+        "drive.id cannot be rebuilt for a member of a cluster. Restore that file from a copy of this \
+         drive. Or, if the other nodes are intact, start this one with empty directories, and give \
+         up its old id with `coffer node remove`"
+            .to_owned(),
+    ))
+}
+
 /// Adapts a loaded store to its cluster, before its log is opened. Blocks.
 pub(super) fn prepare(
     loaded: &mut Loaded,

@@ -303,7 +303,7 @@ fn find(load: &Load, report: &mut StartReport) -> Result<Found, OpenError> {
         let (limits, joining) = (fit(&identity)?, folders.joining(&identity.roster, report));
         let how = LoadMember { world, limits: &limits, rebuild, only_checks };
         let drives = folders.load(&identity, config, how, report)?;
-        let loss = assemble::check_quorum(&identity.roster, &drives, config, only_checks)?;
+        let loss = assemble::check_quorum(&identity, &drives, config, only_checks)?;
         report.damage.extend(loss.iter().map(ToString::to_string));
         if identity.roster.counted().all(|slot| drives.absences.contains_key(&slot)) {
             // Only drives that were still catching up are left. They may not have received the
@@ -395,6 +395,9 @@ fn size(world: &World, root: &Path) -> Result<u64, OpenError> {
 /// Writes `drive.id` of the only drive and its copy where they are missing or differ. By now every
 /// segment is known to belong to this drive.
 fn keep_identity(loaded: &mut Loaded, mended: Option<String>) -> Result<(), OpenError> {
+    if mended.is_some() {
+        cluster::check_identity(loaded)?;
+    }
     // A rebuilt identity has taken over the key that was given, so that key has to be tried on a
     // stored secret.
     if mended.is_some()
