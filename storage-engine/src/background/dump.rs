@@ -38,6 +38,9 @@ use crate::store::Store;
 /// How many log segments of earlier processes may stay until their groups are dumped anyway.
 const LEFT_MAX: usize = 4;
 
+/// Attempts follow each other every second, and a drive may stay full for days.
+const LOG_FAILURE_EVERY: Duration = Duration::from_mins(10);
+
 /// Up to which command each group's log may be recycled.
 pub(crate) fn floors(store: &Store) -> BTreeMap<GroupId, u64> {
     let floor = |group| {
@@ -83,12 +86,15 @@ fn waiting_log(held: &[HeldSegment], group: GroupId, dumps: &KeptDumps, applied:
 /// Dumps groups and retires log segments until the store closes.
 pub(crate) async fn run(store: Store) {
     let mut space = DumpSpace::new(&store);
+    let mut quiet_until = Duration::ZERO;
     while !store.is_closing() {
         store.checkpoint_taken_or_a_second().await;
         if let Err(error) = turn_with(&store, &mut space).await
             && !store.is_closing()
             && (keepers::are_enough(&store) || !store.drives().is_many())
+            && store.world().clock.monotonic() >= quiet_until
         {
+            quiet_until = store.world().clock.monotonic() + LOG_FAILURE_EVERY;
             tracing::error!(error, "an index could not be dumped; the log grows until it can");
         }
     }
