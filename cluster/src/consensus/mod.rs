@@ -26,6 +26,6 @@ mod tests;
 mod wire;
 
 pub(crate) use handle::{Raft, StartOptions};
-pub(crate) use recover::apply_all_entries;
+pub(crate) use recover::{apply_all_entries, last_entry};
 pub use status::ConsensusStats;
 pub(crate) use status::{Need, RaftState};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::consensus_log::{ConsensusLogError, LogWrite};
 use coffer_storage_engine::metadata::MetadataError;
+use coffer_storage_engine::replica::RaftPosition;
 
 use super::restore::{self, Contents, Expected};
 use super::task::{committed_entry, members_of};
@@ -18,6 +19,15 @@ pub(crate) enum RecoverError {
     Log(#[from] ConsensusLogError),
     #[error(transparent)]
     Apply(#[from] MetadataError),
+}
+
+/// The last entry that this node has, applied or not. The driver must not be running.
+pub(crate) async fn last_entry(engine: &Engine) -> Result<RaftPosition, RecoverError> {
+    let applied = engine.replica().ok_or(RecoverError::NotMember)?.applied();
+    let found = restore::read(&mut engine.consensus_log().await?, applied.index).await?;
+    let log = found.contents.map(|contents| contents.log).filter(|log| log.contains(applied));
+    let last = log.as_ref().and_then(|log| log.cached_from(applied.index + 1).last());
+    Ok(last.map_or(applied, |entry| committed_entry(entry).position))
 }
 
 /// Applies all entries that this node has, since any of them may have been acknowledged. Returns the

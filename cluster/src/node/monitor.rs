@@ -1,11 +1,13 @@
 //! Watches for what ends a run of a node: its removal, a level that it lacks, or its need for a snapshot.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use coffer_storage_engine::engine::membership::SnapshotSink;
-use coffer_types::ClusterId;
+use coffer_storage_engine::ports::network::NetworkError;
+use coffer_types::{ClusterId, WriterEpoch};
 
 use super::recover::LEAP;
 use crate::consensus::Need;
@@ -18,6 +20,8 @@ use crate::tasks::lock;
 
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 const SEARCH_EVERY: Duration = Duration::from_secs(3);
+/// A node may have shards of writer epochs whose opening it has not applied. A recovery skips far more.
+const UNAPPLIED_EPOCHS_MAX: u32 = 1 << 16;
 
 pub(super) async fn run(member: Arc<Member>) {
     let exit = match until_snapshot(&member).await {
@@ -87,6 +91,9 @@ async fn fetch_snapshot(member: &Member) -> Result<Option<SnapshotSink>, StartEr
         if let Some(cluster) = needs_admission(member)
             && (catch_up.raft_id == Some(member.raft_id) || catch_up.cluster != Some(cluster))
         {
+            if cluster != member.id.cluster {
+                keep_unnamed_shards(member).await?;
+            }
             catch_up.cluster = Some(cluster);
             catch_up.raft_id = None;
         }
@@ -97,6 +104,44 @@ async fn fetch_snapshot(member: &Member) -> Result<Option<SnapshotSink>, StartEr
         }
     }
     Ok(None)
+}
+
+/// The survivor of a recovery may lack rows that this node had, and their shards are all that is left.
+async fn keep_unnamed_shards(member: &Member) -> Result<(), StartError> {
+    let last = member.topology().next_epoch.0.saturating_add(UNAPPLIED_EPOCHS_MAX);
+    Ok(member.engine.keep_orphans(WriterEpoch(last)).await?)
+}
+
+/// Greets whoever responds in the place of a member, even while there is a leader. The nodes that a
+/// recovery gave up may return together, and would then serve beside the recovered cluster.
+pub(super) async fn search_successor(member: Arc<Member>) {
+    loop {
+        member.sleep(CHECK_EVERY).await;
+        let addresses = replaced_addresses(&member);
+        if addresses.is_empty() {
+            continue;
+        }
+        let survey = member.client.survey(addresses, Some(member.id.node)).await;
+        // A node that is serving has writes that rejoining would discard. Stopping loses none.
+        let has_served = member.has_been_ready.load(Ordering::Relaxed);
+        for (address, other) in members(&survey) {
+            if other.id.cluster != member.id.cluster
+                && (other.standing == Standing::Removed || !has_served)
+            {
+                learn_from(&member, address, other);
+            }
+        }
+        member.sleep(SEARCH_EVERY).await;
+    }
+}
+
+fn replaced_addresses(member: &Member) -> BTreeSet<String> {
+    let nodes: Vec<_> = lock(&member.peers)
+        .iter()
+        .filter(|(_, peer)| peer.error == Some(NetworkError::WrongNode))
+        .map(|(node, _)| *node)
+        .collect();
+    nodes.into_iter().filter_map(|node| Some(member.peer(node)?.address)).collect()
 }
 
 /// While there is no leader, looks for news that pings cannot bring: all nodes have new addresses,
@@ -126,7 +171,8 @@ fn learn_from(member: &Member, address: &str, other: &Introduction) {
         // Not recorded on the drives: the operator may yet prefer the old cluster.
         Standing::Removed => member.request_exit(Exit::Failed(format!(
             "the cluster was recovered on {address} without this node: empty its directories to let \
-             it join as a new node"
+             it join as a new node. To continue with the old cluster instead, and lose what was \
+             written since the recovery, stop the recovered nodes first"
         ))),
         _ if is_same_cluster && !member.is_up(other.id.node) => {
             if let Some(peer) = lock(&member.peers).get_mut(&other.id.node) {

@@ -20,7 +20,7 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 
 use super::start::Opened;
-use crate::consensus::apply_all_entries;
+use crate::consensus::{apply_all_entries, last_entry};
 use crate::error::{ChangeError, StartError};
 use crate::membership::changes::resolve;
 use crate::membership::client::Client;
@@ -44,6 +44,8 @@ pub struct Recovery {
     pub cluster: Option<ClusterId>,
     /// The addresses of the nodes that are removed.
     pub dropped: Vec<String>,
+    /// The node's last entry. The survivor with the highest term, and then index, has the most writes.
+    pub last_entry: RaftPosition,
     /// All extents.
     pub extents: u64,
     /// Those with too few shards on the survivors.
@@ -91,6 +93,7 @@ async fn prepare(opened: &Opened, options: &RecoverOptions) -> Result<Prepared, 
     }
     let keep = options.keep.iter().map(|name| resolve(&topology, name, |_| true));
     let mut keep = keep.collect::<Result<Vec<_>, _>>()?;
+    let last_entry = last_entry(engine).await.map_err(|error| StartError::storage(&error))?;
     let mut term = None;
     if options.confirmed {
         engine.mark_lost_log().await?;
@@ -112,8 +115,14 @@ async fn prepare(opened: &Opened, options: &RecoverOptions) -> Result<Prepared, 
     }
     let dropped = topology.nodes.iter().filter(|(node, _)| **node != own && !keep.contains(node));
     let dropped = dropped.map(|(_, info)| info.address.clone()).collect();
-    let recovery =
-        Recovery { cluster: None, dropped, extents, unreadable_extents, unreadable_bytes };
+    let recovery = Recovery {
+        cluster: None,
+        dropped,
+        last_entry,
+        extents,
+        unreadable_extents,
+        unreadable_bytes,
+    };
     Ok(Prepared { keep, recovery, term })
 }
 

@@ -39,8 +39,8 @@ impl RecoverArgs {
         let Some(cluster) = recovery.cluster else {
             return Err(Failure::usage(
                 "nothing was changed. If a majority of the nodes can be started again, do that \
-                 instead. Otherwise stop all nodes, name the other survivors with --keep, and add \
-                 --yes",
+                 instead. Otherwise stop all nodes and run this on each survivor. On the one with the \
+                 highest term, and then the highest index, name the others with --keep and add --yes",
             ));
         };
         print(&format!(
@@ -52,13 +52,16 @@ impl RecoverArgs {
 }
 
 fn describe(recovery: &Recovery) -> String {
-    let Recovery { dropped, extents, unreadable_extents, unreadable_bytes, .. } = recovery;
+    let Recovery { dropped, last_entry, extents, unreadable_extents, unreadable_bytes, .. } =
+        recovery;
     let dropped = if dropped.is_empty() { "none".to_owned() } else { dropped.join(", ") };
     format!(
         "Nodes to give up: {dropped}\nData that is unreadable without them: {} \
-         ({unreadable_extents} of {})\nWrites that had not reached this node are lost, even if \
-         they were acknowledged.\n",
+         ({unreadable_extents} of {})\nLast log entry of this node: term {}, index {}\nLater writes \
+         are lost, even if they were acknowledged or a kept node has them.\n",
         units::bytes(*unreadable_bytes),
         units::count(*extents, "extent"),
+        last_entry.term,
+        last_entry.index,
     )
 }
