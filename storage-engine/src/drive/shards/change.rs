@@ -154,9 +154,11 @@ impl<'s> Change<'s> {
         &mut self.transaction
     }
 
-    /// Makes the change visible.
-    pub(super) fn commit(mut self) {
+    /// Makes the change visible, and updates the sum of the live bytes of all segments.
+    pub(super) fn commit(mut self, live_bytes: &mut u64) {
         for (segment, row) in self.touched {
+            *live_bytes -= self.segments.get(&segment).map_or(0, |old| old.live_bytes);
+            *live_bytes += row.map_or(0, |new| new.live_bytes);
             let key = segment.to_be_bytes();
             if let Some(row) = row {
                 self.segments.insert(segment, row);

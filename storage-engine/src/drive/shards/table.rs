@@ -65,6 +65,8 @@ pub struct OpenedShards {
 pub(super) struct State {
     pub(super) writer: IndexWriter,
     pub(super) segments: BTreeMap<u32, SegmentRow>,
+    /// The sum over `segments`. Nodes report it with every ping, and a large drive has many.
+    live_bytes: u64,
     /// Segments whose files are missing although rows pointed into them at the start.
     gone: BTreeSet<u32>,
     /// Segments, with their generations, into which no durable row points.
@@ -160,10 +162,10 @@ impl ShardIndex {
     ) -> Result<R, ShardIndexError> {
         let result = {
             let mut state = self.lock();
-            let State { writer, segments, .. } = &mut *state;
+            let State { writer, segments, live_bytes, .. } = &mut *state;
             let mut change = Change::begin(writer, segments);
             let result = make(&mut change)?;
-            change.commit();
+            change.commit(live_bytes);
             result
         };
         self.notice_size();
@@ -397,7 +399,9 @@ impl ShardIndex {
 
     /// Payload bytes of all shards.
     pub(crate) fn live_bytes(&self) -> u64 {
-        self.segments().iter().map(|(_, row)| row.live_bytes).sum()
+        let state = self.lock();
+        let gone = state.gone.iter().filter_map(|segment| state.segments.get(segment));
+        state.live_bytes - gone.map(|row| row.live_bytes).sum::<u64>()
     }
 
     /// Removes a segment from the index, before it returns to the pool.
@@ -505,7 +509,8 @@ impl State {
         reconciled: WriterEpoch,
     ) -> Self {
         let (gone, durably_empty) = (BTreeSet::new(), BTreeSet::new());
-        Self { writer, segments, gone, durably_empty, reconciled }
+        let live_bytes = segments.values().map(|row| row.live_bytes).sum();
+        Self { writer, segments, live_bytes, gone, durably_empty, reconciled }
     }
 }
 
