@@ -141,7 +141,7 @@ impl LocalDrive {
             }
             appended = self.wait(self.bulk.append_all(batch)).await.map(|it| receipts.push(it));
         }
-        appended.and(self.flush(receipts).await)
+        appended.and(self.wait(self.bulk.flush_batches(receipts)).await)
     }
 
     /// Whether its writers run.

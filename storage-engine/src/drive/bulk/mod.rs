@@ -32,6 +32,8 @@ use crate::ports::{DriveError, Fragment, LaneNumber, Receipt, Unflushed, World, 
 
 /// Open segments for uploads.
 const LANES: usize = 2;
+/// The lane that takes batches of small fragments.
+const BATCH_LANE: LaneNumber = LaneNumber(0);
 /// The most items in the queue of a lane, in addition to the limit in bytes.
 const ITEMS_MAX: usize = 256;
 
@@ -118,7 +120,7 @@ impl Bulk {
     pub(crate) async fn append_all(&self, all: Vec<Fragment>) -> Result<Receipt, DriveError> {
         self.admit(WriteClass::Normal)?;
         let queued = all.into_iter().map(|fragment| Queued { fragment, from: None });
-        self.send(LaneNumber(0), queued.collect()).await
+        self.send(BATCH_LANE, queued.collect()).await
     }
 
     /// Queues copies of live shards for one batch.
@@ -156,6 +158,20 @@ impl Bulk {
             answer.await.unwrap_or(Err(DriveError::Closing))?;
         }
         if written.iter().any(Unflushed::is_lost) { Err(DriveError::Full) } else { Ok(()) }
+    }
+
+    /// The same for receipts of [`Self::append_all`]. The flush is queued directly behind them, so
+    /// the lane does not go to sleep in between.
+    pub(crate) async fn flush_batches(&self, receipts: Vec<Receipt>) -> Result<(), DriveError> {
+        let (done, flushed) = oneshot::channel();
+        self.lanes[BATCH_LANE.0].send(Item::Flush(done)).await.map_err(|_| DriveError::Closing)?;
+        flushed.await.unwrap_or(Err(DriveError::Closing))?;
+        for receipt in receipts {
+            if receipt.written().await?.is_lost() {
+                return Err(DriveError::Full);
+            }
+        }
+        Ok(())
     }
 
     /// Drops the unflushed fragments of an upload. Nothing may be appended to these extents any
