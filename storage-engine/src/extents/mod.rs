@@ -36,7 +36,7 @@ pub(crate) use census::Census;
 pub use census::{Moved, Moving, Redundancy, Tally};
 pub(crate) use layout::{Extent, Layout, Targets};
 pub(crate) use pieces::Pieces;
-pub(crate) use read::Opened;
+pub(crate) use read::{Opened, RunReader};
 pub(crate) use reinforce::large_extents;
 pub(crate) use stripes::Stripes;
 pub(crate) use write::{ExtentWriter, Written};

@@ -178,6 +178,13 @@ pub(crate) enum RunReader {
 }
 
 impl RunReader {
+    /// In a cluster, requests the first pieces without waiting for them.
+    pub(crate) fn prefetch(&mut self) {
+        if let Self::Cluster(reader) = self {
+            reader.request_more();
+        }
+    }
+
     /// The next piece. Nothing may be asked after an error.
     pub(crate) async fn next(&mut self) -> Option<Result<Bytes, ReadError>> {
         match self {

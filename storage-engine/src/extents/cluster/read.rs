@@ -98,7 +98,7 @@ impl ClusterReader {
     }
 
     /// Requests whole stripes while there is memory to read ahead, and otherwise one unit at a time.
-    fn request_more(&mut self) {
+    pub(crate) fn request_more(&mut self) {
         let sources = self.locator.sources();
         while self.left.len > 0 && self.steps.len() < READ_AHEAD {
             let up_to = |boundary: u64| self.left.len.min(boundary - self.left.offset % boundary);

@@ -13,7 +13,7 @@ use coffer_types::GroupId;
 
 use super::PassError;
 use super::nodes::Nodes;
-use super::transfer::Transfer;
+use super::transfer::{Transfer, Wanted};
 use crate::background::cluster::protocol::{Operation, ShardId};
 use crate::background::mover::bytes;
 use crate::background::mover::plan::Move;
@@ -32,9 +32,11 @@ pub(super) async fn execute(
     let Some(group) = moves.first().map(|planned| planned.extent.group) else { return Ok(0) };
     verify_kept(nodes, group, &mut moves).await?;
     let mut transfer = Transfer::new(store, nodes, group);
-    for planned in &moves {
-        transfer.write(&target(planned), &planned.shards.whole).await;
-    }
+    let wanted = moves
+        .iter()
+        .map(|planned| Wanted { extent: target(planned), whole: &planned.shards.whole })
+        .collect();
+    transfer.write(wanted).await;
     let failed = transfer.finish().await;
     moves.retain(|planned| !failed.contains(&planned.extent.id));
     checkpoint_replaced(nodes, group, &mut moves).await;

@@ -11,13 +11,15 @@ use crc_fast::{CrcAlgorithm, Digest};
 
 use super::nodes::Nodes;
 use crate::background::cluster::protocol::{Operation, WireFragment};
-use crate::extents::{Extent, Pieces};
+use crate::extents::{Extent, Pieces, RunReader};
 use crate::format::roster::Slot;
 use crate::ports::ReadError;
 use crate::store::Store;
 
 /// A batch is sent when it has the bytes of so many full fragments.
 const BATCH_FRAGMENTS: usize = 32;
+/// Extents that are read at once. Otherwise each small one would cost a round trip.
+const READS_MAX: usize = 32;
 
 pub(super) struct Transfer<'a> {
     store: &'a Store,
@@ -27,6 +29,13 @@ pub(super) struct Transfer<'a> {
     batch: BTreeMap<Slot, Vec<WireFragment>>,
     batch_len: usize,
     failed: BTreeSet<ExtentId>,
+}
+
+/// An extent in its new layout.
+pub(super) struct Wanted<'a> {
+    pub(super) extent: Extent,
+    /// The shards that exist already.
+    pub(super) whole: &'a [(Slot, u16)],
 }
 
 /// The bytes of an extent that make one fragment of each shard.
@@ -50,14 +59,24 @@ impl<'a> Transfer<'a> {
         }
     }
 
-    /// Queues the shards of the extent's layout that are not `whole`.
-    pub(super) async fn write(&mut self, extent: &Extent, whole: &[(Slot, u16)]) {
-        if extent.layout.shards().all(|shard| whole.contains(&shard)) {
-            return;
-        }
-        if let Err(error) = self.copy(extent, whole).await {
-            tracing::debug!(%error, "an extent could not be read for a move");
-            self.failed.insert(extent.id);
+    /// Queues the shards that do not exist yet.
+    pub(super) async fn write(&mut self, mut wanted: Vec<Wanted<'_>>) {
+        wanted.retain(|Wanted { extent, whole }| {
+            extent.layout.shards().any(|shard| !whole.contains(&shard))
+        });
+        for chunk in wanted.chunks(READS_MAX) {
+            let mut readers = Vec::with_capacity(chunk.len());
+            for Wanted { extent, .. } in chunk {
+                let mut reader = self.store.extents().reader(self.group, extent.whole());
+                reader.prefetch();
+                readers.push(reader);
+            }
+            for (Wanted { extent, whole }, reader) in chunk.iter().zip(readers) {
+                if let Err(error) = self.copy(extent, whole, reader).await {
+                    tracing::debug!(%error, "an extent could not be read for a move");
+                    self.failed.insert(extent.id);
+                }
+            }
         }
     }
 
@@ -68,12 +87,16 @@ impl<'a> Transfer<'a> {
     }
 
     /// The shards get their last fragments only if the checksum of the whole extent agrees.
-    async fn copy(&mut self, extent: &Extent, whole: &[(Slot, u16)]) -> Result<(), ReadError> {
+    async fn copy(
+        &mut self,
+        extent: &Extent,
+        whole: &[(Slot, u16)],
+        mut reader: RunReader,
+    ) -> Result<(), ReadError> {
         let geometry = extent.layout.geometry;
         let step_len =
             if geometry.is_coded() { geometry.stripe_len() } else { self.fragment_len as u64 };
         let corrupt = || ReadError::Corrupt { extent: extent.id, offset: 0 };
-        let mut reader = self.store.extents().reader(self.group, extent.whole());
         let mut crc = Digest::new(CrcAlgorithm::Crc64Nvme);
         let mut waiting = Pieces::default();
         let mut number = 0;
