@@ -108,6 +108,13 @@ impl View<'_> {
         if address != info.address && self.records[&node].is_up() {
             return Some(TopologyChange::SetAddress { node, address });
         }
+        // A node that responds but cannot log never closes its writer epochs, and drains wait for them.
+        if self.records[&node].is_up() && self.fitness(node) == Fitness::Lost {
+            let epochs: Vec<_> = self.topology.epochs_of(node).collect();
+            if !epochs.is_empty() {
+                return Some(TopologyChange::CloseEpochs(epochs));
+            }
+        }
         let has_drives = self.topology.slots_of(node).next().is_some();
         let is_due =
             self.drained_at.get(&node).is_some_and(|at| self.member.now() >= *at + REMOVE_AFTER);
