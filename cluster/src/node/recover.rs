@@ -46,6 +46,8 @@ pub struct Recovery {
     pub dropped: Vec<String>,
     /// The node's last entry. The survivor with the highest term, and then index, has the most writes.
     pub last_entry: RaftPosition,
+    /// Whether the node has accepted a loss, so that it may lack earlier writes too.
+    pub has_lost_log: bool,
     /// All extents.
     pub extents: u64,
     /// Those with too few shards on the survivors.
@@ -94,6 +96,7 @@ async fn prepare(opened: &Opened, options: &RecoverOptions) -> Result<Prepared, 
     let keep = options.keep.iter().map(|name| resolve(&topology, name, |_| true));
     let mut keep = keep.collect::<Result<Vec<_>, _>>()?;
     let last_entry = last_entry(engine).await.map_err(|error| StartError::storage(&error))?;
+    let has_lost_log = engine.has_lost_log().await?;
     let mut term = None;
     if options.confirmed {
         engine.mark_lost_log().await?;
@@ -119,6 +122,7 @@ async fn prepare(opened: &Opened, options: &RecoverOptions) -> Result<Prepared, 
         cluster: None,
         dropped,
         last_entry,
+        has_lost_log,
         extents,
         unreadable_extents,
         unreadable_bytes,

@@ -36,6 +36,12 @@ impl RecoverArgs {
         };
         let recovery = offline::block_on(recover)?.map_err(|error| Failure::of_start(&error))?;
         print(&describe(&recovery))?;
+        if recovery.has_lost_log {
+            print(
+                "This node has lost log or drives, and may lack earlier writes too: prefer a survivor \
+                   that has not.\n",
+            )?;
+        }
         let Some(cluster) = recovery.cluster else {
             return Err(Failure::usage(
                 "nothing was changed. If a majority of the nodes can be started again, do that \
