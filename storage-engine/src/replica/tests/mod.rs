@@ -2,6 +2,7 @@
 
 mod harness;
 mod leader;
+mod loss;
 mod snapshots;
 
 use std::time::Duration;
