@@ -14,6 +14,8 @@
 mod config;
 mod consensus;
 mod error;
+#[doc(hidden)]
+pub mod fuzzing;
 mod membership;
 mod node;
 pub mod quic;
@@ -22,7 +24,7 @@ mod tasks;
 
 pub use coffer_storage_engine::replica::Role;
 pub use config::NodeConfig;
-pub use consensus::{ConsensusStats, fuzzing};
+pub use consensus::ConsensusStats;
 pub use error::{ChangeError, Exit, StartError};
 pub use membership::changes::DrainPreview;
 pub use membership::readiness::NotReady;

@@ -1,11 +1,12 @@
 //! Entry points for the fuzz targets, and for the simulator when it damages stored bytes: parsers
-//! of persisted bytes whose types are private to the engine.
+//! of persisted bytes and messages whose types are private to the engine.
 //!
 //! Each function decodes bytes and returns them encoded again, or what they refer to; `None` if
 //! they do not decode. Nothing else may use this module, and it contains no logic.
 
 use coffer_types::BucketId;
 
+pub use crate::background::cluster::fuzzing::{maintenance_request, maintenance_response};
 use crate::drive::shards::SegmentRow;
 use crate::encryption::Sealer;
 use crate::metadata::command::{
@@ -20,6 +21,7 @@ use crate::metadata::rows::{
     UploadRow, VersionRow,
 };
 use crate::metadata::tables;
+pub use crate::remote::fuzzing::{drive_report, drive_requests, drive_responses};
 
 /// Kinds of rows that [`row`] knows.
 pub const ROW_KINDS: u8 = 29;

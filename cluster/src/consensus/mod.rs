@@ -11,8 +11,7 @@
 //! and snapshots never pass through it: a node that needs one says so, and is reopened with it.
 
 mod driver;
-#[doc(hidden)]
-pub mod fuzzing;
+pub(crate) mod fuzzing;
 mod handle;
 mod recover;
 mod restore;

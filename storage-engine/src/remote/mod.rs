@@ -11,6 +11,7 @@
 //! Nothing here can remove a shard of a committed extent. The rebalancer and garbage collection have
 //! a protocol of their own, which is fenced by the leader's term.
 
+pub(crate) mod fuzzing;
 mod host;
 mod incoming;
 mod link;

@@ -16,6 +16,7 @@
 mod client;
 mod epochs;
 mod fence;
+pub(crate) mod fuzzing;
 mod gc;
 mod local;
 mod monitor;
