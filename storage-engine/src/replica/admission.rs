@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use coffer_types::GroupId;
+use coffer_types::{GroupId, Timestamp};
 
 use super::{LEVEL, Rejection, Replica, Topology, TopologyChange};
 use crate::format::batch::BatchBuilder;
@@ -15,6 +15,9 @@ use crate::format::consensus_entry::ConsensusEntry;
 use crate::metadata::Command;
 use crate::model::{Asker, all_groups};
 use crate::planted::PlantedBug;
+
+/// If two clocks differ by more, one of them is wrong. Signatures tolerate as much.
+const CLOCK_SKEW_MAX_MILLIS: u64 = 15 * 60 * 1_000;
 
 /// Admits the commands of one term.
 #[derive(Debug)]
@@ -43,13 +46,26 @@ impl Replica {
         })
     }
 
-    /// By the clock of each proposer, an overwrite could seem older than what it replaced.
     fn stamp(&self, mut entry: ConsensusEntry<'_>) -> Bytes {
         let log = &self.store.local().log;
-        entry.header.proposer_time = log.clock.wall();
-        entry.header.log_time = log.time.now();
+        let header = &mut entry.header;
+        header.log_time = log.time.now();
+        header.proposer_time = date(log.clock.wall(), header.proposer_time, header.log_time);
         entry.encode().into()
     }
+}
+
+/// The date of a command. It is normally the leader's: by the clock of each proposer, an overwrite
+/// could seem older than what it replaced.
+///
+/// But signatures were checked only against the proposer's clock. A leader with a wrong one would
+/// void new retentions, or date objects so early that they expire. So where the two are far apart,
+/// log time decides between them, since no wall clock can move that far.
+fn date(leader: Timestamp, proposer: Timestamp, log_time: Timestamp) -> Timestamp {
+    let distance = |a: Timestamp, b: Timestamp| a.as_millis().abs_diff(b.as_millis());
+    let is_leader_wrong = distance(leader, proposer) > CLOCK_SKEW_MAX_MILLIS
+        && distance(leader, log_time) > distance(proposer, log_time);
+    if is_leader_wrong { proposer } else { leader }
 }
 
 impl Admission {

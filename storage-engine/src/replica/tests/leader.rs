@@ -3,10 +3,11 @@
 use coffer_types::{BucketId, ExtentId, GroupId, NodeId, ObjectKey, WriterEpoch};
 
 use super::harness::{Member, founded};
-use super::{bucket, document};
+use super::{YEAR_MILLIS, bucket, document};
 use crate::bucket::unfinished::unfinished;
 use crate::documents::PutDocument;
 use crate::error::ErrorKind;
+use crate::format::consensus_entry::ConsensusEntry;
 use crate::metadata::Command;
 use crate::metadata::command::{NewExtent, PutVersion};
 use crate::model::{TagRow, WriteCondition};
@@ -60,6 +61,25 @@ fn what_a_node_could_not_log_or_apply_is_not_admitted() {
     ] {
         assert_eq!(admission.admit(&submitted), Err(Rejection::Unsupported));
     }
+}
+
+#[test]
+fn one_wrong_clock_does_not_date_a_command() {
+    let date_offset = |proposer_offset: i64, leader_offset: i64| {
+        let leader = Member::leading(founded(), 2);
+        let now = leader.world.ports.clock.wall();
+        leader.world.move_clock(proposer_offset);
+        let submitted = leader.submitted(1, &Command::Noop);
+        leader.world.move_clock(leader_offset - proposer_offset);
+        let admitted = leader.replica.admission(2).admit(&submitted).expect("admitted");
+        let date = ConsensusEntry::parse(&admitted).expect("an entry").header.proposer_time;
+        date.as_millis().cast_signed() - now.as_millis().cast_signed()
+    };
+    for wrong in [YEAR_MILLIS, -YEAR_MILLIS] {
+        assert_eq!(date_offset(0, wrong), 0);
+        assert_eq!(date_offset(wrong, 0), 0);
+    }
+    assert_eq!(date_offset(0, -60_000), -60_000, "with little skew, the leader's clock counts");
 }
 
 #[test]
