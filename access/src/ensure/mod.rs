@@ -90,6 +90,11 @@ impl Access {
         Some(Credentials { access_key: key.id.to_string(), secret: key.secret.clone() })
     }
 
+    /// How many accounts other than root have a key from the configuration.
+    pub fn configured_accounts(&self) -> usize {
+        self.snapshot().keys.values().filter(|key| key.origin == KeyOrigin::Bootstrap).count()
+    }
+
     /// Whether there is a root account.
     pub fn has_root(&self) -> bool {
         self.snapshot().root().is_some()

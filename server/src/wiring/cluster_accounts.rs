@@ -106,7 +106,7 @@ impl ClusterAccounts {
     /// Runs until it is dropped.
     pub(crate) async fn run(self) {
         let leading = self.member.node.engine().while_leading(|| self.apply_when_agreed());
-        tokio::join!(leading, self.settle(), self.warn_of_differences());
+        tokio::join!(leading, self.settle(), self.warn_of_differences(), self.warn_if_blocked());
     }
 
     async fn apply_when_agreed(&self) {
@@ -156,6 +156,28 @@ impl ClusterAccounts {
         };
         let accounts = self.settings.bootstrap_accounts.iter().map(|account| &account.credentials);
         self.access.refresh().is_ok() && accounts.chain(&self.settings.root).all(works)
+    }
+
+    /// A node that is away never agrees, so a key that the operator has replaced keeps working.
+    async fn warn_if_blocked(&self) {
+        let node = &self.member.node;
+        let mut last_unready = Instant::now();
+        while last_unready.elapsed() < SETTLE_TIMEOUT
+            || !matches!(node.settings_agree(), Agreement::Unknown)
+        {
+            sleep(CHECK_INTERVAL).await;
+            if !node.is_ready() {
+                last_unready = Instant::now();
+            } else if self.configured_keys_work()
+                && self.access.configured_accounts() == self.settings.bootstrap_accounts.len()
+            {
+                return;
+            }
+        }
+        tracing::warn!(
+            "the configured root key and accounts are not in effect, and the previous ones stay \
+             valid, because a node is away: start it with the same settings, or remove it"
+        );
     }
 
     async fn warn_of_differences(&self) {
