@@ -78,8 +78,10 @@ async fn exchange(
     if matches!(reply, Reply::SendBody) {
         let upload = async move {
             // The leader responds even so: to the incomplete body, or because it rejected the rest.
-            let _ = wire::send_body(&mut *sender, body).await;
-            drop(sender);
+            // After a complete body, the end of the stream would cancel the request.
+            if wire::send_body(&mut *sender, body).await.is_err() {
+                drop(sender);
+            }
             pending().await
         };
         reply = tokio::select! {

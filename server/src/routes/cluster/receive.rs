@@ -1,15 +1,17 @@
 //! The leader's side of a forwarded request. It never forwards one further.
 
+use std::future::pending;
 use std::sync::Arc;
 
 use coffer_storage_engine::ports::network::{Channel, NetworkError, Service, encode};
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
+use hyper::body::Bytes;
 use hyper::{Method, Request, Response};
-use tokio::sync::oneshot;
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
-use super::wire::{self, Reply, RequestHead, ResponseHead};
+use super::wire::{self, Frames, Reply, RequestHead, ResponseHead};
 use super::{LEADER_TIMEOUT, Origin, Routed, Router};
 use crate::http::body::{InboundBody, ResponseBody};
 
@@ -24,7 +26,7 @@ pub(crate) trait ForwardTarget: Send + Sync + 'static {
 
 impl Router {
     /// Serves the requests of other nodes until it is dropped. The connection limits of those nodes
-    /// bound their number.
+    /// bound their number, because a request ends when its client leaves.
     pub(crate) async fn receive(self: Arc<Self>, target: Arc<dyn ForwardTarget>) {
         let mut channels = self.network.listen(Service::Forwarding);
         while let Some(channel) = channels.next().await {
@@ -53,12 +55,13 @@ impl Router {
             .await
             .map_err(|_| NetworkError::Closed)??;
 
-        let Channel { mut sender, receiver } = channel;
+        let Channel { mut sender, mut receiver } = channel;
+        let (body, mut queued) = mpsc::channel(1);
         let (request_body, body_requested) = oneshot::channel();
         // It runs when the handler first reads the body.
         let frames = futures::future::lazy(move |_| {
             let _ = request_body.send(());
-            receiver
+            futures::stream::poll_fn(move |cx| queued.poll_recv(cx)).map(Ok)
         });
         let origin = head.origin();
         let mut request = head.with_body(frames.flatten_stream().boxed())?;
@@ -71,12 +74,36 @@ impl Router {
             response = &mut response => response,
             Ok(()) = body_requested => {
                 sender.send(vec![encode(&Reply::SendBody)]).await?;
-                response.await
+                tokio::select! {
+                    biased;
+                    response = response => response,
+                    () = relay_body(&mut receiver, body) => return Err(NetworkError::Closed),
+                }
             }
+            _ = receiver.next() => return Err(NetworkError::Closed),
         };
+        drop(receiver);
         drop(running);
 
         sender.send(vec![encode(&Reply::Response(ResponseHead::of(&response)))]).await?;
         if is_head { Ok(()) } else { wire::send_body(&mut *sender, response.into_body()).await }
     }
+}
+
+/// Passes a body to its handler, and returns if the client leaves after that. The handler responds
+/// to an incomplete body itself.
+async fn relay_body(frames: &mut Frames, body: mpsc::Sender<Bytes>) {
+    while let Some(Ok(frame)) = frames.next().await {
+        let is_last = frame.is_empty();
+        let is_wanted = body.send(frame).await.is_ok();
+        if is_last {
+            frames.next().await;
+            return;
+        }
+        if !is_wanted {
+            break;
+        }
+    }
+    drop(body);
+    pending::<()>().await;
 }

@@ -11,6 +11,8 @@
 //! ```
 //! A body is any number of frames with data, and then an empty one. Without that frame it was cut
 //! off. HTTP trailers are not passed on. The order of fields and variants is part of the protocol.
+//!
+//! If the follower ends its stream outside a body and before the response, its client has left.
 
 use std::net::IpAddr;
 use std::pin::Pin;
@@ -29,7 +31,7 @@ use super::Origin;
 use crate::http::body::{BoxError, ResponseBody};
 
 /// The largest frame of a body.
-const DATA_MAX: usize = 256 << 10;
+const DATA_MAX: usize = 64 << 10;
 
 pub(super) type Frames = BoxStream<'static, Result<Bytes, NetworkError>>;
 
