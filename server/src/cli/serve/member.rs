@@ -121,9 +121,10 @@ impl Process<'_> {
         let member = store.member.clone().expect("it was opened as a member");
         let mut running = Running::start(self.settings, store, &self.handlers, &self.stop)?;
         let target = Arc::clone(&self.handlers.management);
-        // Dropping the set ends its task.
-        let mut receiving = JoinSet::new();
-        receiving.spawn(Arc::clone(&member.router).receive(target));
+        // Dropping the set ends its tasks.
+        let mut routing = JoinSet::new();
+        routing.spawn(Arc::clone(&member.router).receive(target));
+        routing.spawn(Arc::clone(&member.router).follow_access());
 
         let announce = async {
             while !self.is_announced {

@@ -19,6 +19,7 @@
 mod forward;
 mod gate;
 mod receive;
+mod revocation;
 mod wire;
 
 use std::sync::Arc;
@@ -30,7 +31,7 @@ use coffer_storage_engine::ports::network::Network;
 use coffer_storage_engine::replica::Barrier;
 use futures::future::BoxFuture;
 use hyper::body::{Body, Bytes};
-use hyper::{Request, Response};
+use hyper::{Request, Response, StatusCode, header};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use self::gate::Gate;
@@ -54,6 +55,7 @@ pub(crate) enum Unavailable {
     NoLeader,
     LeaderLost,
     AccessUnreadable,
+    CallerUnknown,
 }
 
 impl Unavailable {
@@ -69,6 +71,10 @@ impl Unavailable {
             }
             Self::AccessUnreadable => {
                 "This node cannot read the current keys and policies. Use another node."
+            }
+            Self::CallerUnknown => {
+                "This node does not accept the credentials, but it cannot reach a leader to learn \
+                 of new ones. Check them, or use another node."
             }
         }
     }
@@ -151,11 +157,26 @@ impl Router {
 
     /// For the requests with which an operator examines an outage. Without a leader they are
     /// authenticated with the keys that this node last knew.
-    pub(crate) async fn synchronize_if_possible(&self) -> Result<(), Unavailable> {
-        if self.node.status().leader.is_some() {
-            let _ = timeout(OPTIONAL_LEADER_TIMEOUT, self.node.engine().barrier()).await;
+    pub(crate) async fn serve_even_without_leader<B, F>(
+        &self,
+        request: Request<B>,
+        serve: impl FnOnce(Request<B>) -> F,
+    ) -> Result<Response<ResponseBody>, Unavailable>
+    where
+        F: Future<Output = Response<ResponseBody>>,
+    {
+        let has_leader = self.node.status().leader.is_some();
+        let barrier = timeout(OPTIONAL_LEADER_TIMEOUT, self.node.engine().barrier());
+        let is_current = has_leader && matches!(barrier.await, Ok(Ok(_)));
+        self.refresh_access()?;
+        let has_credentials = request.headers().contains_key(header::AUTHORIZATION)
+            || request.headers().contains_key(header::COOKIE);
+        let response = serve(request).await;
+        // A 401 would make the console give up a session that the other nodes accept.
+        if response.status() == StatusCode::UNAUTHORIZED && has_credentials && !is_current {
+            return Err(Unavailable::CallerUnknown);
         }
-        self.refresh_access()
+        Ok(response)
     }
 
     fn refresh_access(&self) -> Result<(), Unavailable> {

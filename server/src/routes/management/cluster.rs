@@ -26,15 +26,14 @@ impl OpenApi {
     ) -> BoxFuture<'_, Response<ResponseBody>> {
         let serve = move |request| self.api.answer(request, id, client).map(boxed).boxed();
         let Some(router) = &self.router else { return serve(request) };
+        let origin = Origin { port: Port::Management, client };
         let response = match coffer_mgmt_server::runs_on(request.method(), request.uri().path()) {
-            RunsOn::ThisNodeAlways => {
-                router.synchronize_if_possible().and_then(move |()| serve(request).map(Ok)).boxed()
+            RunsOn::ThisNodeAlways => router.serve_even_without_leader(request, serve).boxed(),
+            RunsOn::ThisNode => {
+                let request = request.map(|body| router.synchronize_after(body));
+                router.route(request, origin, |_| ready(false).boxed(), serve).boxed()
             }
-            runs_on @ (RunsOn::ThisNode | RunsOn::Leader) => {
-                let needs_leader = ready(matches!(runs_on, RunsOn::Leader));
-                let origin = Origin { port: Port::Management, client };
-                router.route(request, origin, |_| needs_leader.boxed(), serve).boxed()
-            }
+            RunsOn::Leader => router.route(request, origin, |_| ready(true).boxed(), serve).boxed(),
         };
         response.unwrap_or_else(move |error| unavailable(id, error)).boxed()
     }
