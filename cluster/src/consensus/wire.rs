@@ -4,6 +4,8 @@
 //! every later one is a sequence of [`PeerMessage`]s. All are in postcard, so the order of fields and
 //! variants is part of the protocol. The library's protobuf parser never sees input.
 
+use std::time::Duration;
+
 use coffer_storage_engine::ports::network::NetworkError;
 use coffer_storage_engine::replica::{RaftPosition, Rejection};
 use coffer_types::{ClusterId, NodeId};
@@ -62,6 +64,8 @@ pub(super) enum PeerMessage {
     Propose {
         id: RequestId,
         term: u64,
+        /// By the leader's clock. From then on, its caller may have been told that it has failed.
+        expires: Duration,
         command: Payload,
     },
     /// The command was not appended. Without a rejection it may be sent again.
@@ -98,6 +102,8 @@ pub(super) enum PeerMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct LeaderStatus {
     pub(super) term: u64,
+    /// The leader's monotonic clock.
+    pub(super) sent_at: Duration,
     /// Up to where the receiver has acknowledged the log.
     pub(super) matched: u64,
     /// Up to where all members have applied it.

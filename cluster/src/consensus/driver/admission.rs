@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::mem;
+use std::time::Duration;
 
 use bytes::Bytes;
 use coffer_storage_engine::ports::network::encode;
@@ -42,7 +43,13 @@ impl Admission {
 }
 
 impl Driver {
-    pub(super) fn on_propose(&mut self, id: RequestId, term: u64, command: &[u8]) {
+    pub(super) fn on_propose(
+        &mut self,
+        id: RequestId,
+        term: u64,
+        expires: Duration,
+        command: &[u8],
+    ) {
         let changes_members = self.admission.gate.changes_members(command);
         let raft = &self.node.raft;
         let unapplied = raft.store().bytes_after(self.applied.index)
@@ -54,7 +61,7 @@ impl Driver {
             && unapplied < UNAPPLIED_MAX;
         // Majorities of two configurations overlap only if these differ by one voter.
         let must_wait = changes_members && raft.has_pending_conf();
-        if !is_open || must_wait || self.admission.is_fenced(id) {
+        if !is_open || must_wait || self.now >= expires || self.admission.is_fenced(id) {
             return self.send(id.raft_id, PeerMessage::Declined { id, rejection: None });
         }
         let command = match self.admission.gate.admit(term, command) {

@@ -5,6 +5,9 @@
 //! - the leader has declined it;
 //! - this node has applied an entry of a later term without seeing it; or
 //! - the leader has fenced it at an index, and this node has applied that without seeing it.
+//!
+//! An attempt expires no later than its caller's timeout. So a command with an unknown outcome is in
+//! the log by then or never, and cannot undo what the client writes next.
 
 use std::collections::BTreeMap;
 use std::mem;
@@ -83,13 +86,15 @@ impl Driver {
                 self.now >= pending.deadline || bound.is_some_and(|bound| bound != term);
             if cannot_apply || is_overdue || reply.is_closed() {
                 pending.finish(Err(SubmitError::NotCommitted));
-            } else if let Some(leader) = leader {
+            } else if let Some(leader) = leader
+                && let Some(expires) = self.by_leader_clock(pending.deadline)
+            {
                 self.commands.last_sequence += 1;
                 let id = self.request_id(self.commands.last_sequence);
                 let command = Payload(command.clone());
                 let attempt = Attempt { pending, term, sent_at: self.now, fenced_at: None };
                 self.commands.attempts.insert(id.sequence, attempt);
-                self.send(leader, PeerMessage::Propose { id, term, command });
+                self.send(leader, PeerMessage::Propose { id, term, expires, command });
             } else {
                 self.commands.unsent.push(pending);
             }

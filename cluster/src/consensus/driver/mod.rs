@@ -163,6 +163,10 @@ impl Driver {
     /// The engine has applied an entry. If that has changed the members, [`Self::set_members`] must
     /// have been called.
     pub(super) fn applied(&mut self, entry: &Entry, outcome: Applied) {
+        if self.leads() && entry.term == self.term() && self.applied.term < entry.term {
+            // The commands of the other nodes wait for this.
+            self.send_leader_status();
+        }
         self.applied = RaftPosition { index: entry.index, term: entry.term };
         self.node.advance_apply_to(entry.index);
         self.complete_command(entry, outcome);

@@ -21,6 +21,15 @@ pub(super) struct Progress {
     reports: BTreeMap<u64, Report>,
     pub(super) applied_by_all: u64,
     pub(super) needs_snapshot: bool,
+    leader_clock: Option<ClockReading>,
+}
+
+/// The leader's monotonic time when it sent a status, and this node's when that arrived.
+#[derive(Clone, Copy)]
+struct ClockReading {
+    term: u64,
+    sent_at: Duration,
+    received_at: Duration,
 }
 
 struct Report {
@@ -31,9 +40,22 @@ struct Report {
 impl Driver {
     pub(super) fn tick_progress(&mut self) {
         // In the same frame as the heartbeat.
-        if !self.leads() || self.node.raft.heartbeat_elapsed() != 0 {
-            return;
+        if self.leads() && self.node.raft.heartbeat_elapsed() == 0 {
+            self.send_leader_status();
         }
+    }
+
+    /// The least that the leader's clock will show at a time of this node's. `None` until the
+    /// leader of this term has sent a status.
+    pub(super) fn by_leader_clock(&self, time: Duration) -> Option<Duration> {
+        if self.leads() {
+            return Some(time);
+        }
+        let reading = self.progress.leader_clock.filter(|reading| reading.term == self.term())?;
+        Some(reading.sent_at.saturating_add(time).saturating_sub(reading.received_at))
+    }
+
+    pub(super) fn send_leader_status(&mut self) {
         self.progress.reports.retain(|id, _| self.members.contains_key(id));
         let followers: Vec<_> =
             self.members.keys().copied().filter(|id| *id != self.id()).collect();
@@ -45,6 +67,7 @@ impl Driver {
             let Some(progress) = self.node.raft.prs().get(id) else { continue };
             let status = LeaderStatus {
                 term: self.term(),
+                sent_at: self.now,
                 matched: progress.matched,
                 applied_by_all,
                 trimmed: (progress.next_idx <= base.index).then_some(base),
@@ -64,6 +87,8 @@ impl Driver {
         if status.term > self.term() {
             return;
         }
+        let LeaderStatus { term, sent_at, .. } = status;
+        self.progress.leader_clock = Some(ClockReading { term, sent_at, received_at: self.now });
         self.progress.applied_by_all = status.applied_by_all;
         self.progress.needs_snapshot =
             status.trimmed.is_some_and(|base| !self.resume_at(from, base));

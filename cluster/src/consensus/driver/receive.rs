@@ -73,7 +73,9 @@ impl Driver {
                     self.step(message);
                 }
             }
-            PeerMessage::Propose { id, term, command } => self.on_propose(id, term, &command.0),
+            PeerMessage::Propose { id, term, expires, command } => {
+                self.on_propose(id, term, expires, &command.0);
+            }
             PeerMessage::Declined { id, rejection } => self.on_declined(id, rejection),
             PeerMessage::Fence { id, term } => self.on_fence(id, term),
             PeerMessage::Fenced { id, term, index } => self.on_fenced(id, term, index),

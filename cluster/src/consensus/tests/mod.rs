@@ -52,6 +52,22 @@ fn a_delayed_command_is_sent_again_and_applied_once() {
 }
 
 #[test]
+fn a_command_that_has_timed_out_does_not_follow_a_later_one() {
+    let mut group = Group::new(3);
+    let mut response = group.submit(2, "delete", None);
+    let delayed = mem::take(&mut group.network);
+    assert!(delayed.iter().any(|packet| matches!(packet.message, PeerMessage::Propose { .. })));
+    group.isolated = [2].into();
+    group.run(100);
+    assert!(matches!(response.try_recv(), Ok(Err(SubmitError::Unknown))));
+    group.commit(3, "put");
+    group.isolated.clear();
+    group.network = delayed;
+    group.run(5);
+    assert_eq!([group.count(2, "put"), group.count(2, "delete")], [1, 0]);
+}
+
+#[test]
 fn only_unbound_commands_pass_to_the_next_leader() {
     let mut group = Group::new(3);
     group.isolated = [1].into();
