@@ -49,7 +49,7 @@ async fn take_step(view: &View<'_>) -> bool {
     else {
         return false;
     };
-    if let TopologyChange::SetRole { node, .. } | TopologyChange::RemoveNode { node } = change
+    if let TopologyChange::SetRole { node, .. } | TopologyChange::RemoveDrained { node } = change
         && node == member.id.node
     {
         // Its successor makes the change, so that the cluster is never without a leader.
@@ -72,7 +72,7 @@ fn log_change(change: &TopologyChange) {
         TopologyChange::SetRole { node, role, .. } => {
             tracing::info!(%node, ?role, "a node has a new role");
         }
-        TopologyChange::RemoveNode { node } => tracing::info!(%node, "removed a drained node"),
+        TopologyChange::RemoveDrained { node } => tracing::info!(%node, "removed a drained node"),
         TopologyChange::RaiseLevel(level) => {
             tracing::info!(cluster_level = level, "all nodes are upgraded");
         }
@@ -123,7 +123,7 @@ impl View<'_> {
                 TopologyChange::SetPhase { node, phase: Phase::Active }
             }
             Phase::Draining if is_due && info.role == Role::Learner => {
-                TopologyChange::RemoveNode { node }
+                TopologyChange::RemoveDrained { node }
             }
             _ => return None,
         };

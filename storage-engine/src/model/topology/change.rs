@@ -99,6 +99,11 @@ pub enum TopologyChange {
         /// These become learners with new raft ids. All others are removed.
         keep: Vec<NodeId>,
     },
+    /// Removes a node at the end of its drain, unless that was cancelled.
+    RemoveDrained {
+        /// The node.
+        node: NodeId,
+    },
 }
 
 impl TopologyChange {
@@ -110,6 +115,7 @@ impl TopologyChange {
                 | Self::SetRole { .. }
                 | Self::NewRaftId { .. }
                 | Self::RemoveNode { .. }
+                | Self::RemoveDrained { .. }
                 | Self::Recover { .. }
         )
     }
@@ -195,6 +201,7 @@ impl Topology {
                 }
             }
             TopologyChange::RemoveNode { node } => self.remove_node(node)?,
+            TopologyChange::RemoveDrained { node } => self.remove_drained(node)?,
             TopologyChange::SetDrives { node, ref drives } => {
                 drives.iter().try_for_each(|drive| self.set_drive(node, *drive))?;
             }
@@ -272,6 +279,13 @@ impl Topology {
             self.remove_drives(|_, drive| drive.node == node);
         }
         Ok(())
+    }
+
+    fn remove_drained(&mut self, node: NodeId) -> Result<(), TopologyError> {
+        if self.member(node)?.phase != Phase::Draining || self.slots_of(node).next().is_some() {
+            return Err(TopologyError::StaleEpoch);
+        }
+        self.remove_node(node)
     }
 
     fn remove_drives(&mut self, is_removed: impl Fn(u16, &ClusterDrive) -> bool) {

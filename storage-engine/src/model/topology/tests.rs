@@ -104,6 +104,19 @@ fn removed_nodes_and_slots_do_not_return() {
 }
 
 #[test]
+fn a_cancellation_that_overtakes_the_end_of_a_drain_keeps_the_node() {
+    let mut topology = cluster(4);
+    let node = node(4);
+    let remove = TopologyChange::RemoveDrained { node };
+    topology.apply(&SetPhase { node, phase: Phase::Draining }).expect("applies");
+    assert_eq!(topology.apply(&remove), Err(TopologyError::StaleEpoch), "it has a drive");
+    topology.apply(&RemoveDrives { slots: vec![3], epoch: topology.epoch }).expect("applies");
+    assert_eq!(topology.clone().apply(&remove), Ok(()));
+    topology.apply(&SetPhase { node, phase: Phase::Active }).expect("applies");
+    assert_eq!(topology.apply(&remove), Err(TopologyError::StaleEpoch));
+}
+
+#[test]
 fn a_recovery_leaves_one_voter_and_skips_what_the_majority_may_have_used() {
     let mut topology = cluster(5);
     let cluster = ClusterId::from_bytes([8; 16]);
