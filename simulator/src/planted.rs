@@ -58,7 +58,7 @@ pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 5] = [
 ];
 
 /// Those that take a cluster.
-pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 11] = [
+pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 13] = [
     (PlantedBug::AcknowledgedBeforeQuorum, ClusterScenario::StaleLeader),
     (PlantedBug::VoteNotFlushed, ClusterScenario::Election),
     (PlantedBug::NoBarrier, ClusterScenario::Random),
@@ -70,6 +70,8 @@ pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 11] = [
     (PlantedBug::ShardConfirmedAcrossRestart, ClusterScenario::SlowUpload),
     (PlantedBug::RemoteReaderIgnored, ClusterScenario::Calm),
     (PlantedBug::TooManyShardsOnNode, ClusterScenario::Calm),
+    (PlantedBug::OrphansKept, ClusterScenario::Failover),
+    (PlantedBug::AppliedByOwnClock, ClusterScenario::Calm),
 ];
 
 /// Every bug.

@@ -89,6 +89,10 @@ pub enum PlantedBug {
     RemoteReaderIgnored,
     /// One node gets more shards of an extent than its parity.
     TooManyShardsOnNode,
+    /// A member never proposes its orphaned shards for collection.
+    OrphansKept,
+    /// A member applies a command with the time of its own clock.
+    AppliedByOwnClock,
 }
 
 /// Which bug is planted, if any.

@@ -15,6 +15,7 @@ use crate::metadata::command::{CommandError, Order};
 use crate::metadata::state_machine::{Reply, Ticket};
 use crate::metadata::{Applied, Command, MetadataError};
 use crate::model::Asker;
+use crate::planted::PlantedBug;
 use crate::ports::WriteClass;
 
 /// An entry that a majority has flushed.
@@ -91,7 +92,10 @@ impl Replica {
             let group = GroupId::SYSTEM;
             ConsensusEntry { group, is_urgent: true, level: 0, header, command: &noop }
         } else {
-            let entry = ConsensusEntry::parse(&committed.data)?;
+            let mut entry = ConsensusEntry::parse(&committed.data)?;
+            if self.limits().planted.is(PlantedBug::AppliedByOwnClock) {
+                entry.header.proposer_time = log.clock.wall();
+            }
             // A leader that followed its own stamps would let a fast wall clock add up.
             if position.term != self.member.stamping_term.load(Ordering::SeqCst) {
                 log.time.follow(entry.header.log_time);

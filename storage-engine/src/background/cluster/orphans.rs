@@ -18,6 +18,7 @@ use crate::drive::LocalDrive;
 use crate::error::{ErrorKind, chain};
 use crate::metadata::tables::EXTENTS;
 use crate::metadata::{Command, MetadataError};
+use crate::planted::PlantedBug;
 use crate::store::Store;
 
 /// How many rows of the drive index are read at once.
@@ -54,7 +55,7 @@ async fn search_until_missed(member: &MemberStore, drive: &LocalDrive) -> Result
     while missed() == missed_before {
         let closed = ClosedEpochs::of(&member.cluster.topology());
         let ranges = closed.since(&searched);
-        if !ranges.is_empty() {
+        if !ranges.is_empty() && !store.limits().planted.is(PlantedBug::OrphansKept) {
             member.drives.settle_closed_epochs().await;
             for epochs in ranges {
                 search(store, drive, epochs).await?;
