@@ -16,6 +16,9 @@ pub struct ListDrives {}
 pub struct AddDrive {
     /// The absolute path of the drive on the server.
     pub path: String,
+    /// In a cluster: the address of the node that is meant. Any other rejects the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
 }
 
 /// Starts moving all data off a drive, which is then removed from the store.
@@ -25,6 +28,9 @@ pub struct AddDrive {
 pub struct DrainDrive {
     /// The absolute path of the drive on the server.
     pub path: String,
+    /// In a cluster: the address of the node that is meant. Any other rejects the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
     /// Only report the effect, and change nothing.
     #[serde(default)]
     pub preview: bool,
@@ -37,6 +43,9 @@ pub struct DrainDrive {
 pub struct CancelDrain {
     /// The absolute path of the drive on the server.
     pub path: String,
+    /// In a cluster: the address of the node that is meant. Any other rejects the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
 }
 
 /// Throttles rebuilds, drains and rebalancing. Data with no redundancy left is always rebuilt at
@@ -68,7 +77,7 @@ pub struct Drain {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Gain {
-    /// The path of the drive.
+    /// The path of the drive; in a cluster, the address of a node, for all its remaining drives.
     pub path: String,
     /// The estimated growth of its raw usage.
     pub bytes: u64,
@@ -81,6 +90,9 @@ pub struct Gain {
 #[allow(clippy::struct_field_names)] // the name of the list in JSON
 #[allow(clippy::struct_excessive_bools)] // independent facts
 pub struct Drives {
+    /// In a cluster: the address of the responding node, whose drives these are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
     /// The drives.
     pub drives: Vec<DriveInfo>,
     /// The number of drive failures that the store is meant to survive.

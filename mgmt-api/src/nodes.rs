@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::DriveInfo;
+use crate::{Drain, DriveInfo};
 
 /// Lists the nodes as the responding node sees them. It needs no leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,9 +21,24 @@ pub struct ListNodes {
 pub struct DrainNode {
     /// The ID or the cluster address of the node.
     pub node: String,
-    /// Only check that the drain is possible, and change nothing.
+    /// Only check the drain and report its effect, and change nothing.
     #[serde(default)]
     pub preview: bool,
+}
+
+/// The estimated effect of draining a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct NodeDrain {
+    /// The ID of the node.
+    pub id: String,
+    /// What it holds, the parity, and what each other node gains.
+    pub effect: Drain,
+    /// Raw bytes to write. If objects are coded again, that is more than the node holds.
+    pub bytes_to_write: u64,
+    /// The duration at the rate of recent moves; null if there were too few.
+    pub seconds: Option<u64>,
 }
 
 /// Cancels a drain, and keeps the node.
@@ -75,7 +90,7 @@ pub struct Nodes {
     pub tolerates: u32,
     /// Sorted by ID.
     pub nodes: Vec<NodeInfo>,
-    /// Problems that need an operator; absent if there are none.
+    /// Why the cluster is not healthy, and other problems; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
@@ -96,7 +111,7 @@ pub struct NodeInfo {
     pub version: String,
     /// Its position in the cluster's log; 0 without peers.
     pub applied: u64,
-    /// Raw bytes of its shards.
+    /// Raw bytes of its shards. Like `applied`, it is unknown and 0 while `version` is empty.
     pub stored: u64,
     /// With `details`: its drives, unless it does not respond.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

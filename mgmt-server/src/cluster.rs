@@ -1,7 +1,9 @@
 //! The API in a cluster: where each endpoint runs, and what the server supplies.
 
 use coffer_access::{Authorized, Server, action};
-use coffer_mgmt_api::{self as api, Endpoint, Line, ListMetrics, Metrics, Nodes, Overview};
+use coffer_mgmt_api::{
+    self as api, Endpoint, Line, ListMetrics, Metrics, NodeDrain, Nodes, Overview,
+};
 use coffer_types::NodeId;
 use futures::future::BoxFuture;
 use hyper::Method;
@@ -97,6 +99,12 @@ pub trait ClusterService: Send + Sync + 'static {
         change: NodeChange<'a>,
         node: &'a str,
     ) -> BoxFuture<'a, Result<NodeId, NodeChangeError>>;
+
+    /// What draining a node does.
+    fn estimate_drain(&self, node: NodeId) -> NodeDrain;
+
+    /// Where other nodes reach this one; `None` once it is removed.
+    fn address(&self) -> Option<String>;
 
     /// Adds the other nodes to this node's overview.
     fn overview(&self, local: Overview) -> BoxFuture<'_, Overview>;

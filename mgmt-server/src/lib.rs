@@ -31,7 +31,7 @@ mod route;
 pub use api::{Api, BackupRequestError, BackupService, Process};
 pub use cluster::{ClusterService, NodeChange, NodeChangeError, RunsOn, runs_on};
 pub use handlers::declarative::{schema_report, schema_templates};
-pub use handlers::drives::shown_drives;
+pub use handlers::drives::{shown_drain, shown_drives};
 pub use objects::BrowserState;
 
 use std::convert::Infallible;

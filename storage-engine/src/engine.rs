@@ -9,6 +9,7 @@ mod keys;
 mod lifecycle;
 mod maintenance;
 pub mod membership;
+mod quotas;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -48,6 +49,7 @@ use crate::start::life;
 use crate::store::Store;
 use crate::{attributes, audit, bucket, documents, feed, multipart, object};
 
+pub use self::maintenance::{NodeDrain, Rebalancing};
 pub use crate::background::cluster::safety::ShardSafety;
 pub use crate::drive::health::Fault;
 pub use crate::error::OpenError;

@@ -4,8 +4,8 @@ use crate::{
     AddDrive, AuditEntries, BackupJob, BackupState, Backups, BeginScrub, CancelBackupJob,
     CancelDrain, CancelNodeDrain, CancelScrub, ChangedNode, CreateBackup, Drain, DrainDrive,
     DrainNode, Drives, GetBackupState, GetOverview, GetScrub, ListAuditEntries, ListBackups,
-    ListDrives, ListMetrics, ListNodes, ListSettings, Metrics, Needs, Nodes, Overview, RemoveNode,
-    RestoreBucket, Scrub, SetBackupRemote, SetPace, Settings, VerifyBackups,
+    ListDrives, ListMetrics, ListNodes, ListSettings, Metrics, Needs, NodeDrain, Nodes, Overview,
+    RemoveNode, RestoreBucket, Scrub, SetBackupRemote, SetPace, Settings, VerifyBackups,
 };
 
 endpoints! {
@@ -17,7 +17,7 @@ endpoints! {
         Needs::Action("coffer:ListSettings"), "List settings with their values and sources";
     ListNodes: Get "/api/v1/nodes", () => 200 Nodes,
         Needs::Action("coffer:GetOverview"), "List the nodes of the cluster";
-    DrainNode: Post "/api/v1/nodes/drain", () => 202 ChangedNode,
+    DrainNode: Post "/api/v1/nodes/drain", () => 202 NodeDrain,
         Needs::Action("coffer:DrainNode"), "Start or preview draining a node";
     CancelNodeDrain: Post "/api/v1/nodes/cancel-drain", () => 200 ChangedNode,
         Needs::Action("coffer:CancelNodeDrain"), "Cancel draining a node";

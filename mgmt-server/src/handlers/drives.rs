@@ -18,13 +18,15 @@ use crate::route::{Asked, Handled, Reply};
 impl Handled for ListDrives {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Drives>, Failure> {
         let allowed = asked.may(action::GetOverview, Server)?;
-        Ok(Reply::new(shown_drives(&api.store.status(&allowed)?)))
+        let drives = shown_drives(&api.store.status(&allowed)?);
+        Ok(Reply::new(Drives { node: own_address(api), ..drives }))
     }
 }
 
 impl Handled for AddDrive {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let allowed = asked.may(action::AddDrive, Server)?;
+        check_node(api, asked.what.node.as_deref())?;
         if api.process.is_ephemeral() {
             let detail = "an ephemeral server takes no drives: restart it without --ephemeral";
             let title = "Server is ephemeral";
@@ -38,18 +40,18 @@ impl Handled for AddDrive {
 
 impl Handled for DrainDrive {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<Drain>, Failure> {
-        let (allowed, Self { path, preview }) =
+        let (allowed, Self { path, node, preview }) =
             (asked.may(action::DrainDrive, Server)?, &asked.what);
-        let engine::Drain { bytes, parity_before, parity_after, gains } =
-            api.store.drain_drive(allowed, absolute(path)?, *preview).await?;
-        let gains = gains.into_iter().map(|(path, bytes)| Gain { path, bytes }).collect();
-        Ok(Reply::new(Drain { bytes, parity_before, parity_after, gains }))
+        check_node(api, node.as_deref())?;
+        let drain = api.store.drain_drive(allowed, absolute(path)?, *preview).await?;
+        Ok(Reply::new(shown_drain(drain)))
     }
 }
 
 impl Handled for CancelDrain {
     async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<()>, Failure> {
         let allowed = asked.may(action::CancelDrain, Server)?;
+        check_node(api, asked.what.node.as_deref())?;
         api.store.cancel_drain(allowed, absolute(&asked.what.path)?).await?;
         Ok(Reply::new(()))
     }
@@ -62,6 +64,27 @@ impl Handled for SetPace {
     }
 }
 
+fn own_address(api: &Api) -> Option<String> {
+    api.cluster.as_ref()?.address()
+}
+
+/// Nodes often have the same paths, and a load balancer may pick any of them.
+fn check_node(api: &Api, meant: Option<&str>) -> Result<(), Failure> {
+    let Some(meant) = meant.filter(|_| meant != own_address(api).as_deref()) else { return Ok(()) };
+    let detail = format!(
+        "the request is for node {meant}, but reached another: connect to that node's own \
+         management port, not to a load balancer"
+    );
+    Err(Failure::new(StatusCode::CONFLICT, "drive-refused", "Wrong node", detail).code("WrongNode"))
+}
+
+/// The effect of a drain as the API shows it.
+pub fn shown_drain(drain: engine::Drain) -> Drain {
+    let engine::Drain { bytes, parity_before, parity_after, gains } = drain;
+    let gains = gains.into_iter().map(|(path, bytes)| Gain { path, bytes }).collect();
+    Drain { bytes, parity_before, parity_after, gains }
+}
+
 fn absolute(path: &str) -> Result<&Path, Failure> {
     Some(Path::new(path)).filter(|path| path.is_absolute()).ok_or_else(Failure::relative_path)
 }
@@ -70,6 +93,7 @@ fn absolute(path: &str) -> Result<&Path, Failure> {
 pub fn shown_drives(EngineStatus { drives, safety, totals, .. }: &EngineStatus) -> Drives {
     let tally = |engine::Tally { objects, extents, bytes }| Tally { objects, extents, bytes };
     Drives {
+        node: None,
         drives: drives.iter().map(drive).collect(),
         parity: safety.parity,
         safe: safety.is_safe,

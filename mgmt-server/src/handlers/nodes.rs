@@ -3,8 +3,8 @@
 use coffer_access::action::{self, Action};
 use coffer_access::{Authorized, Server};
 use coffer_mgmt_api::{
-    CancelNodeDrain, ChangedNode, DrainNode, ListNodes, NodeInfo, NodeRole, NodeState, Nodes,
-    RemoveNode, State,
+    CancelNodeDrain, ChangedNode, DrainNode, ListNodes, NodeDrain, NodeInfo, NodeRole, NodeState,
+    Nodes, RemoveNode, State,
 };
 use hyper::StatusCode;
 
@@ -27,13 +27,18 @@ impl Handled for ListNodes {
 }
 
 impl Handled for DrainNode {
-    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<ChangedNode>, Failure> {
+    async fn handle(api: &Api, asked: Asked<Self>) -> Result<Reply<NodeDrain>, Failure> {
         let allowed = asked.may(action::DrainNode, Server)?;
-        if asked.what.preview {
-            let id = cluster(api)?.change(NodeChange::CheckDrain(&allowed), asked.what.node.trim());
-            return Ok(Reply::new(ChangedNode { id: id.await?.to_string() }));
+        let Self { node, preview } = &asked.what;
+        let cluster = cluster(api)?;
+        let change =
+            if *preview { NodeChange::CheckDrain(&allowed) } else { NodeChange::Drain(&allowed) };
+        let id = cluster.change(change, node.trim()).await?;
+        let estimate = cluster.estimate_drain(id);
+        if !preview {
+            api.store.audit_node_change(&allowed, id).await;
         }
-        change(api, NodeChange::Drain, &allowed, &asked.what.node).await
+        Ok(Reply::new(estimate))
     }
 }
 

@@ -1,13 +1,13 @@
 //! The nodes of the cluster with their drives, and draining or removing one.
 
 use coffer_mgmt_api::{
-    CancelNodeDrain, DrainNode, DriveInfo, ListNodes, NodeInfo, NodeRole, NodeState, Nodes,
-    RemoveNode,
+    CancelNodeDrain, Drain, DrainNode, DriveInfo, ListNodes, NodeDrain, NodeInfo, NodeRole,
+    NodeState, Nodes, RemoveNode,
 };
 use leptos::prelude::*;
 
-use super::drives::state_badge;
-use crate::api::Question;
+use super::drives::{cluster_mover, drain_effect, state_badge};
+use crate::api::{self, Question};
 use crate::parts::{self, Mood, Sending, Sheet};
 use crate::{format, live, manual, text};
 
@@ -19,6 +19,7 @@ pub(crate) const PATH: &str = "/nodes";
 struct Confirmation {
     title: String,
     effect: String,
+    drain: Option<Drain>,
     button: String,
     request: Question,
 }
@@ -37,6 +38,7 @@ pub(crate) fn page() -> AnyView {
             cards.extend(list.nodes.iter().map(|node| card(node, &list, page)));
             parts::within("grid", cards.into_any())
         }),
+        cluster_mover(),
         parts::anew(move || form.get().map(|confirmation| confirm(confirmation, page))),
     ]
     .into_any()
@@ -54,7 +56,8 @@ fn summary(list: &Nodes) -> AnyView {
     } else {
         note(Mood::Warning, text::degraded(), text::nodes_tolerated(list.tolerates))
     }];
-    for warning in &list.warnings {
+    // Without a leader, the first warning repeats the note above.
+    for warning in list.warnings.iter().skip(list.leader.is_none().into()) {
         notes.push(parts::note(
             Mood::Warning,
             text::cluster_alert(),
@@ -81,13 +84,16 @@ fn card(node: &NodeInfo, list: &Nodes, page: Page) -> AnyView {
         NodeRole::Voter => text::node_voter(),
         NodeRole::Learner => text::node_learner(),
     };
-    let mut facts = vec![
-        (text::node_id(), node.id.clone()),
-        (text::version(), node.version.clone()),
-        (text::drive_holds(), format::bytes(node.stored)),
-    ];
+    let mut facts = vec![(text::node_id(), node.id.clone())];
     if list.cluster.is_some() {
         facts.push((text::node_role(), role));
+    }
+    // A node that has not responded since this one started is not known to be empty.
+    if !node.version.is_empty() {
+        facts.push((text::version(), node.version.clone()));
+        facts.push((text::drive_holds(), format::bytes(node.stored)));
+    }
+    if node.applied > 0 {
         facts.push((text::node_applied(), format::count(node.applied)));
     }
     facts.extend(
@@ -108,15 +114,17 @@ fn action(node: &NodeInfo, page: Page) -> Option<AnyView> {
             let request = Question::of(&(), &CancelNodeDrain { node: id });
             return Some(page.sender(text::keep(), text::keep_drive(name), request));
         }
-        NodeState::Up if page.session.may::<DrainNode>() => Confirmation {
-            title: text::drain_drive(name),
-            effect: text::drain_node_why(format::bytes(node.stored)),
-            button: text::drain(),
-            request: Question::of(&(), &DrainNode { node: id, preview: false }),
-        },
-        NodeState::Away if page.session.may::<RemoveNode>() => Confirmation {
+        NodeState::Up if page.session.may::<DrainNode>() => {
+            let title = text::drain_drive(name);
+            return Some(parts::act(text::drain(), title.clone(), false, move || {
+                preview_drain(id.clone(), title.clone(), page);
+            }));
+        }
+        // A node that died while it joined stays in that state.
+        NodeState::Away | NodeState::Joining if page.session.may::<RemoveNode>() => Confirmation {
             title: text::remove_node_named(name),
             effect: text::remove_node_why(),
+            drain: None,
             button: text::remove_node(),
             request: Question::of(&(), &RemoveNode { node: id, accept_loss: false }),
         },
@@ -125,25 +133,60 @@ fn action(node: &NodeInfo, page: Page) -> Option<AnyView> {
     Some(page.opener(confirmation.button.clone(), confirmation.title.clone(), confirmation))
 }
 
+fn preview_drain(node: String, title: String, page: Page) {
+    let response = async move { api::call(&(), &DrainNode { node, preview: true }).await };
+    page.sending.send(response, Vec::new(), move |drain: NodeDrain| {
+        let duration = drain.seconds.map_or_else(text::drain_duration_unknown, |seconds| {
+            format::lasting(seconds.saturating_mul(1_000))
+        });
+        page.form.set(Some(Confirmation {
+            title,
+            effect: text::drain_node_why(format::bytes(drain.bytes_to_write), duration),
+            drain: Some(drain.effect),
+            button: text::drain(),
+            request: Question::of(&(), &DrainNode { node: drain.id, preview: false }),
+        }));
+    });
+}
+
 fn drives(drives: &[DriveInfo]) -> AnyView {
     if drives.is_empty() {
         return ().into_any();
     }
     let rows = drives.iter().map(|drive| {
+        let mut badges = vec![state_badge(drive)];
+        badges.extend(drive.leaving.then(|| parts::badge(Mood::Plain, text::leaving())));
+        // The figures of a drive that is offline are stale.
+        let figure = |class, text| {
+            parts::datum(class, if drive.state.serves() { text } else { String::new() })
+        };
+        let (latency, unit) = format::brief(drive.latency_micros);
         parts::row(vec![
             parts::datum("wrap", drive.path.clone()),
-            parts::cell("", state_badge(drive)),
-            parts::datum("r", format::bytes(drive.available)),
+            parts::cell("fold", badges.into_any()),
+            figure("r", format::bytes(drive.available)),
+            figure("r wider", format::bytes(drive.total)),
+            figure("r wider", format!("{latency} {unit}")),
         ])
     });
-    let columns = vec![("", text::drives()), ("", text::state()), ("r", text::node_free())];
+    let columns = vec![
+        ("", text::drives()),
+        ("", text::state()),
+        ("r", text::node_free()),
+        ("r wider", text::size()),
+        ("r wider", text::node_latency()),
+    ];
     parts::table(columns, rows.collect())
 }
 
 fn confirm(confirmation: Confirmation, page: Page) -> AnyView {
-    let Confirmation { title, effect, button, request } = confirmation;
+    let Confirmation { title, effect, drain, button, request } = confirmation;
     let page = Page { sending: Sending::new(), ..page };
-    let inside = vec![parts::alert(page.sending.failed), parts::within("sub", effect.into_any())];
+    let effect = match drain {
+        Some(drain) => drain_effect(&drain, effect, text::nodes()),
+        None => parts::within("sub", effect.into_any()),
+    };
+    let inside = vec![parts::alert(page.sending.failed), effect];
     let sheet = Sheet { title, inside: inside.into_any(), does: button };
     let submit = move || page.send(request.clone());
     parts::sheet(sheet, page.sending.works, submit, move || page.form.set(None))

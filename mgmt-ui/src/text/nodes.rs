@@ -26,8 +26,13 @@ texts! {
     node_applied = "Log position";
     node_clock = "Clock offset";
     node_free = "Free";
-    drain_node_why(size) = "Its {size} of data and parity move to the other nodes. It then leaves \
-        the cluster and stops. You can cancel until then.";
+    node_latency = "Latency";
+    node_unavailable = "Unavailable: this node is not ready";
+    drives_of_node(name) = "These are the drives of node {name}.";
+    drives_of_node_why = "Redundancy and rebuilds concern the whole cluster.";
+    drain_node_why(size, duration) = "About {size} is written to the other nodes. Estimated \
+        duration: {duration}. The node then leaves the cluster and stops. You can cancel until then.";
+    drain_duration_unknown = "shown once data is moving";
     remove_node = "Remove";
     remove_node_named(name) = "Remove {name}";
     remove_node_why = "Remove only a node that is lost: it can never rejoin with its data. The \

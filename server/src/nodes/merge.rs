@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use coffer_cluster::ClusterStatus;
 use coffer_mgmt_api::{Forecast, Metrics, Need, Overview, Period, State, TimeRange};
 use coffer_types::Timestamp;
 
@@ -34,14 +33,17 @@ pub(super) fn add_overview(total: &mut Overview, report: Report<Overview>) {
         total.needs.extend(other.needs.iter().filter(|need| is_about_backups(need)).cloned());
     }
     for need in other.needs {
-        // What concerns the whole cluster is reported by every node.
-        if total.needs.contains(&need) {
-            continue;
-        }
         let why = match need {
+            // What stops the writes of the whole cluster is reported by every node.
+            Need::WritesRefused { .. } if total.needs.contains(&need) => continue,
             Need::WritesRefused { why } | Need::Drives { why } => why,
             Need::DriveFull { percent } => format!("storage is {percent} % full"),
-            Need::Damaged { .. } => "corruption found: run `coffer status` there".to_owned(),
+            // Only the leader names lost objects, and the user may reach it only through a balancer.
+            Need::Damaged { found, count } => {
+                let found = found.iter().map(|what| format!("node {address}: {what}")).collect();
+                total.needs.push(Need::Damaged { found, count });
+                continue;
+            }
             _ => continue,
         };
         total.needs.push(Need::Nodes { why: format!("node {address}: {why}") });
@@ -49,23 +51,17 @@ pub(super) fn add_overview(total: &mut Overview, report: Report<Overview>) {
 }
 
 /// Adds the alerts about the cluster as a whole, in front: they explain the others.
-pub(super) fn add_cluster_alerts(overview: &mut Overview, status: &ClusterStatus) {
-    let mut alerts = Vec::new();
-    if status.leader.is_none() {
-        alerts.push(
-            "the cluster has no leader: a majority of its voters must be connected".to_owned(),
-        );
-    }
-    alerts.extend(status.warnings.iter().cloned());
-    if !status.healthy {
+pub(super) fn add_cluster_alerts(overview: &mut Overview, is_healthy: bool, alerts: Vec<String>) {
+    if !is_healthy {
         degrade(overview);
-        if alerts.is_empty() {
-            alerts.push(
-                "the cluster has not reached full redundancy: see `coffer node list`".to_owned(),
-            );
-        }
     }
     overview.needs.splice(..0, alerts.into_iter().map(|why| Need::Nodes { why }));
+    // Another node may see a problem that this one does not.
+    let is_unexplained = overview.needs.iter().all(is_about_backups);
+    if is_unexplained && matches!(overview.state, State::Degraded | State::Failed) {
+        let why = "not all nodes report a healthy cluster yet".to_owned();
+        overview.needs.push(Need::Nodes { why });
+    }
 }
 
 fn degrade(overview: &mut Overview) {

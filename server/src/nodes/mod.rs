@@ -1,5 +1,6 @@
 //! The cluster as the management API shows and changes it.
 
+mod explain;
 mod merge;
 mod reports;
 
@@ -8,8 +9,11 @@ use std::sync::Arc;
 
 use coffer_access::{Authorized, Server, action};
 use coffer_cluster::{ChangeError, Node, NodeStatus};
-use coffer_mgmt_api::{ListMetrics, Metrics, NodeInfo, NodeRole, NodeState, Nodes, Overview};
-use coffer_mgmt_server::{ClusterService, NodeChange, NodeChangeError};
+use coffer_mgmt_api::{
+    ListMetrics, Metrics, NodeDrain, NodeInfo, NodeRole, NodeState, Nodes, Overview,
+};
+use coffer_mgmt_server::{ClusterService, NodeChange, NodeChangeError, shown_drain};
+use coffer_storage_engine::engine::Rebalancing;
 use coffer_storage_engine::ports::network::Network;
 use coffer_storage_engine::replica::Role;
 use coffer_types::NodeId;
@@ -17,6 +21,9 @@ use futures::future::BoxFuture;
 
 use self::reports::{Query, Reports, local_drives};
 use crate::observability::process::ServerProcess;
+
+/// The rate of smaller moves is mostly their fixed cost.
+const RATE_SAMPLE_MIN: u128 = 8 << 20;
 
 /// Connects the management API to this node and its peers.
 pub(crate) struct ClusterAdmin {
@@ -43,6 +50,7 @@ impl ClusterService for ClusterAdmin {
     ) -> BoxFuture<'_, Nodes> {
         Box::pin(async move {
             let status = self.node.status();
+            let warnings = explain::problems(&status, &self.node.engine().rebalancing());
             let mut drives = BTreeMap::new();
             if details {
                 drives.insert(status.this_node, local_drives(&self.node));
@@ -62,7 +70,7 @@ impl ClusterService for ClusterAdmin {
                 healthy: status.healthy,
                 tolerates: status.tolerates,
                 nodes: nodes.collect(),
-                warnings: status.warnings,
+                warnings,
             }
         })
     }
@@ -90,13 +98,32 @@ impl ClusterService for ClusterAdmin {
         })
     }
 
+    fn estimate_drain(&self, node: NodeId) -> NodeDrain {
+        let engine = self.node.engine();
+        let drain = engine.estimate_node_drain(node);
+        NodeDrain {
+            id: node.to_string(),
+            effect: shown_drain(drain.effect),
+            bytes_to_write: drain.to_write,
+            seconds: seconds_to_write(drain.to_write, &engine.rebalancing()),
+        }
+    }
+
+    fn address(&self) -> Option<String> {
+        self.node.peer(self.node.id()).map(|peer| peer.address)
+    }
+
     fn overview(&self, mut overview: Overview) -> BoxFuture<'_, Overview> {
         Box::pin(async move {
             let status = self.node.status();
             for report in self.reports.collect(&status, &Query::Overview).await {
                 merge::add_overview(&mut overview, report);
             }
-            merge::add_cluster_alerts(&mut overview, &status);
+            let mut alerts = explain::problems(&status, &self.node.engine().rebalancing());
+            if let (Some(_), Err(reason)) = (status.leader, self.node.readiness()) {
+                alerts.insert(0, reason.to_string());
+            }
+            merge::add_cluster_alerts(&mut overview, status.healthy, alerts);
             overview
         })
     }
@@ -108,6 +135,17 @@ impl ClusterService for ClusterAdmin {
             merge::sum_metrics(local, reports.into_iter().map(|report| report.body), range)
         })
     }
+}
+
+/// At the rate of the running pass and the last ones.
+fn seconds_to_write(bytes: u64, rebalancing: &Rebalancing) -> Option<u64> {
+    let passes = || rebalancing.history.iter().map(|pass| pass.progress).chain(rebalancing.moving);
+    let done: u128 = passes().map(|pass| u128::from(pass.done)).sum();
+    let millis: u128 = passes().map(|pass| pass.elapsed.as_millis()).sum();
+    if done < RATE_SAMPLE_MIN {
+        return None;
+    }
+    (u128::from(bytes) * millis / done).div_ceil(1_000).try_into().ok()
 }
 
 fn node_info(node: NodeStatus) -> NodeInfo {

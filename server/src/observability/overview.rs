@@ -169,8 +169,14 @@ fn needs(health: &Health, is_ephemeral: bool) -> Vec<Need> {
         let found = health.damage.iter().take(DAMAGES_MAX).cloned().collect();
         needs.push(Need::Damaged { found, count: health.damage.len() as u64 });
     }
-    let exposure =
-        |all| exposure(all, health.write_refusal.is_some()).or_else(|| shared_devices(all));
+    let exposure = |all: &Drives| {
+        // A cluster reports its redundancy once, so a node reports only its own drives.
+        let is_local = health.cluster.is_none()
+            || all.drives.iter().any(|drive| !drive.state.serves() || drive.damaged > 0);
+        exposure(all, health.write_refusal.is_some())
+            .filter(|_| is_local)
+            .or_else(|| shared_devices(all))
+    };
     needs.extend(health.protection.as_ref().and_then(exposure).map(|why| Need::Drives { why }));
     if let Some(percent) = health.store.as_ref().and_then(StoreHealth::nearly_full) {
         needs.push(Need::DriveFull { percent });

@@ -2,11 +2,66 @@
 
 use coffer_types::NodeId;
 
-use super::{DriveChangeError, Engine, ShardSafety};
-use crate::background::cluster::safety;
+use super::{Drain, DriveChangeError, Engine, Moved, Moving, Redundancy, ShardSafety};
+use crate::background::cluster::{safety, space, throttle};
 use crate::start::life;
 
+/// The estimated effect of draining a node.
+#[derive(Clone, Debug, Default)]
+pub struct NodeDrain {
+    /// What it holds, the parity, and what the other nodes gain.
+    pub effect: Drain,
+    /// Raw bytes that have to be written.
+    pub to_write: u64,
+}
+
+/// What the leader has last reported about its rebalancer.
+#[derive(Clone, Debug, Default)]
+pub struct Rebalancing {
+    /// The last count; `None` while a new one is due.
+    pub redundancy: Option<Redundancy>,
+    /// The running pass.
+    pub moving: Option<Moving>,
+    /// The last passes, the newest first.
+    pub history: Vec<Moved>,
+    /// Whether an operator has paused it.
+    pub is_paused: bool,
+    /// The node of each drive that this node cannot use now.
+    pub offline_drives: Vec<NodeId>,
+}
+
 impl Engine {
+    /// The state of a cluster's rebalancer. This needs no leader.
+    pub fn rebalancing(&self) -> Rebalancing {
+        let census = self.store.extents().census().clone();
+        let view = self.store.extents().cluster().map(|cluster| cluster.view());
+        let drives = view.iter().flat_map(|view| view.drives.values());
+        Rebalancing {
+            redundancy: self.shard_safety().is_counted.then_some(census.redundancy),
+            moving: census.moving,
+            history: census.history,
+            is_paused: throttle::percent(&self.store) == 0,
+            offline_drives: drives
+                .filter(|drive| !drive.is_serving)
+                .map(|drive| drive.node)
+                .collect(),
+        }
+    }
+
+    /// What draining a node would do. Without peers it is the default.
+    pub fn estimate_node_drain(&self, node: NodeId) -> NodeDrain {
+        let Some(cluster) = self.store.extents().cluster() else { return NodeDrain::default() };
+        let view = cluster.view();
+        let estimate = space::estimate_drain(&view, |drive| drive.node == node);
+        let effect = Drain {
+            bytes: estimate.leaving,
+            parity_before: view.topology.parity,
+            parity_after: estimate.parity,
+            gains: estimate.gains,
+        };
+        NodeDrain { effect, to_write: estimate.to_write }
+    }
+
     /// How well the shards of a cluster are protected, as far as this node knows. This does not
     /// wait, and needs no leader. Without peers it is the default.
     pub fn shard_safety(&self) -> ShardSafety {

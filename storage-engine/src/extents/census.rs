@@ -54,7 +54,7 @@ pub struct Moving {
 }
 
 /// A pass of the mover that has written something.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Moved {
     /// When it ended.
     pub ended: Timestamp,

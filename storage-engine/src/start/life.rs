@@ -68,7 +68,8 @@ pub struct Drain {
     pub parity_before: u8,
     /// And afterwards.
     pub parity_after: u8,
-    /// The folders of the drives that stay, and about how many bytes more each will hold.
+    /// The folders of the drives that stay, and about how many bytes more each will hold. In a
+    /// cluster, the addresses of the nodes instead.
     pub gains: Vec<(String, u64)>,
 }
 
@@ -490,7 +491,7 @@ fn mark_draining(
             bytes: store.drives().get(slot).map_or(0, |drive| drive.shards().live_bytes()),
             parity_before: view.topology.parity,
             parity_after: estimate.parity,
-            gains: Vec::new(),
+            gains: estimate.gains,
         });
     }
     let drives = store.drives().serving();

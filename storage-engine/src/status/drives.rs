@@ -170,10 +170,12 @@ pub(super) fn safety(store: &Store, drives: &[DriveReport]) -> Safety {
     // What concerns shards holds for the whole cluster, the rest for this node's metadata.
     let view = all.view();
     let redundancy = Some(store.extents().census().redundancy);
+    let write_tolerance = cluster::safety::write_tolerance(&view);
     Safety {
         parity: view.topology.parity,
         is_safe: shards.is_full && drives.iter().all(|drive| drive.damaged == 0),
-        write_tolerance: cluster::safety::write_tolerance(&view),
+        write_tolerance: write_tolerance.unwrap_or(0),
+        lacks_drives: local.lacks_drives || write_tolerance.is_none(),
         withheld_parity: None,
         is_counted: shards.is_counted,
         redundancy,

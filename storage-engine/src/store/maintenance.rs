@@ -9,7 +9,7 @@ use coffer_types::{NodeId, WriterEpoch};
 use serde::{Deserialize, Serialize};
 
 use super::Store;
-use crate::extents::{Moving, Redundancy};
+use crate::extents::{Moved, Moving, Redundancy};
 use crate::format::roster::Slot;
 
 /// The maintenance state of an open store. Unused without peers.
@@ -83,6 +83,8 @@ pub(crate) struct Summary {
     /// Whether all nodes respond, reach all drives, and have all copies of their metadata.
     pub(crate) are_nodes_sound: bool,
     pub(crate) moving: Option<Moving>,
+    /// The last passes, also those of earlier leaders.
+    pub(crate) history: Vec<Moved>,
 }
 
 pub(crate) struct ReceivedSummary {

@@ -9,6 +9,7 @@ use coffer_mgmt_api::{
 use leptos::prelude::*;
 
 use self::forms::Form;
+pub(super) use self::forms::drain_effect;
 use crate::api::Question;
 use crate::parts::{self, Mood};
 use crate::{browser, format, live, text};
@@ -32,10 +33,23 @@ pub(crate) fn page() -> AnyView {
     .into_any()
 }
 
+/// The progress, speed limit and history of a cluster's moves, for the page of its nodes.
+pub(super) fn cluster_mover() -> AnyView {
+    let page = Page::new();
+    let drives = live::watch::<ListDrives>().value;
+    vec![
+        parts::anew(move || {
+            drives.get().filter(|all| all.node.is_some()).map(|all| mover(&all, page))
+        }),
+        parts::anew(move || page.form.get().map(|form| forms::sheet(form, page))),
+    ]
+    .into_any()
+}
+
 fn all(all: Drives, page: Page) -> AnyView {
     let (mut cards, has_others) = (vec![protection(&all, page)], all.redundancy.is_some());
     cards.extend(has_others.then(|| mover(&all, page)));
-    cards.extend(all.drives.into_iter().map(|it| drive(it, has_others, page)));
+    cards.extend(all.drives.into_iter().map(|it| drive(it, all.node.clone(), has_others, page)));
     parts::within("grid", cards.into_any())
 }
 
@@ -49,8 +63,14 @@ fn protection(all: &Drives, page: Page) -> AnyView {
     let room =
         if all.lacks_room { text::lacks_room().into_any() } else { usable_space(all.usable) };
     let add = page.session.may::<AddDrive>();
-    let add = add.then(|| page.opener(text::add_drive(), text::add_drive(), Form::Add));
+    let add =
+        add.then(|| page.opener(text::add_drive(), text::add_drive(), Form::Add(all.node.clone())));
     let mut inside = vec![parts::note(mood, what, room, ().into_any())];
+    if let Some(node) = &all.node {
+        let link = parts::link_button("btn", text::show_nodes(), super::nodes::PATH.to_owned());
+        let why = text::drives_of_node_why().into_any();
+        inside.insert(0, parts::note(Mood::Plain, text::drives_of_node(node), why, link));
+    }
     inside.extend(all.redundancy.is_some().then(|| limits(all)).into_iter().flatten());
     if all.redundancy.is_some_and(|count| !count.counted) {
         inside.push(parts::note(
@@ -156,7 +176,7 @@ pub(crate) fn state_badge(drive: &DriveInfo) -> AnyView {
     parts::badge(mood, state)
 }
 
-fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
+fn drive(drive: DriveInfo, node: Option<String>, has_others: bool, page: Page) -> AnyView {
     let (mut beside, path) = (vec![state_badge(&drive)], drive.path.clone());
     if drive.leaving {
         beside.push(parts::badge(Mood::Plain, text::leaving()));
@@ -164,13 +184,14 @@ fn drive(drive: DriveInfo, has_others: bool, page: Page) -> AnyView {
             beside.push(page.sender(
                 text::keep(),
                 text::keep_drive(&path),
-                Question::of(&(), &CancelDrain { path }),
+                Question::of(&(), &CancelDrain { path, node }),
             ));
         }
     } else if has_others && page.session.may::<DrainDrive>() {
         let spoken = text::drain_drive(&path);
+        let request = DrainDrive { path, node, preview: false };
         beside.push(parts::act(text::drain(), spoken, true, move || {
-            forms::preview(path.clone(), page);
+            forms::preview(request.clone(), page);
         }));
     }
     let (title, mut facts) =

@@ -73,6 +73,8 @@ fn state(overview: &Overview) -> (String, Mood, String) {
             (text::cluster_degraded(), Mood::Warning, text::degraded())
         }
         State::Degraded => (text::something_is_damaged(), Mood::Warning, text::degraded()),
+        // A failed store always says why it rejects writes. This is a node without its cluster.
+        State::Failed if !refused => (text::node_unavailable(), Mood::Bad, text::failed()),
         State::Failed => (text::nothing_is_written(), Mood::Bad, text::failed()),
         State::Stopping => (text::it_is_stopping(), Mood::Plain, text::stopping()),
     }

@@ -6,6 +6,7 @@ use std::thread;
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{AddDrive, CancelDrain, Drain, DrainDrive, ListDrives, SetPace};
 
+use super::RemoteArgs;
 use super::drive_facts::{PAUSED, drive_table, facts, progress};
 use super::status::StatusArgs;
 use crate::cli::output::{json, print};
@@ -17,6 +18,9 @@ use crate::units::bytes;
 
 const NAME_ALL_DRIVES: &str =
     "list every drive in the server's settings, so that it can start after any disk fails";
+
+const SEVERAL_NODES: &str = "several nodes respond at this endpoint, but the command concerns the \
+                             drives of one: set --endpoint to that node's own management port";
 
 #[derive(Subcommand)]
 pub(crate) enum DriveCommand {
@@ -65,10 +69,12 @@ impl DriveCommand {
         let args = match self {
             Self::List(args) => args,
             Self::Add { path, args } => {
-                args.server.call(&AddDrive { path: absolute(path)? }).map(|()| args)?
+                let node = only_node(&args.server)?;
+                args.server.call(&AddDrive { path: absolute(path)?, node }).map(|()| args)?
             }
             Self::Drain(DrainArgs { path, cancel: true, args, .. }) => {
-                args.server.call(&CancelDrain { path: absolute(path)? }).map(|()| args)?
+                let node = only_node(&args.server)?;
+                args.server.call(&CancelDrain { path: absolute(path)?, node }).map(|()| args)?
             }
             Self::Drain(drain) => return drain.run(),
             Self::Pace { percent, args } => {
@@ -92,7 +98,9 @@ impl DriveCommand {
 impl DrainArgs {
     fn run(&self) -> Result<(), Failure> {
         let (StatusArgs { server, json: is_json }, path) = (&self.args, absolute(&self.path)?);
-        let drain = server.call(&DrainDrive { path: path.clone(), preview: self.preview })?;
+        let node = only_node(server)?;
+        let request = DrainDrive { path: path.clone(), node: node.clone(), preview: self.preview };
+        let drain = server.call(&request)?;
         print(&if *is_json { json(&drain) } else { describe(&path, &drain) })?;
         if self.preview || self.no_wait {
             return Ok(());
@@ -100,6 +108,13 @@ impl DrainArgs {
         let mut line = ProgressLine::new();
         loop {
             let all = server.call(&ListDrives {})?;
+            // That another node lacks the drive does not mean that it is empty.
+            if all.node != node {
+                return Err(Failure::failed(format!(
+                    "{SEVERAL_NODES}. The drain continues: keep the drive until `coffer drive \
+                     list` there no longer shows it"
+                )));
+            }
             let Some(drive) = all.drives.iter().rfind(|drive| drive.path == path) else { break };
             if !drive.leaving {
                 return Err(Failure::failed("the drain was canceled"));
@@ -131,6 +146,17 @@ impl DrainArgs {
             )
         }
     }
+}
+
+/// The node at the endpoint; `None` without peers. Fails if that is evidently a load balancer.
+pub(super) fn only_node(server: &RemoteArgs) -> Result<Option<String>, Failure> {
+    // The command itself reports errors, and may be allowed where this call is not.
+    let responding = || server.call(&ListDrives {}).ok().and_then(|drives| drives.node);
+    let Some(node) = responding() else { return Ok(None) };
+    if (0..3).filter_map(|_| responding()).any(|other| other != node) {
+        return Err(Failure::usage(SEVERAL_NODES));
+    }
+    Ok(Some(node))
 }
 
 fn describe(path: &str, drain: &Drain) -> String {

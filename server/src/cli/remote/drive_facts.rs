@@ -11,6 +11,8 @@ pub(super) const PAUSED: &str =
 /// Labels and values about all drives together.
 pub(super) fn facts(all: &Drives) -> Vec<(&'static str, String)> {
     let mut facts = Vec::new();
+    let scope = |node| format!("{node}; `coffer node list --drives` shows the drives of all nodes");
+    facts.extend(all.node.as_ref().map(|node| ("Node", scope(node))));
     if let Some(redundancy) = all.redundancy {
         facts.push(("Free space", format!("{} usable after parity", bytes(all.usable))));
         facts.push(("Parity", parity(all)));

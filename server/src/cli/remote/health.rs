@@ -27,6 +27,14 @@ struct Health {
     damaged: u64,
     #[serde(default)]
     failing_checks: Vec<String>,
+    #[serde(default)]
+    checks: Vec<Check>,
+}
+
+#[derive(Deserialize)]
+struct Check {
+    name: String,
+    message: Option<String>,
 }
 
 /// Runs the command; the drive `is_named` on its line, or only by the settings.
@@ -53,8 +61,8 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
         Ok(answer) => answer?,
         Err(_) => return Err(CallError::TimedOut(url.to_owned(), TIMEOUT.as_secs()).into()),
     };
-    let Health { state, write_refusal, damaged, failing_checks } = serde_json::from_slice(&body)
-        .map_err(|_| {
+    let Health { state, write_refusal, damaged, failing_checks, checks } =
+        serde_json::from_slice(&body).map_err(|_| {
             Failure::failed(format!(
                 "{url} is not a Coffer server: specify the server's data directory"
             ))
@@ -63,7 +71,10 @@ pub(crate) fn health(settings: &Settings, is_named: bool, json: bool) -> Result<
         (damaged > 0).then(|| format!("corruption reports: {damaged}, see `coffer status`"));
     let failing = (!failing_checks.is_empty())
         .then(|| format!("failing checks: {}", failing_checks.join(", ")));
-    let words = [state].into_iter().chain(write_refusal).chain(damage).chain(failing);
+    let cluster =
+        checks.into_iter().find(|check| check.name == "cluster").and_then(|check| check.message);
+    let words =
+        [state].into_iter().chain(cluster).chain(write_refusal).chain(damage).chain(failing);
     let words = words.collect::<Vec<_>>().join("; ");
     if json {
         print(&format!("{}\n", String::from_utf8_lossy(&body)))?;

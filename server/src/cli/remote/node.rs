@@ -5,10 +5,12 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use coffer_mgmt_api::{
-    CancelNodeDrain, DrainNode, Drives, ListNodes, NodeInfo, NodeState, Nodes, RemoveNode,
+    CancelNodeDrain, DrainNode, Drives, ListDrives, ListNodes, NodeDrain, NodeInfo, NodeState,
+    Nodes, RemoveNode,
 };
 
-use super::drive_facts::drive_table;
+use super::call_error::CallError;
+use super::drive_facts::{drive_table, progress};
 use super::session::Session;
 use super::status::StatusArgs;
 use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
@@ -17,10 +19,13 @@ use crate::cli::recover::RecoverArgs;
 use crate::cli::table::{details, optional, table};
 use crate::failure::Failure;
 use crate::host::stdio::StreamWriter;
-use crate::units::{bytes, count};
+use crate::units::{bytes, count, span};
 
 /// How long a waiting drain tolerates a server that does not respond, as during a restart.
 const OUTAGE_MAX: Duration = Duration::from_secs(30);
+/// How long `node list` waits for a node that was just started to open its port, and its store.
+const LISTEN_TIMEOUT: Duration = Duration::from_secs(1);
+const START_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Subcommand)]
 pub(crate) enum NodeCommand {
@@ -60,7 +65,7 @@ pub(crate) struct DrainArgs {
     /// Return immediately; `coffer node list` shows the progress
     #[arg(long, group = "instead")]
     no_wait: bool,
-    /// Dry run: only check that the other nodes can take its place
+    /// Dry run: show how the data would be redistributed
     #[arg(long, group = "instead")]
     preview: bool,
     #[command(flatten)]
@@ -72,7 +77,7 @@ impl NodeCommand {
     pub(crate) fn run(self, log: &StreamWriter) -> Result<(), Failure> {
         match self {
             Self::List { drives, args } => Session::run(args.server, args.json, |session| {
-                let list = session.call(&(), &ListNodes { details: drives })?;
+                let list = list_once_started(session, ListNodes { details: drives })?;
                 session.print(&list, || describe(&list))
             }),
             Self::Drain(drain) => {
@@ -107,7 +112,7 @@ impl DrainArgs {
         let drained =
             session.call(&(), &DrainNode { node: node.clone(), preview: self.preview })?;
         if self.preview {
-            return session.report(&drained, &format!("Node {node} can be drained."));
+            return session.print(&drained, || describe_drain(node, &drained));
         }
         if self.no_wait {
             return session.report(&drained, &format!("Draining node {node}."));
@@ -116,6 +121,44 @@ impl DrainArgs {
         let done = format!("Node {node} was drained and removed. Its directories can be deleted.");
         session.report(&drained, &done)
     }
+}
+
+fn list_once_started(session: &Session, request: ListNodes) -> Result<Nodes, Failure> {
+    let begun = Instant::now();
+    loop {
+        match session.call(&(), &request) {
+            Err(CallError::Unreachable(..)) if begun.elapsed() < LISTEN_TIMEOUT => {}
+            Err(CallError::Problem(problem)) if problem.code == "ServerStarting" => {
+                if begun.elapsed() >= START_TIMEOUT {
+                    return Err(Failure::failed(
+                        "the node is still starting: if it is new, its log says which peers it \
+                         waits for",
+                    ));
+                }
+            }
+            result => return Ok(result?),
+        }
+        thread::sleep(POLL_INTERVAL);
+    }
+}
+
+fn describe_drain(node: &str, drain: &NodeDrain) -> String {
+    let effect = &drain.effect;
+    let duration = drain.seconds.map_or_else(
+        || "unknown until the cluster has moved data".to_owned(),
+        |seconds| format!("about {}, at the rate of recent moves", span(seconds)),
+    );
+    let facts = details([
+        ("Node", format!("{node} holds about {}, and can be drained", bytes(effect.bytes))),
+        (
+            "Parity",
+            format!("{} before the drain, {} after", effect.parity_before, effect.parity_after),
+        ),
+        ("To write", format!("about {}", bytes(drain.bytes_to_write))),
+        ("Duration", duration),
+    ]);
+    let gains = effect.gains.iter().map(|gain| [gain.path.clone(), bytes(gain.bytes)]);
+    format!("{facts}\n{}", table(["NODE", "GROWS BY"], gains))
 }
 
 fn wait_until_removed(session: &Session, id: &str) -> Result<(), Failure> {
@@ -136,13 +179,16 @@ fn wait_until_removed(session: &Session, id: &str) -> Result<(), Failure> {
         last_response = Instant::now();
         let Some(node) = list.nodes.iter().find(|node| node.id == id) else { return Ok(()) };
         // Without a leader, the list may be older than the drain.
-        let progress = match node.state {
+        let state = match node.state {
             _ if list.leader.is_none() => "waiting for a leader".to_owned(),
             NodeState::Up => return Err(Failure::failed("the drain was canceled")),
             NodeState::Away => "the node is away".to_owned(),
             NodeState::Joining | NodeState::Draining => format!("{} left", bytes(node.stored)),
         };
-        line.show(&[vec![progress], list.warnings].concat().join("; "));
+        let moving = session.call(&(), &ListDrives {}).ok().and_then(|drives| drives.moving);
+        line.show(
+            &moving.map_or_else(|| [vec![state], list.warnings].concat().join("; "), progress),
+        );
     }
 }
 
@@ -156,14 +202,16 @@ fn describe(list: &Nodes) -> String {
     ];
     facts.extend(list.warnings.iter().map(|warning| ("Warning", warning.clone())));
     let rows = list.nodes.iter().map(|node| {
+        // A node that has not responded since this one started is not known to be empty.
+        let if_known = |figure: String| optional((!node.version.is_empty()).then_some(figure));
         [
             node.id.clone(),
             optional(node.address.as_ref()),
             format!("{:?}", node.role).to_lowercase(),
             format!("{:?}", node.state).to_lowercase(),
             node.version.clone(),
-            node.applied.to_string(),
-            bytes(node.stored),
+            if_known(node.applied.to_string()),
+            if_known(bytes(node.stored)),
         ]
     });
     let header = ["ID", "ADDRESS", "ROLE", "STATE", "VERSION", "APPLIED", "STORED"];

@@ -6,6 +6,7 @@ use clap::Args;
 use coffer_mgmt_api::{BeginScrub, CancelScrub, GetScrub};
 use coffer_storage_engine::backup::Stage;
 
+use super::drive::only_node;
 use super::status::{StatusArgs, status};
 use crate::backup::messages::{ProgressSample, RateMeter};
 use crate::cli::progress::{POLL_INTERVAL, ProgressLine};
@@ -26,6 +27,7 @@ pub(crate) struct ScrubArgs {
 /// Runs the command.
 pub(crate) fn scrub(args: &ScrubArgs) -> Result<(), Failure> {
     let server = &args.status.server;
+    only_node(server)?;
     if args.cancel {
         return server.call(&CancelScrub {});
     }

@@ -78,11 +78,13 @@ impl Monitor {
         let count = lock(&self.count).clone()?;
         let topology = member.cluster.topology();
         let is_sound = |node| lock(&self.reports).get(node).is_some_and(|report| report.is_sound);
+        let history = member.store.extents().census().history.clone();
         Some(Summary {
             term: self.term,
             is_current: count.topology_epoch == topology.epoch && count.nodes == self.revisions(),
             are_nodes_sound: topology.nodes.keys().all(is_sound),
             moving: *lock(&self.moving),
+            history,
             count,
         })
     }

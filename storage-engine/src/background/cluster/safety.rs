@@ -71,14 +71,16 @@ pub(crate) fn unreadable_objects(store: &Store) -> Option<u64> {
 }
 
 /// How many more drives may fail before writes stop, if each takes its whole node with it. Writes
-/// need a majority of the voters, and two nodes for their shards.
-pub(crate) fn write_tolerance(view: &DriveView) -> usize {
+/// need a majority of the voters, and two nodes for their shards. `None` if they have stopped.
+pub(crate) fn write_tolerance(view: &DriveView) -> Option<usize> {
     let serving = || view.drives.values().filter(|drive| drive.is_serving);
     let targets: BTreeSet<_> =
         serving().filter(|drive| !drive.is_draining).map(|drive| drive.node).collect();
     let voting = view.topology.voters().filter(|node| serving().any(|drive| drive.node == *node));
     let majority = view.topology.voters().count() / 2 + 1;
-    voting.count().saturating_sub(majority).min(targets.len().saturating_sub(2))
+    // Until three nodes vote, the founder keeps all shards.
+    let needed = if view.topology.is_formed { 2 } else { 1 };
+    Some(voting.count().checked_sub(majority)?.min(targets.len().checked_sub(needed)?))
 }
 
 fn still_holds(member: &MemberStore, received: &ReceivedSummary) -> bool {
@@ -115,6 +117,7 @@ pub(super) fn receive(member: &MemberStore, summary: Summary) {
     let is_counted = still_holds(member, &received);
     let count = &received.summary.count;
     let view = member.drives.view();
+    let is_leader = store.leader_term().is_some();
     let mut census = store.extents().census();
     census.stamp = is_counted.then_some(stamp);
     census.redundancy = count.redundancy;
@@ -122,6 +125,10 @@ pub(super) fn receive(member: &MemberStore, summary: Summary) {
     census.lacks_room = count.lacks_space;
     census.needs_rescue = count.needs_rescue;
     census.moving = received.summary.moving;
+    // The leader may have recorded another pass since it made this summary.
+    if !is_leader {
+        census.history.clone_from(&received.summary.history);
+    }
     drop(census);
     *lock(&store.maintenance().summary) = Some(received);
 }

@@ -15,6 +15,12 @@ pub(crate) struct DrainEstimate {
     pub(crate) capacity: u64,
     /// The parity afterwards.
     pub(crate) parity: u8,
+    /// Raw bytes on the drives that leave.
+    pub(crate) leaving: u64,
+    /// Raw bytes that have to be written.
+    pub(crate) to_write: u64,
+    /// The address of each node that stays, and the raw bytes that its remaining drives gain.
+    pub(crate) gains: Vec<(String, u64)>,
 }
 
 /// The bytes of large objects that still fit.
@@ -28,7 +34,6 @@ pub(crate) fn estimate_drain(
     view: &DriveView,
     leaves: impl Fn(&DriveInfo) -> bool,
 ) -> DrainEstimate {
-    let size = |drive: &DriveInfo| free_for_shards(drive) + drive.live_bytes;
     let parity = view.topology.parity;
     let width = shard_capacities(view.drives.values(), parity, size).len();
     // No extent has fewer parity bytes than the widest geometry, so this is an upper bound.
@@ -40,10 +45,45 @@ pub(crate) fn estimate_drain(
     // The parity follows the number of drives, unless a higher one was configured.
     let is_configured = parity > placement::parity(view.drives.len(), 0);
     let parity = placement::parity(staying().count(), if is_configured { parity } else { 0 });
-    let capacities = shard_capacities(staying().filter(|drive| drive.is_serving), parity, size);
+    let targets: Vec<_> = staying().filter(|drive| drive.is_serving).collect();
+    let capacities = shard_capacities(targets.iter().copied(), parity, size);
+    let shares = placement::shares(stored, &capacities, parity);
+    let leaving = view.drives.values().filter(|drive| leaves(drive));
+    let leaving = leaving.map(|drive| drive.live_bytes).sum();
+    // With another number of data shards, every large extent is coded again.
+    let keeps_shards = u64::from(placement::data_shards(capacities.len(), parity)) == data;
+    let to_write = if keeps_shards { leaving } else { shares.iter().sum() };
+    let gains = gains_by_node(view, &targets, parity, shares);
     // New shards are written before the old ones are released, so a drain needs space to work in.
     let capacity = placement::usable(capacities, parity) / 10 * 9;
-    DrainEstimate { stored, capacity, parity }
+    DrainEstimate { stored, capacity, parity, leaving, to_write, gains }
+}
+
+/// `shares` is in the order of [`shard_capacities`], which is that of the nodes' ids.
+fn gains_by_node(
+    view: &DriveView,
+    targets: &[&DriveInfo],
+    parity: u8,
+    shares: Vec<u64>,
+) -> Vec<(String, u64)> {
+    let mut shares = shares.into_iter();
+    let mut gains = Vec::new();
+    for (node, info) in &view.topology.nodes {
+        let drives = || targets.iter().copied().filter(|drive| drive.node == *node);
+        let shards = shard_capacities(drives(), parity, size).len();
+        let after: u64 = shares.by_ref().take(shards).sum();
+        let before = drives().map(|drive| drive.live_bytes).sum();
+        if shards > 0 {
+            gains.push((info.address.clone(), after.saturating_sub(before)));
+        }
+    }
+    gains.sort_unstable();
+    gains
+}
+
+/// The space for shards, used or free.
+fn size(drive: &DriveInfo) -> u64 {
+    free_for_shards(drive) + drive.live_bytes
 }
 
 /// A drive stops taking shards while it still has space for the log.

@@ -1,0 +1,71 @@
+//! Says why a cluster is not healthy, in the same words for `node list`, `status` and the console.
+
+use coffer_cluster::{ClusterStatus, NodeState};
+use coffer_storage_engine::engine::Rebalancing;
+
+use crate::units::{bytes, count};
+
+const NO_LEADER: &str = "the cluster has no leader, so this node rejects reads and writes: a \
+                         majority of the voters must run and reach each other";
+
+/// One sentence for each problem. A cluster that is not healthy has at least one.
+pub(super) fn problems(status: &ClusterStatus, rebalancing: &Rebalancing) -> Vec<String> {
+    let mut problems = status.warnings.clone();
+    if status.leader.is_none() {
+        problems.insert(0, NO_LEADER.to_owned());
+    } else if !status.healthy {
+        let responding = status
+            .nodes
+            .iter()
+            .filter(|node| matches!(node.state, NodeState::Up | NodeState::Draining));
+        for node in responding.filter(|node| rebalancing.offline_drives.contains(&node.id)) {
+            let address = &node.address;
+            problems
+                .push(format!("a drive of {address} is offline: see `coffer node list --drives`"));
+        }
+        problems.extend(data_at_risk(rebalancing));
+        problems.extend(activity(status, rebalancing).map(str::to_owned));
+        if problems.is_empty() {
+            let text = "a node or drive is catching up: see `coffer node list --drives`";
+            problems.push(text.to_owned());
+        }
+    }
+    problems
+}
+
+fn data_at_risk(rebalancing: &Rebalancing) -> Option<String> {
+    let counted = rebalancing.redundancy?;
+    if counted.unreadable.extents > 0 {
+        return Some(format!(
+            "{} cannot be read: bring back the missing nodes and drives, or delete what is lost",
+            count(counted.unreadable.objects, "object")
+        ));
+    }
+    let last_copy = counted.last_copy.bytes;
+    (last_copy > 0).then(|| format!("{} of objects have no redundancy left", bytes(last_copy)))
+}
+
+/// What the cluster is doing about it, or waiting for.
+fn activity(status: &ClusterStatus, rebalancing: &Rebalancing) -> Option<&'static str> {
+    let any = |state| status.nodes.iter().any(|node| node.state == state);
+    let lacks_shards = rebalancing
+        .redundancy
+        .is_some_and(|counted| counted.reduced.extents > 0 || counted.last_copy.extents > 0);
+    Some(if rebalancing.moving.is_some() {
+        "data is being moved: `coffer status` shows the progress"
+    } else if rebalancing.is_paused && (lacks_shards || any(NodeState::Draining)) {
+        "rebuilds and drains are paused: resume them with `coffer drive pace 33`"
+    } else if any(NodeState::Away) && lacks_shards {
+        "the shards of a missing node are rebuilt only after `heal_after`, or once it is removed"
+    } else if any(NodeState::Draining) {
+        "a drain is running; it also waits for earlier uploads, a backup, and missing nodes"
+    } else if any(NodeState::Joining) {
+        "a node is joining"
+    } else if status.nodes.len() < 3 {
+        "the cluster has fewer than three nodes: start the others"
+    } else if rebalancing.redundancy.is_none() {
+        "redundancy is being verified"
+    } else {
+        return None;
+    })
+}
