@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 
-import { expect, heading, look, openAs, ROOT, signIn, walk } from "./browser.mjs";
+import { expect, go, heading, look, openAs, ROOT, signIn, walk } from "./browser.mjs";
 
 walk("a server without peers lists itself", async (open) => {
   const page = await openAs(open, ROOT, "/nodes");
@@ -29,6 +29,15 @@ walk("a node is away and removed, and the page works without a leader", async (o
     await page.getByText("Nodes that can fail without an outage: 1.").waitFor();
     await node(3).getByText("Online").waitFor();
 
+    await node(3).getByRole("button", { name: "Drain" }).click();
+    await dialog.getByText("without data loss: 2 now, 1 afterwards.").waitFor();
+    await dialog.getByText("Estimated duration").waitFor();
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+    await page.getByRole("button", { name: "Set speed limit" }).waitFor();
+    await go(page, "/drives");
+    await page.getByText(`These are the drives of node ${addresses[0]}.`).waitFor();
+    await go(page, "/nodes");
+
     cluster.stdin.write("3\n");
     await node(3).getByText("Away", { exact: true }).waitFor();
     await look(page, "away");
@@ -41,15 +50,17 @@ walk("a node is away and removed, and the page works without a leader", async (o
 
     expect(page, /status of 409 .*\/nodes\/drain$/);
     await node(2).getByRole("button", { name: "Drain" }).click();
-    await dialog.getByRole("button", { name: "Drain" }).click();
-    await dialog.getByRole("alert").getByText("three").waitFor();
-    await dialog.getByRole("button", { name: "Cancel" }).click();
+    await page.getByRole("alert").getByText("three").waitFor();
 
     expect(page, /status of 503/);
     cluster.stdin.write("1\n2\n");
     await page.getByText("No leader.").waitFor();
     await page.reload();
     await node(2).getByText("Away", { exact: true }).waitFor();
+    await go(page, "/");
+    await heading(page, "Unavailable: this node is not ready");
+    await go(page, "/users");
+    await page.getByText("cannot reach a majority").first().waitFor();
     await page.goto("about:blank");
   } finally {
     cluster.stdin.end();

@@ -179,6 +179,11 @@ impl Router {
         Ok(response)
     }
 
+    /// Whether this node has had no leader for longer than an election takes.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        self.node.readiness() == Err(coffer_cluster::NotReady::NoLeader)
+    }
+
     fn refresh_access(&self) -> Result<(), Unavailable> {
         self.access.refresh().map_err(|error| {
             tracing::debug!(%error, "keys and policies cannot be reloaded");

@@ -7,7 +7,7 @@ use coffer_mgmt_server::RunsOn;
 use coffer_types::RequestId;
 use futures::future::BoxFuture;
 use futures::{FutureExt, TryFutureExt};
-use hyper::{Request, Response};
+use hyper::{Method, Request, Response, header};
 
 use super::{ManagementHandler, OpenApi, boxed, logged};
 use crate::http::body::{InboundBody, ResponseBody};
@@ -29,6 +29,10 @@ impl OpenApi {
         let origin = Origin { port: Port::Management, client };
         let response = match coffer_mgmt_server::runs_on(request.method(), request.uri().path()) {
             RunsOn::ThisNodeAlways => router.serve_even_without_leader(request, serve).boxed(),
+            // The console polls, and gives up on a request before the router would.
+            _ if is_console_read(&request) && router.is_cut_off() => {
+                ready(Err(Unavailable::NoLeader)).boxed()
+            }
             RunsOn::ThisNode => {
                 let request = request.map(|body| router.synchronize_after(body));
                 router.route(request, origin, |_| ready(false).boxed(), serve).boxed()
@@ -78,6 +82,10 @@ impl<F: Backend> ForwardTarget for ManagementHandler<F> {
             Port::Management => self.call(request, client, Ok(()), None).boxed(),
         }
     }
+}
+
+fn is_console_read<B>(request: &Request<B>) -> bool {
+    request.method() == Method::GET && !request.headers().contains_key(header::AUTHORIZATION)
 }
 
 fn unavailable(id: RequestId, error: Unavailable) -> Response<ResponseBody> {
