@@ -22,3 +22,16 @@ fn a_cluster_replays_event_by_event() {
     assert_eq!(first.history, again.history);
     assert_ne!(first.history, other.history);
 }
+
+#[test]
+fn the_level_rises_with_the_last_upgrade_and_older_versions_are_rejected() {
+    let cluster = ClusterOptions {
+        scenarios: vec![ClusterScenario::Upgrade],
+        nodes: Some(3..=3),
+        ..ClusterOptions::default()
+    };
+    let options = RunOptions { operations: 20, drives: Some(1..=1), ..RunOptions::default() };
+    let report = run(0, &RunOptions { cluster: Some(cluster), ..options });
+    assert_eq!(report.failure, None);
+    assert_eq!(report.drive_events["older version rejected"], 2);
+}

@@ -14,7 +14,7 @@ use coffer_storage_engine::ports::World;
 use coffer_storage_engine::ports::network::{
     Channel, MemberId, Network, NetworkError, Peer, Service,
 };
-use coffer_storage_engine::replica::{CommittedEntry, RaftPosition, TopologyChange};
+use coffer_storage_engine::replica::{CommittedEntry, LEVEL, RaftPosition, TopologyChange};
 use coffer_types::{ClusterId, NodeId, WriterEpoch};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -66,7 +66,7 @@ pub async fn recover(
         return Err(StartError::Removed);
     }
     let client = Client { world, network: Arc::new(Offline) };
-    let opened = Opened::open(&storage, &client).await?;
+    let opened = Opened::open(&storage, &client, LEVEL).await?;
     let prepared = prepare(&opened, &options).await;
     let closed = opened.close().await;
     let Prepared { keep, recovery, term } = prepared?;
@@ -74,7 +74,7 @@ pub async fn recover(
     let Some(term) = term else { return Ok(recovery) };
 
     let cluster = ClusterId::random(&*client.world.rand);
-    let opened = Opened::open(&storage, &client).await?;
+    let opened = Opened::open(&storage, &client, LEVEL).await?;
     let committed = commit(&opened, cluster, keep, term).await;
     committed.and(opened.close().await)?;
     Ok(Recovery { cluster: Some(cluster), ..recovery })

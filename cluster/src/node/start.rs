@@ -45,7 +45,7 @@ pub(super) async fn start(
             if stored.is_removed {
                 return Err(StartError::Removed);
             }
-            match Opened::open(&storage, &client).await {
+            match Opened::open(&storage, &client, config.max_level).await {
                 Ok(mut opened) => {
                     opened.report = founding_report.unwrap_or(opened.report);
                     return opened.run(config, client).await;
@@ -114,7 +114,11 @@ pub(super) struct Opened {
 }
 
 impl Opened {
-    pub(super) async fn open(storage: &EngineConfig, client: &Client) -> Result<Self, OpenError> {
+    pub(super) async fn open(
+        storage: &EngineConfig,
+        client: &Client,
+        max_level: u32,
+    ) -> Result<Self, OpenError> {
         let planted = match &storage.sizes {
             Sizes::Given(limits) => limits.planted,
             Sizes::ByDrive { .. } => Planted::default(),
@@ -126,6 +130,7 @@ impl Opened {
             consensus: Arc::new(raft.clone()),
             network,
             liveness: liveness.subscribe(),
+            max_level,
         };
         let (engine, report) = Box::pin(Engine::open_member(storage.clone(), world, links)).await?;
         let replica = engine.replica().expect("it was opened as a member");

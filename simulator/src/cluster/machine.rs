@@ -9,6 +9,7 @@ use coffer_cluster::{Exit, Node, NodeConfig, StartError};
 use coffer_storage_engine::EngineConfig;
 use coffer_storage_engine::ports::network::Network;
 use coffer_storage_engine::ports::{Runtime, World};
+use coffer_storage_engine::replica::LEVEL;
 use coffer_types::NodeId;
 use futures::future::{Either, select};
 use tokio::sync::Notify;
@@ -41,6 +42,8 @@ pub(super) struct Machine {
     pub(super) is_retired: bool,
     /// A fault has damaged or removed shards on its drives, and they are not repaired yet.
     pub(super) has_lost_shards: bool,
+    /// The highest level that the installed version supports.
+    pub(super) max_level: u32,
     drives_made: usize,
 }
 
@@ -54,6 +57,8 @@ pub(super) struct State {
     pub(super) id: Option<NodeId>,
     /// A drive is faulty, so the node may fail to start, to run or to stop.
     pub(super) may_fail: bool,
+    /// Why it has failed last.
+    pub(super) failure: Option<String>,
     /// An operator has asked for its removal.
     pub(super) may_leave: bool,
 }
@@ -80,6 +85,7 @@ impl Machine {
             control: Arc::default(),
             is_retired: false,
             has_lost_shards: false,
+            max_level: LEVEL,
             drives_made: 0,
         }
     }
@@ -190,6 +196,7 @@ impl Supervisor {
 
     fn fail(&self, reason: &str) {
         tracing::info!(reason, "node failed");
+        self.state.lock().failure = Some(reason.to_owned());
         if !self.state.lock().may_fail {
             self.violate(&format!("fails on sound drives: {reason}"));
         }

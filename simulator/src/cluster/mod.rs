@@ -23,6 +23,7 @@ pub(crate) mod options;
 mod requests;
 mod scenarios;
 mod testbed;
+mod upgrade;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;

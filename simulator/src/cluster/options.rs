@@ -38,6 +38,8 @@ pub enum ClusterScenario {
     Snapshot,
     /// Shards rot on one node, and a scrub finds them.
     Rot,
+    /// The nodes are upgraded one by one, the level rises, and the older version is rejected.
+    Upgrade,
 }
 
 /// A kind of random fault, or of change that an operator makes.

@@ -20,6 +20,7 @@ pub(super) async fn play(testbed: &Testbed, scenario: ClusterScenario) -> Checke
         ClusterScenario::Calm
         | ClusterScenario::StaleRebalancer
         | ClusterScenario::Snapshot
+        | ClusterScenario::Upgrade
         | ClusterScenario::Rot => 1,
         _ => testbed.options.cuts.div_ceil(2),
     };
@@ -37,6 +38,7 @@ pub(super) async fn play(testbed: &Testbed, scenario: ClusterScenario) -> Checke
             ClusterScenario::Snapshot if testbed.chance(1, 2) => testbed.roll_back().await?,
             ClusterScenario::Snapshot => testbed.fall_behind().await?,
             ClusterScenario::Rot => testbed.rot_and_scrub().await?,
+            ClusterScenario::Upgrade => testbed.upgrade().await?,
         }
     }
     Ok(())

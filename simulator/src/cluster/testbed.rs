@@ -188,7 +188,10 @@ impl Testbed {
         let peers = self.members().into_iter().take(PEERS).map(address).collect();
         let mut machine = self.machine(number);
         let supervisor = Supervisor {
-            node_config: NodeConfig::new(peers, address(number)),
+            node_config: NodeConfig {
+                max_level: machine.max_level,
+                ..NodeConfig::new(peers, address(number))
+            },
             engine_config,
             ports: machine.reboot(&self.world, restart),
             network: Arc::new(self.network.attach(&machine.process)),

@@ -19,6 +19,8 @@ use crate::tasks::Tasks;
 pub(crate) struct MemberState {
     pub(crate) view: Arc<ClusterView>,
     pub(crate) consensus: Arc<dyn Consensus>,
+    /// The highest cluster level that this node supports.
+    pub(crate) max_level: u32,
     /// The index of the last entry that was queued for the local log.
     pub(crate) appended: AtomicU64,
     /// The last term in which this process has stamped entries.

@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use coffer_types::{GroupId, Timestamp};
 
-use super::{LEVEL, Rejection, Replica, Topology, TopologyChange};
+use super::{Rejection, Replica, Topology, TopologyChange};
 use crate::format::batch::BatchBuilder;
 use crate::format::consensus_entry::ConsensusEntry;
 use crate::metadata::Command;
@@ -119,7 +119,11 @@ impl Admission {
             Command::FoundCluster(_)
             | Command::PutDocument { .. }
             | Command::ChangeTopology(TopologyChange::Recover { .. }) => false,
-            Command::ChangeTopology(TopologyChange::RaiseLevel(level)) if *level > LEVEL => false,
+            Command::ChangeTopology(TopologyChange::RaiseLevel(level))
+                if *level > self.replica.member.max_level =>
+            {
+                false
+            }
             Command::ChangeTopology(_) => group == GroupId::SYSTEM,
             Command::Orphans(extents) => {
                 extents.iter().all(|extent| self.projected.is_closed(extent.epoch))

@@ -7,7 +7,7 @@ use coffer_types::GroupId;
 use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 
-use super::{LEVEL, RaftPosition, Replica, TopologyChange};
+use super::{RaftPosition, Replica, TopologyChange};
 use crate::drive::log::Proposal;
 use crate::format::FormatError;
 use crate::format::consensus_entry::ConsensusEntry;
@@ -102,7 +102,7 @@ impl Replica {
             }
             entry
         };
-        if entry.level > LEVEL {
+        if entry.level > self.member.max_level {
             return Err(InvalidEntry::Level(entry.level));
         }
         let order = Order { position, level: entry.level };

@@ -49,6 +49,8 @@ pub struct ClusterLinks {
     pub network: Arc<dyn Network>,
     /// Which nodes are up.
     pub liveness: watch::Receiver<Liveness>,
+    /// The highest level that this node supports: [`LEVEL`], unless an upgrade is simulated.
+    pub max_level: u32,
 }
 
 /// The engine of a member, as consensus and membership use it. Cheap to clone.

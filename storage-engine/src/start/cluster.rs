@@ -27,14 +27,19 @@ fn stored_topology(loaded: &Loaded) -> Result<Option<Topology>, OpenError> {
 
 /// Fails unless the store is what the caller opens it as. A member that served alone would diverge
 /// from its cluster.
-pub(super) fn check_membership(loaded: &Loaded, has_peers: bool) -> Result<(), OpenError> {
+pub(super) fn check_membership(
+    loaded: &Loaded,
+    links: Option<&ClusterLinks>,
+) -> Result<(), OpenError> {
+    let has_peers = links.is_some();
+    let max_level = links.map_or(LEVEL, |links| links.max_level);
     let is_marked = loaded.identity.incompatible & CLUSTER != 0;
     match stored_topology(loaded)? {
         None if has_peers => Err(OpenError::NotMember),
         None if !is_marked => Ok(()),
-        Some(Topology { level, .. }) if level > LEVEL => Err(OpenError::Refused(format!(
-            "the cluster is at level {level}, and this version supports only level {LEVEL}; run the \
-             same version as the other nodes"
+        Some(Topology { level, .. }) if level > max_level => Err(OpenError::Refused(format!(
+            "the cluster is at level {level}, and this version supports only level {max_level}; \
+             run the same version as the other nodes"
         ))),
         Some(_) if has_peers => Ok(()),
         _ => Err(OpenError::Member),
@@ -95,6 +100,7 @@ pub(super) fn prepare(
     Ok(Arc::new(MemberState {
         view: Arc::new(view),
         consensus: links.consensus,
+        max_level: links.max_level,
         appended: applied.index.into(),
         stamping_term: 0.into(),
         bucket_creation: RwLock::new(()),

@@ -154,11 +154,11 @@ async fn open_once(
 ) -> Result<(Store, StartReport), OpenError> {
     let (tasks, world) = Tasks::of(&world);
     let (load_world, asked) = (world.clone(), config.clone());
-    let has_peers = links.is_some();
-    let expects = if has_peers { Expects::Store } else { Expects::StoreOrNothing };
+    let peers = links.clone();
+    let expects = if peers.is_some() { Expects::Store } else { Expects::StoreOrNothing };
     let load = move || {
         let loaded = load_explained(Load { expects, ..Load::of(load_world, asked) })?;
-        cluster::check_membership(&loaded, has_peers).map(|()| loaded)
+        cluster::check_membership(&loaded, peers.as_ref()).map(|()| loaded)
     };
     let mut loaded = blocking(&world, load).await??;
     if !loaded.losses.is_empty() {

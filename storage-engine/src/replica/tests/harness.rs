@@ -18,8 +18,8 @@ use crate::metadata::tables::TABLES;
 use crate::model::{Asker, all_groups};
 use crate::ports::network::{Channel, MemberId, Network, NetworkError, Peer, Service};
 use crate::replica::{
-    Admission, Applied, Barrier, ClusterLinks, CommittedEntry, Consensus, Leadership, Liveness,
-    MetadataError, NoLeader, RaftPosition, Replica, SubmitError, watch,
+    Admission, Applied, Barrier, ClusterLinks, CommittedEntry, Consensus, LEVEL, Leadership,
+    Liveness, MetadataError, NoLeader, RaftPosition, Replica, SubmitError, watch,
 };
 use crate::sync::lock;
 
@@ -117,6 +117,7 @@ impl Member {
             consensus: voter.clone(),
             network: Arc::new(NoNetwork),
             liveness: liveness.subscribe(),
+            max_level: LEVEL,
         };
         let mut config = engine_config(small_limits());
         config.protection.heal_after = Duration::from_secs(8);
