@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use coffer_storage_engine::ports::network::NetworkError;
 use coffer_storage_engine::replica::Phase;
 use coffer_types::NodeId;
 
@@ -59,9 +60,10 @@ pub(super) fn current(member: &Member) -> BTreeMap<Problem, String> {
     for (node, record) in member.records(&topology) {
         let info = &topology.nodes[&node];
         let address = &info.address;
-        if NodeState::of(info, &record) != NodeState::Joining
-            && let Some(problem) = node_problem(member, &record)
-        {
+        // A node that is fetching its snapshot responds, but not to pings.
+        let is_starting = NodeState::of(info, &record) == NodeState::Joining
+            && matches!(record.error, Some(NetworkError::NotListening | NetworkError::Closed));
+        if !is_starting && let Some(problem) = node_problem(member, &record) {
             found.insert(Problem::Node(node), format!("the node {address} {problem}"));
         }
         let offset = record.clock_offset_ms.filter(|_| record.is_up()).unwrap_or(0);
