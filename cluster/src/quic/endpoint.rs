@@ -1,7 +1,7 @@
 //! The UDP socket, and the parameters of QUIC.
 
 use std::io;
-use std::net::{SocketAddr, UdpSocket};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -60,8 +60,14 @@ pub(super) fn bind(
     Ok(endpoint)
 }
 
+/// `[::]` means both families, or IPv4 if the kernel has no IPv6, as it does for the HTTP ports.
 fn socket(address: SocketAddr) -> io::Result<UdpSocket> {
-    let socket = Socket::new(Domain::for_address(address), Type::DGRAM, None)?;
+    let socket = match Socket::new(Domain::for_address(address), Type::DGRAM, None) {
+        Err(_) if address.ip() == Ipv6Addr::UNSPECIFIED => {
+            return socket(SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())));
+        }
+        result => result?,
+    };
     // A system that rejects these options still works: more slowly, or only with IPv6.
     let _ = socket.set_recv_buffer_size(SOCKET_BUFFER);
     let _ = socket.set_send_buffer_size(SOCKET_BUFFER);

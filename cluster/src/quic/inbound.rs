@@ -136,6 +136,6 @@ async fn handshake(
     outbound: Arc<Outbound>,
 ) -> Result<Connection, NetworkError> {
     let connection = incoming.await.map_err(|error| connection_error(&error))?;
-    outbound.note_caller(greeter.greet(connection.clone()).await?);
+    outbound.note_caller(greeter.greet(connection.clone()).await?, connection.remote_address());
     Ok(connection)
 }

@@ -1,4 +1,7 @@
 //! The connections that this node opens: one for each peer and class of traffic, made on first use.
+//!
+//! DNS may be down, or cache the address that a node had before its restart. So a peer with a name is
+//! also looked for where it is connected already, and, if its name fails, where it was last seen.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -44,7 +47,7 @@ impl Class {
     }
 }
 
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Route {
     address: String,
     /// A wiped node and its old id share an address, but must not share a connection's fate.
@@ -55,7 +58,7 @@ struct Route {
 #[derive(Clone)]
 struct Link {
     connection: Connection,
-    process: ProcessId,
+    process: Arc<Process>,
 }
 
 /// A connection attempt, whose result all callers share.
@@ -81,11 +84,19 @@ pub(super) struct Outbound {
     attempts: Mutex<BTreeMap<Route, Attempt>>,
     /// For each address, the process that last connected to this node.
     callers: Mutex<BTreeMap<String, ProcessId>>,
+    /// For each name, the remote end of the newest connection in either direction.
+    last_seen: Mutex<BTreeMap<String, SocketAddr>>,
 }
 
 impl Outbound {
     pub(super) fn new(endpoint: Endpoint, greeter: Greeter) -> Arc<Self> {
-        Arc::new(Self { endpoint, greeter, attempts: Mutex::default(), callers: Mutex::default() })
+        Arc::new(Self {
+            endpoint,
+            greeter,
+            attempts: Mutex::default(),
+            callers: Mutex::default(),
+            last_seen: Mutex::default(),
+        })
     }
 
     pub(super) async fn open(
@@ -115,7 +126,7 @@ impl Outbound {
             return attempt.clone();
         }
         attempts.retain(|_, attempt| attempt.is_current());
-        let result = Arc::clone(self).connect(route.address.clone()).boxed().shared();
+        let result = Arc::clone(self).connect(route.clone()).boxed().shared();
         // It goes on when its callers give up, or those with short timeouts would never connect.
         tokio::spawn(result.clone());
         let attempt = Attempt { started: Instant::now(), result };
@@ -123,13 +134,60 @@ impl Outbound {
         attempt
     }
 
-    async fn connect(self: Arc<Self>, address: String) -> Result<Link, NetworkError> {
-        let candidates = self.resolve(&address).await?;
+    async fn connect(self: Arc<Self>, route: Route) -> Result<Link, NetworkError> {
+        let address = &route.address;
+        let link = if address.parse::<SocketAddr>().is_ok() {
+            self.connect_resolved(address).await?
+        } else if let Some(link) = self.connect_beside_control(&route).boxed().await {
+            link
+        } else {
+            self.connect_by_name(address).boxed().await?
+        };
+        tracing::debug!(address, at = %link.connection.remote_address(), "connected to a node");
+        self.close_outdated(address, link.process.id);
+        Ok(link)
+    }
+
+    /// Connects to where the pings go, so that a node that counts as up can also be used.
+    async fn connect_beside_control(&self, route: &Route) -> Option<Link> {
+        let control = Route { class: Class::Control, ..route.clone() };
+        let attempt = self.attempts().get(&control).cloned().filter(Attempt::is_current)?;
+        let at = attempt.result.peek()?.as_ref().ok()?.connection.remote_address();
+        self.connect_if_named(at, &route.address).await
+    }
+
+    /// DNS comes first, so that a copy of a machine cannot displace the one that has the name.
+    async fn connect_by_name(&self, name: &str) -> Result<Link, NetworkError> {
+        let resolved = self.connect_resolved(name).await;
+        if let Ok(link) = &resolved
+            && link.process.address == name
+        {
+            self.last_seen().insert(name.to_owned(), link.connection.remote_address());
+            return resolved;
+        }
+        let Some(at) = self.last_seen().get(name).copied() else { return resolved };
+        let Some(link) = self.connect_if_named(at, name).await else { return resolved };
+        // Another node has inherited the address that DNS returns.
+        if let Ok(other) = resolved {
+            other.connection.close(frames::CLOSED, b"wrong node");
+        }
+        Ok(link)
+    }
+
+    async fn connect_if_named(&self, at: SocketAddr, name: &str) -> Option<Link> {
+        let link = timeout(CONNECT_TIMEOUT, self.handshake(at)).await.ok()?.ok()?;
+        if link.process.address != name {
+            link.connection.close(frames::CLOSED, b"wrong node");
+            return None;
+        }
+        Some(link)
+    }
+
+    async fn connect_resolved(&self, address: &str) -> Result<Link, NetworkError> {
+        let candidates = self.resolve(address).await?;
         let first = select_ok(candidates.into_iter().map(|to| self.handshake(to).boxed()));
         let silent = |_| no_route("no response; check that it runs and that UDP is not blocked");
         let (link, _) = timeout(CONNECT_TIMEOUT, first).await.map_err(silent)??;
-        tracing::debug!(address, "connected to a node");
-        self.close_outdated(&address, link.process);
         Ok(link)
     }
 
@@ -154,13 +212,14 @@ impl Outbound {
     async fn handshake(&self, to: SocketAddr) -> Result<Link, NetworkError> {
         let connecting = self.endpoint.connect(to, "coffer").map_err(no_route)?;
         let connection = connecting.await.map_err(|error| connection_error(&error))?;
-        let process = self.greeter.clone().greet(connection.clone()).await?.id;
+        let process = Arc::new(self.greeter.clone().greet(connection.clone()).await?);
         Ok(Link { connection, process })
     }
 
     /// A peer has connected. If it has restarted with another IP address or key, it cannot reset
     /// its old connections, and they would be used until they time out.
-    pub(super) fn note_caller(&self, Process { id, address }: Process) {
+    pub(super) fn note_caller(&self, Process { id, address }: Process, from: SocketAddr) {
+        self.last_seen().insert(address.clone(), from);
         let mut callers = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
         // Only once, in case a misconfigured node keeps connecting under another's address.
         if callers.insert(address.clone(), id) != Some(id) {
@@ -174,11 +233,15 @@ impl Outbound {
         for (route, attempt) in self.attempts().iter() {
             if let Some(Ok(link)) = attempt.result.peek()
                 && route.address == address
-                && link.process != process
+                && link.process.id != process
             {
                 link.connection.close(frames::CLOSED, b"restarted");
             }
         }
+    }
+
+    fn last_seen(&self) -> MutexGuard<'_, BTreeMap<String, SocketAddr>> {
+        self.last_seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn attempts(&self) -> MutexGuard<'_, BTreeMap<Route, Attempt>> {
