@@ -162,7 +162,10 @@ async fn follow(client: &Client, mut job: BackupJob) -> Result<JobOutcome, Failu
         tokio::time::sleep(POLL_INTERVAL).await;
         let jobs = client.call(&(), &GetBackupState {}).await?.jobs;
         job = jobs.into_iter().find(|other| other.began == job.began).ok_or_else(|| {
-            Failure::failed("the server was restarted: run the command again to resume")
+            Failure::failed(
+                "the server was restarted, or its cluster has a new leader: run the command again \
+                 to resume",
+            )
         })?;
     }
     Ok(JobOutcome::new(job.state, job.message))
