@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use aws_lc_rs::hmac;
 use quinn::{
-    ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint, EndpointConfig,
+    ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint, EndpointConfig, Incoming,
     MtuDiscoveryConfig, ServerConfig, TokioRuntime, TransportConfig, VarInt,
 };
 use socket2::{Domain, Socket, Type};
@@ -26,6 +26,8 @@ const CHANNELS_MAX: u32 = 8_192;
 /// Unread bytes of one channel. Channels share no receive window, because a few slow readers would
 /// then block all others.
 const CHANNEL_WINDOW: u32 = 2 << 20;
+/// The same for forwarded requests. Every slow client fills one, outside the upload budget.
+const FORWARDING_WINDOW: u32 = 256 << 10;
 /// Unacknowledged bytes of one connection.
 const SEND_WINDOW: u64 = 8 << 20;
 /// Larger packets cost less CPU where the network has jumbo frames. quinn passes up to ten to the
@@ -34,13 +36,23 @@ const PACKET_MAX: u16 = 6_500;
 /// Linux lowers this to `net.core.rmem_max` and `wmem_max`.
 const SOCKET_BUFFER: usize = 7 << 20;
 const CONNECTION_ID_LEN: usize = 12;
+/// Begins the first id of a connection for forwarded requests. quinn fixes the window of channels
+/// before the handshake, when this id is all that a server knows.
+const FORWARDING_PREFIX: &[u8] = b"forward";
+
+/// An endpoint, and the parameters that replace its defaults for forwarded requests.
+pub(super) struct Bound {
+    pub(super) endpoint: Endpoint,
+    pub(super) forwarding_client: ClientConfig,
+    pub(super) forwarding_server: Arc<ServerConfig>,
+}
 
 /// Binds the endpoint for both incoming and outgoing connections.
 pub(super) fn bind(
     listen: SocketAddr,
     advertise: &str,
     keys: watch::Receiver<ClusterKeys>,
-) -> io::Result<Endpoint> {
+) -> io::Result<Bound> {
     let reset_key = keys.borrow().reset_key(advertise);
     let reset_key = hmac::Key::new(hmac::HMAC_SHA256, reset_key.as_bytes());
     let mut config = EndpointConfig::new(Arc::new(reset_key));
@@ -49,15 +61,26 @@ pub(super) fn bind(
 
     let authenticator = Authenticator::new(keys);
     let mut server = ServerConfig::with_crypto(Arc::new(authenticator.server()?));
-    server.transport_config(transport(CHANNELS_MAX));
+    server.transport_config(transport(CHANNELS_MAX, CHANNEL_WINDOW));
     server.max_incoming(1_024).incoming_buffer_size_total(4 << 20);
     let mut client = ClientConfig::new(Arc::new(authenticator.client()?));
-    client.transport_config(transport(0));
+    client.transport_config(transport(0, CHANNEL_WINDOW));
+
+    let (mut forwarding_client, mut forwarding_server) = (client.clone(), server.clone());
+    forwarding_server.transport_config(transport(CHANNELS_MAX, FORWARDING_WINDOW));
+    forwarding_client.transport_config(transport(0, FORWARDING_WINDOW));
+    forwarding_client.initial_dst_cid_provider(Arc::new(|| {
+        ConnectionId::new(&[FORWARDING_PREFIX, &random::<CONNECTION_ID_LEN>()[..]].concat())
+    }));
 
     let mut endpoint =
         Endpoint::new(config, Some(server), socket(listen)?, Arc::new(TokioRuntime))?;
     endpoint.set_default_client_config(client);
-    Ok(endpoint)
+    Ok(Bound { endpoint, forwarding_client, forwarding_server: Arc::new(forwarding_server) })
+}
+
+pub(super) fn is_for_forwarding(incoming: &Incoming) -> bool {
+    incoming.orig_dst_cid().starts_with(FORWARDING_PREFIX)
 }
 
 /// `[::]` means both families, or IPv4 if the kernel has no IPv6, as it does for the HTTP ports.
@@ -78,7 +101,7 @@ fn socket(address: SocketAddr) -> io::Result<UdpSocket> {
     Ok(socket.into())
 }
 
-fn transport(incoming_channels: u32) -> Arc<TransportConfig> {
+fn transport(incoming_channels: u32, channel_window: u32) -> Arc<TransportConfig> {
     let mut discovery = MtuDiscoveryConfig::default();
     discovery.upper_bound(PACKET_MAX).black_hole_cooldown(Duration::from_secs(5));
     let mut config = TransportConfig::default();
@@ -88,7 +111,7 @@ fn transport(incoming_channels: u32) -> Arc<TransportConfig> {
         .initial_rtt(INITIAL_RTT)
         .max_concurrent_bidi_streams(incoming_channels.into())
         .max_concurrent_uni_streams(1_u32.into())
-        .stream_receive_window(CHANNEL_WINDOW.into())
+        .stream_receive_window(channel_window.into())
         .send_window(SEND_WINDOW)
         .datagram_receive_buffer_size(None)
         .mtu_discovery_config(Some(discovery));

@@ -8,10 +8,11 @@ use std::time::Duration;
 use coffer_storage_engine::ports::network::{Channel, MemberId, NetworkError, Service, decode};
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
-use quinn::{Connection, Endpoint, Incoming, RecvStream, SendStream, VarInt};
+use quinn::{Connection, Endpoint, Incoming, RecvStream, SendStream, ServerConfig, VarInt};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::{Instant, timeout};
 
+use super::endpoint::is_for_forwarding;
 use super::frames::{self, Header, connection_error};
 use super::greeting::Greeter;
 use super::outbound::Outbound;
@@ -50,6 +51,7 @@ impl Inbound {
     pub(super) async fn accept(
         self: Arc<Self>,
         endpoint: Endpoint,
+        forwarding: Arc<ServerConfig>,
         greeter: Greeter,
         outbound: Arc<Outbound>,
     ) {
@@ -65,7 +67,12 @@ impl Inbound {
                 continue;
             };
             let (this, address) = (Arc::clone(&self), incoming.remote_address());
-            let handshake = handshake(incoming, greeter.clone(), Arc::clone(&outbound));
+            let handshake = handshake(
+                incoming,
+                Arc::clone(&forwarding),
+                greeter.clone(),
+                Arc::clone(&outbound),
+            );
             tokio::spawn(async move {
                 let result = timeout(HANDSHAKE_TIMEOUT, handshake).await;
                 drop(permit);
@@ -132,10 +139,17 @@ impl Inbound {
 
 async fn handshake(
     incoming: Incoming,
+    forwarding: Arc<ServerConfig>,
     greeter: Greeter,
     outbound: Arc<Outbound>,
 ) -> Result<Connection, NetworkError> {
-    let connection = incoming.await.map_err(|error| connection_error(&error))?;
+    let connecting = if is_for_forwarding(&incoming) {
+        incoming.accept_with(forwarding)
+    } else {
+        incoming.accept()
+    };
+    let connecting = connecting.map_err(|error| connection_error(&error))?;
+    let connection = connecting.await.map_err(|error| connection_error(&error))?;
     outbound.note_caller(greeter.greet(connection.clone()).await?, connection.remote_address());
     Ok(connection)
 }

@@ -25,6 +25,7 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use tokio::sync::watch;
 
+use self::endpoint::Bound;
 use self::greeting::{Greeter, Process};
 use self::inbound::Inbound;
 pub use self::keys::{ClusterKeys, KeyFileError};
@@ -45,12 +46,18 @@ impl QuicNetwork {
     /// Binds the port of the node that peers know as `advertise`. Call it inside a tokio runtime.
     pub fn bind(listen: SocketAddr, advertise: &str, keys: ClusterKeys) -> io::Result<Arc<Self>> {
         let keys = watch::Sender::new(keys);
-        let endpoint = endpoint::bind(listen, advertise, keys.subscribe())?;
+        let Bound { endpoint, forwarding_client, forwarding_server } =
+            endpoint::bind(listen, advertise, keys.subscribe())?;
         let process = Process { id: endpoint::random(), address: advertise.to_owned() };
         let greeter = Greeter { process, keys: keys.subscribe() };
         let inbound = Arc::<Inbound>::default();
-        let outbound = Outbound::new(endpoint.clone(), greeter.clone());
-        tokio::spawn(Arc::clone(&inbound).accept(endpoint.clone(), greeter, Arc::clone(&outbound)));
+        let outbound = Outbound::new(endpoint.clone(), forwarding_client, greeter.clone());
+        tokio::spawn(Arc::clone(&inbound).accept(
+            endpoint.clone(),
+            forwarding_server,
+            greeter,
+            Arc::clone(&outbound),
+        ));
         Ok(Arc::new(Self { endpoint, keys, inbound, outbound }))
     }
 

@@ -12,7 +12,7 @@ use coffer_storage_engine::ports::network::{Channel, NetworkError, Peer, Service
 use coffer_types::NodeId;
 use futures::future::{BoxFuture, Shared, select_ok};
 use futures::{FutureExt, StreamExt, TryStreamExt};
-use quinn::{Connection, Endpoint};
+use quinn::{ClientConfig, Connection, Endpoint};
 use tokio::time::{Instant, timeout};
 
 use super::frames::{self, Header, connection_error};
@@ -80,6 +80,7 @@ impl Attempt {
 
 pub(super) struct Outbound {
     endpoint: Endpoint,
+    forwarding: ClientConfig,
     greeter: Greeter,
     attempts: Mutex<BTreeMap<Route, Attempt>>,
     /// For each address, the process that last connected to this node.
@@ -89,9 +90,10 @@ pub(super) struct Outbound {
 }
 
 impl Outbound {
-    pub(super) fn new(endpoint: Endpoint, greeter: Greeter) -> Arc<Self> {
+    pub(super) fn new(endpoint: Endpoint, forwarding: ClientConfig, greeter: Greeter) -> Arc<Self> {
         Arc::new(Self {
             endpoint,
+            forwarding,
             greeter,
             attempts: Mutex::default(),
             callers: Mutex::default(),
@@ -137,11 +139,11 @@ impl Outbound {
     async fn connect(self: Arc<Self>, route: Route) -> Result<Link, NetworkError> {
         let address = &route.address;
         let link = if address.parse::<SocketAddr>().is_ok() {
-            self.connect_resolved(address).await?
+            self.connect_resolved(address, route.class).await?
         } else if let Some(link) = self.connect_beside_control(&route).boxed().await {
             link
         } else {
-            self.connect_by_name(address).boxed().await?
+            self.connect_by_name(address, route.class).boxed().await?
         };
         tracing::debug!(address, at = %link.connection.remote_address(), "connected to a node");
         self.close_outdated(address, link.process.id);
@@ -153,12 +155,12 @@ impl Outbound {
         let control = Route { class: Class::Control, ..route.clone() };
         let attempt = self.attempts().get(&control).cloned().filter(Attempt::is_current)?;
         let at = attempt.result.peek()?.as_ref().ok()?.connection.remote_address();
-        self.connect_if_named(at, &route.address).await
+        self.connect_if_named(at, &route.address, route.class).await
     }
 
     /// DNS comes first, so that a copy of a machine cannot displace the one that has the name.
-    async fn connect_by_name(&self, name: &str) -> Result<Link, NetworkError> {
-        let resolved = self.connect_resolved(name).await;
+    async fn connect_by_name(&self, name: &str, class: Class) -> Result<Link, NetworkError> {
+        let resolved = self.connect_resolved(name, class).await;
         if let Ok(link) = &resolved
             && link.process.address == name
         {
@@ -166,7 +168,7 @@ impl Outbound {
             return resolved;
         }
         let Some(at) = self.last_seen().get(name).copied() else { return resolved };
-        let Some(link) = self.connect_if_named(at, name).await else { return resolved };
+        let Some(link) = self.connect_if_named(at, name, class).await else { return resolved };
         // Another node has inherited the address that DNS returns.
         if let Ok(other) = resolved {
             other.connection.close(frames::CLOSED, b"wrong node");
@@ -174,8 +176,8 @@ impl Outbound {
         Ok(link)
     }
 
-    async fn connect_if_named(&self, at: SocketAddr, name: &str) -> Option<Link> {
-        let link = timeout(CONNECT_TIMEOUT, self.handshake(at)).await.ok()?.ok()?;
+    async fn connect_if_named(&self, at: SocketAddr, name: &str, class: Class) -> Option<Link> {
+        let link = timeout(CONNECT_TIMEOUT, self.handshake(at, class)).await.ok()?.ok()?;
         if link.process.address != name {
             link.connection.close(frames::CLOSED, b"wrong node");
             return None;
@@ -183,9 +185,9 @@ impl Outbound {
         Some(link)
     }
 
-    async fn connect_resolved(&self, address: &str) -> Result<Link, NetworkError> {
+    async fn connect_resolved(&self, address: &str, class: Class) -> Result<Link, NetworkError> {
         let candidates = self.resolve(address).await?;
-        let first = select_ok(candidates.into_iter().map(|to| self.handshake(to).boxed()));
+        let first = select_ok(candidates.into_iter().map(|to| self.handshake(to, class).boxed()));
         let silent = |_| no_route("no response; check that it runs and that UDP is not blocked");
         let (link, _) = timeout(CONNECT_TIMEOUT, first).await.map_err(silent)??;
         Ok(link)
@@ -209,8 +211,13 @@ impl Outbound {
         Ok(usable)
     }
 
-    async fn handshake(&self, to: SocketAddr) -> Result<Link, NetworkError> {
-        let connecting = self.endpoint.connect(to, "coffer").map_err(no_route)?;
+    async fn handshake(&self, to: SocketAddr, class: Class) -> Result<Link, NetworkError> {
+        let connecting = if class == Class::Forwarding {
+            self.endpoint.connect_with(self.forwarding.clone(), to, "coffer")
+        } else {
+            self.endpoint.connect(to, "coffer")
+        };
+        let connecting = connecting.map_err(no_route)?;
         let connection = connecting.await.map_err(|error| connection_error(&error))?;
         let process = Arc::new(self.greeter.clone().greet(connection.clone()).await?);
         Ok(Link { connection, process })

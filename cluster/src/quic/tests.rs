@@ -84,6 +84,18 @@ async fn frames_arrive_whole_and_the_stream_ends_with_its_sender() {
 }
 
 #[tokio::test]
+async fn a_forwarded_request_buffers_little_in_either_direction() {
+    let (client, server) = (node("a"), node("a"));
+    let mut incoming = server.listen(Service::Forwarding);
+    let opened = client.open(&peer(&server), Service::Forwarding).await.expect("open");
+    let mut ends = [opened, incoming.next().await.expect("accepted")];
+    for end in &mut ends {
+        let unread = end.sender.send(vec![Bytes::from(vec![0; 512 << 10])]);
+        assert!(tokio::time::timeout(Duration::from_millis(100), unread).await.is_err());
+    }
+}
+
+#[tokio::test]
 async fn each_side_must_accept_the_first_key_of_the_other() {
     for (client, server) in [("a", "b"), ("ab", "b"), ("a", "ba")] {
         let (client, server) = (node(client), node(server));
