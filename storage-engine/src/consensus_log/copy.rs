@@ -11,6 +11,10 @@ use crate::drive::pool::SegmentPool;
 
 /// Bytes of entries that are copied in one commit.
 const COPY_CHUNK: usize = 8 << 20;
+/// A file is rewritten if it is longer than this or than a segment, and mostly empty.
+const SHRINK_ABOVE: u64 = 8 << 20;
+/// Writes wait for that, so it takes no more entries than these.
+const SHRINK_ENTRIES_MAX: u64 = 4096;
 
 #[derive(Debug)]
 pub(super) struct LogCopy {
@@ -78,6 +82,32 @@ impl LogCopy {
         }
         run(&copy.pool, LogFile::publish).await?;
         Ok(copy)
+    }
+
+    /// Replaces a file that is mostly empty. redb returns only free space at the end of its file,
+    /// and puts new pages beside those in use, so it may keep its largest size for ever.
+    ///
+    /// After an error the copy is unusable, since its file may have lost its name.
+    pub(super) async fn shrink(&mut self) -> Result<(), ConsensusLogError> {
+        let file = Arc::clone(&self.file);
+        let size = run(&self.pool, move |pool| file.size(pool)).await?;
+        let Range { start, end } = self.header.entries;
+        if size <= SHRINK_ABOVE.min(self.pool.segment_len()) || end - start > SHRINK_ENTRIES_MAX {
+            return Ok(());
+        }
+        let max_bytes = usize::try_from(size / 16).map_or(COPY_CHUNK, |max| max.min(COPY_CHUNK));
+        let entries = self.read(start..end, max_bytes).await?;
+        let bytes: usize = entries.iter().map(Vec::len).sum();
+        // With redb's first pages, and its rounding of each row.
+        let needed = (2 << 20) + 4 * bytes as u64;
+        if bytes >= max_bytes || self.pool.available() < needed {
+            return Ok(());
+        }
+        let new = self.copy_to(&self.pool).await?;
+        let old = std::mem::replace(self, new);
+        // Closing it frees its blocks, which takes time.
+        self.pool.run("consensus-log", move |_| drop(old)).await;
+        Ok(())
     }
 
     pub(super) async fn remove(pool: &Arc<SegmentPool>) -> Result<(), ConsensusLogError> {

@@ -100,6 +100,11 @@ impl LogFile {
         Ok(Self { database, backend })
     }
 
+    /// The length of the file.
+    pub(super) fn size(&self, pool: &SegmentPool) -> Result<u64, ConsensusLogError> {
+        self.backend.file.len().map_err(|error| drive_error(pool, &error))
+    }
+
     pub(super) fn header(&self, pool: &SegmentPool) -> Result<Header, ConsensusLogError> {
         Header::decode(&self.read(pool, HEADER_KEY..HEADER_KEY + 1, 0)?.concat())
     }

@@ -13,6 +13,9 @@ use crate::drive::pool::SegmentPool;
 use crate::drive::set::DriveSet;
 use crate::ports::{DriveError, WriteClass};
 
+/// One in so many calls of [`ConsensusLog::rebalance`] looks for files that are mostly empty.
+pub(super) const SHRINK_EVERY: u64 = 30;
+
 /// The consensus log of this node. Only one may be open for a store. If the future of a call is
 /// dropped, the log must not be used again.
 #[derive(Debug)]
@@ -28,6 +31,7 @@ pub struct ConsensusLog {
     is_sealed: bool,
     /// The state of the drives when surplus copies were last removed.
     cleaned_at: Option<Stamp>,
+    rebalances: u64,
 }
 
 impl ConsensusLog {
@@ -39,7 +43,16 @@ impl ConsensusLog {
     ) -> Result<Self, ConsensusLogError> {
         let Search { copies, damage } = search(&drives).await?;
         let header = copies.first().map(|copy| copy.header.clone()).unwrap_or_default();
-        Ok(Self { drives, locations, copies, header, damage, is_sealed: true, cleaned_at: None })
+        Ok(Self {
+            drives,
+            locations,
+            copies,
+            header,
+            damage,
+            is_sealed: true,
+            cleaned_at: None,
+            rebalances: 0,
+        })
     }
 
     /// The caller's state; empty if there is no readable copy.
@@ -131,6 +144,10 @@ impl ConsensusLog {
         self.drives.members().may_write()?;
         self.copies.retain(|copy| !copy.pool.has_failed());
         self.reopen_if_closed().await?;
+        self.rebalances += 1;
+        if self.rebalances.is_multiple_of(SHRINK_EVERY) {
+            self.shrink().await?;
+        }
         self.add_copies().await?;
         let members = Arc::clone(&self.drives.members());
         let keepers = members.keepers();
@@ -149,6 +166,15 @@ impl ConsensusLog {
         }
         self.cleaned_at = Some(members.stamp());
         Ok(())
+    }
+
+    async fn shrink(&mut self) -> Result<(), ConsensusLogError> {
+        for at in (0..self.copies.len()).rev() {
+            if let Err(error) = self.copies[at].shrink().await {
+                self.discard(at, &error);
+            }
+        }
+        self.reopen_if_closed().await
     }
 
     /// Commits to all copies at once, and discards those that fail. Fails if none is left.

@@ -167,3 +167,20 @@ fn a_new_drive_gets_a_copy_without_a_write() {
     runtime.run_for(Duration::from_secs(1));
     assert_eq!(fixture.files().len(), 2);
 }
+
+#[test]
+fn the_file_shrinks_after_a_backlog_and_keeps_later_writes() {
+    let mut fixture = Fixture::new(1);
+    fixture.world.disk.set_capacity(1 << 30);
+    fixture.write(1, 1, &format!("{} ", "x".repeat(3000)).repeat(1000)).unwrap();
+    fixture.write(1, 1001, "a").unwrap();
+    fixture.write(1001, 1002, "b").unwrap();
+    let size = |fixture: &Fixture| fixture.world.disk.device_bytes(&fixture.files()[0]).len();
+    assert!(size(&fixture) > 3 << 20);
+    for _ in 0..super::mirrored::SHRINK_EVERY {
+        fixture.world.runtime.run(fixture.log.rebalance()).unwrap();
+    }
+    assert!(size(&fixture) < 2 << 20);
+    fixture.write(1001, 1003, "c").unwrap();
+    assert_eq!(fixture.restart(|_| ()).words(), "a b c");
+}
