@@ -92,7 +92,8 @@ impl LogCopy {
         let file = Arc::clone(&self.file);
         let size = run(&self.pool, move |pool| file.size(pool)).await?;
         let Range { start, end } = self.header.entries;
-        if size <= SHRINK_ABOVE.min(self.pool.segment_len()) || end - start > SHRINK_ENTRIES_MAX {
+        let tolerated = SHRINK_ABOVE.min(self.pool.identity().segment_len);
+        if size <= tolerated || end - start > SHRINK_ENTRIES_MAX {
             return Ok(());
         }
         let max_bytes = usize::try_from(size / 16).map_or(COPY_CHUNK, |max| max.min(COPY_CHUNK));
