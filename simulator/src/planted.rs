@@ -58,7 +58,7 @@ pub const SCENARIO_BUGS: [(PlantedBug, Scenario); 5] = [
 ];
 
 /// Those that take a cluster.
-pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 13] = [
+pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 15] = [
     (PlantedBug::AcknowledgedBeforeQuorum, ClusterScenario::StaleLeader),
     (PlantedBug::VoteNotFlushed, ClusterScenario::Election),
     (PlantedBug::NoBarrier, ClusterScenario::Random),
@@ -72,6 +72,8 @@ pub const CLUSTER_BUGS: [(PlantedBug, ClusterScenario); 13] = [
     (PlantedBug::TooManyShardsOnNode, ClusterScenario::Calm),
     (PlantedBug::OrphansKept, ClusterScenario::Failover),
     (PlantedBug::AppliedByOwnClock, ClusterScenario::Calm),
+    (PlantedBug::CollectedUnderBackup, ClusterScenario::Backup),
+    (PlantedBug::DamagedBlockSent, ClusterScenario::Rot),
 ];
 
 /// Every bug.

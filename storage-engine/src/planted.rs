@@ -93,6 +93,10 @@ pub enum PlantedBug {
     OrphansKept,
     /// A member applies a command with the time of its own clock.
     AppliedByOwnClock,
+    /// The leader collects extents that its backup has yet to copy.
+    CollectedUnderBackup,
+    /// A node sends zeros in place of a damaged block.
+    DamagedBlockSent,
 }
 
 /// Which bug is planted, if any.

@@ -6,6 +6,7 @@ use coffer_storage_engine::backup::{BackupOptions, Progress};
 use coffer_storage_engine::check;
 use coffer_storage_engine::format::record::RecordKind;
 
+use super::options::ClusterScenario;
 use super::testbed::Testbed;
 use crate::disk::Restart;
 use crate::fleet::fates::Fate;
@@ -37,9 +38,21 @@ impl Testbed {
             Some(Ok(lacking)) => {
                 return wrong(format!("a backup on n{leader} lacks {lacking} extents"));
             }
+            // Extents that were collected too early look like those of a node that is away.
+            failed if self.scenario == ClusterScenario::Backup => {
+                return wrong(format!(
+                    "no fault explains a failed backup on n{leader}: {failed:?}"
+                ));
+            }
             failed => self.event("backup failed", failed),
         }
         Ok(())
+    }
+
+    pub(super) async fn back_up_under_writes(&self) -> Checked {
+        let members = self.members();
+        self.put_some(6, &members).await?;
+        futures::future::try_join(self.back_up(), self.put_some(6, &members)).await.map(drop)
     }
 
     /// Another program fills one or all drives of a machine for a while.

@@ -40,6 +40,8 @@ pub enum ClusterScenario {
     Rot,
     /// The nodes are upgraded one by one, the level rises, and the older version is rejected.
     Upgrade,
+    /// No faults, and backups of objects that are being replaced. None may fail.
+    Backup,
 }
 
 /// A kind of random fault, or of change that an operator makes.

@@ -39,6 +39,7 @@ pub(super) async fn play(testbed: &Testbed, scenario: ClusterScenario) -> Checke
             ClusterScenario::Snapshot => testbed.fall_behind().await?,
             ClusterScenario::Rot => testbed.rot_and_scrub().await?,
             ClusterScenario::Upgrade => testbed.upgrade().await?,
+            ClusterScenario::Backup => testbed.back_up_under_writes().await?,
         }
     }
     Ok(())

@@ -80,7 +80,8 @@ pub(super) fn due(
         let indexes = all_groups().map(|group| store.index(group));
         hold.enforce(indexes, store.drives().members().are_enough(|pool| pool.is_roomy()));
     }
-    let ignored = store.limits().planted.is(PlantedBug::RecycleUnderBackup);
+    let ignored = store.limits().planted.is(PlantedBug::RecycleUnderBackup)
+        || store.limits().planted.is(PlantedBug::CollectedUnderBackup);
     let mut hold = hold.as_mut().filter(|hold| hold.released().is_none() && !ignored);
     let after = hold.as_ref().and_then(|hold| hold.last_kept(group));
     let after = after.map(|(sequence, extent)| gc_key(sequence, extent));

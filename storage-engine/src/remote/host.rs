@@ -15,6 +15,7 @@ use super::protocol::{Destination, LocatedShard};
 use super::report::has_headroom;
 use super::writes::{ActiveWrites, WriteGuard};
 use crate::drive::LocalDrive;
+use crate::planted::PlantedBug;
 use crate::ports::{Drive, DriveError, Fault, Fragment, ReadError, ShardRange};
 use crate::sync::lock;
 
@@ -73,7 +74,13 @@ impl Host {
             drive.until_failed().await;
             Err(unavailable("its drive has failed"))
         };
-        first(drive.read(range), failure).await
+        let sends_zeros = self.context.limits.planted.is(PlantedBug::DamagedBlockSent);
+        match first(drive.read(range), failure).await {
+            Err(ReadError::Corrupt { .. }) if sends_zeros => {
+                Ok((0..range.len).map(|_| 0).collect())
+            }
+            result => result,
+        }
     }
 
     pub(super) async fn locate(&self, extent: ExtentId) -> Vec<LocatedShard> {
