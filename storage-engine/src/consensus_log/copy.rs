@@ -41,7 +41,7 @@ impl LogCopy {
         let shared = Arc::clone(pool);
         let open = |pool: &SegmentPool| {
             let Some(file) = LogFile::open(pool)? else { return Ok(None) };
-            Ok(Some(Self { pool: shared, header: file.header(pool)?, file: Arc::new(file) }))
+            Ok(Some(Self { pool: shared, header: file.header(), file: Arc::new(file) }))
         };
         run(pool, open).await
     }
@@ -132,11 +132,9 @@ impl LogCopy {
         entries: Arc<[Vec<u8>]>,
     ) -> Result<(), ConsensusLogError> {
         let file = Arc::clone(&self.file);
-        let previous = self.header.entries.clone();
         let header = header.clone();
-        let commit = move |pool: &SegmentPool| {
-            file.commit(pool, previous, &header, &entries).map(|()| header)
-        };
+        let commit =
+            move |pool: &SegmentPool| file.commit(pool, &header, &entries).map(|()| header);
         self.header = run(&self.pool, commit).await?;
         Ok(())
     }

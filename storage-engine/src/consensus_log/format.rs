@@ -1,12 +1,14 @@
 //! The rows of a consensus log file, version 1. Integers are little-endian.
 //!
 //! ```text
-//! row 0        version u8 | start u64 | sequence u64 | first u64 | end u64 | state | checksum u64
+//! row 0        version u8 | start u64 | sequence u64 | first u64 | end u64 | state
+//!              | generation u64 | checksum u64
 //! row 1 and up entry | checksum u64
 //! ```
 //!
-//! The file is a redb database with one table, `log`. The key of an entry is its index. A checksum
-//! is the XXH3 of the bytes before it, seeded with the key. The state and the entries are opaque.
+//! The file is a [journal](super::journal), followed by a redb database with one table, `log`. The
+//! key of an entry is its index. A checksum is the XXH3 of the bytes before it, seeded with the key.
+//! The state and the entries are opaque.
 
 use std::ops::Range;
 

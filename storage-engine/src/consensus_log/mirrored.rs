@@ -126,9 +126,9 @@ impl ConsensusLog {
         Ok(())
     }
 
-    /// Repeats the last write, which must have succeeded. redb takes damage in its last commit for a
-    /// torn write, and silently returns to the commit before. After this call that loses nothing, so
-    /// callers make it when they are idle, and before they stop.
+    /// Repeats the last write, which must have succeeded. Damage in the last commit looks like a torn
+    /// write, so a start silently returns to the commit before. After this call that loses nothing,
+    /// so callers make it when they are idle, and before they stop.
     pub async fn seal(&mut self) -> Result<(), ConsensusLogError> {
         if !self.is_sealed && !self.copies.is_empty() {
             // The revision stays, so it does not matter which copies this reaches.

@@ -7,6 +7,7 @@
 mod copy;
 mod file;
 mod format;
+mod journal;
 mod mirrored;
 #[cfg(test)]
 mod tests;

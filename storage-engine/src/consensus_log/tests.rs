@@ -104,14 +104,23 @@ fn appends_truncations_and_trims_survive_a_power_cut() {
 fn a_write_that_found_the_drive_full_can_be_repeated() {
     let mut fixture = Fixture::new(1);
     fixture.write(1, 1, "a").unwrap();
-    for calls in 0..3 {
+    for calls in 0..2 {
         fixture.world.disk.lack_space_after(calls);
         let index = 2 + u64::from(calls);
         assert!(matches!(fixture.write(1, index, "b"), Err(ConsensusLogError::Unavailable(_))));
         fixture.world.disk.cancel_lack_of_space();
         fixture.write(1, index, "b").unwrap();
     }
-    assert_eq!(fixture.restart(|_| ()).words(), "a b b b");
+    // The first write after a start is a checkpoint.
+    for calls in 0..3 {
+        fixture = fixture.restart(|_| ());
+        fixture.world.disk.lack_space_after(calls);
+        let index = 4 + u64::from(calls);
+        assert!(matches!(fixture.write(1, index, "c"), Err(ConsensusLogError::Unavailable(_))));
+        fixture.world.disk.cancel_lack_of_space();
+        fixture.write(1, index, "c").unwrap();
+    }
+    assert_eq!(fixture.restart(|_| ()).words(), "a b b c c c");
 }
 
 #[test]
@@ -183,4 +192,74 @@ fn the_file_shrinks_after_a_backlog_and_keeps_later_writes() {
     assert!(size(&fixture) < 2 << 20);
     fixture.write(1001, 1003, "c").unwrap();
     assert_eq!(fixture.restart(|_| ()).words(), "a b c");
+}
+
+#[test]
+fn golden_journal_record() {
+    let header = Header { entries: 4..5, ..Header::default() };
+    let head = b"\x07\0\0\0\0\0\0\0\x2c\0\0\0\x21\0\0\0";
+    let record = [head.to_vec(), header.encode(), b"\x03\0\0\0put".to_vec()].concat();
+    let mut golden = format::with_checksum(0, &record);
+    golden.resize(4096, 0);
+    let mut written = journal::Journal::new(6, header.clone());
+    written.restart(7);
+    assert_eq!(written.next_record(&[b"put".to_vec()]).unwrap().bytes, golden);
+
+    let replay = |generation, bytes: &[u8]| {
+        let mut read = journal::Journal::new(generation, Header::default());
+        read.replay(bytes).map(|()| read)
+    };
+    let read = replay(7, &golden).unwrap();
+    assert_eq!(read.header, header);
+    assert_eq!(read.entries[&4], b"put");
+    assert!(replay(8, &golden).unwrap().entries.is_empty());
+    assert!(matches!(replay(6, &golden), Err(journal::Damage::LostCheckpoint)));
+    for at in 0..record.len() + 8 {
+        let mut changed = golden.clone();
+        changed[at] ^= 0xff;
+        assert!(replay(7, &changed).unwrap().entries.is_empty());
+        assert!(replay(7, &golden[..at]).unwrap().entries.is_empty());
+    }
+}
+
+#[test]
+fn journal_and_database_agree_through_checkpoints_and_power_cuts() {
+    let mut fixture = Fixture::new(1);
+    let mut words: Vec<String> = Vec::new();
+    let mut first = 1;
+    for step in 0..200_usize {
+        if step % 7 == 6 {
+            words.truncate(words.len() - 2);
+        }
+        if step % 11 == 10 {
+            words.drain(..6);
+            first += 6;
+        }
+        let len = if step == 185 { journal::LEN } else { step % 5 * 1500 };
+        let word = format!("{step}{}", "x".repeat(len));
+        fixture.write(first, first + words.len() as u64, &word).unwrap();
+        words.push(word);
+        if [4, 6, 110, 111, 185, 199].contains(&step) {
+            fixture = fixture.restart(|_| ());
+        }
+        assert!(fixture.words().split(' ').eq(&words), "step {step}");
+    }
+}
+
+#[test]
+fn only_the_last_record_of_the_journal_may_be_torn() {
+    let restart_without = |word: &[u8]| {
+        let mut fixture = Fixture::new(1);
+        for (index, word) in (1..).zip(["first", "second", "third"]) {
+            fixture.write(1, index, word).unwrap();
+        }
+        let file = fixture.files().remove(0);
+        fixture.restart(|world| corrupt(world, &file, word))
+    };
+    assert!(restart_without(b"first").log.damage().is_some());
+    assert!(restart_without(b"second").log.damage().is_some());
+    let mut torn = restart_without(b"third");
+    assert_eq!(torn.log.damage(), None);
+    torn.write(1, 3, "other").unwrap();
+    assert_eq!(torn.restart(|_| ()).words(), "first second other");
 }
