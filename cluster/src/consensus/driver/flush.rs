@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use coffer_storage_engine::PlantedBug;
 use coffer_storage_engine::consensus_log::LogWrite;
+use coffer_storage_engine::replica::RaftPosition;
 use raft::eraftpb::{Message, MessageType};
 
 use super::Driver;
@@ -24,6 +25,8 @@ pub(super) struct Flushes {
     durable_term: Option<u64>,
     /// The entries on the drives are lost; only the state is written.
     is_damaged: bool,
+    /// The index that was last acknowledged in this tick, and the term of that leader.
+    pub(super) acknowledged: Option<RaftPosition>,
 }
 
 #[derive(Default)]
@@ -111,6 +114,16 @@ impl Driver {
     }
 
     fn send_raft(&mut self, mut message: Message) {
+        if message.msg_type == MessageType::MsgAppendResponse {
+            // The library also acknowledges each new commit position, which tells the leader
+            // nothing. Once per tick is enough to make up for a lost acknowledgement.
+            let position = RaftPosition { index: message.index, term: message.term };
+            let accepted = (!message.reject).then_some(position);
+            if mem::replace(&mut self.flushes.acknowledged, accepted) == accepted && !message.reject
+            {
+                return;
+            }
+        }
         if message.msg_type == MessageType::MsgHeartbeat {
             // Lets the follower check that it still has the entry. A trimmed one has term 0.
             message.log_term = self.node.raft.raft_log.term(message.commit).unwrap_or(0);

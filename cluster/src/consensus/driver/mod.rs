@@ -151,6 +151,7 @@ impl Driver {
 
     pub(super) fn tick(&mut self) {
         self.ticks += 1;
+        self.flushes.acknowledged = None;
         if self.takes_part() {
             self.tick_leadership();
             self.tick_progress();

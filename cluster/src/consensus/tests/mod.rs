@@ -214,3 +214,24 @@ fn an_idle_group_writes_nothing() {
     group.run(100);
     assert_eq!(group.nodes[&2].driver.status().stats.flushes, flushes);
 }
+
+#[test]
+fn an_acknowledgement_is_repeated_only_in_a_later_tick() {
+    let mut group = Group::new(3);
+    group.isolated = [3].into();
+    for is_lost in [false, true] {
+        let mut response = group.submit(1, "put", None);
+        group.deliver_all();
+        assert!(group.flush(1) && group.flush(2));
+        if is_lost {
+            group.network.clear();
+        } else {
+            group.deliver_all();
+            group.deliver_all();
+            assert!(group.apply(2), "the commit position has arrived");
+            assert!(group.network.is_empty());
+        }
+        group.run(3);
+        assert!(response.try_recv().unwrap().is_ok());
+    }
+}
