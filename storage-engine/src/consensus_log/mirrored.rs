@@ -100,7 +100,7 @@ impl ConsensusLog {
     /// Makes a change durable on a quorum of the drives. After an error the change may or may not
     /// have happened, and the next write must be the same one, or one that keeps no entries.
     pub async fn write(&mut self, write: &LogWrite) -> Result<(), ConsensusLogError> {
-        self.drives.members().may_write()?;
+        self.check_drives()?;
         let Revision { start, sequence } = self.header.revision;
         let start = start.max(self.drives.members().roster.start.term);
         let header = Header {
@@ -141,8 +141,7 @@ impl ConsensusLog {
     /// Brings the log to the metadata drives that lack it, and then removes it from the others. To be
     /// called about once a second, but only while the last write has succeeded.
     pub async fn rebalance(&mut self) -> Result<(), ConsensusLogError> {
-        self.drives.members().may_write()?;
-        self.copies.retain(|copy| !copy.pool.has_failed());
+        self.check_drives()?;
         self.reopen_if_closed().await?;
         self.rebalances += 1;
         if self.rebalances.is_multiple_of(SHRINK_EVERY) {
@@ -196,6 +195,13 @@ impl ConsensusLog {
             }
         }
         Ok(())
+    }
+
+    /// Fails if too few drives are in service. The copies on failed drives are closed first: they
+    /// hold the locks of those drives, which could then never return.
+    fn check_drives(&mut self) -> Result<(), DriveError> {
+        self.copies.retain(|copy| !copy.pool.has_failed());
+        self.drives.members().may_write()
     }
 
     /// Whether every later start would find one of the copies.
