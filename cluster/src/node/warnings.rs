@@ -100,9 +100,11 @@ fn node_problem(member: &Member, record: &PeerRecord) -> Option<String> {
         return record.error.as_ref().map(|error| format!("is away: {}", advice(error)));
     };
     if report.is_log_full {
-        Some("is full, so writes are rejected: add a drive to it, or delete objects".to_owned())
+        // A second drive would only mirror the full one.
+        Some("is full, so writes are rejected: free space on its drives, delete objects, or drain or stop it".to_owned())
     } else if report.condition == Condition::Failed {
-        Some("cannot write its log: check its drives with `coffer status` there".to_owned())
+        // `coffer drive add` needs a read barrier, which this node cannot pass.
+        Some("cannot write its log: check its drives with `coffer status` there; replacing them takes a restart".to_owned())
     } else if !record.reaches_us && report.is_ready && member.now() > member.started_at + AWAY_AFTER
     {
         let own = &member.config.advertise;
