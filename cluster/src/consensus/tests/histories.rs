@@ -128,13 +128,6 @@ fn nodes_agree_outcomes_are_true_and_no_read_is_stale() {
     assert!(entries as u64 > 50 * seeds, "the faults leave too little progress: {entries}");
 }
 
-/// The leader of two voters gives up its vote. The other has a higher term and a shorter log, and does
-/// not know that the change is committed.
-#[test]
-fn a_candidate_learns_from_an_older_term_that_it_is_the_only_voter() {
-    assert_eq!(run(146).last().unwrap().data, "the end");
-}
-
 #[test]
 fn a_seed_replays() {
     let log = run(1);

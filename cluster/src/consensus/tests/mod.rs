@@ -68,6 +68,32 @@ fn a_command_that_has_timed_out_does_not_follow_a_later_one() {
 }
 
 #[test]
+fn a_candidate_learns_from_an_older_term_that_it_is_the_only_voter() {
+    let mut group = Group::new(2);
+    group.run(5);
+    let _demotion = group.submit(1, "-1", None);
+    group.flush(1);
+    group.deliver_all();
+    group.flush(2);
+    let acknowledgement = mem::take(&mut group.network);
+    // The leader's log grows longer, and the other voter does not hear of the commit.
+    let _put = group.submit(1, "put", None);
+    group.flush(1);
+    group.network = acknowledgement;
+    group.deliver_all();
+    group.network.clear();
+    // The handover raises the other's term, but its request for a vote is lost.
+    assert!(group.apply(1));
+    group.deliver_all();
+    group.flush(2);
+    group.network.clear();
+    let term = |id| group.nodes[&id].driver.status().term;
+    assert!(term(2) > term(1) && group.leaders().is_empty());
+    group.run(60);
+    assert_eq!(group.leaders(), [2]);
+}
+
+#[test]
 fn only_unbound_commands_pass_to_the_next_leader() {
     let mut group = Group::new(3);
     group.isolated = [1].into();
