@@ -79,7 +79,10 @@ pub(super) fn reconcile(found: Found, expected: &Expected<'_>) -> Contents {
         // A snapshot was installed. Entries that do not follow from it were never committed.
         log = LogView::after(applied);
     }
-    state.committed = state.committed.clamp(applied.index, log.last());
+    // Lost commands keep their positions in their groups. If their entries were applied again, the
+    // groups would be ahead of the cluster's, and no snapshot could be installed.
+    let applicable = if expected.may_have_lost_log { applied.index } else { log.last() };
+    state.committed = state.committed.clamp(applied.index, applicable);
     if state.term < applied.term {
         state.term = applied.term;
         state.vote = raft::INVALID_ID;
