@@ -144,9 +144,10 @@ impl LogFile {
         Ok(Self { database, backend, contents: Mutex::default() })
     }
 
-    /// The length of the file.
+    /// The length of the database.
     pub(super) fn size(&self, pool: &SegmentPool) -> Result<u64, ConsensusLogError> {
-        self.backend.file.len().map_err(|error| drive_error(pool, &error))
+        let len = self.backend.file.len().map_err(|error| drive_error(pool, &error))?;
+        Ok(len.saturating_sub(DATABASE_OFFSET))
     }
 
     pub(super) fn header(&self) -> Header {
