@@ -66,7 +66,8 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: {path: /readyz, port: console, scheme: {{ $scheme }}}
-            periodSeconds: 2
+            {{- /* A drained node serves for only 5 s after it has become unready. */}}
+            periodSeconds: {{ ternary 2 1 (empty $isCluster) }}
             timeoutSeconds: 5
             failureThreshold: 3
           terminationMessagePolicy: FallbackToLogsOnError

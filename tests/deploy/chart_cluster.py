@@ -45,6 +45,10 @@ class Replicas(Case):
         self.assertEqual({key for key in three if one[key] != three[key]}, {"replicas", "template"})
         self.assertEqual(three | {"replicas": 5}, five)
 
+    def test_a_drained_pod_leaves_the_service_before_it_leaves_the_cluster(self):
+        probe = spec(3)["template"]["spec"]["containers"][0]["readinessProbe"]
+        self.assertLess(probe["periodSeconds"] * probe["failureThreshold"], 5)
+
     def test_each_install_gets_its_own_key(self):
         secrets = [secret["data"] for secret in cluster("Secret") + cluster("Secret")]
         first, second = (base64.b64decode(it["cluster.key"]) for it in secrets if "cluster.key" in it)
