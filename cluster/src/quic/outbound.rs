@@ -188,7 +188,7 @@ impl Outbound {
     async fn connect_resolved(&self, address: &str, class: Class) -> Result<Link, NetworkError> {
         let candidates = self.resolve(address).await?;
         let first = select_ok(candidates.into_iter().map(|to| self.handshake(to, class).boxed()));
-        let silent = |_| no_route("no response; check that it runs and that UDP is not blocked");
+        let silent = |_| no_route("no response");
         let (link, _) = timeout(CONNECT_TIMEOUT, first).await.map_err(silent)??;
         Ok(link)
     }
