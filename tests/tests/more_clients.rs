@@ -183,6 +183,20 @@ fn cluster_follower_is_cut_off() {
 }
 
 #[test]
+fn cluster_peers_by_name() {
+    if cluster_script("namespaces.py").start().wait().is_ok_and(|status| status.success()) {
+        cluster_script("names.py").passes(4, LIMIT);
+    } else {
+        skip("network namespaces need root and iproute2");
+    }
+}
+
+#[test]
+fn cluster_behind_a_tcp_balancer() {
+    cluster_script("connections.py").passes(2, LIMIT);
+}
+
+#[test]
 fn cluster_bad_cases() {
     cluster_script("bad_cases.py").passes(14, 2 * LIMIT);
 }
@@ -230,4 +244,23 @@ fn package_suites_on_a_cluster() {
 #[test]
 fn cluster_manual() {
     cluster_script("manual.py").passes(1, LIMIT);
+}
+
+#[test]
+fn aws_cli_manages_iam() {
+    coffer_tests::iam_script("tools.py").arg("AwsCli").passes(1, LIMIT);
+}
+
+#[test]
+fn terraform_manages_iam() {
+    let Ok(plugins) = std::env::var("TERRAFORM_PLUGINS") else {
+        return skip("TERRAFORM_PLUGINS does not name a directory with Terraform's AWS provider");
+    };
+    let script = coffer_tests::iam_script("tools.py").arg("Terraform");
+    script.text("TERRAFORM_PLUGINS", &plugins).passes(1, LIMIT);
+}
+
+#[test]
+fn cluster_revocation() {
+    cluster_script("revocation.py").passes(7, 2 * LIMIT);
 }
