@@ -242,6 +242,11 @@ fn package_suites_on_a_cluster() {
 }
 
 #[test]
+fn cluster_status() {
+    cluster_script("status.py").passes(4, 2 * LIMIT);
+}
+
+#[test]
 fn cluster_manual() {
     cluster_script("manual.py").passes(1, LIMIT);
 }

@@ -97,7 +97,9 @@ pub(super) fn current(member: &Member) -> BTreeMap<Problem, String> {
 
 fn node_problem(member: &Member, record: &PeerRecord) -> Option<String> {
     let Some(report) = record.current() else {
-        return record.error.as_ref().map(|error| format!("is away: {}", advice(error)));
+        // The caller has named the node already.
+        let reason = advice(record.error.as_ref()?).replacen("the node ", "it ", 1);
+        return Some(format!("is away: {reason}"));
     };
     if report.is_log_full {
         // A second drive would only mirror the full one.

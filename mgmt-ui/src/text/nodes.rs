@@ -30,7 +30,7 @@ texts! {
     node_unavailable = "Unavailable: this node is not ready";
     drives_of_node(name) = "These are the drives of node {name}.";
     drives_of_node_why = "Redundancy and rebuilds concern the whole cluster.";
-    drain_node_why(size, duration) = "About {size} is written to the other nodes. Estimated \
+    drain_node_why(size, duration) = "Up to {size} is written to the other nodes. Estimated \
         duration: {duration}. The node then leaves the cluster and stops. You can cancel until then.";
     drain_duration_unknown = "shown once data is moving";
     remove_node = "Remove";

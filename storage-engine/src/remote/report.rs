@@ -51,13 +51,20 @@ impl NodeReport {
             let is_writable = context.writable(*id).is_ok()
                 && drive.accepts_shards()
                 && !members.roster.is_draining(drive.slot());
+            let free = drive.free_bytes().saturating_sub(headroom(&drive, &context.limits));
+            // Drives on one file system share its free space, but not their free segments.
+            let shared = drive.pool().space().available.min(free);
+            let sharing = drive.pool().device().map_or(1, |own| {
+                let devices = members.targets().filter_map(|pool| pool.device());
+                devices.filter(|device| device.file_system == own.file_system).count().max(1)
+            });
             Some(DriveReport {
                 id: *id,
                 accepts_shards: is_writable && has_headroom(&drive, &context.limits),
                 accepts_urgent_shards: is_writable,
                 is_last_resort: is_stopping
                     || drive.pool().health().silence(context.now()) >= OVERDUE_AFTER,
-                free_bytes: drive.free_bytes().saturating_sub(headroom(&drive, &context.limits)),
+                free_bytes: free - shared + shared / sharing as u64,
                 live_bytes: drive.live_bytes(),
             })
         };

@@ -2,7 +2,6 @@
 
 import collections
 import os
-import re
 import unittest
 from pathlib import Path
 
@@ -62,6 +61,7 @@ class Status(unittest.TestCase):
             lines = node.coffer("status", code=None).splitlines()
             [alert] = [line for line in lines if away.address in line]
             self.assertEqual([alert.count("the node"), alert.count(away.address)], [1, 1], alert)
+            self.assertEqual(alert.count("check that it runs"), 1, alert)
 
         self.cluster.leader().kill()
         node.kill()
@@ -80,6 +80,9 @@ class Status(unittest.TestCase):
     def test_drive_commands_concern_one_node(self):
         node = self.start(drives=3)
         other, drive = self.cluster.leader(), node.drives[2]
+        with self.subTest("a file system counts once on each node"):
+            capacity = node.manage("GET", "overview").json()["drive"]
+            self.assertLess(capacity["usable"], capacity["available"])
         with self.subTest("the preview lists where the data goes"):
             preview = node.cli_json("drive", "drain", drive, "--preview")
             gains = {gain["path"]: gain["bytes"] for gain in preview["gains"]}
@@ -116,7 +119,7 @@ class Status(unittest.TestCase):
             self.assertAlmostEqual(preview["bytesToWrite"], 12 * MIB, delta=MIB)
             self.assertGreater(preview["seconds"], 0)
             text = node.coffer("node", "drain", added.address, "--preview")
-            self.assertTrue(re.search(r"Duration: +about \d", text), text)
+            self.assertRegex(text, r"Duration: +about \d")
         with self.subTest("a paused drain says so"):
             node.coffer("drive", "pace", "0")
             node.coffer("node", "drain", added.address, "--no-wait")

@@ -154,7 +154,7 @@ fn describe_drain(node: &str, drain: &NodeDrain) -> String {
             "Parity",
             format!("{} before the drain, {} after", effect.parity_before, effect.parity_after),
         ),
-        ("To write", format!("about {}", bytes(drain.bytes_to_write))),
+        ("To write", format!("up to about {}", bytes(drain.bytes_to_write))),
         ("Duration", duration),
     ]);
     let gains = effect.gains.iter().map(|gain| [gain.path.clone(), bytes(gain.bytes)]);
