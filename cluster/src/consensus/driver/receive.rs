@@ -91,6 +91,10 @@ impl Driver {
     pub(super) fn step(&mut self, mut message: Message) {
         let log = &self.node.raft.raft_log;
         match message.msg_type {
+            _ if self.contradicts_committed(&message) => {
+                let reason = "it has committed entries that the leader lacks, so most nodes were rolled back";
+                return self.retire(reason.to_owned());
+            }
             // A heartbeat commits only what the leader has seen this node flush.
             MessageType::MsgHeartbeat
                 if message.term >= self.term()
@@ -119,6 +123,27 @@ impl Driver {
         }
         if let Err(error) = self.node.step(message) {
             tracing::debug!(raft_id = self.id(), %error, "ignored a raft message");
+        }
+    }
+
+    /// Whether a leader and this node have committed different entries at one index. The library
+    /// never compares those, and this node would go on serving its own history.
+    fn contradicts_committed(&self, message: &Message) -> bool {
+        let log = &self.node.raft.raft_log;
+        // A trimmed entry has term 0.
+        let differs = |index: u64, term: u64| {
+            index <= log.committed.min(message.commit)
+                && term != 0
+                && log.term(index).is_ok_and(|own| own != 0 && own != term)
+        };
+        match message.msg_type {
+            _ if message.term < self.term() => false,
+            MessageType::MsgHeartbeat => differs(message.commit, message.log_term),
+            MessageType::MsgAppend => {
+                differs(message.index, message.log_term)
+                    || message.entries.iter().any(|entry| differs(entry.index, entry.term))
+            }
+            _ => false,
         }
     }
 

@@ -53,6 +53,9 @@ pub enum SnapshotError {
     #[error("the snapshot has the unknown table {0}: upgrade this node")]
     UnknownTable(String),
     /// Installing it would undo commands.
-    #[error("this node has applied commands that the snapshot may lack")]
+    #[error(
+        "this node has applied commands that the snapshot may lack; if the other nodes were rolled \
+         back, empty this one, or run `coffer node recover` on it"
+    )]
     Outdated,
 }
