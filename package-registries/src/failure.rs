@@ -229,7 +229,7 @@ impl From<ObjectError> for Failure {
             }
             ObjectError::NoSuchKey { .. } | ObjectError::NoSuchUpload => Kind::NotFound,
             ObjectError::PreconditionFailed(_) | ObjectError::NothingToMatch => Kind::Precondition,
-            ObjectError::TooLarge { .. } => Kind::TooLarge,
+            ObjectError::TooLarge { .. } | ObjectError::QuotaExceeded => Kind::TooLarge,
             ObjectError::NotPermitted(_) => Kind::Denied,
             // Only an operator can resolve these, for example by enabling the bucket's key.
             ObjectError::Encryption(_) | ObjectError::Locked(_) => Kind::Conflict,

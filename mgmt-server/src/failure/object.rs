@@ -58,6 +58,9 @@ impl From<ObjectError> for Failure {
             ObjectError::RetentionInPast => {
                 Self::invalid_field("retention.until", error.to_string())
             }
+            ObjectError::QuotaExceeded => {
+                Self::conflict(error.to_string()).specifically("QuotaExceeded", "Quota exceeded")
+            }
             ObjectError::Conflict => Self::conflict(error.to_string()),
             ObjectError::PreconditionFailed(_) | ObjectError::NotModified { .. } => {
                 Self::conflict(error.to_string())

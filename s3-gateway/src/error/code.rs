@@ -66,6 +66,8 @@ codes! {
         "Your proposed upload exceeds the maximum allowed size";
     EntityTooSmall = "EntityTooSmall" BAD_REQUEST
         "Your proposed upload is smaller than the minimum allowed size";
+    ExpiredToken = "ExpiredToken" BAD_REQUEST
+        "The provided token has expired.";
     IllegalLocationConstraint = "IllegalLocationConstraintException" BAD_REQUEST;
     IllegalVersioningConfiguration = "IllegalVersioningConfigurationException" BAD_REQUEST
         "The Versioning element must be specified";
@@ -165,6 +167,9 @@ codes! {
         "The bucket ownership controls were not found";
     PreconditionFailed = "PreconditionFailed" PRECONDITION_FAILED
         "At least one of the pre-conditions you specified did not hold";
+    QuotaExceeded = "QuotaExceeded" FORBIDDEN
+        "The quota of the bucket would be exceeded. Delete objects, old versions or unfinished \
+         uploads, or ask an administrator to raise it.";
     ReplicationConfigurationNotFound = "ReplicationConfigurationNotFoundError" NOT_FOUND
         "The replication configuration was not found";
     RequestHeaderSectionTooLarge = "RequestHeaderSectionTooLarge" BAD_REQUEST

@@ -58,6 +58,7 @@ impl From<ObjectError> for Failure {
             ObjectError::RetentionInPast => {
                 Self::new(Code::InvalidArgument, "The retain until date must be in the future!")
             }
+            ObjectError::QuotaExceeded => Self::of(Code::QuotaExceeded),
             ObjectError::NotPermitted(_) => Self::of(Code::AccessDenied),
             ObjectError::Encryption(error) => error.into(),
             ObjectError::Source(error) => of_source(*error),

@@ -456,6 +456,9 @@ impl Restorer<'_> {
         if applied.outcome == Outcome::NoBucket {
             return Err(BackupError::store(ObjectError::NoSuchBucket(self.into.name.clone())));
         }
+        if applied.outcome == Outcome::QuotaExceeded {
+            return Err(BackupError::store(ObjectError::QuotaExceeded));
+        }
         Ok(applied)
     }
 }

@@ -3,6 +3,7 @@
 pub(crate) mod adopt;
 pub(crate) mod create;
 pub(crate) mod empty;
+pub(crate) mod quota;
 pub(crate) mod read;
 pub(crate) mod remove;
 pub(crate) mod settings;
@@ -19,6 +20,7 @@ use crate::model::RetentionPeriod;
 
 pub use crate::model::{BucketInfo, BucketRef, BucketStats, ListBuckets, Versioning};
 pub use empty::{BucketMoment, DropOnceOutcome, SweepProgress};
+pub use quota::QuotaUsage;
 
 /// What to create.
 #[derive(Clone, Debug)]

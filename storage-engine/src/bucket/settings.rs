@@ -26,7 +26,11 @@ pub(crate) async fn set_encryption(
     set(store, bucket, BucketSetting::Encryption(encryption)).await
 }
 
-async fn set(store: &Store, bucket: &BucketRef, setting: BucketSetting) -> Result<(), BucketError> {
+pub(super) async fn set(
+    store: &Store,
+    bucket: &BucketRef,
+    setting: BucketSetting,
+) -> Result<(), BucketError> {
     let (id, group) = read::place(store, bucket)?;
     match store.commit(group, Command::SetBucket { bucket: id, setting }).await? {
         Outcome::Done => Ok(()),

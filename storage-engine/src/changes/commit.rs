@@ -205,7 +205,9 @@ fn of_group(body: Staged, target: &Target) -> Taken {
 fn refused(change: usize, why: ObjectError) -> CommitError {
     match why {
         ObjectError::Source(why) if matches!(*why, ObjectError::Metadata(_)) => (*why).into(),
-        ObjectError::Metadata(_) | ObjectError::NoSuchBucket(_) => why.into(),
+        ObjectError::Metadata(_) | ObjectError::NoSuchBucket(_) | ObjectError::QuotaExceeded => {
+            why.into()
+        }
         why => CommitError::Refused { change, why },
     }
 }

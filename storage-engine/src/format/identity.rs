@@ -58,11 +58,13 @@ const DECLARATIVE: u64 = 1 << 5;
 const REPOSITORY_SETTINGS: u64 = 1 << 6;
 /// The store is a member of a cluster. Unlike the others, this bit is not set by every start.
 pub const CLUSTER: u64 = 1 << 7;
+/// The log may hold quotas, and documents may hold roles, inline policies and rate limits.
+const TENANCY: u64 = 1 << 8;
 
 /// Incompatible feature bits that this program knows. A start sets all of them before it writes to
 /// the log, so whatever an older program could not read needs a bit here.
 pub const KNOWN_INCOMPATIBLE: u64 =
-    AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS | DECLARATIVE | REPOSITORY_SETTINGS;
+    AUDIT | RESTORE | CHANGES | RECEIPTS | SETTINGS | DECLARATIVE | REPOSITORY_SETTINGS | TENANCY;
 
 /// Whether the first start of a drive is complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,6 +9,7 @@ pub(crate) mod invariants;
 pub(crate) mod lifecycle;
 mod log;
 pub(crate) mod query;
+pub(crate) mod quota;
 pub(crate) mod rows;
 pub(crate) mod state_machine;
 pub(crate) mod tables;

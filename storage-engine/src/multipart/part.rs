@@ -35,10 +35,12 @@ fn find_open<'a>(
     store: &Store,
     upload: &'a UploadRef,
     number: PartNumber,
+    size: Option<u64>,
 ) -> Result<(Open<'a>, Option<Box<DataKey>>), ObjectError> {
     let target = find::target(store, &upload.bucket)?;
     let row = query::upload(target.key(&upload.key), upload.upload)?;
     let row = row.ok_or(ObjectError::NoSuchUpload)?;
+    target.check_part_quota(upload.upload, number, size)?;
     let key = keys::for_part(store, row.key_envelope.as_deref(), upload.customer_key.as_ref())?;
     let (bucket, group, checksum) = (target.bucket, target.group, row.checksum);
     Ok((Open { upload, number, bucket, group, checksum }, key))
@@ -52,7 +54,7 @@ pub(crate) async fn put(
     body: Pin<&mut (dyn Body + '_)>,
 ) -> Result<PartDone, ObjectError> {
     store.refuse_if_full()?;
-    let (open, key) = find_open(store, &put.upload, put.number)?;
+    let (open, key) = find_open(store, &put.upload, put.number, put.length)?;
     let algorithms = algorithms(open.checksum, body.algorithms())?;
     let how = Reception { group: open.group, announced: put.length, algorithms, key };
     let taken = intake::take_with(store, how, body).await?;
@@ -186,7 +188,7 @@ async fn try_copy(
     from: &CopySource,
     copy: &CopyPart,
 ) -> Result<Option<PartDone>, ObjectError> {
-    let (open, key) = find_open(store, &copy.upload, copy.number)?;
+    let (open, key) = find_open(store, &copy.upload, copy.number, None)?;
     let source = Source::find(store, from)?;
     let (first, len) = source.range(copy.range)?;
     if len > OBJECT_MAX {

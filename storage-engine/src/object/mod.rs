@@ -10,6 +10,7 @@ pub mod get;
 pub(crate) mod intake;
 pub mod list;
 pub mod put;
+mod quota;
 
 use coffer_types::{BucketName, ChecksumAlgorithm, ChecksumValue, PartNumber, Timestamp};
 
@@ -176,6 +177,12 @@ pub enum ObjectError {
     /// The requested retention has already ended.
     #[error("the end of a retention must be in the future")]
     RetentionInPast,
+    /// The write would take the bucket beyond its quota.
+    #[error(
+        "the quota of the bucket would be exceeded: delete objects, old versions or unfinished \
+         uploads, or ask an administrator to raise it"
+    )]
+    QuotaExceeded,
     /// The caller may not do this to the version that was found. Only callers of the engine return
     /// it, because the engine knows no permissions.
     #[error("access denied for {0}")]
@@ -216,7 +223,7 @@ impl ObjectError {
             | Self::LockNotEnabled
             | Self::RetentionInPast
             | Self::NoSuchPart { .. } => ErrorKind::Invalid,
-            Self::Conflict | Self::Locked(_) => ErrorKind::Conflict,
+            Self::Conflict | Self::Locked(_) | Self::QuotaExceeded => ErrorKind::Conflict,
             Self::Encryption(error) => error.kind(),
             Self::Source(error) => error.kind(),
             Self::Corrupt | Self::Missing => ErrorKind::Corrupt,
@@ -246,6 +253,7 @@ pub(crate) fn refusal(outcome: Outcome, bucket: &BucketRef) -> ObjectError {
         Outcome::NothingToMatch => ObjectError::NothingToMatch,
         Outcome::Locked(reason) => ObjectError::Locked(*reason),
         Outcome::LockNotEnabled => ObjectError::LockNotEnabled,
+        Outcome::QuotaExceeded => ObjectError::QuotaExceeded,
         other => unreachable!("an object command has no outcome {other:?}"),
     }
 }

@@ -98,6 +98,7 @@ pub(crate) async fn put(
         let current = query::current(target.key(&put.key))?;
         condition::check(&put.condition, current.as_ref())
             .map_err(|outcome| super::refusal(outcome, &put.bucket))?;
+        target.check_quota(&put.key, put.length)?;
         let encryption = keys::effective(store, &target.row, put.options.encryption.as_ref());
         (Destination::of(&target), encryption)
     };

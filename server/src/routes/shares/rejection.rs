@@ -36,6 +36,8 @@ pub(super) enum Rejection {
     LengthRequired,
     #[error("A file can have at most 5 GiB.")]
     FileTooLarge,
+    #[error("There is no space for this file. Tell the owner of the link.")]
+    QuotaExceeded,
     #[error("The upload was interrupted. Try again.")]
     Incomplete,
     #[error("Another upload was stored at the same moment. Try again.")]
@@ -68,6 +70,7 @@ impl From<VisitError> for Rejection {
             VisitError::Object(ObjectError::PreconditionFailed(_) | ObjectError::Conflict) => {
                 Self::Conflict
             }
+            VisitError::Object(ObjectError::QuotaExceeded) => Self::QuotaExceeded,
             VisitError::Object(error) => Self::Storage { kind: error.kind(), source: error.into() },
             VisitError::Store(error) => Self::Storage { kind: error.kind(), source: error.into() },
             other => Self::Visit(other),
@@ -86,6 +89,7 @@ impl Rejection {
             Self::NameMissing => (StatusCode::BAD_REQUEST, "InvalidName"),
             Self::LengthRequired => (StatusCode::LENGTH_REQUIRED, "MissingContentLength"),
             Self::FileTooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "EntityTooLarge"),
+            Self::QuotaExceeded => (StatusCode::FORBIDDEN, "QuotaExceeded"),
             Self::Incomplete => (StatusCode::BAD_REQUEST, "IncompleteBody"),
             Self::Conflict => (StatusCode::CONFLICT, "Conflict"),
             Self::Range { .. } => (StatusCode::RANGE_NOT_SATISFIABLE, "InvalidRange"),

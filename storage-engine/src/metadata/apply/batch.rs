@@ -6,6 +6,7 @@ use std::ops::Bound;
 use coffer_types::{BucketId, ObjectKey};
 
 use super::attributes::Extras;
+use super::quota::BatchQuota;
 use super::version::Change;
 use super::{LogPoint, Tables, change, document, extent, feed, upload};
 use crate::metadata::MetadataError;
@@ -24,7 +25,14 @@ pub(super) fn apply(
     writes: &[Write],
 ) -> Result<Outcome, MetadataError> {
     let before = tables.tx.savepoint();
-    if let Some(refusal) = try_all(tables, at, writes)? {
+    let quota = BatchQuota::before(tables, writes)?;
+    tables.deferred_quota = quota.as_ref().map(|quota| quota.bucket);
+    let mut refusal = try_all(tables, at, writes)?;
+    tables.deferred_quota = None;
+    if let Some(quota) = quota.filter(|_| refusal.is_none()) {
+        refusal = quota.rejection(tables)?;
+    }
+    if let Some(refusal) = refusal {
         if tables.planted.is(PlantedBug::HalfCommitted) {
             return Ok(refusal);
         }

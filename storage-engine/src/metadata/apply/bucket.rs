@@ -137,6 +137,7 @@ pub(super) fn set(
         }
         BucketSetting::Lock(lock) => row.lock = Some(*lock),
         BucketSetting::Encryption(encryption) => row.encryption.clone_from(encryption),
+        BucketSetting::Quota(bytes) => row.quota = *bytes,
     }
     tables.put(&bucket.to_bytes(), &row);
     Ok(Outcome::Done)

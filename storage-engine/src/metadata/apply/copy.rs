@@ -73,6 +73,9 @@ pub(super) fn version(
     if let Err(outcome) = change.admit(&copy.condition, extras) {
         return Ok(outcome);
     }
+    if let Some(outcome) = change.over_quota(tables, from.size)? {
+        return Ok(outcome);
+    }
     let position = VersionSeq(at.index);
     let holder = |part| Owner { bucket: copy.bucket, version: position, part };
     if !tables.planted.is(PlantedBug::CopyWithoutReference) {

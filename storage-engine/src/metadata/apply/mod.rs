@@ -16,6 +16,7 @@ mod drop;
 mod extent;
 pub(crate) mod feed;
 mod lifecycle;
+mod quota;
 mod receipt;
 mod restore;
 mod sweep;
@@ -59,7 +60,7 @@ pub(crate) fn apply(
     command: &Command,
     planted: Planted,
 ) -> Result<Outcome, MetadataError> {
-    let mut tables = Tables { tx, planted };
+    let mut tables = Tables { tx, planted, deferred_quota: None };
     let outcome = change(&mut tables, at, command)?;
     feed::tell(&mut tables, at, command, &outcome)?;
     Ok(outcome)
@@ -74,7 +75,7 @@ pub(crate) fn open_lost_bucket(
     bucket: BucketId,
     has_lock: bool,
 ) -> Result<(), MetadataError> {
-    let mut tables = Tables { tx, planted: Planted::default() };
+    let mut tables = Tables { tx, planted: Planted::default(), deferred_quota: None };
     if bucket::open(&mut tables, at, bucket)? == Outcome::Done {
         bucket::set_versioning(&mut tables, bucket, Versioning::Enabled)?;
     }
@@ -196,6 +197,8 @@ fn key_changed(
 pub(super) struct Tables<'tx, 'index> {
     tx: &'tx mut Transaction<'index>,
     planted: Planted,
+    /// The bucket whose quota the running batch decides at its end.
+    deferred_quota: Option<BucketId>,
 }
 
 impl Tables<'_, '_> {

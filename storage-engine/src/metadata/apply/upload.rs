@@ -8,7 +8,7 @@ use std::ops::Bound;
 use coffer_types::{BucketId, ObjectKey, Timestamp, UploadId, VersionSeq};
 
 use super::attributes::Extras;
-use super::{LogPoint, Tables, copy, drop, extent, key_changed, sweep};
+use super::{LogPoint, Tables, copy, drop, extent, key_changed, quota, sweep};
 use crate::metadata::MetadataError;
 use crate::metadata::apply::version::Change;
 use crate::metadata::command::{Completion, NewPart, NewUpload, Outcome, PartBytes};
@@ -93,6 +93,11 @@ pub(super) fn put_part(
     };
     let key = part_key(part.bucket, part.upload.0, part.number.get());
     let replaced = tables.get::<PartRow>(&key)?;
+    let gone = replaced.as_ref().map_or(0, |row| row.size);
+    let growth = || Ok(part.size.saturating_sub(gone));
+    if let Some(outcome) = quota::rejection(tables, part.bucket, &upload.settings, growth)? {
+        return Ok(refuse(tables, at, part, outcome));
+    }
     let holder =
         Owner { bucket: part.bucket, version: VersionSeq(part.upload.0), part: part.number.get() };
     let old = replaced.as_ref().map_or(&[][..], |row| &row.extents);
@@ -119,7 +124,6 @@ pub(super) fn put_part(
         frame_len: 0,
     };
     tables.put(&key, &row);
-    let gone = replaced.map_or(0, |row| row.size);
     upload.row.changed = at.index;
     upload.row.bytes = upload.row.bytes - gone + part.size;
     tables.put(&upload.key, &upload.row);

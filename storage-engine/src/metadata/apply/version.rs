@@ -10,7 +10,7 @@
 use coffer_types::{BucketId, ObjectKey, Timestamp, VersionSeq};
 
 use super::attributes::{self, Extras};
-use super::{LogPoint, Tables, drop, extent, key_changed, sweep};
+use super::{LogPoint, Tables, drop, extent, key_changed, quota, sweep};
 use crate::metadata::MetadataError;
 use crate::metadata::command::{Outcome, PutVersion};
 use crate::metadata::condition;
@@ -82,6 +82,19 @@ impl<'c> Change<'c> {
     ) -> Result<(), Outcome> {
         extras.check(&self.settings)?;
         self.check(condition)
+    }
+
+    /// The rejection of a new version of this size, if it does not fit the bucket's quota.
+    pub(super) fn over_quota(
+        &self,
+        tables: &Tables<'_, '_>,
+        size: u64,
+    ) -> Result<Option<Outcome>, MetadataError> {
+        quota::rejection(tables, self.bucket, &self.settings, || {
+            let replaced = if self.writes_null() { self.null_version(tables)? } else { None };
+            let replaced = replaced.map(|seq| self.read(tables, seq)).transpose()?;
+            Ok(size.saturating_sub(replaced.map_or(0, |row| row.size)))
+        })
     }
 
     /// Commits a new version. The caller has already added its references to extents. So extents
@@ -255,6 +268,9 @@ pub(super) fn put(
         return refused(tables, Outcome::NoBucket);
     };
     if let Err(outcome) = change.admit(&put.condition, extras) {
+        return refused(tables, outcome);
+    }
+    if let Some(outcome) = change.over_quota(tables, put.size)? {
         return refused(tables, outcome);
     }
     let owner = Owner { bucket: put.bucket, version: VersionSeq(at.index), part: 0 };

@@ -120,6 +120,8 @@ pub enum Outcome {
     LockNeedsVersioning,
     /// The command would drop versions of a bucket with object lock without looking at them.
     BucketLocked,
+    /// The write would take the bucket beyond its quota.
+    QuotaExceeded,
     /// The outcome of [`super::Command::Lifecycle`].
     Lifecycle(LifecycleOutcome),
     /// The topology after a change, or why that was rejected.
@@ -160,6 +162,7 @@ impl Outcome {
             | Self::LockNotEnabled
             | Self::LockNeedsVersioning
             | Self::BucketLocked
+            | Self::QuotaExceeded
             | Self::NoFeed => false,
         }
     }

@@ -12,6 +12,8 @@ pub enum BucketSetting {
     Lock(LockConfiguration),
     /// Sets or removes the default encryption.
     Encryption(Option<BucketEncryption>),
+    /// Sets or removes the most bytes that the bucket may hold.
+    Quota(Option<u64>),
 }
 
 /// Changes one attribute of a version.

@@ -193,6 +193,7 @@ fn commands_of_settings_and_locks() {
     for (setting, golden) in [
         (BucketSetting::Lock(LockConfiguration { default }), &[0, 1, 0, 0, 7][..]),
         (BucketSetting::Encryption(Some(DefaultEncryption::Managed.into())), &[1, 1, 0, 0, 0, 0]),
+        (BucketSetting::Quota(Some(300)), &[2, 1, 0xac, 2]),
     ] {
         assert_golden(
             &Command::SetBucket { bucket: BUCKET, setting },

@@ -185,7 +185,7 @@ pub(crate) struct BucketRow {
     pub(crate) versioning: Versioning,
     /// Its object lock, if that is enabled. Versions 1 and 2 always have `None` here.
     pub(crate) lock: Option<LockConfiguration>,
-    /// The most bytes it may hold. Not set by anything yet.
+    /// The most bytes it may hold.
     pub(crate) quota: Option<u64>,
     /// What was dropped and is not swept yet, oldest first.
     pub(crate) drops: Vec<DropMark>,

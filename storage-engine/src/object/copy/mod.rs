@@ -155,6 +155,7 @@ async fn try_copy(
     let current = query::current(target.key(&to.key))?;
     condition::check(&to.condition, current.as_ref())
         .map_err(|outcome| super::refusal(outcome, &to.bucket))?;
+    target.check_quota(&to.key, Some(source.size()))?;
     let encryption = keys::effective(store, &target.row, to.options.encryption.as_ref());
     let destination = Destination::of(&target);
     drop(target);

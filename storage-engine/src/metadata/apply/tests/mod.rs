@@ -4,6 +4,7 @@ mod attributes;
 mod histories;
 mod locks;
 mod model;
+mod quotas;
 mod receipts;
 
 use std::path::Path;
